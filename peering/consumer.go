@@ -238,6 +238,7 @@ func (c *Consumer) receive(frame *linkv1.ProviderFrame, size int, now model.Time
 		c.wantBulk = true
 	case *linkv1.ProviderFrame_Farewell:
 		c.over = true
+		c.mirror.takeNotice(body.Farewell.GetNotice())
 		return readFarewell(body.Farewell)
 	default:
 		return model.Errorf(model.KindUnsupported, "received a frame that this version does not know")
@@ -268,7 +269,7 @@ func (c *Consumer) begin(w *linkv1.Welcome) error {
 	c.welcomed, c.peerName, c.version = true, m.cfg.Peer.Name, min(protocolVersion, w.GetVersion())
 	c.heartbeats.negotiateInterval(w.GetBeatMilliseconds())
 	m.learned = nil
-	m.revoked.Store(false)
+	m.revoked.Store(notRevoked)
 	if w.GetView() != m.place.View {
 		m.losses.Add(1)
 	}
@@ -351,6 +352,7 @@ func (c *Consumer) nextKnown() *linkv1.ConsumerFrame {
 // to be up to date. One without a number only carries an echo, or reports how far the provider has
 // processed our acknowledgements.
 func (c *Consumer) beat(beat *linkv1.Beat, now model.Time) {
+	c.mirror.takeNotice(beat.GetNotice())
 	if echo := c.heartbeats.receive(beat, now); echo != nil {
 		c.echo = c.heartbeats.answer(echo, now)
 		c.ack = c.ack || c.echo.GetNumber() > 0

@@ -157,7 +157,7 @@ func (f *feed) begin() {
 
 // cutFeeds marks all feeds as disconnected, and removes their mirrored data if the link was
 // revoked. No session may be using a mirror.
-func (l *link) cutFeeds(revoked bool, detail string) {
+func (l *link) cutFeeds(said revocation, detail string) {
 	l.mu.Lock()
 	feeds := slices.Clone(l.feeds)
 	l.mu.Unlock()
@@ -166,8 +166,8 @@ func (l *link) cutFeeds(revoked bool, detail string) {
 		gone := f.status.State == StateWithdrawn
 		l.mu.Unlock()
 		switch {
-		case revoked:
-			f.mount.Mirror.revoked.Store(true)
+		case said != notRevoked:
+			f.mount.Mirror.revoked.Store(said)
 			f.withdraw(detail)
 		case !gone:
 			f.setState(StateConnecting, "")

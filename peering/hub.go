@@ -127,6 +127,8 @@ type Hub struct {
 	// reconciling lets one Reconcile run at a time: a mirror must not be in use by an old link and a new one.
 	reconciling sync.Mutex
 
+	notices sync.Map // the latest Notice of each link, by its name
+
 	// mu guards links, starting and refusals.
 	mu       sync.Mutex
 	links    map[string]*running

@@ -139,12 +139,17 @@ func (h *Hub) checkStarting(peer model.NodeID, role pki.Role) error {
 }
 
 // refuseFor returns the error for a peer that has only these unusable links. It says revoked only if
-// all of them are, because a consumer then deletes what it has copied.
+// all of them are, because a consumer then gives up what it has copied. The same holds for a purge.
 func refuseFor(unusable []*link) *model.Error {
+	purged := true
 	for _, l := range unusable {
 		if l.cfg.Refusal != pki.Revoked {
 			return refuse(l.cfg.Refusal)
 		}
+		purged = purged && l.cfg.Purged
+	}
+	if purged {
+		return pki.Refuse(pki.Revoked, purgedDetail)
 	}
 	return refuse(pki.Revoked)
 }

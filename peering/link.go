@@ -26,6 +26,7 @@ type LinkConfig struct {
 	Beat      time.Duration // minimum heartbeat interval; 0 uses the hub's interval
 	Refusal   pki.Refusal
 	Refused   bool // the link must not be used now; Refusal says why
+	Purged    bool // with pki.Revoked: the consumer is to delete what it has copied
 
 	FollowMembers bool     // also dial the addresses that the peer announces
 	Members       []string // those that were stored; read only at start
@@ -77,7 +78,7 @@ func (l *link) beat() time.Duration {
 func (c *LinkConfig) sameLink(other *LinkConfig) bool {
 	return c.ID == other.ID && c.Name == other.Name && c.Peer == other.Peer && c.Role == other.Role && c.Dials == other.Dials &&
 		slices.Equal(c.Addresses, other.Addresses) && c.Proxy == other.Proxy && c.Beat == other.Beat && c.Refused == other.Refused && c.Refusal == other.Refusal &&
-		c.FollowMembers == other.FollowMembers
+		c.FollowMembers == other.FollowMembers && c.Purged == other.Purged
 }
 
 // link is one running link: an authenticated connection that carries feeds on a consumer, or export

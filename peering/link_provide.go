@@ -130,17 +130,19 @@ func (l *link) shown(name string) (Export, *linkv1.Farewell) {
 	at, found := ExportFor(l.cfg.Name, name, names)
 	switch {
 	case !found && name == "":
-		return Export{}, withdrawn("nothing is exported over this link")
+		return Export{}, l.withdrawn("nothing is exported over this link")
 	case !found:
-		return Export{}, withdrawn("no export of this name is available over this link")
+		return Export{}, l.withdrawn("no export of this name is available over this link")
 	case l.exports[at].View == nil:
 		return Export{}, &linkv1.Farewell{Error: proto.FromError(model.Errorf(model.KindUnavailable, "the export cannot be used now"))}
 	}
 	return l.exports[at], nil
 }
 
-func withdrawn(detail string) *linkv1.Farewell {
-	return &linkv1.Farewell{Error: proto.FromError(pki.Refuse(pki.Withdrawn, detail)), Refusal: pki.Withdrawn.String()}
+func (l *link) withdrawn(detail string) *linkv1.Farewell {
+	return &linkv1.Farewell{
+		Error: proto.FromError(pki.Refuse(pki.Withdrawn, detail)), Refusal: pki.Withdrawn.String(), Notice: uint64(l.hub.noticeOf(l.cfg.Name)),
+	}
 }
 
 // dropExports ends the sessions whose export was removed or changed, and tells the consumer why.

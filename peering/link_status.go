@@ -247,8 +247,7 @@ func (l *link) lost(err error) {
 	state, detail := StateConnecting, ""
 	if err != nil {
 		detail = err.Error()
-		reason, refused := pki.RefusalOf(err)
-		if refused {
+		if _, refused := pki.RefusalOf(err); refused {
 			state = StateRefused
 		}
 		l.hub.traffic.failures.Add(1)
@@ -257,9 +256,9 @@ func (l *link) lost(err error) {
 		l.problem = err
 		l.tries++
 		l.mu.Unlock()
-		l.cutFeeds(refused && reason == pki.Revoked, detail)
+		l.cutFeeds(revocationOf(err), detail)
 	} else {
-		l.cutFeeds(false, "")
+		l.cutFeeds(notRevoked, "")
 	}
 	l.set(state, detail, "")
 	l.report()

@@ -110,7 +110,8 @@ type Mirror struct {
 	wanted      atomic.Pointer[[]follow.InterestRule]
 	wakeLink    atomic.Pointer[func()] // wakes the link after Want or Allow
 	losses      atomic.Uint64
-	revoked     atomic.Bool
+	revoked     atomic.Uint32 // a revocation
+	notice      atomic.Uint64
 }
 
 // comparison is a resynchronisation that is in progress or was interrupted.
@@ -260,7 +261,10 @@ func (m *Mirror) Losses() uint64 { return m.losses.Load() }
 
 // Revoked reports whether the provider has said, since the last session, that it revoked the link.
 // It is safe for concurrent use.
-func (m *Mirror) Revoked() bool { return m.revoked.Load() }
+func (m *Mirror) Revoked() bool { return m.revoked.Load() != notRevoked }
+
+// PurgeConfirmed reports whether the provider has also said that all it sent is to be deleted.
+func (m *Mirror) PurgeConfirmed() bool { return m.revoked.Load() == revokedAndPurged }
 
 // Purge removes all mirrored data from the tree and from storage.
 func (m *Mirror) Purge() {

@@ -30,6 +30,8 @@ type ProviderConfig struct {
 	Wake  chan struct{}     // capacity 1, returned by Provider.Wake; optional
 	// Fresh returns the freshness of this node's mounts. Optional.
 	Fresh func() []HopFreshness
+	// Notice returns the link's latest notice. Optional.
+	Notice func() Notice
 }
 
 // Provider is the state machine of the provider's end of one session. Receive and Tick are its
@@ -73,6 +75,7 @@ type Provider struct {
 	wanted  []follow.InterestRule
 	asking  bool // the requested update rates in wanted have changed
 	fresh   freshnessReporter
+	notice  Notice // the last one sent
 	urged   uint64 // ring head last announced
 	reach   uint64 // mark number of urged; sent in an empty batch once it is reached, then reset to 0
 
@@ -229,6 +232,11 @@ func (p *Provider) Tick(now model.Time) {
 	if p.cfg.Fresh != nil && p.version >= 2 {
 		if told := p.fresh.next(p.cfg.Fresh(), p.cfg.View, p.heartbeats.interval, now, p.heartbeats.wallTime(now)); told != nil {
 			p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Freshness{Freshness: told}})
+		}
+	}
+	if p.cfg.Notice != nil {
+		if notice := p.cfg.Notice(); notice != p.notice {
+			p.notice, beat.Notice = notice, uint64(notice)
 		}
 	}
 	p.urged = p.cfg.Tree.Head()

@@ -303,7 +303,7 @@ type Retention int32
 const (
 	Retention_RETENTION_UNSPECIFIED Retention = 0 // a node on the way did not answer: keep it, and ask again
 	Retention_RETENTION_KEEP        Retention = 1
-	Retention_RETENTION_DELETE      Retention = 2
+	Retention_RETENTION_DELETE      Retention = 2 // it was withdrawn: 0.4.0 deletes it, and later releases hide it unless it is purged
 )
 
 // Enum value maps for Retention.
@@ -1854,6 +1854,7 @@ type Farewell struct {
 	Error         *modelv1.Error         `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
 	Refusal       string                 `protobuf:"bytes,2,opt,name=refusal,proto3" json:"refusal,omitempty"` // the stable name of the reason, if it is a known refusal
 	Link          bool                   `protobuf:"varint,3,opt,name=link,proto3" json:"link,omitempty"`      // the whole link ends, not just this session
+	Notice        uint64                 `protobuf:"varint,4,opt,name=notice,proto3" json:"notice,omitempty"`  // as in Beat, for a consumer whose export is gone and which so has no session
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1909,13 +1910,23 @@ func (x *Farewell) GetLink() bool {
 	return false
 }
 
+func (x *Farewell) GetNotice() uint64 {
+	if x != nil {
+		return x.Notice
+	}
+	return 0
+}
+
 // The heartbeat, in both directions.
 type Beat struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // this heartbeat's sequence number
-	Echo          uint64                 `protobuf:"varint,2,opt,name=echo,proto3" json:"echo,omitempty"`     // the newest heartbeat number received from the other end
-	Clock         int64                  `protobuf:"fixed64,3,opt,name=clock,proto3" json:"clock,omitempty"`  // sender's time, nanoseconds
-	Lanes         []*Lane                `protobuf:"bytes,4,rep,name=lanes,proto3" json:"lanes,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Number uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // this heartbeat's sequence number
+	Echo   uint64                 `protobuf:"varint,2,opt,name=echo,proto3" json:"echo,omitempty"`     // the newest heartbeat number received from the other end
+	Clock  int64                  `protobuf:"fixed64,3,opt,name=clock,proto3" json:"clock,omitempty"`  // sender's time, nanoseconds
+	Lanes  []*Lane                `protobuf:"bytes,4,rep,name=lanes,proto3" json:"lanes,omitempty"`
+	// From the provider, once in each session and when it changes: a new value means that the answers
+	// to a WithdrawnRequest may have changed. Its lowest byte counts the nodes that have passed it on.
+	Notice        uint64 `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1976,6 +1987,13 @@ func (x *Beat) GetLanes() []*Lane {
 		return x.Lanes
 	}
 	return nil
+}
+
+func (x *Beat) GetNotice() uint64 {
+	if x != nil {
+		return x.Notice
+	}
+	return 0
 }
 
 // The progress of one priority channel: what was sent, and what was applied.
@@ -7303,12 +7321,14 @@ func (x *WithdrawnRequest) GetRelays() uint32 {
 }
 
 type StoredEntry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`       // below the export's root
-	Context       string                 `protobuf:"bytes,2,opt,name=context,proto3" json:"context,omitempty"` // its ID; empty if unknown
-	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`       // empty if unknown
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // empty for the context itself
-	Sort          uint32                 `protobuf:"varint,5,opt,name=sort,proto3" json:"sort,omitempty"`      // of the name: 1 setting, 2 variable, 3 function, 4 event
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Path    string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`       // below the export's root
+	Context string                 `protobuf:"bytes,2,opt,name=context,proto3" json:"context,omitempty"` // its ID; empty if unknown
+	Kind    string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`       // empty if unknown
+	Name    string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // empty for the context itself
+	Sort    uint32                 `protobuf:"varint,5,opt,name=sort,proto3" json:"sort,omitempty"`      // of the name: 1 setting, 2 variable, 3 function, 4 event
+	// If not 0, the consumer hides the entry because of the node that is this many links away from it.
+	Withheld      uint32 `protobuf:"varint,6,opt,name=withheld,proto3" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7378,12 +7398,23 @@ func (x *StoredEntry) GetSort() uint32 {
 	return 0
 }
 
+func (x *StoredEntry) GetWithheld() uint32 {
+	if x != nil {
+		return x.Withheld
+	}
+	return 0
+}
+
 type WithdrawnResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Entries        []Retention            `protobuf:"varint,1,rep,packed,name=entries,proto3,enum=banyan.link.v1.Retention" json:"entries,omitempty"` // one for each of the request
 	ExportsChanged bool                   `protobuf:"varint,2,opt,name=exports_changed,json=exportsChanged,proto3" json:"exports_changed,omitempty"`  // if not, nothing that the provider owns was withdrawn
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The fields from here on are unknown to 0.4.0. Each has one element for each entry.
+	Covered       []bool   `protobuf:"varint,3,rep,packed,name=covered,proto3" json:"covered,omitempty"`     // with RETENTION_KEEP: the exports cover it again, so it need not be hidden
+	Purged        []bool   `protobuf:"varint,4,rep,packed,name=purged,proto3" json:"purged,omitempty"`       // with RETENTION_DELETE: an administrator has confirmed that it is to be deleted
+	Distances     []uint32 `protobuf:"varint,5,rep,packed,name=distances,proto3" json:"distances,omitempty"` // with RETENTION_DELETE: how many links away the farthest node is that withholds it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WithdrawnResponse) Reset() {
@@ -7428,6 +7459,27 @@ func (x *WithdrawnResponse) GetExportsChanged() bool {
 		return x.ExportsChanged
 	}
 	return false
+}
+
+func (x *WithdrawnResponse) GetCovered() []bool {
+	if x != nil {
+		return x.Covered
+	}
+	return nil
+}
+
+func (x *WithdrawnResponse) GetPurged() []bool {
+	if x != nil {
+		return x.Purged
+	}
+	return nil
+}
+
+func (x *WithdrawnResponse) GetDistances() []uint32 {
+	if x != nil {
+		return x.Distances
+	}
+	return nil
 }
 
 type HistorySeries struct {
@@ -8643,16 +8695,18 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\bJoinBulk\x12\x18\n" +
 	"\asession\x18\x01 \x01(\fR\asession\"\n" +
 	"\n" +
-	"\bWantBulk\"f\n" +
+	"\bWantBulk\"~\n" +
 	"\bFarewell\x12,\n" +
 	"\x05error\x18\x01 \x01(\v2\x16.banyan.model.v1.ErrorR\x05error\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x12\n" +
-	"\x04link\x18\x03 \x01(\bR\x04link\"t\n" +
+	"\x04link\x18\x03 \x01(\bR\x04link\x12\x16\n" +
+	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\x8c\x01\n" +
 	"\x04Beat\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04echo\x18\x02 \x01(\x04R\x04echo\x12\x14\n" +
 	"\x05clock\x18\x03 \x01(\x10R\x05clock\x12*\n" +
-	"\x05lanes\x18\x04 \x03(\v2\x14.banyan.link.v1.LaneR\x05lanes\"b\n" +
+	"\x05lanes\x18\x04 \x03(\v2\x14.banyan.link.v1.LaneR\x05lanes\x12\x16\n" +
+	"\x06notice\x18\x05 \x01(\x04R\x06notice\"b\n" +
 	"\x04Lane\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.banyan.link.v1.LaneKindR\x04kind\x12\x12\n" +
 	"\x04head\x18\x02 \x01(\x04R\x04head\x12\x18\n" +
@@ -9068,16 +9122,20 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\twithdrawn\x18\x06 \x01(\v2!.banyan.link.v1.WithdrawnResponseR\twithdrawn\"a\n" +
 	"\x10WithdrawnRequest\x125\n" +
 	"\aentries\x18\x01 \x03(\v2\x1b.banyan.link.v1.StoredEntryR\aentries\x12\x16\n" +
-	"\x06relays\x18\x02 \x01(\rR\x06relays\"w\n" +
+	"\x06relays\x18\x02 \x01(\rR\x06relays\"\x93\x01\n" +
 	"\vStoredEntry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x18\n" +
 	"\acontext\x18\x02 \x01(\tR\acontext\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x12\n" +
-	"\x04sort\x18\x05 \x01(\rR\x04sort\"q\n" +
+	"\x04sort\x18\x05 \x01(\rR\x04sort\x12\x1a\n" +
+	"\bwithheld\x18\x06 \x01(\rR\bwithheld\"\xc1\x01\n" +
 	"\x11WithdrawnResponse\x123\n" +
 	"\aentries\x18\x01 \x03(\x0e2\x19.banyan.link.v1.RetentionR\aentries\x12'\n" +
-	"\x0fexports_changed\x18\x02 \x01(\bR\x0eexportsChanged\"\xe8\x02\n" +
+	"\x0fexports_changed\x18\x02 \x01(\bR\x0eexportsChanged\x12\x18\n" +
+	"\acovered\x18\x03 \x03(\bR\acovered\x12\x16\n" +
+	"\x06purged\x18\x04 \x03(\bR\x06purged\x12\x1c\n" +
+	"\tdistances\x18\x05 \x03(\rR\tdistances\"\xe8\x02\n" +
 	"\rHistorySeries\x12\x18\n" +
 	"\afailure\x18\x01 \x01(\tR\afailure\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x12\n" +
