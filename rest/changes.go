@@ -32,6 +32,7 @@ type Done struct {
 	Request *KeptRequest `json:"request,omitempty" doc:"With until: the state of the queued request."`
 
 	References []MoveReference `json:"references,omitempty" nullable:"false" doc:"Of a move: what was rewritten, what was not, and whose rights change."`
+	Warnings   []string        `json:"warnings,omitempty" nullable:"false" doc:"Of a dry run of edits: what the nodes above would lose through changed exports and links."`
 }
 
 type doneAnswer struct {

@@ -66,7 +66,9 @@ func (h *Handler) addEdits() {
 		if err != nil {
 			return nil, err
 		}
-		return doneOf(done.GetRevision(), done.GetMirrored(), done.GetVia(), done.GetRequest()), nil
+		answer := doneOf(done.GetRevision(), done.GetMirrored(), done.GetVia(), done.GetRequest())
+		answer.Body.Warnings = done.GetWarnings()
+		return answer, nil
 	})
 }
 

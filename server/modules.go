@@ -98,7 +98,7 @@ func (n *Node) list() []controller.Module {
 		n.router.Module(),
 		n.history.Module(), // before devices, so that it is ready for their first samples
 		n.replica.Module(n.history.Archive()),
-		n.withdrawal.Module(n.history.EraseWithdrawn, reporter.EraseWithdrawn),
+		n.withdrawal.Module(n.history.FollowWithdrawals, reporter.FollowWithdrawals),
 		n.query.Module(),
 		n.receivers.Module(),
 		storedprofiles.Module(n.env(), n.profiles, n.devices.ProfilesChanged), // before devices, which may use them
@@ -168,8 +168,8 @@ func (n *Node) compose(context.Context) error {
 	})
 	n.brokers = broker.NewStorage(env, n.storable)
 	n.searcher = search.New(env, n.router)
-	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Links: func() *links.Links { return n.peers.Links }})
-	n.searcher.Withdrawn = n.withdrawal.Withdrawn
+	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Decider: n.router.Decider, Links: func() *links.Links { return n.peers.Links }})
+	n.searcher.Withdrawn, n.router.WarnOfLinks = n.withdrawal.Withdrawn, n.withdrawal.Warnings
 	n.history = history.New(history.Config{
 		Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links },
 		Labels:     func() history.Labeler { return n.query.NodeLabels() },
@@ -193,9 +193,9 @@ func (n *Node) compose(context.Context) error {
 		Links: links.Config{
 			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
 			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router, Storable: n.storable,
-			Quotas: func() links.Quotas { return n.tenants },
+			Quotas: func() links.Quotas { return n.tenants }, PurgedAll: n.withdrawal.PurgedAll,
 		},
-		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve,
+		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve, Purge: n.withdrawal.Purge,
 		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.SucceedRoot(ctx, who, why) },
 	})
 	if err != nil {

@@ -115,6 +115,10 @@ func TestSiteRetiredAtItsRegionKeepsItsCopyAbove(t *testing.T) {
 		n.set("north", "/exports/hq:paths", "/system, /sites/kiel/**")
 		time.Sleep(time.Minute)
 		n.contains("the chart once it is withdrawn", n.chart("hq", berlinMeter), "not_found")
+
+		n.set("north", "/exports/hq:paths", "/**")
+		time.Sleep(time.Minute)
+		n.same("a query once it is back", n.instant("hq", `max_over_time(setpoint{customer="acme"}[1h])`), berlinMeter+" berlin acme 110")
 	})
 }
 

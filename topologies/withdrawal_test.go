@@ -22,6 +22,10 @@ nodes:
 links:
   - {provider: north, consumer: hq, mount: /north}
   - {provider: berlin, consumer: north, dials: provider, export: {paths: ["/devices/**"]}, mount: /berlin}
+users:
+  hq:
+    viewer: [{pattern: "/**", right: view}]
+    confined: [{pattern: "/users/**", right: none}, {pattern: "/**", right: administer}]
 `
 
 // withCopies runs f once two tiers have copied the history of some devices into their blocks.
@@ -69,9 +73,21 @@ func (n *alertNetwork) expectStored(want bool, pattern string, words ...string) 
 	}
 }
 
+// purge confirms a purge of a link, and waits until it has reached every tier.
+func (n *alertNetwork) purge(provider, link string) {
+	n.Helper()
+	c := n.at(provider)
+	_, err := ask(n.Context(), c, c.Tree.Call, &apiv1.CallRequest{Path: "/links/" + link, Function: "purge", Texts: map[string]string{"confirm": "true"}})
+	n.must(err)
+	time.Sleep(time.Minute)
+}
+
+// expectErased checks that the copies of something withdrawn stay until berlin purges them.
 func (n *alertNetwork) expectErased(words ...string) {
 	n.Helper()
 	time.Sleep(time.Minute)
+	n.expectStored(true, "history.*", words...)
+	n.purge("berlin", "north")
 	n.expectStored(false, "history.*", words...)
 	n.expectStored(false, "mirrors/*", words...)
 }
@@ -84,22 +100,28 @@ func (n *alertNetwork) invoke(place, path, function string) *apiv1.CallResponse 
 	return answer
 }
 
-func TestHeavyWithdrawnLeavesEveryStore(t *testing.T) {
+func (n *alertNetwork) hasRun(place, report string) bool {
+	n.Helper()
+	return strings.Contains(n.invoke(place, "/reports/"+report, "stored").String(), "20260102T")
+}
+
+func (n *alertNetwork) hasEvent(source string) bool {
+	n.Helper()
+	c := n.at("hq")
+	found, err := ask(n.Context(), c, c.Events.Search, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Source: source}})
+	n.must(err)
+	return len(found.GetEvents()) > 0
+}
+
+func TestHeavyPurgedLeavesEveryStore(t *testing.T) {
 	t.Parallel()
 	withCopies(t, []string{"pump", "vault", "cellar", "former-safe", "former-fan"}, func(n *alertNetwork) {
 		for _, name := range []string{"pump", "vault"} {
 			n.create("hq", "/reports/"+name, "availability-report", "paths=/north/berlin/devices/"+name)
 			n.invoke("hq", "/reports/"+name, "store")
 		}
-		hasRun := func(name string) bool {
-			return strings.Contains(n.invoke("hq", "/reports/"+name, "stored").String(), "20260102T")
-		}
-		hasEvent := func(name string) bool {
-			c := n.at("hq")
-			found, err := ask(n.Context(), c, c.Events.Search, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Source: name}})
-			n.must(err)
-			return len(found.GetEvents()) > 0
-		}
+		hasRun := func(name string) bool { return n.hasRun("viewer@hq", name) }
+		hasEvent := n.hasEvent
 		for _, name := range []string{"vault", "former-fan"} {
 			n.emit("event", "/devices/"+name, name, "open")
 		}
@@ -133,6 +155,7 @@ func TestHeavyWithdrawnLeavesEveryStore(t *testing.T) {
 		if hasRun("vault") || hasEvent("vault") || !hasRun("pump") || !hasEvent("former-fan") {
 			n.Errorf("withdrawn: a run %v, an event %v; exported: a run %v, an event %v", hasRun("vault"), hasEvent("vault"), hasRun("pump"), hasEvent("former-fan"))
 		}
+		n.same("the administrator has the run after the purge", n.hasRun("hq", "vault"), true)
 
 		n.set("berlin", "/exports/north:hide", "setpoint")
 		n.expectErased(":setpoint")
@@ -144,7 +167,7 @@ func TestHeavyWithdrawnLeavesEveryStore(t *testing.T) {
 	})
 }
 
-func TestHeavyRevocationErasesCopiesAfterARestart(t *testing.T) {
+func TestHeavyRevokedLinkIsPurgedAfterARestart(t *testing.T) {
 	t.Parallel()
 	withCopies(t, []string{"vault"}, func(n *alertNetwork) {
 		n.expectStored(true, "history.*", "vault")
@@ -154,6 +177,9 @@ func TestHeavyRevocationErasesCopiesAfterARestart(t *testing.T) {
 		n.must(n.Kill("berlin"))
 		n.restart("north")
 		n.restart("hq")
+		time.Sleep(time.Minute)
+		n.expectReadable(false, "vault")
+		n.restart("berlin")
 		n.expectErased("vault")
 	})
 }

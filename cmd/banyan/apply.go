@@ -150,6 +150,7 @@ func (c *cli) plan(ctx context.Context, name string, f *applyFlags) (context.Con
 		return refuse(err)
 	}
 	c.noteUnusedSecrets(secrets, plan)
+	c.warnOfPlan(ctx, at, plan)
 	return ctx, at, plan, stop, nil
 }
 

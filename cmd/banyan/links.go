@@ -30,7 +30,7 @@ progress.
 To save traffic on a metered link, raise the mount's interval and the link's heartbeat
 interval (beat).`,
 		"  banyan links\n  banyan set /mounts/berlin:interval 10m\n  banyan set /links/berlin:beat 1m\n  banyan links revoke berlin")
-	cmd.AddCommand(newRevoke(c), newAnnounce(c))
+	cmd.AddCommand(newRevoke(c), newPurge(c), newAnnounce(c))
 	return cmd
 }
 
@@ -39,7 +39,7 @@ func newRevoke(c *cli) *cobra.Command {
 		Use:   "revoke NAME",
 		Short: "Revoke a link permanently",
 		Long: `Revoke a link permanently. Its connections close at once and the peer is refused from then
-on.`,
+on. A consumer hides the history that it has copied; "banyan links purge" has it deleted.`,
 		Example:           "  banyan links revoke berlin",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeChild(linksPath),
@@ -53,6 +53,7 @@ on.`,
 				return err
 			}
 			defer stop()
+			c.warnOfLosses(ctx, at, changeOf(path, named{texts: texts("revoked", "true")}))
 			address := model.Address{Path: path, Name: "revoke"}
 			answer, err := at.call(ctx, address, named{})
 			if err != nil {

@@ -34,6 +34,7 @@ func newRemove(c *cli) *cobra.Command {
 				return err
 			}
 			defer stop()
+			c.warnOfLosses(ctx, at, &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{Below: below}}})
 			inUse := channelsInUse(ctx, at, path, below)
 			done, err := ask(ctx, at, "remove", model.Address{Path: path}, at.trees.Remove, &apiv1.RemoveRequest{
 				Path: path.String(), Expected: expected, Below: below, Until: keep.until,

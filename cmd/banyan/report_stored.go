@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +24,7 @@ type storedReport struct {
 	File     string `json:"file"`
 	Bytes    int64  `json:"bytes"`
 	Complete bool   `json:"complete"`
+	Withheld bool   `json:"withheld,omitempty"` // it holds withdrawn data, so only administrators can read it
 }
 
 // withStored adds the flags for the stored runs of a saved report.
@@ -69,6 +71,7 @@ func (c *cli) storedReports(ctx context.Context, path model.Path) ([]storedRepor
 			return nil, err
 		}
 		before = ""
+		withheld := strings.Fields(result(answer, "withheld"))
 		for _, result := range answer.GetResults() {
 			if result.GetName() == "next" {
 				before = result.GetValue().GetStringValue()
@@ -78,7 +81,10 @@ func (c *cli) storedReports(ctx context.Context, path model.Path) ([]storedRepor
 					return nil, model.Errorf(model.KindInvalid, "%s is not a report", path)
 				}
 				for _, row := range page.Table().Rows {
-					runs = append(runs, storedReport{row[0].Text(), row[1].Time().Std().UTC().Format(time.RFC3339), row[2].Text(), row[3].Text(), row[4].Int64(), row[5].Bool()})
+					runs = append(runs, storedReport{
+						ID: row[0].Text(), Made: row[1].Time().Std().UTC().Format(time.RFC3339), Period: row[2].Text(), File: row[3].Text(),
+						Bytes: row[4].Int64(), Complete: row[5].Bool(), Withheld: slices.Contains(withheld, row[0].Text()),
+					})
 				}
 			}
 		}
@@ -99,7 +105,11 @@ func (c *cli) printStored(runs []storedReport) error {
 	t := &table{}
 	t.add("ID", "PERIOD", "FILE", "BYTES", "STATUS")
 	for _, r := range runs {
-		t.add(clean(r.ID), clean(r.Period), clean(r.File), strconv.FormatInt(r.Bytes, 10), map[bool]string{true: "complete", false: "incomplete"}[r.Complete])
+		status := map[bool]string{true: "complete", false: "incomplete"}[r.Complete]
+		if r.Withheld {
+			status += "; has withdrawn data, for administrators only"
+		}
+		t.add(clean(r.ID), clean(r.Period), clean(r.File), strconv.FormatInt(r.Bytes, 10), status)
 	}
 	return t.write(c.out)
 }

@@ -119,6 +119,7 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 				return err
 			}
 			defer stop()
+			c.warnOfLosses(ctx, at, changeOf(address.Path, settingIn(request, address.Name)))
 			done, err := ask(ctx, at, "set", address, at.trees.Set, request)
 			if err != nil {
 				return err
@@ -137,6 +138,14 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 	cmd.Flags().BoolVar(&standard, "default", false, "reset the setting to its default")
 	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")
 	return cmd
+}
+
+// settingIn returns the value of a request under a name.
+func settingIn(request *apiv1.SetRequest, name string) named {
+	if request.GetValue() != nil {
+		return named{values: map[string]*structpb.Value{name: request.GetValue()}}
+	}
+	return named{texts: map[string]string{name: request.GetText()}}
 }
 
 // setSeveral changes settings of one context in one commit. Some changes are accepted only
@@ -158,10 +167,10 @@ func (c *cli) setSeveral(cmd *cobra.Command, args []string, flags *namedFlags, k
 		return err
 	}
 	defer stop()
-	change := &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Texts: given.texts, Settings: given.values}}
-	done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{
-		Edits: []*apiv1.Edit{{Path: path.String(), Expected: expected, Operation: change}}, Until: keep.until,
-	})
+	edit := changeOf(path, given)
+	edit.Expected = expected
+	c.warnOfLosses(ctx, at, edit)
+	done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: keep.until})
 	if err != nil {
 		if refused := (*model.Error)(nil); errors.As(err, &refused) {
 			refused.Edit = 0 // omit the edit number, since there is only one edit

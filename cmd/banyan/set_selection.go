@@ -61,6 +61,7 @@ func (c *cli) setSelection(cmd *cobra.Command, args []string, f *selectionFlags,
 		return err
 	}
 	change := &bulkChange{given: given, dryRun: f.dryRun, keep: keep, timeout: c.timeout}
+	var edits []*apiv1.Edit
 	for _, one := range selected {
 		for _, name := range exposed {
 			if s, _ := settingOf(state, one, name); s.Secret {
@@ -69,7 +70,9 @@ func (c *cli) setSelection(cmd *cobra.Command, args []string, f *selectionFlags,
 		}
 		listed := slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Prefix() == one.Path && isPath(p) })
 		change.add(state, one, listed)
+		edits = append(edits, changeOf(one.Path, given))
 	}
+	c.warnOfLosses(ctx, at, edits...)
 	c.noteUnreachableSites(ctx, at, patterns)
 
 	change.send(cmd.Context(), c, at)

@@ -2769,6 +2769,7 @@ type ApplyResponse struct {
 	Via           []string               `protobuf:"bytes,3,rep,name=via,proto3" json:"via,omitempty"`
 	Request       *RequestInfo           `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"`                                                                            // with until: the state of the queued request
 	Secrets       map[string]bool        `protobuf:"bytes,5,rep,name=secrets,proto3" json:"secrets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // with list_secrets: by PATH:NAME, whether each secret that the caller may set has a value
+	Warnings      []string               `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`                                                                          // with dry_run: what the nodes above would lose through changed exports and links
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2834,6 +2835,13 @@ func (x *ApplyResponse) GetRequest() *RequestInfo {
 func (x *ApplyResponse) GetSecrets() map[string]bool {
 	if x != nil {
 		return x.Secrets
+	}
+	return nil
+}
+
+func (x *ApplyResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -6561,13 +6569,14 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x06_label\"\"\n" +
 	"\n" +
 	"RemoveEdit\x12\x14\n" +
-	"\x05below\x18\x01 \x01(\bR\x05below\"\x90\x02\n" +
+	"\x05below\x18\x01 \x01(\bR\x05below\"\xac\x02\n" +
 	"\rApplyResponse\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x1a\n" +
 	"\bmirrored\x18\x02 \x01(\bR\bmirrored\x12\x10\n" +
 	"\x03via\x18\x03 \x03(\tR\x03via\x124\n" +
 	"\arequest\x18\x04 \x01(\v2\x1a.banyan.api.v1.RequestInfoR\arequest\x12C\n" +
-	"\asecrets\x18\x05 \x03(\v2).banyan.api.v1.ApplyResponse.SecretsEntryR\asecrets\x1a:\n" +
+	"\asecrets\x18\x05 \x03(\v2).banyan.api.v1.ApplyResponse.SecretsEntryR\asecrets\x12\x1a\n" +
+	"\bwarnings\x18\x06 \x03(\tR\bwarnings\x1a:\n" +
 	"\fSecretsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"w\n" +

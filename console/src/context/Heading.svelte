@@ -1,6 +1,7 @@
 <script lang="ts">
   import { describe, remove } from '../api/tree';
   import type { Context } from '../api/types';
+  import { lossesOf, previewPurge, purge } from '../api/withdrawal';
   import { isFailing, worst, type Faults } from '../device/faults.svelte';
   import Identity from '../device/Identity.svelte';
   import { isDevice } from '../device/layout';
@@ -79,6 +80,16 @@
     route.replace(route.params.context ? route.panel() : link(parent(path)));
   }
 
+  async function askToRemove(warning: string) {
+    const losses = await lossesOf({ path, remove: { below: true } });
+    openDialog(Confirm, { title: `Remove ${name}?`, text: [warning, ...losses], submit: 'Remove', run: removeIt });
+  }
+
+  async function askToPurge() {
+    const run = () => purge(path).then(() => toast('Purged. Each node deletes the history once it is connected.'));
+    openDialog(Confirm, { title: 'Purge withdrawn history?', text: await previewPurge(path), submit: 'Purge', run });
+  }
+
   async function renameSite() {
     openDialog(RenameDialog, { context: await describe(join(path, 'system')) });
   }
@@ -131,6 +142,9 @@
     list.push({ label: 'Edit tags…', icon: 'tag', run: () => openDialog(RenameDialog, { context, tagsOnly: true }) });
     if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
       list.push({ label: 'Add below…', icon: 'add', run: addBelow });
+    const provides = context.kind === 'link' && context.settings.some((s) => s.name === 'role' && s.value === 'provider');
+    if (provides && !context.via?.length && session.can(path, 'administer'))
+      list.push({ label: 'Purge withdrawn history…', icon: 'remove', run: () => askToPurge().catch(toastFailure) });
     if (FIXED.includes(context.kind)) return list;
     const users = text('used_by') && `It is used by ${text('used_by')}, which will fail without it. `;
     const warning = `${users}${path} and everything below it will be removed at ${site?.name ?? session.nodeName}. This cannot be undone.`;
@@ -139,7 +153,7 @@
       {
         label: 'Remove…',
         icon: 'remove',
-        run: () => openDialog(Confirm, { title: `Remove ${name}?`, text: warning, submit: 'Remove', run: removeIt }),
+        run: () => askToRemove(warning).catch(toastFailure),
       } satisfies MenuItem,
     ];
   });

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { Resource } from '../api/resource.svelte';
   import { previewRetirement, retire } from '../api/sites';
-  import { toast } from '../state/overlays.svelte';
+  import { toast, toastFailure } from '../state/overlays.svelte';
   import { route } from '../state/route.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Failure from '../ui/Failure.svelte';
@@ -20,8 +20,9 @@
   ];
 
   async function save() {
-    await retire(request);
-    toast(`Retired ${name}`);
+    const lost = (await retire(request)).items.find((item) => item.what === 'samples');
+    if (lost) toastFailure(new Error(`Retired ${name}, but its history is not whole: ${lost.detail}`));
+    else toast(`Retired ${name}`);
     route.replace(route.params.context ? route.panel() : route.with({ path: '/' }));
     close();
   }

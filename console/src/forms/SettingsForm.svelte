@@ -3,11 +3,13 @@
   import { Action } from '../api/resource.svelte';
   import { change } from '../api/tree';
   import type { Context, FieldSpec } from '../api/types';
+  import { lossesOf } from '../api/withdrawal';
   import { display } from '../format/values';
   import { caption, plural } from '../format/words';
-  import { toast } from '../state/overlays.svelte';
+  import { openDialog, toast } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { session } from '../state/session.svelte';
+  import Confirm from '../ui/Confirm.svelte';
   import Failure from '../ui/Failure.svelte';
   import Icon from '../ui/Icon.svelte';
   import { same, toDraft, toInput, type Draft } from './draft';
@@ -53,8 +55,15 @@
 
   async function save() {
     const { values, texts } = toInput(edited, drafts);
+    const body = { settings: values, texts };
+    const losses = await lossesOf({ path: context.path, change: body });
+    if (losses.length === 0) return store(body);
+    openDialog(Confirm, { title: 'Withdraw this data?', text: losses, submit: 'Save', run: () => store(body) });
+  }
+
+  async function store(body: object) {
     const queued = Boolean(context.stale);
-    await change(context.path, context.revision, { settings: values, texts }, queued ? '1h' : undefined);
+    await change(context.path, context.revision, body, queued ? '1h' : undefined);
     toast(queued ? `Queued until ${owner} is back, for an hour at most` : 'Settings saved');
     discard();
   }

@@ -38,7 +38,9 @@ func (a *API) Apply(ctx context.Context, q *apiv1.ApplyRequest) (*apiv1.ApplyRes
 	if err != nil {
 		return nil, a.hintEdits(ctx, err, q.GetEdits())
 	}
-	return &apiv1.ApplyResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.queuedInfo(ctx, &done)}, nil
+	return &apiv1.ApplyResponse{
+		Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.queuedInfo(ctx, &done), Warnings: done.Warnings,
+	}, nil
 }
 
 // listSecrets asks the owner of the edits' contexts which of their secrets are set.

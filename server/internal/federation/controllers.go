@@ -123,6 +123,8 @@ func (k linkController) Call(ctx context.Context, at *tree.Context, function str
 	switch function {
 	case links.FunctionRevoke:
 		return nil, k.Revoke(ctx, at)
+	case links.FunctionPurge:
+		return k.purge(ctx, at, controller.ArgumentsOf(arguments), by)
 	case FunctionExplainLink:
 		return k.explainLink(ctx, at), nil
 	case links.FunctionRehearse:

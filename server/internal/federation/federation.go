@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto/linkv1"
@@ -30,7 +31,11 @@ type Federation struct {
 	sent  *offsite.Sent      // backups for consumers
 
 	uptake *uptake.Tracker
+	purge  Purge
 }
+
+// Purge runs the function purge of a link.
+type Purge func(ctx context.Context, link *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error)
 
 var _ Peers = (*Federation)(nil)
 
@@ -42,6 +47,7 @@ type Config struct {
 	Backups  *backups.Backups
 	// History answers the requests of consumers for past values.
 	History func(ctx context.Context, link string, request *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error)
+	Purge   Purge
 	// RotateRoot replaces the node's root CA.
 	RotateRoot func(ctx context.Context, who, why string) error
 }
@@ -54,7 +60,7 @@ func New(cfg Config) (*Federation, error) {
 	}
 	f := &Federation{Links: l, Replication: replication.New(l, cfg.Logs, cfg.Searcher), Shelf: offsite.NewKeptShelf(l), sent: offsite.NewSent(cfg.Backups, l)}
 	f.Enrolment = enrolment.New(l, f.Shelf, cfg.RotateRoot)
-	f.uptake = &uptake.Tracker{Links: l}
+	f.uptake, f.purge = &uptake.Tracker{Links: l}, cfg.Purge
 	events := f.ExportsOfEvents
 	l.Connect(peering.HubConfig{
 		OfferEvents: events.Offer, FetchEvents: events.Fetch, Search: events.Search, Count: events.Count,

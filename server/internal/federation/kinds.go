@@ -87,7 +87,19 @@ var linkSchema = model.Schema{
 	}, []model.Variable{links.DetectionVariable}, links.BytesVariables, offsite.KeepVariables, links.LifeVariables, links.RehearsalVariables),
 	Functions: slices.Concat([]model.Function{{
 		Name: links.FunctionRevoke, Right: model.RightAdminister, Idempotent: true, Description: "Ends the link permanently and closes its connections at once.",
-	}, enrolment.RecoverFunction, links.ReadmitFunction, enrolment.InviteAgainFunction, explainLinkFunction}, links.RehearsalFunctions),
+	}, enrolment.RecoverFunction, links.ReadmitFunction, enrolment.InviteAgainFunction, explainLinkFunction}, links.RehearsalFunctions, []model.Function{purgeFunction}),
+}
+
+var purgeFunction = model.Function{
+	Name: links.FunctionPurge, Right: model.RightAdminister, Local: true,
+	Description: "Has the nodes above delete the history that they have copied of everything that this link no longer exports. Until then they only hide it.",
+	Parameters: []model.Field{
+		{Name: links.ParameterConfirm, Type: model.TypeBool, Optional: true, Description: "Carry it out, which cannot be undone. Without this, it only says what would be deleted."},
+	},
+	Results: []model.Field{
+		{Name: "purged", Type: model.TypeBool, Description: "Whether it was confirmed."},
+		{Name: "summary", Type: model.TypeString, Description: "What is deleted, and where."},
+	},
 }
 
 var ExportSchema = model.Schema{

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"sync"
 
@@ -34,6 +35,8 @@ type namedContext struct {
 	Kind  string          `json:"kind"`
 	Label string          `json:"label,omitempty"`
 	Tags  model.Tags      `json:"tags,omitempty"`
+
+	Withheld withdrawal.Distance `json:"withheld,omitempty"`
 }
 
 type ownerRecords struct {
@@ -119,7 +122,7 @@ func (h *History) currentOwners() map[model.NodeID]*ownerRecord {
 			device = c.Path
 		}
 		if tags := proto.TagsOf(c.Extra); len(tags) > 0 || isDevice && c.Label != "" {
-			found[owner.Node].Contexts = append(found[owner.Node].Contexts, namedContext{c.ID, c.Path, kind, c.Label, tags})
+			found[owner.Node].Contexts = append(found[owner.Node].Contexts, namedContext{c.ID, c.Path, kind, c.Label, tags, 0})
 		}
 		return true
 	})
@@ -143,6 +146,9 @@ func (h *History) describeFromOwners(ctx context.Context, orphans []Removed) err
 	own, passed := map[model.ContextID]namedContext{}, map[place]formerAncestor{}
 	for node, record := range owners {
 		for _, c := range slices.Backward(record.Contexts) {
+			if c.Withheld != 0 {
+				continue
+			}
 			if own[c.ID] = c; c.Kind == controller.KindNode { // its tags are those of its root
 				c.Path = c.Path.Parent()
 			}
@@ -193,33 +199,49 @@ func (h *History) moveNames(ctx context.Context, move *references.Move) error {
 	return err
 }
 
-// forgetNames deletes the stored contexts that choose returns.
-func (h *History) forgetNames(ctx context.Context, choose func([]namedContext) []namedContext) error {
+// reviseNames lets a function change the stored contexts in place. Those that it zeroes are deleted.
+func (h *History) reviseNames(ctx context.Context, revise func([]namedContext)) error {
 	h.owners.mu.Lock()
 	defer h.owners.mu.Unlock()
 	owners, err := h.loadOwners(ctx)
-	var all []namedContext
-	for _, record := range owners {
-		all = append(all, record.Contexts...)
+	if err != nil {
+		return err
 	}
 
-	gone := map[model.ContextID]bool{}
-	for _, c := range choose(all) {
-		gone[c.ID] = true
+	nodes := slices.Collect(maps.Keys(owners))
+	var all []namedContext
+	for _, node := range nodes {
+		all = append(all, owners[node].Contexts...)
 	}
-	for node, record := range owners {
-		count := len(record.Contexts)
-		if record.Contexts = slices.DeleteFunc(record.Contexts, func(c namedContext) bool { return gone[c.ID] }); len(record.Contexts) < count {
-			err = cmp.Or(err, h.putOwner(ctx, node, record))
+	revise(all)
+
+	for _, node := range nodes {
+		old := owners[node]
+		record := &ownerRecord{Name: old.Name, Contexts: slices.Clone(all[:len(old.Contexts)])}
+		all = all[len(old.Contexts):]
+		record.Contexts = slices.DeleteFunc(record.Contexts, func(c namedContext) bool { return c.ID.IsZero() })
+		if bytes.Equal(record.encode(), old.encode()) {
+			continue
 		}
+		if err := h.putOwner(ctx, node, record); err != nil {
+			return err
+		}
+		h.orphans.stale.Store(true)
 	}
-	return err
+	return nil
 }
 
-func (h *History) forgetWithdrawnNames(ctx context.Context, round *withdrawal.Round) error {
-	return h.forgetNames(ctx, func(all []namedContext) []namedContext {
-		return withdrawal.Among(ctx, round, all, func(c namedContext) withdrawal.Entry {
-			return withdrawal.Entry{Path: c.Path, Context: c.ID, Kind: c.Kind}
+// followNames hides the labels and tags of withheld contexts, and deletes those of purged ones.
+func (h *History) followNames(ctx context.Context, round *withdrawal.Round) error {
+	return h.reviseNames(ctx, func(all []namedContext) {
+		verdicts := withdrawal.Judge(ctx, round, all, func(c namedContext) withdrawal.Entry {
+			return withdrawal.Entry{Path: c.Path, Context: c.ID, Kind: c.Kind, Withheld: c.Withheld}
 		})
+		for i, v := range verdicts {
+			all[i].Withheld = v.After(all[i].Withheld)
+			if v.State == withdrawal.Purged {
+				all[i] = namedContext{}
+			}
+		}
 	})
 }

@@ -130,7 +130,7 @@ func (h *History) readEarlier(ctx context.Context, q *Request, sources []source)
 
 func (h *History) hasCopy(ctx context.Context, key archive.Key) bool {
 	tail, err := h.archive.Tail(ctx, key)
-	return err == nil && tail.Time != 0
+	return err == nil && tail.Time != 0 && !h.isWithheld(key)
 }
 
 // missingSince is the result for a series that cannot be read: a gap, so that nobody takes the rest

@@ -158,6 +158,7 @@ func (h *History) readSources(ctx context.Context, who access.Principal, q *Requ
 		switch {
 		case s.key.Name == "":
 			out[i].Failure = NotFound
+		case s.orphan && h.isWithheld(s.key): // it has no points
 		case s.orphan || !s.key.IsCopy():
 			stored = append(stored, i)
 		default:

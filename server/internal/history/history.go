@@ -44,7 +44,7 @@ type Config struct {
 	Labels func() Labeler
 	// Aggregate answers the aggregations of consumers.
 	Aggregate Aggregator
-	// Withdrawal answers consumers that ask what they have to delete.
+	// Withdrawal answers consumers that ask what they have to hide or delete.
 	Withdrawal *withdrawal.Service
 }
 
@@ -64,12 +64,16 @@ type History struct {
 	former  formerContexts
 	origin  origin // only startOrigin and then runOrigin use it
 
+	withheld        *withdrawal.Holds // copies that are hidden; see spaceWithheld
+	holdsAfterSweep int               // only FollowWithdrawals uses it
+
 	configured  map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
 	copies      atomic.Pointer[copyRules]
 	jobsChanged chan struct{}
 	sitesMoved  chan struct{} // a mount has changed
 	resync      sync.Map      // the IDs of copies that are to be read again
 	hurry       sync.Map      // by the ID of a copy: it takes a channel, makes a round at once, and closes it
+	missing     sync.Map      // by the ID of a copy: the names of the owners that did not answer its last round
 	outbound    *transfer.Node
 	recent      *recent.Copy
 	listing     chan struct{} // has an element while changed series are listed, and for a rest afterwards
@@ -81,7 +85,7 @@ type History struct {
 // New makes the module.
 func New(cfg Config) *History {
 	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
-	h.limitsChanged = make(chan struct{}, 1)
+	h.limitsChanged, h.withheld = make(chan struct{}, 1), withdrawal.NewHolds(spaceWithheld)
 	h.former = formerContexts{
 		present: map[model.ContextID]described{}, byPath: map[model.Path]model.ContextID{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
@@ -124,7 +128,7 @@ func (h *History) Module() controller.Module {
 		},
 		Observe: h.observe,
 		Start: func(ctx context.Context) error {
-			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx))
+			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx), h.withheld.Load(ctx, h.cfg.Store))
 		},
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},

@@ -151,12 +151,16 @@ func (h *History) runJob(ctx context.Context, c *tree.Context, again bool) {
 	if c.Schema.Kind == kindCopy {
 		h.hurry.Store(c.ID, hurry)
 		defer h.hurry.Delete(c.ID)
+		defer h.missing.Delete(c.ID)
 	}
 	caughtUp := func() {}
 	for ctx.Err() == nil {
 		done, err := job.Round(ctx)
 		if ctx.Err() != nil {
 			break
+		}
+		if c.Schema.Kind == kindCopy {
+			h.missing.Store(c.ID, done.Missing)
 		}
 		h.publish(c, statusOf(job, done, err)[:len(c.Schema.Variables)]...)
 		if done.More && err == nil {

@@ -102,7 +102,7 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 	var unlinked []archive.Key
 	behind := map[*links.Mount][]archive.Key{}
 	for _, key := range keys {
-		if rules.of(key.Address) == nil || !hasPast(key.Kind) || inRemoteTenant(key.Path) || h.cfg.Withdrawal.Withdrawn(key.Context) {
+		if rules.of(key.Address) == nil || !hasPast(key.Kind) || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
 			continue
 		}
 		if i := slices.IndexFunc(mounts, func(m *links.Mount) bool { return m.Path.Contains(key.Path) && m.Peer().String() == key.Via }); i >= 0 {
@@ -148,7 +148,7 @@ func (h *History) confirmOrphans(ctx context.Context, m *links.Mount, keys []arc
 	var entries []withdrawal.Entry
 	for _, key := range keys {
 		if !owners[key.Context.Node] {
-			candidates, entries = append(candidates, key), append(entries, storedEntry(key))
+			candidates, entries = append(candidates, key), append(entries, h.storedEntry(key))
 		}
 	}
 

@@ -2,19 +2,25 @@ package history
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/internal/backoff"
 	"banyan/model"
+	"banyan/server/internal/controller"
 	"banyan/server/internal/history/archive"
+	"banyan/tree"
 )
 
 // Copied is what this node has copied of a subtree.
 type Copied struct {
 	Series int
-	Until  int64        // of the newest point, in Unix milliseconds
-	Rules  []model.Path // the history-copies that keep them readable
+	// Withheld is how many of them the site has withdrawn. Until and Rules leave those out.
+	Withheld int
+	Until    int64        // of the newest point, in Unix milliseconds
+	Rules    []model.Path // the history-copies that keep them readable
 }
 
 // CopiedBelow summarises the copies at and below a path.
@@ -27,7 +33,12 @@ func (h *History) CopiedBelow(ctx context.Context, below model.Path) (copied Cop
 
 	rules := *h.copies.Load()
 	for _, e := range ended {
-		copied.Series, copied.Until = copied.Series+1, max(copied.Until, e.Until)
+		copied.Series++
+		if h.isWithheld(e.Key) {
+			copied.Withheld++
+			continue
+		}
+		copied.Until = max(copied.Until, e.Until)
 		rule := rules.of(e.Key.Address)
 		if rule == nil {
 			continue
@@ -46,7 +57,8 @@ const catchUpWithin = 30 * time.Second
 
 // CatchUp has each copy fetch what is new, and returns once that is on disk, also at the other members of
 // a cluster. The copy of a site or device that is about to be removed cannot be completed later.
-func (h *History) CatchUp(ctx context.Context) error {
+// late is set if the time ran out first.
+func (h *History) CatchUp(ctx context.Context) (late bool, err error) {
 	fetching, cancel := context.WithTimeout(ctx, catchUpWithin)
 	defer cancel()
 	for _, hurry := range h.hurry.Range {
@@ -58,16 +70,50 @@ func (h *History) CatchUp(ctx context.Context) error {
 		select {
 		case <-done:
 		case <-fetching.Done():
+			late = true
 		}
 	}
 
 	stored := h.cfg.Now().UnixMilli()
 	if err := h.archive.Sync(ctx); err != nil {
-		return err
+		return late, err
 	}
 	for h.outbound.CopiedUntil() <= stored && backoff.Sleep(ctx, 50*time.Millisecond) {
 	}
-	return ctx.Err()
+	return late, ctx.Err()
+}
+
+// CopyLag says why a copy may lack the last samples at and below a path, or is empty if none does.
+// late is the result of CatchUp.
+func (h *History) CopyLag(below model.Path, late bool) string {
+	owners := map[string]bool{}
+	h.cfg.Tree.Walk(below, nil, func(c *tree.Context) bool {
+		if !controller.Own(c) {
+			owners[h.Owner(c).Name] = true
+		}
+		return true
+	})
+
+	for _, rule := range *h.copies.Load() {
+		paths := h.cfg.Tree.ByID(rule.id)
+		if len(paths) == 0 || len(owners) == 0 || !rule.reaches(below) {
+			continue
+		}
+		state := h.cfg.Variable(paths[0], "state").Text()
+		switch missing, _ := h.missing.Load(rule.id); {
+		case late:
+			return fmt.Sprintf("the history copy did not catch up within %s", catchUpWithin)
+		case state == stateFailing || state == stateCatchingUp:
+			return "the history copy is " + strings.ReplaceAll(state, "-", " ")
+		case missing != nil:
+			for _, name := range missing.([]string) { //nolint:forcetypeassert // nothing else is stored
+				if owners[name] {
+					return name + " does not answer the history copy"
+				}
+			}
+		}
+	}
+	return ""
 }
 
 // Retire ends the history of a site that has left the tree. Unless copies of it are kept, the next site
@@ -80,8 +126,12 @@ func (h *History) Retire(ctx context.Context, site model.Path, deleteCopies bool
 		return err
 	}
 
-	err = h.forgetNames(ctx, func(all []namedContext) []namedContext {
-		return slices.DeleteFunc(all, func(c namedContext) bool { return !site.Contains(c.Path) })
+	err = h.reviseNames(ctx, func(all []namedContext) {
+		for i := range all {
+			if site.Contains(all[i].Path) {
+				all[i] = namedContext{}
+			}
+		}
 	})
 	if err != nil {
 		return err

@@ -19,6 +19,9 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 		if rules.of(keys[i].Address) == nil || s.Failure == NotFound || answered && !s.hasHoles(from) {
 			continue
 		}
+		if !answered && h.isWithheld(keys[i]) { // an answer shows that it is exported
+			continue
+		}
 		copied, err := h.archive.Read(ctx, keys[i], archive.Range{From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Zone: q.Zone, Limit: left, Cadence: q.cadence()})
 		switch {
 		case err != nil || len(copied.Points)+len(copied.Buckets) == 0:

@@ -165,7 +165,7 @@ func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.N
 	cfg.Peer, cfg.Role, cfg.Proxy, cfg.Beat = peer, RoleOf(c), l.ProxyOf(ctx, c), c.SettingNamed(SettingBeat).Duration()
 	switch {
 	case c.SettingNamed(SettingRevoked).Bool():
-		cfg.Refused, cfg.Refusal = true, pki.Revoked
+		cfg.Refused, cfg.Refusal, cfg.Purged = true, pki.Revoked, l.Config.PurgedAll(ctx, c.ID)
 	case !c.SettingNamed(auth.SettingEnabled).Bool():
 		cfg.Refused, cfg.Refusal = true, pki.Disabled
 	}
@@ -214,7 +214,7 @@ func (l *Links) MayForget(c *tree.Context) error {
 	}
 	return &model.Error{
 		Kind: model.KindConflict, Detail: "the other node is not connected, so it would keep the exported data, marked as stale",
-		Remedy: "run `banyan call " + c.Path.String() + ":revoke` first, which makes it delete the data when it next connects; then remove the link",
+		Remedy: "run `banyan call " + c.Path.String() + ":revoke` first, which makes it drop the data when it next connects; then remove the link",
 	}
 }
 

@@ -40,6 +40,12 @@ func (m *Mount) Losses() uint64 { return m.mirror.Losses() }
 // Revoked is as in peering.Mirror.
 func (m *Mount) Revoked() bool { return m.mirror.Revoked() }
 
+// PurgeConfirmed is as in peering.Mirror.
+func (m *Mount) PurgeConfirmed() bool { return m.mirror.PurgeConfirmed() }
+
+// Notice is as in peering.Mirror.
+func (m *Mount) Notice() peering.Notice { return m.mirror.Notice() }
+
 // File returns the stored mirror.
 func (m *Mount) File() *store.Mirror { return m.store }
 

@@ -40,6 +40,9 @@ const (
 	FunctionInvite = "invite"
 	FunctionJoin   = "join"
 	FunctionRevoke = "revoke"
+	FunctionPurge  = "purge"
+
+	ParameterConfirm = "confirm"
 )
 
 // Values of the role setting.

@@ -35,6 +35,8 @@ type Config struct {
 	Storable func(kind, setting string) bool
 	// Quotas is first called when a tenant has a probe.
 	Quotas func() Quotas
+	// PurgedAll reports whether a revoked link has been purged.
+	PurgedAll func(ctx context.Context, link model.ContextID) bool
 }
 
 // Hooks are how the packages that build on links take part in their life cycle. All are required.

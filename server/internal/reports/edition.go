@@ -76,6 +76,9 @@ func (s *Service) storedEdition(ctx context.Context, who access.Principal, c *tr
 		return nil
 	}
 	packed, _ := s.storedFile(ctx, c, e.ID, resultSources) // what cannot be read fails the checks below
+	if s.isWithheld(packed) {                              // the recipients of its mail need not be administrators
+		return nil
+	}
 	mail, _ := s.storedFile(ctx, c, e.ID, "mail")
 	for i := range e.parts() {
 		part, _ := s.storedFile(ctx, c, e.ID, i)

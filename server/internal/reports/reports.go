@@ -20,6 +20,7 @@ import (
 	"banyan/server/internal/notify"
 	"banyan/server/internal/query"
 	"banyan/server/internal/router"
+	"banyan/server/internal/withdrawal"
 	"banyan/tree"
 )
 
@@ -46,7 +47,9 @@ type Service struct {
 	running chan struct{} // one element for each report that is being made
 	wake    chan struct{}
 	shelf   shelf
-	authors *authors.Monitor
+	// withheld marks the stored runs that only administrators may read.
+	withheld *withdrawal.Holds
+	authors  *authors.Monitor
 
 	mu    sync.Mutex // guards saved
 	saved map[model.ContextID]model.Path
@@ -57,7 +60,7 @@ func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("reports")
 	s := &Service{
 		cfg: cfg, running: make(chan struct{}, maxRunning), wake: make(chan struct{}, 1), saved: map[model.ContextID]model.Path{},
-		shelf: shelf{dropped: map[string]int64{}},
+		shelf: shelf{dropped: map[string]int64{}}, withheld: withdrawal.NewHolds(spaceWithheld),
 	}
 	s.authors = authors.NewMonitor(cfg.Env, isReport, s.authorProblem)
 	return s
@@ -67,6 +70,7 @@ func New(cfg Config) *Service {
 func (s *Service) Module() controller.Module {
 	m := controller.Module{
 		Name: "reports", Roots: []controller.Root{{Path: Root, Label: "Reports"}}, Observe: s.observe, Checks: s.checks,
+		Start:  func(ctx context.Context) error { return s.withheld.Load(ctx, s.cfg.Store) },
 		Tasks:  []controller.Task{{Name: "report schedules", Run: s.runSchedules}, {Name: "authors of reports", Run: s.authors.Run}},
 		Routes: []controller.Route{{Pattern: "GET /v1/report", Requirement: access.Requirement{Who: access.Filtered, Right: model.RightView}, Handler: s}},
 	}

@@ -25,9 +25,10 @@ const (
 	functionStored   = "stored"
 	functionDownload = "download"
 
-	resultRuns    = "runs"
-	resultSources = "sources"
-	resultOrigin  = "origin"
+	resultRuns     = "runs"
+	resultSources  = "sources"
+	resultOrigin   = "origin"
+	resultWithheld = "withheld"
 	// relayed is an argument that only a node can add, and that one of 0.2.0 refuses. So a request
 	// that has it has passed no node that would skip the check.
 	relayed = "relayed"
@@ -51,6 +52,7 @@ var (
 		Results: append([]model.Field{
 			{Name: resultRuns, Type: model.TypeTable, Description: "One row for each run."},
 			{Name: "next", Type: model.TypeString, Description: "Empty on the last page."},
+			{Name: resultWithheld, Type: model.TypeString, Optional: true, Description: "The IDs of the runs that hold withdrawn data, separated by spaces. Only this node's administrators can read those."},
 		}, proofFields...),
 	}, {
 		Name: functionDownload, Right: model.RightView, Idempotent: true, Description: "Returns a part of a stored run, if you may see all of its content.",
@@ -94,6 +96,7 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 	}
 	rows, known, last := &model.Table{Columns: runColumns}, &proofs{ids: map[string][]string{}}, ""
 	other := model.Argument{Name: "next", Value: model.String("")}
+	var withheld []string
 	for _, r := range slices.Backward(all[c.ID.String()]) {
 		if before := given.Text("before", ""); before != "" && r.ID >= before || function == functionDownload && r.ID != given.Text("id", "") {
 			continue
@@ -103,6 +106,12 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 			continue
 		} else if err != nil {
 			return nil, err
+		}
+		if s.isWithheld(packed) {
+			if !s.readsWithheld(who) {
+				continue
+			}
+			withheld = append(withheld, r.ID)
 		}
 		if known.ids[string(packed)] == nil {
 			if known.bytes += len(packed); known.bytes > maxSourcesBytes {
@@ -122,10 +131,14 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 		}
 		other = model.Argument{Name: "content", Value: model.Bytes(part)}
 	}
-	return s.filter(who, c.Path, function, []model.Argument{
+	results, err := s.filter(who, c.Path, function, []model.Argument{
 		{Name: resultRuns, Value: model.TableValue(rows)}, other,
 		{Name: resultSources, Value: known.table()}, {Name: resultOrigin, Value: model.String(c.Path.String())},
 	})
+	if err == nil && function == functionStored && len(withheld) > 0 {
+		results = append(results, model.Argument{Name: resultWithheld, Value: model.String(strings.Join(withheld, " "))})
+	}
+	return results, err
 }
 
 // filter leaves in an answer only the runs whose sources a principal may see at this node.

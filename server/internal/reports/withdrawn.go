@@ -3,57 +3,104 @@ package reports
 import (
 	"context"
 	"crypto/sha256"
-	"slices"
+	"encoding/hex"
+	"encoding/json"
 
+	"banyan/access"
+	"banyan/model"
 	"banyan/server/internal/withdrawal"
 )
 
-// EraseWithdrawn is the withdrawal.Store of stored runs. A document cannot be filtered, so a run is
-// deleted if any of its sources was withdrawn.
-func (s *Service) EraseWithdrawn(ctx context.Context, round *withdrawal.Round) error {
+// spaceWithheld has a hold for each list of sources that has withdrawn ones, by sourcesKey. Most runs
+// of a report have the same sources. The note is a withholders in JSON.
+const spaceWithheld = "report-withheld"
+
+// withholders says who withholds some of a run's sources, by the provider's ID and the mount point.
+type withholders map[string]withdrawal.Distance
+
+func sourcesKey(packed []byte) string {
+	sum := sha256.Sum256(packed)
+	return hex.EncodeToString(sum[:])
+}
+
+// isWithheld reports whether the runs with these sources hold data that a provider has withdrawn.
+func (s *Service) isWithheld(packed []byte) bool {
+	return s.withheld.Of(sourcesKey(packed)).Distance != 0
+}
+
+// readsWithheld reports whether a principal is an unconfined administrator of this node. A document
+// cannot be filtered, and a stored run is the node's own record, so it stays for them.
+func (s *Service) readsWithheld(who access.Principal) bool {
+	return who.Link == "" && s.cfg.Router.Decider().Covers(who, model.Everything, model.RightAdminister)
+}
+
+// FollowWithdrawals is the withdrawal.Store of stored runs. It deletes none, not even after a purge.
+func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round) error {
 	all, err := s.storedRuns(ctx, "")
 	if err != nil {
 		return err
 	}
-	withdrawn := map[[sha256.Size]byte]bool{} // most runs of a report have the same sources
+
+	holds := map[string]withdrawal.Hold{}
 	for report, runs := range all {
 		for _, r := range runs {
 			packed, _, err := s.cfg.Store.Record(ctx, spaceFiles, report+"/"+r.ID+"/sources")
 			if err != nil {
 				return err
 			}
-			sum := sha256.Sum256(packed)
-			if _, known := withdrawn[sum]; !known {
-				withdrawn[sum] = anyWithdrawn(ctx, round, packed)
+			key := sourcesKey(packed)
+			if _, judged := holds[key]; !judged {
+				holds[key] = judgeSources(ctx, round, packed, s.withheld.Of(key))
 			}
-			if !withdrawn[sum] {
-				continue
-			}
-			if err := s.deleteWithdrawn(ctx, report, r); err != nil {
-				return err
+			if holds[key].Distance != 0 && s.withheld.Of(key).Distance == 0 {
+				s.cfg.Log.Warn("only administrators can read a stored report, because it has data that is no longer exported to this node", "file", r.File)
 			}
 		}
 	}
-	return nil
+
+	for key := range s.withheld.All {
+		if _, inUse := holds[key]; !inUse {
+			holds[key] = withdrawal.Hold{}
+		}
+	}
+	return s.withheld.Update(ctx, s.cfg.Commits, holds)
 }
 
-func anyWithdrawn(ctx context.Context, round *withdrawal.Round, packed []byte) bool {
-	all, _ := unpackSources(packed) // nobody may see a run whose sources cannot be read
+// judgeSources returns the hold of some sources after a round. A provider's part of it ends once all
+// the sources below its mount are covered again.
+func judgeSources(ctx context.Context, round *withdrawal.Round, packed []byte, before withdrawal.Hold) withdrawal.Hold {
+	held := withholders{}
+	_ = json.Unmarshal([]byte(before.Note), &held) // it is empty if there is no hold
+
 	var entries []withdrawal.Entry
+	var mounts []string
+	all, _ := unpackSources(packed) // nobody may see a run whose sources cannot be read
 	for _, s := range all {
 		for _, path := range s.Paths {
-			if s.Kind != "" { // otherwise it was no context, but the place of a missing node
-				entries = append(entries, withdrawal.Entry{Path: path, Kind: s.Kind, Name: s.Name, Sort: s.Sort})
+			m := round.MountOf(path)
+			if m == nil || s.Kind == "" { // without a kind it was no context, but the place of a missing node
+				continue
 			}
+			mount := m.Peer().String() + " " + m.Path.String()
+			entries = append(entries, withdrawal.Entry{Path: path, Kind: s.Kind, Name: s.Name, Sort: s.Sort, Withheld: held[mount]})
+			mounts = append(mounts, mount)
 		}
 	}
-	return len(withdrawal.Among(ctx, round, entries, func(e withdrawal.Entry) withdrawal.Entry { return e })) > 0
-}
 
-func (s *Service) deleteWithdrawn(ctx context.Context, report string, r storedRun) error {
-	s.cfg.Log.Warn("deleting a stored report with data that is no longer exported to this node", "file", r.File)
-	return s.withShelf(ctx, func() error {
-		s.shelf.runs[report] = slices.DeleteFunc(s.shelf.runs[report], func(other storedRun) bool { return other.ID == r.ID })
-		return s.deleteRun(ctx, report, r)
-	})
+	judged := withholders{}
+	for i, v := range withdrawal.Judge(ctx, round, entries, func(e withdrawal.Entry) withdrawal.Entry { return e }) {
+		judged[mounts[i]] = max(judged[mounts[i]], v.After(entries[i].Withheld))
+	}
+	for mount, distance := range judged {
+		held[mount] = distance
+		if distance == 0 {
+			delete(held, mount)
+		}
+	}
+
+	if len(held) == 0 {
+		return withdrawal.Hold{}
+	}
+	note, _ := json.Marshal(held) // it has only texts and numbers
+	return withdrawal.Hold{Distance: 1, Note: string(note)}
 }

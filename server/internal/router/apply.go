@@ -3,6 +3,7 @@ package router
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"banyan/access"
 	"banyan/model"
@@ -41,7 +42,7 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 		q.Path = point
 		return r.forwardBatch(ctx, who, q)
 	case q.DryRun:
-		return Response{Mirrored: true}, nil
+		return Response{Mirrored: true, Warnings: b.warnings()}, nil
 	}
 	result, err := r.confirm(ctx, who, q, b.changes, nil)
 	if err != nil {
@@ -49,6 +50,17 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 	}
 	b.runDone()
 	return Response{Revision: result.Revision, Mirrored: true, Change: result.Change}, nil
+}
+
+// warnings says what a valid batch would take from other nodes.
+func (b *batch) warnings() []string {
+	isAboutLinks := func(e Edit) bool {
+		return controller.ExportsPath.Contains(e.Path) || controller.LinksPath.Contains(e.Path)
+	}
+	if b.base.WarnOfLinks == nil || b.who.Link != "" || !slices.ContainsFunc(b.q.Edits, isAboutLinks) {
+		return nil
+	}
+	return b.base.WarnOfLinks(b.who, b.staged)
 }
 
 // ownerOf checks that a batch's contexts are all local, or all below one mount point.

@@ -111,6 +111,8 @@ type Response struct {
 	ID model.ContextID
 	// Results of a call.
 	Results []model.Argument
+	// Warnings of a dry run say what other nodes would lose.
+	Warnings []string
 	// Mirrored means that this node's tree already shows the effect.
 	Mirrored bool
 	// Via lists the nodes that the request passed, the owner last. It is empty if this node is the

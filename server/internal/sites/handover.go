@@ -72,7 +72,7 @@ func (h *handover) run(ctx context.Context) error {
 	}
 	created, err := h.awaitNew(ctx)
 	if err == nil {
-		err = h.cfg.History.CatchUp(ctx)
+		err = h.catchUp(ctx)
 	}
 	if err == nil {
 		err = h.cfg.History.HandOver(ctx, h.old, &created, h.changesOf(h.meters))
@@ -92,6 +92,15 @@ func (h *handover) run(ctx context.Context) error {
 	carried := h.carry(ctx, false)
 	h.follow(ctx)
 	return h.cleanUp(ctx, carried)
+}
+
+// catchUp has the history copies fetch the old device's last samples, and notes if they could not.
+func (h *handover) catchUp(ctx context.Context) error {
+	late, err := h.cfg.History.CatchUp(ctx)
+	if lag := h.cfg.History.CopyLag(h.old[0].Path, late); lag != "" {
+		h.note(&h.old[0], references.Note{Outcome: references.Unknown, Detail: "its last samples may be only at its old node, because " + lag})
+	}
+	return err
 }
 
 func (h *handover) awaitNew(ctx context.Context) (tree.Context, error) {

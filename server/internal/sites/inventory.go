@@ -119,6 +119,7 @@ func (s *Service) addIncidents(list *inventory, who access.Principal, point mode
 // addHistory also plans to keep the site's meter changes with its history.
 func (s *Service) addHistory(ctx context.Context, list *inventory, found *site, point model.Path, deleteHistory bool) error {
 	copied, err := s.cfg.History.CopiedBelow(ctx, point)
+	exported := copied.Series - copied.Withheld
 	switch {
 	case err != nil:
 		return err
@@ -126,10 +127,14 @@ func (s *Service) addHistory(ctx context.Context, list *inventory, found *site, 
 		list.add(outcomeRemoved, "history", point, "there is no history copy here")
 	case deleteHistory:
 		list.add(outcomeRemoved, "history", point, "%d copied series", copied.Series)
+	case exported == 0: // all are withheld
 	case len(copied.Rules) == 0:
-		list.add(outcomeKept, "history", point, "%d series, unreadable until a history copy selects them", copied.Series)
+		list.add(outcomeKept, "history", point, "%d series, unreadable until a history copy selects them", exported)
 	default:
-		list.add(outcomeKept, "history", point, "%d series until %s, readable while %s selects them", copied.Series, timeText(time.UnixMilli(copied.Until)), copied.Rules[0])
+		list.add(outcomeKept, "history", point, "%d series until %s, readable while %s selects them", exported, timeText(time.UnixMilli(copied.Until)), copied.Rules[0])
+	}
+	if copied.Withheld > 0 && !deleteHistory {
+		list.add(outcomeKept, "history", point, "%d series that the site has withdrawn; they stay hidden until they expire", copied.Withheld)
 	}
 
 	if copied.Series > 0 && !deleteHistory {

@@ -45,12 +45,18 @@ func (s *Service) Retire(ctx context.Context, q *apiv1.RetireRequest) (*apiv1.Re
 		return nil, s.refused(ctx, opRetire, path, err)
 	}
 
+	late := false
 	if !q.GetDryRun() && !q.GetDeleteHistory() {
-		if err := s.cfg.History.CatchUp(ctx); err != nil {
+		if late, err = s.cfg.History.CatchUp(ctx); err != nil {
 			return nil, controller.About(err, opRetire, model.Address{Path: path})
 		}
 	}
 	items, err := s.inventory(ctx, who, found, q.GetDeleteHistory())
+	for _, point := range found.points {
+		if lag := s.cfg.History.CopyLag(point, late); lag != "" && !q.GetDeleteHistory() {
+			items.add(outcomeRemoved, "samples", point, "the last ones may be only on the site's own machine, because %s", lag)
+		}
+	}
 	if err == nil && !q.GetDryRun() {
 		err = s.retire(ctx, path, found, q.GetDeleteHistory())
 	}

@@ -7,6 +7,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/proto/linkv1"
 	"banyan/tree"
 )
 
@@ -28,7 +29,7 @@ func viewOf(t *testing.T, text string) view {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return view{model.MustPath(words[0]), selection}
+	return view{root: model.MustPath(words[0]), Selection: selection, hidesNames: len(e.Hide) > 0}
 }
 
 func TestOnlyWhatWasTakenBackIsWithdrawn(t *testing.T) {
@@ -56,14 +57,75 @@ func TestOnlyWhatWasTakenBackIsWithdrawn(t *testing.T) {
 		if c.livesAt != "" {
 			live.Apply([]tree.Put{{ID: id, Path: model.MustPath(c.livesAt), Schema: schema}}, nil)
 		}
-		var g granted
+		g := granted{self: id.Node}
 		if c.now != "" {
 			g.now = []view{viewOf(t, c.now)}
 		}
 		g.ever = append([]view{viewOf(t, c.before)}, g.now...)
 		got, _ := g.decide(live, Entry{Path: model.MustPath(c.stored), Context: id, Kind: "pump", Name: "flow", Sort: model.EntryVariable})
-		if (got == erase) != c.withdrawn {
+		if got.Withdrawn() != c.withdrawn || got.State == Purged {
 			t.Errorf("%s: %v", c.name, got)
 		}
+	}
+}
+
+// grantedAfter compiles the versions of an export, of which the last is current. "purge" marks those
+// before the one that it follows.
+func grantedAfter(t *testing.T, steps string) *granted {
+	g := &granted{self: model.NodeID{1}}
+	for step := range strings.SplitSeq(steps, ", ") {
+		if step == "purge" {
+			g.purged, g.sincePurge = true, g.now
+			continue
+		}
+		for i := range g.ever {
+			g.ever[i].replaced = true
+		}
+		g.now = []view{viewOf(t, step)}
+		g.ever, g.sincePurge = append(g.ever, g.now...), append(g.sincePurge, g.now...)
+	}
+	return g
+}
+
+func TestWhatReturnsAndWhatIsPurged(t *testing.T) {
+	for _, c := range []struct {
+		name, steps string
+		owner       byte
+		held        Distance
+		want        State
+	}{
+		{"corrected", "/ /**, / /b/**, / /**", 1, 1, Covered},
+		{"purged", "/ /**, / /b/**, purge", 1, 0, Purged},
+		{"withdrawn after the purge", "/ /**, / /devices/**, purge, / /b/**", 1, 0, Withheld},
+		{"exported again after the purge", "/ /**, / /b/**, purge, / /**", 1, 1, Covered},
+		{"and then withdrawn again", "/ /**, / /b/**, purge, / /**, / /b/**", 1, 0, Withheld},
+		{"a new link that covers it", "/ /**", 1, 1, Covered},
+		{"a new link that does not", "/ /b/**", 1, 1, Unchanged},
+		{"that link purged", "/ /b/**, purge", 1, 1, Purged},
+		{"that link purged, but it was never withdrawn", "/ /b/**, purge", 1, 0, Unchanged},
+		{"that link purged, but a site withdrew it", "/ /b/**, purge", 2, 2, Unchanged},
+		{"from the probe that this one replaced", "/ /**, / /b/**, purge", 2, 0, Unchanged},
+		{"corrected, while another name is hidden", "/ /** hide=x, / /b/** hide=x, / /** hide=x", 1, 1, Covered},
+
+		// A guess of a hidden name gets the same answer as any other name.
+		{"a hidden name", "/ /** hide=flow, purge", 1, 1, Unchanged},
+		{"another name", "/ /** hide=x, purge", 1, 1, Unchanged},
+		{"another name, after the export was widened", "/ /devices/** hide=x, / /** hide=x", 1, 1, Unchanged},
+	} {
+		id := model.ContextID{Node: model.NodeID{c.owner}, Epoch: model.Epoch{Ordinal: 1, Random: 1}, Number: 1}
+		removed := Entry{Path: model.MustPath("/devices/p"), Context: id, Kind: "pump", Name: "flow", Sort: model.EntryVariable, Withheld: c.held}
+		if got, _ := grantedAfter(t, c.steps).decide(tree.New(tree.Config{Now: time.Now, FirstChange: 1}), removed); got.State != c.want {
+			t.Errorf("%s: state %d, want %d", c.name, got.State, c.want)
+		}
+	}
+}
+
+func TestProviderOfRelease040NeitherPurgesNorReleases(t *testing.T) {
+	answer := &linkv1.WithdrawnResponse{Entries: []linkv1.Retention{linkv1.Retention_RETENTION_DELETE, linkv1.Retention_RETENTION_KEEP}}
+	if got := decodeVerdict(answer, 0, true); got != (Verdict{Withheld, 1}) {
+		t.Errorf("what it has withdrawn: %v", got)
+	}
+	if got := decodeVerdict(answer, 1, true).After(1); got != 1 {
+		t.Errorf("what it has not: withheld by %d", got)
 	}
 }

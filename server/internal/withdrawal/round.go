@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/proto/linkv1"
+	"banyan/peering"
 	"banyan/server/internal/links"
 	"banyan/tree"
 
@@ -21,8 +21,9 @@ const askedAtOnce = 32 // mounts
 type progress struct {
 	*links.Mount
 	// The state of the mount at its last round.
-	losses  uint64
-	revoked bool
+	losses     uint64
+	revocation State
+	notice     peering.Notice
 
 	due        time.Time              // of the next round, if that state stays
 	unanswered map[model.NodeID]Entry // one for each owner that could not be reached
@@ -66,14 +67,21 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 	_ = probes.Wait() // none fails
 	s.mounts = current
 
-	round := &Round{service: s, mounts: map[model.Path]*progress{}}
+	round, news := &Round{service: s, mounts: map[model.Path]*progress{}}, map[*links.Mount]int{}
 	for m, p := range current {
-		losses, revoked := m.Losses(), s.isRevoked(m)
-		if losses != p.losses || revoked != p.revoked || time.Now().After(p.due) {
-			*p = progress{Mount: m, losses: losses, revoked: revoked, due: time.Now().Add(recheckEvery), unanswered: map[model.NodeID]Entry{}}
-			round.mounts[m.Path] = p
+		next := progress{Mount: m, losses: m.Losses(), revocation: s.revocationOf(m), notice: m.Notice()}
+		if next.revocation != p.revocation { // this includes a new mount
+			news[m] = 0
+		} else if next.notice != p.notice {
+			news[m] = next.notice.Relays()
+		}
+
+		if _, isNews := news[m]; isNews || next.losses != p.losses || time.Now().After(p.due) {
+			next.due, next.unanswered = time.Now().Add(recheckEvery), map[model.NodeID]Entry{}
+			*p, round.mounts[m.Path] = next, p
 		}
 	}
+	s.passOn(ctx, news)
 	if len(round.mounts) == 0 {
 		return nil
 	}
@@ -97,51 +105,54 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 // probe makes a mount due once an owner that could not be reached answers.
 func (s *Service) probe(ctx context.Context, p *progress) {
 	answer, err := s.ask(ctx, p.Mount, slices.Collect(maps.Values(p.unanswered)), 0)
-	if err == nil && slices.ContainsFunc(answer.GetEntries(), func(r linkv1.Retention) bool { return r != undecided }) {
+	if err == nil && slices.ContainsFunc(answer.verdicts, func(v Verdict) bool { return v.State != Undecided }) {
 		p.due = time.Time{}
 	}
 }
 
-// Among returns the items that were withdrawn. It leaves out whatever is in doubt.
-func Among[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entry) (withdrawn []T) {
+// Judge returns a verdict for each item. It is Undecided for those outside the round's mounts.
+func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entry) []Verdict {
+	verdicts := make([]Verdict, len(items))
 	entries := map[*links.Mount][]Entry{}
 	indexes := map[*links.Mount][]int{}
 	for i, item := range items {
 		e := entryOf(item)
 		m := r.MountOf(e.Path)
-		if m == nil || isMirrored(r.service.cfg.Tree, &e) {
+		if m == nil {
 			continue
 		}
 		if e.Context.IsZero() {
 			e.Context = r.contextAt(e.Path)
 		}
-		if !e.Context.IsZero() || r.mounts[m.Path].revoked { // without an ID, a move can look like a withdrawal
+
+		isRevoked := r.mounts[m.Path].revocation != Unchanged
+		switch {
+		case isMirrored(r.service.cfg.Tree, &e):
+			verdicts[i].State = Covered
+		case e.Context.IsZero() && e.Withheld == 0 && !isRevoked: // without an ID, a move can look like a withdrawal
+			verdicts[i].State = Unchanged
+		default:
 			entries[m] = append(entries[m], e)
 			indexes[m] = append(indexes[m], i)
 		}
 	}
 
-	found := make([]bool, len(items))
 	var asking errgroup.Group
 	asking.SetLimit(askedAtOnce)
 	for m := range entries {
 		asking.Go(func() error {
 			p := r.mounts[m.Path]
-			for _, n := range r.service.withdrawnOf(ctx, p, entries[m]) {
-				found[indexes[m][n]] = true
-				p.due = time.Time{} // once more, for what was being stored meanwhile
+			for n, v := range r.service.judgeMount(ctx, p, entries[m]) {
+				verdicts[indexes[m][n]] = v
+				if v.Withdrawn() && entries[m][n].Withheld == 0 {
+					p.due = time.Time{} // once more, for what was being stored meanwhile
+				}
 			}
 			return nil
 		})
 	}
 	_ = asking.Wait() // none fails
-
-	for i, item := range items {
-		if found[i] {
-			withdrawn = append(withdrawn, item)
-		}
-	}
-	return withdrawn
+	return verdicts
 }
 
 // contextAt returns the context that is at a path or was there last, or zero.
@@ -152,17 +163,20 @@ func (r *Round) contextAt(path model.Path) model.ContextID {
 	return r.former[path]
 }
 
-// withdrawnOf returns the indexes of the withdrawn entries of one mount.
-func (s *Service) withdrawnOf(ctx context.Context, p *progress, entries []Entry) (withdrawn []int) {
+// judgeMount asks the provider of one mount.
+func (s *Service) judgeMount(ctx context.Context, p *progress, entries []Entry) []Verdict {
+	verdicts := make([]Verdict, len(entries))
+
 	// The first request is small, since its answer mostly settles all that the provider owns.
 	size, changed := 1, true
 	for next := 0; next < len(entries) && !p.failed; size = maxEntries {
 		var page []Entry
 		var indexes []int
 		for ; next < len(entries) && len(page) < size; next++ {
-			if changed || entries[next].Context.Node != p.Peer() {
-				page = append(page, entries[next])
-				indexes = append(indexes, next)
+			if e := entries[next]; changed || e.Context.Node != p.Peer() || e.Withheld != 0 {
+				page, indexes = append(page, e), append(indexes, next)
+			} else {
+				verdicts[next].State = Unchanged
 			}
 		}
 		if len(page) == 0 {
@@ -175,17 +189,24 @@ func (s *Service) withdrawnOf(ctx context.Context, p *progress, entries []Entry)
 			p.unanswered = map[model.NodeID]Entry{p.Peer(): {Path: p.Path}}
 			break
 		}
-		changed = answer.GetExportsChanged()
-		for n, retention := range answer.GetEntries() {
-			switch {
-			case retention == erase:
-				withdrawn = append(withdrawn, indexes[n])
-			case retention == undecided && len(p.unanswered) < maxEntries:
+		changed = answer.exportsChanged
+		for n, v := range answer.verdicts {
+			if v.State == Undecided && len(p.unanswered) < maxEntries {
 				p.unanswered[page[n].Context.Node] = page[n]
 			}
+			if v.State == Unchanged && s.isEventOfMirrored(&page[n]) {
+				v.State = Covered
+			}
+			verdicts[indexes[n]] = v
 		}
 	}
-	return withdrawn
+	return verdicts
+}
+
+// isEventOfMirrored reports whether an entry is an event of a context in the tree. Schemas do not list
+// events, so this is all that shows its return from a provider of an earlier release.
+func (s *Service) isEventOfMirrored(e *Entry) bool {
+	return e.Sort == model.EntryEvent && isMirrored(s.cfg.Tree, &Entry{Path: e.Path, Kind: e.Kind})
 }
 
 // isMirrored reports whether the tree has an entry at its path.

@@ -32,6 +32,9 @@
           <span>{run.period}</span>
           <span class="muted">{quantity(Number(run.bytes), 'B')}</span>
           {#if run.complete !== 'true'}<span class="toned" data-tone="warning">Incomplete</span>{/if}
+          {#if run.withheld === 'true'}
+            <span class="muted">Has data that a site has withdrawn, so only administrators can read it</span>
+          {/if}
         </div>
       {:else}
         <p class="run muted">None yet, or none whose content you may see. Each scheduled run is stored.</p>

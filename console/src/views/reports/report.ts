@@ -67,7 +67,8 @@ export async function storedRuns(path: string, signal: AbortSignal) {
   let before = '';
   do {
     const page = await ask(`${path}:stored`, { before }, signal);
-    runs.push(...records(page.runs));
+    const withheld = typeof page.withheld === 'string' ? page.withheld.split(' ') : [];
+    runs.push(...records(page.runs).map((run) => ({ ...run, withheld: String(withheld.includes(run.id ?? '')) })));
     before = typeof page.next === 'string' ? page.next : '';
   } while (before);
   return runs;

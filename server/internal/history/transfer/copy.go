@@ -45,6 +45,9 @@ func (c *copier) begin(ctx context.Context, series []*followed) (err error) {
 		if s.continued = s.tail.Time != 0; s.continued && (!c.again || s.tail.Time < s.from) {
 			s.from = s.tail.Time + 1
 		}
+		if s.continued && c.contexts != nil { // the job has run without it
+			s.returning = returned
+		}
 	}
 	return nil
 }

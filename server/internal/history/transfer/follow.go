@@ -109,6 +109,8 @@ type source struct {
 	asked    ChangesQuery // what the next pass asks
 	tells    bool         // the owner and all nodes on the way say what has changed
 
+	replayUntil int64 // revisions up to this number are listed again only for series that have returned
+
 	passing   bool
 	began     time.Time
 	queue     []*followed  // what the pass has yet to read
@@ -127,7 +129,8 @@ type Progress struct {
 	More bool // its time was up, and the next round should follow at once
 	// Incomplete says why some series are not transferred; empty if all are.
 	Incomplete string
-	Series     int // that are selected
+	Missing    []string // the names of the owners that did not answer
+	Series     int      // that are selected
 	// LeftOut counts the variables that a limit keeps out, here or at their owner.
 	LeftOut int
 	// Complete is the time before which everything has been transferred; zero if there is none.
@@ -191,6 +194,10 @@ func (f *Job) progress(began time.Time) Progress {
 				}
 			}
 		}
+	}
+	for text := range f.missing {
+		name, _, _ := strings.Cut(text, " (")
+		p.Missing = append(p.Missing, name)
 	}
 	var reasons []string
 	if names := slices.Sorted(maps.Keys(f.missing)); len(names) > 0 {

@@ -41,6 +41,7 @@ type followed struct {
 	continued  bool // the sink has its past before from
 	ended      bool // its last sample is no longer valid
 	unrecorded bool // a limit of its owner keeps it out of history
+	returning  returning
 }
 
 func (s *followed) variable() *model.Variable { return &s.context.Schema.Variables[s.index] }

@@ -32,6 +32,7 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	if src.asked.Revision == 0 && !src.tells && src.continued() {
 		src.asked.Revision = 1 // it was read before its owner listed revisions
 	}
+	src.replayForReturned()
 	changed, failure := f.changesOf(ctx, src)
 	if failure != "" {
 		return failure
@@ -127,7 +128,7 @@ func (f *Job) note(src *source, changed *Changes) {
 	src.asked.Revision = changed.Revision
 	for _, r := range changed.Revisions {
 		s := own[r.At.Path].named(r.At.Name, 0)
-		if s == nil {
+		if s == nil || src.hasSeen(s, &r) {
 			continue
 		}
 		_, replaces := f.sink.(*copier) // others can only withdraw a sample, and send another
