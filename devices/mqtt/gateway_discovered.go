@@ -131,6 +131,12 @@ func (d *discovered) convert() (result outcome) {
 		}
 		u := devices.Update{Variable: at}
 		if u.Value, u.Quality = f.as(d.variables[at].Type); u.Quality == qualityUnreadable {
+			if number, is := mapping.Padded(d.to, string(f.text)); is {
+				f.value = asFloat(model.Int64(number), string(f.text))
+				u.Value, u.Quality = f.as(d.variables[at].Type)
+			}
+		}
+		if u.Quality == qualityUnreadable {
 			result = max(result, refused)
 		}
 		d.batch = append(d.batch, u)

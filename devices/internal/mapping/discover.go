@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -172,6 +173,12 @@ func (g *group) read(b *batch, fields []Field, valid time.Duration) (problem err
 		}
 		variable := &g.schema.Variables[i]
 		value, quality := f.as(variable.Type)
+		if quality == Unreadable {
+			if number, is := Padded(b.to, f.Text); is {
+				f.Value = model.Int64(number)
+				value, quality = f.as(variable.Type)
+			}
+		}
 		if quality == Unreadable && problem == nil {
 			problem = model.Errorf(model.KindInvalid, "%.80q was a %s and is now %.80q; call forget to change its type", f.name(), variable.Type, f.Text)
 		}
@@ -191,6 +198,12 @@ func (g *group) read(b *batch, fields []Field, valid time.Duration) (problem err
 		}
 	}
 	return problem
+}
+
+// Padded returns the number that a text with leading zeros stands for, if the publisher reads it as one.
+func Padded(to devices.Publisher, text string) (number int64, is bool) {
+	number, err := strconv.ParseInt(text, 10, 64)
+	return number, err == nil && text[0] == '0' && devices.ReadsPadding(to)
 }
 
 // as gives a field the type of its variable.

@@ -39,6 +39,7 @@ type Hub struct {
 	router   *router.Router
 	profiles *profiles.Registry
 	values   *store.Checkpoint
+	origin   controller.Origin
 
 	options     devices.Config // of Manager
 	profilesIn  func(controller.View) *profiles.Registry
@@ -87,7 +88,7 @@ func New(cfg Config) (*Hub, error) {
 	h := &Hub{
 		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
-		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
+		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{}, origin: cfg.Origin,
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		sinks: map[model.ContextID]*contextSink{}, pendingByParent: map[model.ContextID]*pendingChildren{}, schemas: map[*model.Schema]*model.Schema{},
 		scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},

@@ -319,6 +319,9 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 	return encoded, nil
 }
 
+// ReadsPadding keeps the readings that release 0.3.0 took from the senders of a node.
+func (p *contextSink) ReadsPadding() bool { return p.hub.origin == controller.Origin030 }
+
 // StoredChildren lists the contexts directly below this one. A context that is still pending has
 // none.
 func (p *contextSink) StoredChildren() []devices.StoredChild {
