@@ -34,7 +34,8 @@ type Decision struct {
 	Has       model.Right // the right that the principal has
 	Need      model.Right // the required right, which may be higher than Question.Need
 
-	Restricted bool // Has is what the request's restriction leaves
+	Restricted bool     // Has is what the request's restriction leaves
+	Withheld   Withheld // what the action needs and Export withholds
 }
 
 // Explain describes the decision for the audit log and for users who may see the entity. For
@@ -52,6 +53,9 @@ func (d Decision) Explain() string {
 func (d Decision) reason() string {
 	if d.Restricted && d.Cause <= CauseGrant {
 		return ", with the rights that " + d.Neighbour + " passed on" + d.compared(d.Person.String())
+	}
+	if d.isWithheld() {
+		return fmt.Sprintf(", export %s: its setting %s is false", d.Export, d.Withheld.Setting())
 	}
 	switch d.Cause {
 	case CauseUnknown:
@@ -91,7 +95,7 @@ func (d Decision) Code() (code model.ErrorCode, subject string) {
 		return model.CodeUnknownCaller, ""
 	case d.Cause == CauseNobody:
 		return model.CodeNoUser, ""
-	case d.Cause == CauseLocal, d.Cause == CauseProtected:
+	case d.Cause == CauseLocal, d.Cause == CauseProtected, d.isWithheld():
 		return model.CodeLocalOnly, ""
 	case d.Cause == CauseUndeclared:
 		return model.CodeUndeclared, ""
@@ -108,6 +112,8 @@ func (d Decision) Code() (code model.ErrorCode, subject string) {
 	}
 	return model.CodeRule, ""
 }
+
+func (d Decision) isWithheld() bool { return !d.Allowed && d.Cause == CauseGrant && d.Withheld != 0 }
 
 func (d Decision) compared(who string) string {
 	if d.Allowed {

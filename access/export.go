@@ -23,6 +23,8 @@ type Export struct {
 	// Related adds the alerts, checks, overrides and maintenance windows that are about what Paths
 	// matches.
 	Related bool `json:"related,omitempty"`
+	// Withheld is not granted, even if the other fields cover it.
+	Withheld Withheld `json:"-"`
 }
 
 // Hidden names a setting, variable, function or event to omit from contexts of one kind, or of

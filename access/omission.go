@@ -8,14 +8,15 @@ type Omission string
 
 // Reasons for omitting a context, or an entry of a selected context.
 const (
-	OmittedPath    Omission = "no pattern of the export selects it"
-	OmittedSubject Omission = "it is about something that is not exported"
-	OmittedKind    Omission = "its kind is not among the exported kinds"
-	OmittedExcept  Omission = "contexts of its kind are left out"
-	OmittedPeople  Omission = "users and roles are not exported"
-	OmittedSort    Omission = "the export omits all entries of this type"
-	OmittedSecret  Omission = "secrets are not shown"
-	OmittedName    Omission = "it is hidden by name"
+	OmittedPath      Omission = "no pattern of the export selects it"
+	OmittedSubject   Omission = "it is about something that is not exported"
+	OmittedKind      Omission = "its kind is not among the exported kinds"
+	OmittedExcept    Omission = "contexts of its kind are left out"
+	OmittedPeople    Omission = "users and roles are not exported"
+	OmittedIncidents Omission = "incidents are not exported while allow_incidents is false"
+	OmittedSort      Omission = "the export omits all entries of this type"
+	OmittedSecret    Omission = "secrets are not shown"
+	OmittedName      Omission = "it is hidden by name"
 )
 
 // Omits returns the reason why the context with this path and kind is not selected, or "" if it is.
@@ -55,6 +56,8 @@ func (p *part) omitsKind(path model.Path, kind string) Omission {
 		return OmittedExcept
 	case p.people != nil && p.people.contains(path, kind):
 		return OmittedPeople
+	case p.withholdsIncident(path, kind):
+		return OmittedIncidents
 	}
 	return ""
 }

@@ -76,6 +76,9 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	if !p.whole { // releases up to 0.3.0 selected other contexts, so their consumers must compare
 		p.key += " related=" + strconv.FormatBool(e.Related)
 	}
+	if e.Withheld&WithheldIncidents != 0 {
+		p.key += " without incidents"
+	}
 	return &Selection{name: e.Name, right: e.Right, parts: []*part{p}, key: hash(p.key)}, nil
 }
 
@@ -181,8 +184,8 @@ func (s *Selection) LeastEvent() model.Severity {
 	return least
 }
 
-// ShowsAllEvents reports whether all events are exported, except possibly those of users and roles.
-// If so, no other export of the same tree adds any.
+// ShowsAllEvents reports whether all events are exported, except possibly those of users, roles and
+// withheld incidents. If so, no other export of the same tree adds any.
 func (s *Selection) ShowsAllEvents() bool {
 	for _, p := range s.parts {
 		if len(p.kinds)+len(p.except)+len(p.hidden) > 0 || p.without[model.EntryUnknown] || p.events > model.SeverityDebug {
@@ -225,6 +228,9 @@ func (s *Selection) rightOn(e *Entity) model.Right {
 	}
 	if e.Severity != 0 && e.Severity < s.LeastEvent() {
 		return model.RightNone
+	}
+	if s.withheldAction(e) != 0 {
+		return model.RightView
 	}
 	if e.Subject == nil {
 		return s.right

@@ -15,7 +15,12 @@ import (
 // hasOtherSchema reports whether a context is of a kind that this version knows, with another schema than that kind has.
 func (n *Node) hasOtherSchema(c *tree.Context) bool {
 	_, known := n.kinds[c.Schema.Kind]
-	return known && c.Schema.Hash != n.kinds[kindNow(c)].Schema.Hash
+	return known && c.Schema.Hash != n.schemaNow(c).Hash
+}
+
+// schemaNow returns the schema that an own context of a known kind has in this version.
+func (n *Node) schemaNow(c *tree.Context) *model.Schema {
+	return n.kinds[kindNow(c)].SchemaAfter(c.Schema, n.origin)
 }
 
 // kindNow returns the kind that an own context has in this version. A built-in folder of an earlier
@@ -47,10 +52,9 @@ func (n *Node) missingPlaces() []store.Change {
 func (n *Node) upgrade(ctx context.Context) error {
 	secretsSet := sync.OnceValues(func() (map[model.ContextID][]string, error) { return n.store.SecretsSet(context.WithoutCancel(ctx)) })
 	changes := n.missingPlaces()
-	put := map[string]bool{}
+	put := map[model.SchemaHash]bool{}
 	for _, c := range controller.OwnWhere(n.tree, n.hasOtherSchema) {
-		now := kindNow(&c)
-		schema := n.kinds[now].Schema
+		schema := n.schemaNow(&c)
 		if n.devices.Fits(&c, schema) || models.Fits(&c, schema) {
 			continue
 		}
@@ -61,12 +65,12 @@ func (n *Node) upgrade(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !put[now] {
+		if !put[schema.Hash] {
 			changes = append(changes, store.PutSchema{Schema: schema})
-			put[now] = true
+			put[schema.Hash] = true
 		}
 		changes = append(changes, store.Rebind{Target: controller.Target(&c), Schema: schema.Hash})
-		if one := c.SettingNamed(controller.SettingLink); now == controller.KindExport && one.Text() != "" {
+		if one := c.SettingNamed(controller.SettingLink); schema.Kind == controller.KindExport && one.Text() != "" {
 			changes = append(changes, store.Set{Target: controller.Target(&c), Settings: []store.Setting{{Name: controller.SettingLinks, Value: one}}})
 		}
 	}

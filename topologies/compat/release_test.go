@@ -75,6 +75,9 @@ func (v version) has(t *testing.T, command string) bool {
 	return strings.Contains("\n"+listed, "\n"+command+"\t")
 }
 
+// predates040 reports whether a release is 0.3.0 or an earlier one.
+func (v version) predates040(t *testing.T) bool { return !v.has(t, "incidents") }
+
 // surface is a set of facts that programs may rely on, such as "banyan get --json".
 type surface map[string]bool
 

@@ -109,6 +109,9 @@ type Module struct {
 type Declaration struct {
 	Schema model.Schema
 	Kind   Kind
+	// Defaults030 has other defaults, by setting, for the contexts that a node already had when it was
+	// upgraded from 0.3.0 or earlier. With them such a context behaves as it did.
+	Defaults030 map[string]model.Value
 }
 
 // Root is an ordinary top-level folder that the node creates at start where the path is free.

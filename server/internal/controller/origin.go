@@ -2,9 +2,7 @@ package controller
 
 import (
 	"context"
-	"slices"
 
-	"banyan/model"
 	"banyan/store"
 )
 
@@ -45,7 +43,7 @@ func ReadOrigin(ctx context.Context, s *store.Store) (Origin, error) {
 		if own[i].Path != SystemPath {
 			continue
 		}
-		if slices.ContainsFunc(own[i].Schema.Variables, func(v model.Variable) bool { return v.Name == variableSince040 }) {
+		if own[i].Schema.VariableIndex(variableSince040) >= 0 {
 			return Origin040, nil
 		}
 		return Origin030, nil

@@ -93,7 +93,10 @@ func (f *Federation) Module() controller.Module {
 		Kinds: []controller.Declaration{
 			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true, uptake.FunctionName: true}}},
 			{Schema: linkSchema, Kind: controller.Kind{Controller: linkController{f}, Folder: controller.LinksPath, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
-			{Schema: ExportSchema, Kind: controller.Kind{Controller: exportController{f}, Folder: controller.ExportsPath, Shows: map[string]bool{links.FunctionPreview: true}}},
+			{
+				Schema: ExportSchema, Defaults030: links.NoConsent(),
+				Kind: controller.Kind{Controller: exportController{f}, Folder: controller.ExportsPath, Shows: map[string]bool{links.FunctionPreview: true}},
+			},
 			{Schema: mountSchema, Kind: controller.Kind{Controller: mountController{f}, Folder: controller.MountsPath}},
 		},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
@@ -101,6 +104,7 @@ func (f *Federation) Module() controller.Module {
 			f.Transitions.Observe(changed, removed)
 			f.Observe(changed, removed)
 		},
+		Checks:  f.ReviewConsents,
 		Start:   f.uptake.ForgetRemoved,
 		Tasks:   []controller.Task{{Name: "links", Run: f.Run}, {Name: "demand for transitions", Run: f.Transitions.Run}},
 		Metrics: []prometheus.Collector{&linkMetrics{f}},

@@ -113,7 +113,7 @@ var ExportSchema = model.Schema{
 		{Name: links.SettingExceptKinds, Type: model.TypeString, Right: model.RightAdminister, Description: "Do not export contexts of these kinds."},
 		{Name: links.SettingSecrets, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether the other node can see that secret settings exist, and write them. It can never read them."},
 		{Name: links.SettingPeople, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether users and roles are exported."},
-	}, links.EntitySettings),
+	}, links.EntitySettings, links.ConsentSettings()),
 	Functions: []model.Function{links.PreviewFunction},
 }
 

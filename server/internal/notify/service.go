@@ -77,7 +77,10 @@ func (s *Service) Module() controller.Module {
 			{Schema: pagerduty.Extend(webhookSchema), Kind: channel}, {Schema: emailSchema, Kind: channel}, {Schema: alertmanagerSchema, Kind: channel},
 			{Schema: xmppSchema, Kind: channel},
 			{Schema: heartbeatSchema, Kind: controller.Kind{Controller: heartbeats{service: s}, Folder: channelsPath}},
-			{Schema: routeSchema, Kind: controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: authors.Implied, Shows: map[string]bool{functionCheck: true, functionTest: true}}},
+			{
+				Schema: routeSchema, Defaults030: map[string]model.Value{settingGather: model.Duration(0)},
+				Kind: controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: authors.Implied, Shows: map[string]bool{functionCheck: true, functionTest: true}},
+			},
 		},
 		Roots:   []controller.Root{{Path: channelsPath, Label: "Channels"}, {Path: routesPath, Label: "Routes"}},
 		Observe: s.observe,
