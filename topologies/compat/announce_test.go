@@ -19,7 +19,11 @@ func TestReleasedSiteAndAnAnnouncedAddress(t *testing.T) {
 		hq.await(`(?m)^site +false +too-old `, "links", "announce")
 		return
 	}
-	hq.await(`(?m)^site +true +learned +it runs 0.3.0 or earlier`, "links", "announce")
+	learned := `(?m)^site +true +learned`
+	if release.predates040(t) {
+		learned += ` +it runs 0.3.0 or earlier`
+	}
+	hq.await(learned, "links", "announce")
 
 	site.stop()
 	hq.stop()

@@ -11,7 +11,7 @@ import (
 )
 
 // TestBrokerDuringAnUpgrade moves the leadership between versions. Sessions survive between upgraded
-// members. What was stored before a member of the release has led is out of date, and is not served.
+// members. What was stored before a member of 0.3.0 has led is out of date, and is not served.
 func TestBrokerDuringAnUpgrade(t *testing.T) {
 	release, current := versions(t)
 	if !release.has(t, "cluster") {
@@ -59,6 +59,10 @@ func TestBrokerDuringAnUpgrade(t *testing.T) {
 	mosquitto("pub", "-t valve -m closed -r")
 	c.lead(c.members[1])
 	mosquitto("pub", "-t meter -m new -r")
+	if !release.predates040(t) {
+		expectFirst("late", "queued")
+		return
+	}
 	expectFirst("late", "new")
 	c.await("older release may have led", "events", "--name", "messages_dropped", "--json")
 }

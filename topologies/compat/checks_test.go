@@ -16,6 +16,10 @@ func TestNewChecksOfAnUpgradedNode(t *testing.T) {
 	}
 
 	n.await(`^true `, "get", "/checks:notify")
+	if !release.predates040(t) {
+		n.await(`^true `, "get", "/checks:notify_new") // it has had these checks
+		return
+	}
 	n.await(`^false `, "get", "/checks:notify_new")
 	n.await(`banyan set /checks:notify_new true`, "doctor")
 	n.cli("set", "/checks:notify_new", "true")

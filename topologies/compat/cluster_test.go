@@ -62,7 +62,7 @@ func TestRollingUpgrade(t *testing.T) {
 			c.await(regexp.QuoteMeta(sample), "history", pump+":polls", "--json")
 		}
 	}
-	if release.has(t, "checks") { // stored only now, since the release could not have led with it
+	if release.has(t, "checks") && release.predates040(t) { // stored only now, since the release could not have led with it
 		c.await(`^false `, "get", "/checks:notify_new")
 	}
 	c.cli("audit", "verify")

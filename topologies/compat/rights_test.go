@@ -38,6 +38,12 @@ func TestConfinedUsersGainNothingFromARelease(t *testing.T) {
 				}
 			}
 
+			if !release.predates040(t) { // it applies the user's rules, so nothing has to be refused
+				if err := as("part", "create "+far+"/alerts/part"+definition); err != nil {
+					t.Error(err)
+				}
+				return
+			}
 			for _, command := range []string{
 				"create " + far + "/alerts/part" + definition, "create " + far + "/alerts/part --until 1m" + definition,
 				"create " + far + "/dashboards/m model formulas=x=1", "create " + far + "/alerts/w maintenance paths=/** at=02:00 duration=1h",
