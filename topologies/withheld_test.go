@@ -148,6 +148,28 @@ func TestHeavyReturnedCopyFollowsItsOwnersDeletions(t *testing.T) {
 	})
 }
 
+func TestHeavyReportFollowsItsSourcesThroughMoves(t *testing.T) {
+	t.Parallel()
+	withCopies(t, []string{"pump", "vault"}, func(n *alertNetwork) {
+		n.create("hq", "/reports/monthly", "availability-report")
+		n.invoke("hq", "/reports/monthly", "store")
+		n.move("hq", "/north", "/regions/north", false)
+		n.move("north", "/berlin", "/sites/berlin", false)
+		n.move("berlin", "/devices/vault", "/devices/safe", false)
+		time.Sleep(time.Minute)
+		n.restart("hq")
+		time.Sleep(time.Minute)
+		n.same("after the moves", n.hasRun("viewer@hq", "monthly"), true)
+
+		n.exportFromBerlin("/devices,/devices/pump/**")
+		n.restart("hq")
+		time.Sleep(time.Minute)
+		n.same("while a source is withdrawn", n.hasRun("viewer@hq", "monthly"), false)
+		n.exportFromBerlin("/devices/**")
+		n.same("once it is back", n.hasRun("viewer@hq", "monthly"), true)
+	})
+}
+
 func TestNarrowingIsAnnounced(t *testing.T) {
 	t.Parallel()
 	inNetworkOf(t, withdrawalTiers, func(n *alertNetwork) {

@@ -20,6 +20,8 @@ type edition struct {
 	mail    mailText
 	sources []byte // packed; nil if there are too many
 	content []byte
+
+	whereabouts whereabouts
 }
 
 type mailText struct {
@@ -48,8 +50,9 @@ func (s *Service) makeEdition(ctx context.Context, who access.Principal, c *tree
 			Kind: model.KindOf(err), Detail: fmt.Sprintf("the report could not be made (%s)", model.KindOf(err)), Remedy: "`banyan report " + c.Path.String() + "` shows why",
 		}
 	}
-	if packed, fits := r.sources().pack(); fits {
-		e.sources = packed
+	all := r.sources()
+	if packed, fits := all.pack(); fits {
+		e.sources, e.whereabouts = packed, s.whereaboutsOf(all)
 	}
 	e.content, e.Bytes, e.mail = content, len(content), mailOf(r.doc)
 	e.Period, e.File, e.Problems = r.doc.Subtitle, fileName(c.Path.Base(), r.doc, e.Format), len(r.doc.Problems())

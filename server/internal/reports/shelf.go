@@ -114,6 +114,7 @@ func (s *Service) keep(ctx context.Context, c *tree.Context, e *edition) error {
 		store.PutRecord{Space: spaceRuns, Key: key, Value: described},
 		store.PutRecord{Space: spaceFiles, Key: key + "/sources", Value: e.sources}, store.PutRecord{Space: spaceFiles, Key: key + "/mail", Value: mail},
 	}
+	changes = append(changes, e.whereabouts.put(sourcesKey(e.sources))...)
 	for i, part := range slices.Collect(slices.Chunk(e.content, partBytes)) {
 		changes = append(changes, store.PutRecord{Space: spaceFiles, Key: fmt.Sprint(key, "/", i), Value: part})
 	}

@@ -1,10 +1,13 @@
 package reports
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"maps"
+	"slices"
 
 	"banyan/access"
 	"banyan/model"
@@ -15,7 +18,7 @@ import (
 // of a report have the same sources. The note is a withholders in JSON.
 const spaceWithheld = "report-withheld"
 
-// withholders says who withholds some of a run's sources, by the provider's ID and the mount point.
+// withholders says who withholds some of a run's sources, by the provider's ID and the export's name.
 type withholders map[string]withdrawal.Distance
 
 func sourcesKey(packed []byte) string {
@@ -42,6 +45,7 @@ func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round
 	}
 
 	holds := map[string]withdrawal.Hold{}
+	var notFollowed error
 	for report, runs := range all {
 		for _, r := range runs {
 			packed, _, err := s.cfg.Store.Record(ctx, spaceFiles, report+"/"+r.ID+"/sources")
@@ -50,7 +54,10 @@ func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round
 			}
 			key := sourcesKey(packed)
 			if _, judged := holds[key]; !judged {
-				holds[key] = judgeSources(ctx, round, packed, s.withheld.Of(key))
+				sources, _ := unpackSources(packed) // nobody may see a run whose sources cannot be read
+				places, err := s.followSources(ctx, round, key, sources)
+				notFollowed = cmp.Or(notFollowed, err)
+				holds[key] = judgeSources(ctx, round, sources, places, s.withheld.Of(key))
 			}
 			if holds[key].Distance != 0 && s.withheld.Of(key).Distance == 0 {
 				s.cfg.Log.Warn("only administrators can read a stored report, because it has data that is no longer exported to this node", "file", r.File)
@@ -63,26 +70,44 @@ func (s *Service) FollowWithdrawals(ctx context.Context, round *withdrawal.Round
 			holds[key] = withdrawal.Hold{}
 		}
 	}
-	return s.withheld.Update(ctx, s.cfg.Commits, holds)
+	if err := s.withheld.Update(ctx, s.cfg.Commits, holds); err != nil {
+		return err
+	}
+	if notFollowed != nil {
+		return notFollowed
+	}
+	return s.withShelf(ctx, func() error {
+		if !maps.EqualFunc(all, s.shelf.runs, sameRuns) {
+			return nil // a run has just been stored, and may need whereabouts that none of the others does
+		}
+		return s.dropWhereabouts(ctx, func(key string) bool {
+			_, inUse := holds[key]
+			return inUse
+		})
+	})
+}
+
+func sameRuns(a, b []storedRun) bool {
+	return slices.EqualFunc(a, b, func(x, y storedRun) bool { return x.ID == y.ID })
 }
 
 // judgeSources returns the hold of some sources after a round. A provider's part of it ends once all
 // the sources below its mount are covered again.
-func judgeSources(ctx context.Context, round *withdrawal.Round, packed []byte, before withdrawal.Hold) withdrawal.Hold {
+func judgeSources(ctx context.Context, round *withdrawal.Round, all sources, places whereabouts, before withdrawal.Hold) withdrawal.Hold {
 	held := withholders{}
 	_ = json.Unmarshal([]byte(before.Note), &held) // it is empty if there is no hold
 
 	var entries []withdrawal.Entry
 	var mounts []string
-	all, _ := unpackSources(packed) // nobody may see a run whose sources cannot be read
 	for _, s := range all {
 		for _, path := range s.Paths {
-			m := round.MountOf(path)
+			at := cmp.Or(places[path], place{Path: path})
+			m := round.MountOf(at.Path)
 			if m == nil || s.Kind == "" { // without a kind it was no context, but the place of a missing node
 				continue
 			}
-			mount := m.Peer().String() + " " + m.Path.String()
-			entries = append(entries, withdrawal.Entry{Path: path, Kind: s.Kind, Name: s.Name, Sort: s.Sort, Withheld: held[mount]})
+			mount := m.Peer().String() + " " + m.Export
+			entries = append(entries, withdrawal.Entry{Path: at.Path, Context: at.ID, Kind: s.Kind, Name: s.Name, Sort: s.Sort, Withheld: held[mount]})
 			mounts = append(mounts, mount)
 		}
 	}

@@ -1,6 +1,7 @@
 package withdrawal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -36,6 +37,7 @@ type Round struct {
 	mounts  map[model.Path]*progress
 	stones  []tree.Tombstone               // below the mounts, when the round began
 	former  map[model.Path]model.ContextID // the latest of them at each path
+	lastAt  map[model.ContextID]model.Path // the path of the latest of them with each ID
 }
 
 // Paths returns the mount points.
@@ -88,8 +90,9 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 
 	round.stones = s.cfg.Tree.Tombstones(func(path model.Path) bool { return round.MountOf(path) != nil })
 	round.former = make(map[model.Path]model.ContextID, len(round.stones))
-	for i := range round.stones {
-		round.former[round.stones[i].Path] = round.stones[i].ID
+	round.lastAt = make(map[model.ContextID]model.Path, len(round.stones))
+	for _, stone := range round.stones {
+		round.former[stone.Path], round.lastAt[stone.ID] = stone.ID, stone.Path
 	}
 	for _, store := range s.stores {
 		err = errors.Join(err, store(ctx, round))
@@ -153,6 +156,24 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 	}
 	_ = asking.Wait() // none fails
 	return verdicts
+}
+
+// Locate follows a context that was last seen at a path, through moves of its own and of its site. If
+// the ID is zero or has gone without a trace, it takes whatever is or was below a mount at that path.
+func (r *Round) Locate(path model.Path, id model.ContextID) (model.Path, model.ContextID) {
+	paths := r.service.cfg.Tree.ByID(id)
+	last, hasStone := r.lastAt[id]
+	switch {
+	case slices.Contains(paths, path):
+		return path, id
+	case len(paths) > 0:
+		return paths[0], id
+	case hasStone:
+		return last, id
+	case r.MountOf(path) != nil:
+		return path, cmp.Or(r.contextAt(path), id)
+	}
+	return path, id
 }
 
 // contextAt returns the context that is at a path or was there last, or zero.
