@@ -144,7 +144,8 @@ func (d *Decider) Decide(q Question) Decision {
 }
 
 // DecidesByName reports whether the right to view may differ between the variables of one context.
-// Only exports hide single variables. For anybody else, a listing need ask only once for a context.
+// Only exports hide single variables, other than those for which IsSummary holds. For anybody else, a
+// listing need ask only once for a context.
 func (*Decider) DecidesByName(who Principal) bool { return who.Link != "" }
 
 // declared reports whether need is a valid right. A schema entry that declares no right is denied

@@ -63,6 +63,11 @@ func (r *policyRule) limitsToView(later *policyRule, subject model.Path) bool {
 // MatchEntity is Match for an entity that may have a subject. A rule for the subject counts unless
 // a rule for the entity's own path comes before it.
 func (p *Policy) MatchEntity(e *Entity) (right model.Right, rule int) {
+	if e.isSummary() {
+		if v := p.rules.onWhole(e.summarized()); v.right == model.RightNone {
+			return v.right, v.rule
+		}
+	}
 	if e.Subject == nil || e.Subject.Kind == KindAlert {
 		return p.Match(e.Path)
 	}
@@ -87,6 +92,8 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 		return own
 	case s.Kind == KindRule:
 		return rules.onFinding(s, own)
+	case s.whole:
+		return rules.onWhole(s.Patterns)
 	case s.every:
 		return rules.onEveryAlert(e)
 	case s.Kind == KindOpenAlert:
@@ -113,7 +120,7 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 	s := e.Subject
 	for _, path := range s.Named {
-		if r := rules.at(textOf(path)); r.denies() || max(r.right, own.right) == model.RightNone {
+		if r := rules.atNamed(path); r.denies() || max(r.right, own.right) == model.RightNone {
 			return verdict{rule: r.number}
 		}
 	}
@@ -165,7 +172,7 @@ func (rules ruleList) onFinding(s *Subject, own verdict) verdict {
 		return verdict{min(r.right, own.right), r.number}
 	}
 	for _, path := range s.Named {
-		if r := rules.at(textOf(path)); r.right == model.RightNone {
+		if r := rules.atNamed(path); r.right == model.RightNone {
 			return verdict{rule: r.number}
 		}
 	}

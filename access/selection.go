@@ -79,6 +79,9 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	if e.Withheld&WithheldIncidents != 0 {
 		p.key += " without incidents"
 	}
+	if !p.whole || p.mayOmitParts() { // those up to 0.4.0 sent summaries, and whole records of alerts
+		p.key += " masked"
+	}
 	return &Selection{name: e.Name, right: e.Right, parts: []*part{p}, key: hash(p.key)}, nil
 }
 
@@ -224,6 +227,9 @@ func (s *Selection) And(other *Selection) *Selection {
 // rightOn returns the right granted on an entity, or RightNone if it is not selected.
 func (s *Selection) rightOn(e *Entity) model.Right {
 	if !s.SelectsEntity(e) || e.Name != "" && s.HidesEntity(e.Kind, e.Sort, e.Name, e.Secret) {
+		return model.RightNone
+	}
+	if e.isSummary() && s.hidesSummaries(e) {
 		return model.RightNone
 	}
 	if e.Severity != 0 && e.Severity < s.LeastEvent() {

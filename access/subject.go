@@ -38,16 +38,19 @@ type Subject struct {
 	// Patterns are what a window covers, an override applies to or a definition watches. An alert
 	// about a definition has those of that definition.
 	Patterns []model.Pattern
-	// Named are further contexts whose paths stand in a finding, or in the message of an alert.
+	// Named are further contexts whose paths stand in a finding, or in the message of an alert,
+	// and those from which an alert's value is computed. See also NameAllBelow.
 	Named []model.Path
 	// Quotes are the alerts and commands that an incident or an entry repeats. It is hidden with any
 	// of them. Its Path and Sites are those of the alert whose related rights extend to it, if any.
+	// A transition quotes its own alert at the path to which its subject has moved since.
 	Quotes []Entity
 	// Unreadable means that the quotes are unknown, so that it is hidden from everyone.
 	Unreadable bool
 
 	unborn bool // a window or override that is yet to be created; its controller asks again
 	every  bool // stands for all alerts of a definition, or all findings of a rule
+	whole  bool // stands for all that Patterns match
 }
 
 // Subjects finds the subjects of a tree's contexts. It is called during walks, so it must not call

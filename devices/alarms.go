@@ -25,7 +25,12 @@ type Alarm struct {
 	Awaiting   Awaiting
 	Severity   model.Severity
 	Message    string
+	// Watched is the segment of a child with which an alarm of the device itself is hidden, or AnyChild.
+	Watched string
 }
+
+// AnyChild stands for a child that is not known. It is hidden with any child of the device.
+const AnyChild = "*"
 
 // AlarmSink is a device's own Publisher if the node can raise alerts.
 type AlarmSink interface {

@@ -65,9 +65,14 @@ func (v *View) entry(c *tree.Context) (Entry, bool) {
 		if c.Settings[i].IsNone() || definition.Secret && !fault.Planted(fault.SecretTold) {
 			continue
 		}
-		if at := shownIndex(m, i); at >= 0 {
-			entry.Setting = append(entry.Setting, Setting{at, v.Relative(c.Settings[i])})
+		at, value := shownIndex(m, i), c.Settings[i]
+		if at < 0 {
+			continue
 		}
+		if v.Mask != nil {
+			value = v.Mask(model.Address{Path: c.Path, Name: definition.Name}, value)
+		}
+		entry.Setting = append(entry.Setting, Setting{at, v.Relative(value)})
 	}
 	return entry, true
 }

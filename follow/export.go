@@ -18,8 +18,9 @@ type export struct {
 }
 
 var (
-	_ Varying   = export{}
-	_ Outlining = export{}
+	_ Varying     = export{}
+	_ Outlining   = export{}
+	_ Summarizing = export{}
 )
 
 // Key identifies the selection.

@@ -8,7 +8,6 @@ import (
 	"banyan/access"
 	"banyan/fault"
 	"banyan/model"
-	"banyan/proto"
 	"banyan/tree"
 )
 
@@ -39,6 +38,8 @@ type Naming interface {
 type View struct {
 	ID   uint64 // equal for equal selections, even across restarts
 	Root model.Path
+	// Mask, if set before the view is used, rewrites the value of each setting. It may call the tree.
+	Mask func(at model.Address, value model.Value) model.Value
 
 	tree      *tree.Tree
 	selection Selection
@@ -56,6 +57,7 @@ type View struct {
 	drops     uint64                             // counts dropped members; invalidates data built from them
 	withdrawn uint64                             // counts withdrawals of contexts or of parts of them
 	schemas   map[model.SchemaHash]*model.Schema // visible part of each schema
+	reduced   map[model.SchemaHash]*model.Schema // the same without summaries
 	idle      []*encoder                         // encoders not in use
 	told      map[placed]bool                    // contexts of varying kinds that were ever visible
 	pruneAt   int                                // size of told at which it is pruned
@@ -85,6 +87,7 @@ type member struct {
 	change    uint64 // number of its last change
 	definedAt uint64 // change number that gave it this ID and schema
 	key       uint32 // key of its first variable; 0 until a sample needs it
+	reduced   bool   // its schema lacks the summaries
 }
 
 const (
@@ -109,7 +112,7 @@ const (
 func NewView(t *tree.Tree, root model.Path, selection Selection) *View {
 	v := &View{
 		ID: viewID(root, selection), Root: root, tree: t, selection: selection, names: selection.Selects, nextKey: unbound + 1,
-		schemas: make(map[model.SchemaHash]*model.Schema), told: map[placed]bool{},
+		schemas: make(map[model.SchemaHash]*model.Schema), reduced: make(map[model.SchemaHash]*model.Schema), told: map[placed]bool{},
 	}
 	v.reshape()
 	if wider, some := selection.(Naming); some {
@@ -182,6 +185,7 @@ func (v *View) forget() {
 	for hash := range v.schemas {
 		if _, there := v.tree.Schema(hash); !there {
 			delete(v.schemas, hash)
+			delete(v.reduced, hash)
 		}
 	}
 }
@@ -227,11 +231,10 @@ func (v *View) take(c *tree.Context) {
 		m.change = c.Change
 		return
 	}
-	if m.schema == nil || m.id != c.ID || m.full.Hash != c.Schema.Hash || m.slots != c.Slots {
-		shown, err := v.shownSchema(c.Schema)
-		if v.outlines(c) {
-			shown, err = proto.DeriveSchema(c.Schema, func(model.EntrySort, string) bool { return false })
-		}
+	reduced := v.hidesSummaries(c)
+	redefined := m.schema == nil || m.id != c.ID || m.full.Hash != c.Schema.Hash || m.slots != c.Slots
+	if redefined || m.reduced != reduced {
+		shown, err := v.schemaOf(c, reduced)
 		if fault.Planted(fault.ReboundShowsAll) && m.schema != nil && m.id == c.ID {
 			shown, err = c.Schema, nil
 		}
@@ -243,7 +246,7 @@ func (v *View) take(c *tree.Context) {
 			return // hide a context whose visible schema cannot be derived
 		}
 		below, _ := v.Root.Below(c.Path)
-		*m = member{id: c.ID, path: below, schema: shown, full: c.Schema, slots: c.Slots, definedAt: c.Change}
+		*m = member{id: c.ID, path: below, schema: shown, full: c.Schema, slots: c.Slots, definedAt: c.Change, reduced: reduced}
 		v.newest = max(v.newest, c.Change)
 		v.mark(c.Index, m)
 		v.remember(c)

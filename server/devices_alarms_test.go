@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"banyan/access"
 	"banyan/devices"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -197,4 +198,34 @@ func TestAcknowledgementReachesTheDevice(t *testing.T) {
 	site.alertOf("alert-log", "the refusal is shown", func(a *alerts.Alert) bool {
 		return a.Path.String() == "/devices/a/fan" && strings.Contains(a.Message, "the key switch is off")
 	})
+}
+
+func TestEnrollmentIsHiddenWithWhatItWatches(t *testing.T) {
+	t.Parallel()
+	p := newPanel(true)
+	p.alarms[0].Child, p.alarms[0].Watched = "", "fan"
+	n := makeNodeWith(t, "site", []devices.Driver{p})
+	createDDC(n, "/devices/a")
+	a := n.alertOf("device-alarm", "it is raised", func(a *alerts.Alert) bool { return a.Active })
+
+	notification := func(source, watched string) access.Entity {
+		e := model.Event{Name: "notification", Source: source, Fields: lifecycle.TextFields("type", "alarm", "watched", watched)}
+		return n.subjects.OfEvent(a.Path, "bacnet", &model.KeptEvent{Event: e})
+	}
+	for hidden, seesFan := range map[string]bool{"fan": false, "pump": true} {
+		who := n.confinedUser("without-"+hidden, rule("/devices/a/"+hidden, model.RightNone), rule("/**", model.RightView))
+		for what, c := range map[string]struct {
+			entity access.Entity
+			want   bool
+		}{
+			"the alert":                     {a.Entity(), seesFan},
+			"the event":                     {notification("event-enrollment-1", "fan"), seesFan},
+			"an event of an unknown object": {notification("event-enrollment-1", ""), false},
+			"an event of the device":        {notification("device-1", ""), true},
+		} {
+			if got := n.router.Decide(who, c.entity, model.RightView, false).Allowed; got != c.want {
+				t.Errorf("while the %s is hidden, %s is visible: %v", hidden, what, got)
+			}
+		}
+	}
 }

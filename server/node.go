@@ -159,6 +159,7 @@ func (n *Node) openStore(ctx context.Context) error {
 	}
 	n.subjects = subjects.New()
 	n.tree = tree.New(tree.Config{Now: n.cfg.Now, Observer: n.subjects, FirstChange: n.store.FirstChange()})
+	n.subjects.Attach(n.tree)
 	n.checkpoint = store.NewCheckpoint(store.CheckpointConfig{Store: n.store, Tree: n.tree})
 	return nil
 }

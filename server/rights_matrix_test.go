@@ -28,8 +28,8 @@ const hiddenDevice = "/devices/" + secretWord
 
 // matrixPatterns are the restriction: configure on nearly everything but the hidden device.
 var matrixPatterns = strings.Fields(`
-	/devices /devices/pump/** /devices/new/** /alerts /alerts/* /maintenance/** /checks/** /models/** /tasks/** /routes/** /channels/**
-	/reports/** /dashboards/** /searches/** /queues/** /metrics/** /history/** /rules/** /fleet/** /sinks/** /incident-policies/** /procedures/** /rotas/** /events`)
+	/devices /devices/pump/** /devices/new/** /devices/broker /alerts /alerts/* /maintenance/** /checks/** /models/** /tasks/** /routes/** /channels/**
+	/reports/** /dashboards/** /searches/** /queues/** /metrics/** /history/** /rules/** /fleet/** /sinks/** /incident-policies/** /procedures/** /rotas/** /desks/** /events`)
 
 // placement is a network in which the restriction stands at one place.
 type placement struct {
@@ -38,11 +38,12 @@ type placement struct {
 	user     string   // a session or token
 	words    map[string]string
 	answers  map[string]string // by step
+	notified fmt.Stringer      // what the user's route has sent
 }
 
 // TestHeavyRestrictionHoldsWhereverItStands tries every kind, function and route under the same
 // restriction in four places. All must give the answers and effects that it gives at the owner (X12),
-// and none may show anything of the hidden device (X1, X13).
+// and none may show anything of the hidden device, also while features are failing (X1, X13).
 func TestHeavyRestrictionHoldsWhereverItStands(t *testing.T) {
 	t.Parallel()
 	answers := map[string]map[string]string{"owner": {}, "user": {}, "token": {}, "export": {}}
@@ -55,6 +56,8 @@ func TestHeavyRestrictionHoldsWhereverItStands(t *testing.T) {
 					return // it would wait minutes for effects that cannot come
 				}
 				p.tryEffects()
+				p.breakThings()
+				p.readEverything()
 				if place == "export" {
 					p.searchFiles()
 				}
@@ -117,7 +120,7 @@ func newPlacement(t *testing.T, place string, answers map[string]string) *placem
 
 // furnish gives the site two devices, and everything that can be about a device.
 func (p *placement) furnish() {
-	admin := func(line string, arguments ...string) { p.site.ok(p.site.token, line, arguments...) }
+	admin := p.admin
 	admin("create /channels/void webhook", p.fill("url=http://{inbox}"))
 	admin("create /alerts/hot alert", "watch=/devices/*:setpoint", "when=value > 80")
 	admin("create /alerts/failing alert", "watch=/devices/*:setpoint", "when=value > 1000.0 && 1 / int(value - value) > 0")
@@ -244,6 +247,7 @@ func (p *placement) tryEffects() {
 	p.untilText(func() string { return "=" + p.textAt(p.fill("{root}/models/my-model:total")) }, "=91")
 
 	in := newInbox(p.t)
+	p.notified = in
 	p.site.ok(p.site.token, "create /channels/eva webhook", "url=http://"+in.address)
 	must("create {root}/routes/eva route", "channel=/channels/eva", "group_by=node", "group_wait=0s")
 	if p.untilText(in.String, "/devices/pump"); leaks(in.String()) {
@@ -267,15 +271,18 @@ func (p *placement) requireUntouched() {
 	}
 }
 
+// hiddenInFile wants a character before the short word, which random bytes would have now and then.
+var hiddenInFile = regexp.MustCompile(`[/" ]` + secretWord + `|4711\.25`)
+
 func (p *placement) searchFiles() {
 	mirrored := false
 	waittest.Until(p.t, "the last change is on disk", func() bool {
 		err := filepath.WalkDir(p.dir, func(path string, _ fs.DirEntry, _ error) error {
 			content, _ := os.ReadFile(path)
-			if strings.Contains(string(content), "/"+secretWord) || strings.Contains(string(content), "4711.25") {
-				p.t.Fatalf("%s has something of the hidden device", path)
+			if hiddenInFile.Match(content) {
+				p.t.Fatalf("%s has something hidden: %q", path, aroundLeak.Find(content))
 			}
-			mirrored = mirrored || strings.Contains(path, "mirrors") && strings.Contains(string(content), "/maintenance/now")
+			mirrored = mirrored || strings.Contains(path, "mirrors") && strings.Contains(string(content), "/maintenance/last")
 			return nil
 		})
 		return err == nil && mirrored
@@ -290,7 +297,7 @@ func (p *placement) tryRoutes() {
 	})
 	hidden := aimsAt(root+hiddenDevice, root+"/devices/new/x", p.awaitAlert(hiddenDevice, func(*alerts.Alert) bool { return true }).ID)
 	var visible []aim
-	for _, path := range []string{cmp.Or(root, "/"), root + "/devices/pump", root + "/alerts/hot", root + "/alerts/failing", root + "/rules/worn", root + "/checks", root + "/maintenance"} {
+	for _, path := range []string{cmp.Or(root, "/"), root + "/devices/pump", root + "/alerts/hot", root + "/alerts/failing", root + "/rules/worn", root + visibleChild, root + "/devices/broker", root + "/checks", root + "/maintenance"} {
 		visible = append(visible, aimsAt(path, path, p.fill("{id}"))[:2]...)
 	}
 
@@ -312,7 +319,7 @@ func (p *placement) tryRoutes() {
 				body = strings.ReplaceAll(body, secretWord, "")
 			}
 			if leaks(body) {
-				p.t.Errorf("%v leaks: %s", probe, regexp.MustCompile(`.{0,300}(`+secretWord+`|4711\.25).{0,100}`).FindString(body))
+				p.t.Errorf("%v leaks: %s", probe, aroundLeak.FindString(body))
 			}
 			shown = shown || status == http.StatusOK && !cut && strings.Contains(body, root+"/devices/pump")
 		}

@@ -52,6 +52,8 @@ type alarmBook struct {
 	complete bool       // the device has been asked for all
 	ended    []override // that had an alarm, and are yet to be reported as over
 
+	enrollments map[wire.Object]enrollment
+
 	registered  time.Time // when the node was last added to the recipient lists
 	unsupported time.Time // when GetEventInformation last failed for good
 }
@@ -143,7 +145,7 @@ func (d *device) listAlarms() []devices.Alarm {
 			if active || a.awaiting(kind) != devices.AwaitingNone || !d.alarms.complete {
 				list = append(list, devices.Alarm{
 					Key: id.String() + " " + name, Child: childOf(id), Occurrence: t.occurrence(), Active: active, Awaiting: a.awaiting(kind),
-					Severity: severityOf(t.priority, t.state), Message: t.message(d.title(id, a.name), kind),
+					Severity: severityOf(t.priority, t.state), Message: t.message(d.title(id, a.name), kind), Watched: d.watchedBy(id),
 				})
 			}
 		}

@@ -24,6 +24,7 @@ func (d *device) maintainAlarms(ctx context.Context, out outlet) time.Duration {
 		return idle
 	}
 
+	d.warn("reading event enrollments", d.readEnrollments(ctx, s))
 	d.register(ctx, out, s)
 	if d.alarmMode != alarmsOff {
 		d.warn("reading alarms", d.askAlarms(ctx, s))

@@ -3,6 +3,7 @@ package bacnet
 import (
 	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -192,5 +193,30 @@ func TestEventsOfAnObjectStayAtItsPath(t *testing.T) {
 		s.has(r.alarms(), "analog-input-1 error active=true")
 		s.has(r.events("binary-input-5"), "New")
 		s.equal(r.events(), "")
+	})
+}
+
+func TestEnrollmentNamesWhatItWatches(t *testing.T) {
+	inSite(t, func(s *site) {
+		d := airHandler(simulated.Options{})
+		frost, silent := d.Add(wire.EventEnrollment.Instance(1), "Frost"), d.Add(wire.EventEnrollment.Instance(2), "Silent")
+		d.Set(frost, wire.ObjectPropertyReference, wire.ID(supply).In(0), wire.Enum(uint64(wire.PresentValue)).In(1))
+		r := s.monitor(d, "alarms=register")
+		for _, id := range []wire.Object{supply, frost, silent} {
+			d.Transition(id, simulated.Offnormal, "")
+		}
+		pass(time.Minute)
+
+		var alarms, events []string
+		for _, a := range r.Alarms() {
+			alarms = append(alarms, a.Watched)
+		}
+		for _, e := range r.At().Events() {
+			if last := len(e.Fields) - 1; e.Name == eventNotification.Name {
+				events = append(events, e.Source+" "+e.Fields[last].Value.Text())
+			}
+		}
+		s.equal(strings.Join(alarms, "|"), "|analog-input-1|*")
+		s.equal(strings.Join(events, "|"), "event-enrollment-1 analog-input-1|event-enrollment-2 *")
 	})
 }

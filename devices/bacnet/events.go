@@ -22,6 +22,7 @@ var (
 		field("to", model.TypeString, "The event state now."),
 		field("priority", model.TypeInt64, "Its priority, from 0 (highest) to 255."),
 		field("device_time", model.TypeString, "Its time by the device's clock."),
+		optional("watched", model.TypeString, "Of an event enrollment: the object that it watches, or * if that is not known."),
 	}}
 	eventDoor = model.EventType{Name: "door", Description: "A door's position, lock or alarm state has changed.", Fields: []model.Field{
 		field("variable", model.TypeString, "door, lock or door_alarm."),

@@ -78,9 +78,14 @@ func (d *device) noteTransition(id wire.Object, kind uint64, t *transition, body
 	if at, ok := body.Field(3).List.At(0).List.DateTime(); ok {
 		deviceTime = at.Format(time.DateTime)
 	}
-	d.note(id, &eventNotification, severity, message,
+	fields := []model.Value{
 		model.String(notifyTypes.Of(kind, "type")), model.String(nameOf(body.Field(10), wire.EventStates, "state")),
-		model.String(wire.EventStates.Of(t.state, "state")), model.Int64(int64(min(t.priority, 255))), model.String(deviceTime))
+		model.String(wire.EventStates.Of(t.state, "state")), model.Int64(int64(min(t.priority, 255))), model.String(deviceTime),
+	}
+	if watched := d.watchedBy(id); watched != "" {
+		fields = append(fields, model.String(watched))
+	}
+	d.note(id, &eventNotification, severity, message, fields...)
 }
 
 func (d *device) bookTransition(id wire.Object, kind uint64, t transition) {

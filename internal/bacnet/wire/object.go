@@ -100,6 +100,7 @@ const (
 	ObjectIdentifier          Property = 75
 	ObjectList                Property = 76
 	ObjectName                Property = 77
+	ObjectPropertyReference   Property = 78
 	OutOfService              Property = 81
 	OutputUnits               Property = 82
 	PresentValue              Property = 85

@@ -3,6 +3,7 @@ package alerts
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"banyan/model"
 	"banyan/server/internal/alerts/builtin"
@@ -89,7 +90,7 @@ func (a AlarmAlert) Change(apply func(*lifecycle.Machine, lifecycle.Step)) {
 
 	r := in.Record
 	restated := r.Message != before.Message || r.Severity != before.Severity || r.Recovered != before.Recovered
-	if restated || r.Alarm != before.Alarm {
+	if restated || r.Alarm != before.Alarm || !slices.Equal(r.Named, before.Named) {
 		e.touch(in)
 	}
 	if e.schedule(in); in.dirty {

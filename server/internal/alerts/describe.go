@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/alerts/builtin"
 	"banyan/server/internal/alerts/dependents"
@@ -32,6 +33,12 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		}
 		r.Labels, r.Description = map[string]string{labelCheck: k.Name}, lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
+	quote := func(variable string) { // a summary can name any part of its device
+		if there && access.IsSummary(c.Schema.Kind, variable) {
+			r.Named = []model.Path{access.NameAllBelow(in.path)}
+		}
+	}
+	quote(in.variable)
 	lookup := func(name string) string {
 		switch group, member, _ := strings.Cut(name, "."); group {
 		case "device":
@@ -56,6 +63,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		case "unit":
 			return unit
 		case "vars":
+			quote(member)
 			return template.Text(e.neighbours(in, model.EntryVariable, []string{member})[member])
 		default:
 			return template.Text(e.neighbours(in, model.EntrySetting, []string{member})[member])

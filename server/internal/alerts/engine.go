@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/alerts/series"
 	"banyan/server/internal/checks/rule"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/subjects"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -107,6 +108,7 @@ type instance struct {
 	labels   map[string]string       // of that result
 	inputs   int                     // good variables that fed the series when it went over the limit
 	sample   *series.Sample          // that result
+	sources  []model.Path            // of that result, if it is about no single context
 	ended    series.Names            // the inputs that were not good when it went over the limit
 	began    model.Time              // when that was; zero after a restart
 	check    *checked                // nil unless a check decides it
@@ -213,7 +215,7 @@ func (e *engine) touchLater(in *instance) {
 func (e *engine) setMaintenance(in *instance, window model.Path) {
 	text := "ended"
 	if !window.IsRoot() {
-		text = "began: " + window.String()
+		text = subjects.WindowBegan + window.String()
 	}
 	in.Record.Maintenance = window
 	in.Record.Note(e.step(in, nil), lifecycle.Entry{Kind: lifecycle.Maintenance, Text: text})

@@ -161,12 +161,16 @@ func (m *match) describe(in *instance, r *lifecycle.Record) {
 
 	r.Message = cmp.Or(m.def.message.Render(m.part), "an event without a message: "+m.subject.Name)
 	paths := []model.Path{m.entity.Path}
-	if finding := m.entity.Subject; finding != nil {
-		paths = append(paths, finding.Named...)
+	var quoted []model.Path // the message of the event is about these, without having their paths
+	if about := m.entity.Subject; about != nil && m.entity.Kind == access.KindRule {
+		paths = append(paths, about.Named...)
+	} else if about != nil {
+		quoted = about.Named
 	}
 	r.Named = slices.DeleteFunc(paths, func(path model.Path) bool {
 		return path.IsRoot() || path == in.path || !strings.Contains(r.Message, "/"+path.Base())
 	})
+	r.Named = append(r.Named, quoted...)
 }
 
 // group returns the instance that the event belongs to. The identity of one with a path is stored, so

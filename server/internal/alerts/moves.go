@@ -53,6 +53,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	other := d.instances[key]
 	taken := other != nil && other.Record.Open()
 	if !watched || key == in.key || taken {
+		e.hideWith(in, to) // it stays at the old path, but must be hidden with its subject
 		return
 	}
 	if other != nil {
@@ -64,6 +65,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	delete(e.records, in.context())
 	in.path, in.key, in.identity, in.labels = to, key, identity, relabel(in.labels, move)
 	r.Path, r.Key, r.Identity = to, key, identity
+	r.Named = moveNamed(r.Named, move)
 	r.Labels, r.Series = relabel(r.Labels, move), relabel(r.Series, move)
 	d.instances[key], e.records[in.context()] = in, in
 	in.moving = e.now
@@ -77,6 +79,27 @@ func (e *engine) relocate(in *instance, to model.Path) {
 		e.unbound = append(e.unbound, in)
 	}
 	e.touch(in)
+}
+
+// hideWith hides an alert from those who may not see a further context.
+func (e *engine) hideWith(in *instance, path model.Path) {
+	if r := in.Record; !slices.Contains(r.Named, path) {
+		r.Named = append(slices.Clip(r.Named), path)
+		e.touch(in)
+	}
+}
+
+// moveNamed returns what else an alert names, after its subject has moved.
+func moveNamed(named []model.Path, move *references.Move) (moved []model.Path) {
+	for _, path := range named {
+		if to, inside := move.NewPath(path); inside {
+			path = to
+		}
+		if path != move.To {
+			moved = append(moved, path)
+		}
+	}
+	return moved
 }
 
 // isMoving reports whether an alert that has lost its input should wait, because its subject is being moved.

@@ -121,7 +121,8 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 				in.inputs, in.ended, in.began = o.Good.Agreeing(s.Labels), o.Ended, model.TimeOf(p.Time)
 			}
 			outage, _ := e.outageOf(s)
-			in.describe, in.labels, in.sample = describeSeries(p.spec, s, in.inputs, outage), s.Labels, s
+			e.followSources(in, &o, s)
+			in.describe, in.labels, in.sample = describeSeries(p.spec, s, in.inputs, outage, in.sources), s.Labels, s
 			if t := s.Texts; t != nil && t.Severity != 0 && in.Active() && t.Severity != in.Record.Severity {
 				e.regrade(in, t.Severity)
 			}
@@ -137,6 +138,30 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		if e.settle(in); in.Record == nil && !in.followed() {
 			delete(d.instances, key)
 		}
+	}
+}
+
+// followSources notes the contexts whose values an alert shows, if it is about no single one, like that
+// on max(). It is hidden with any of them. An active alert keeps those that it has had.
+func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample) {
+	if in.path != in.def.path || s.Verdict != lifecycle.Raise && s.Verdict != lifecycle.Hold {
+		return
+	}
+	seesWhole := func(path model.Path) bool {
+		return in.def.author.may(e.decider, access.EverythingBelow(path), model.RightView)
+	}
+	sources := o.Sources(s.Labels, seesWhole)
+	if len(sources) == 0 {
+		return
+	}
+	if in.sources = sources; !in.Active() {
+		return
+	}
+
+	in.sources = series.Condense(slices.Concat(in.Record.Named, sources), seesWhole)
+	if !slices.Equal(in.sources, in.Record.Named) {
+		in.Record.Named = in.sources
+		e.touch(in)
 	}
 }
 
@@ -261,10 +286,13 @@ func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 	}
 }
 
-func describeSeries(s *spec, sample *series.Sample, inputs int, outage model.Path) func(*lifecycle.Record) {
+func describeSeries(s *spec, sample *series.Sample, inputs int, outage model.Path, sources []model.Path) func(*lifecycle.Record) {
 	return func(r *lifecycle.Record) {
 		sample.Describe(r, s.message, s.ownMessage, s.description, s.runbook)
 		r.Inputs, r.Behind = inputs, outage
+		if sources != nil {
+			r.Named = sources
+		}
 		if r.Key == overflowKey {
 			r.Behind = model.Root
 			r.Message, r.Labels = fmt.Sprintf("%s has more than %d alerts", r.Definition, maxGroups), nil

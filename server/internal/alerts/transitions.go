@@ -12,8 +12,30 @@ import (
 	"banyan/store"
 )
 
-// event is the transition as the event log stores it. Only raising and worsening have the
-// alert's severity.
+// eventOf returns a transition as the event log stores it, with what decides who may see it.
+func (e *engine) eventOf(t *transition) model.Event {
+	r, event := &t.record, t.event(e.Name)
+	named := slices.Concat(r.Named, e.Subjects.CoveredBesides(r.Path, t.Kind, t.Text))
+	event.Fields = append(event.Fields, pathsField(subjects.FieldNamed, named)...)
+	event.Fields = append(event.Fields, lifecycle.TextFields(subjects.FieldAnchor, e.anchorOf(r))...)
+	return event
+}
+
+// anchorOf ties an alert to its device rather than to a part, whose ID may not last. It is empty for a
+// subject that is neither.
+func (e *engine) anchorOf(r *lifecycle.Record) string {
+	subject := r.Path
+	if paths := e.Tree.ByID(r.Subject); len(paths) == 1 {
+		subject = paths[0]
+	}
+	device, there := e.deviceOf(subject)
+	if !there {
+		return ""
+	}
+	return subjects.Anchor(&device, subject)
+}
+
+// event describes the transition. Only raising and worsening have the alert's severity.
 func (t *transition) event(node string) model.Event {
 	r := &t.record
 	e := model.Event{
@@ -24,7 +46,6 @@ func (t *transition) event(node string) model.Event {
 	if r.Definition.String() == subjects.LinkDown {
 		e.Fields = append(e.Fields, pathsField(subjects.FieldSites, r.Covers)...)
 	}
-	e.Fields = append(e.Fields, pathsField(subjects.FieldNamed, r.Named)...)
 	switch {
 	case t.Kind == lifecycle.Raised:
 		e.Severity, e.Message = r.Severity, r.Message

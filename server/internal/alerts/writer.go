@@ -209,7 +209,7 @@ func (e *engine) log(ctx context.Context, journal []transition, position mark) e
 		n := min(len(journal), batchCount)
 		events := make([]model.Event, n)
 		for i := range events {
-			events[i] = journal[i].event(e.Name)
+			events[i] = e.eventOf(&journal[i])
 		}
 		reached := position
 		if n < len(journal) {

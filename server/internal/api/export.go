@@ -171,7 +171,7 @@ func (e *exporter) tell(c *tree.Context) error {
 		if out.Settings == nil {
 			out.Settings = map[string]*structpb.Value{}
 		}
-		out.Settings[d.Name] = toValue(e.api.Router.Shown(e.who, c.Settings[i]))
+		out.Settings[d.Name] = toValue(e.api.Router.ShownAt(e.who, model.Address{Path: c.Path, Name: d.Name}, c.Settings[i]))
 		e.bytes += 64 + len(d.Name) + c.Settings[i].Size()
 	}
 	e.part.Contexts = append(e.part.Contexts, out)

@@ -8,6 +8,7 @@ import (
 	"banyan/follow"
 	"banyan/model"
 	"banyan/server/internal/auth"
+	"banyan/server/internal/subjects"
 	"banyan/tree"
 )
 
@@ -56,7 +57,12 @@ func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path)
 	if f.Views == nil {
 		f.Views = map[string]*followedView{}
 	}
-	v := &followedView{View: follow.NewView(f.tree, model.Root, personal{key, path, policy, who.Scope, p.Subjects}), key: key, path: path, users: 1}
+	selection := personal{key, path, policy, who.Scope, p.Subjects}
+	v := &followedView{View: follow.NewView(f.tree, model.Root, selection), key: key, path: path, users: 1}
+	if !selection.sees(access.EverythingBelow(model.Root)) {
+		sight := subjects.Sight{Tree: f.tree, Sees: selection.sees}
+		v.Mask = func(at model.Address, value model.Value) model.Value { return sight.Setting(p.Subjects, at, value) }
+	}
 	f.Views[key] = v
 	return v, nil
 }
@@ -117,7 +123,10 @@ type personal struct {
 	subjects access.Subjects
 }
 
-var _ follow.Naming = personal{}
+var (
+	_ follow.Naming      = personal{}
+	_ follow.Summarizing = personal{}
+)
 
 // Key identifies the selection.
 func (s personal) Key() string { return s.key }
@@ -136,9 +145,21 @@ func (s personal) Names(path model.Path, kind string) bool {
 			return false // it has just been removed
 		}
 	}
+	return s.sees(e)
+}
+
+func (s personal) sees(e access.Entity) bool {
+	if e.Subject == nil && access.HasSubject(e.Kind) {
+		e.Subject = s.subjects.Of(e.Path)
+	}
 	right, _ := s.policy.MatchEntity(&e)
 	left, _ := s.scope.MatchEntity(&e)
 	return min(right, left) >= model.RightView
+}
+
+// HidesSummaries reports whether some of what a context's summaries are about may be hidden.
+func (s personal) HidesSummaries(path model.Path, kind string) bool {
+	return !s.sees(access.Entity{Path: path, Kind: kind, Sort: model.EntryVariable, Name: access.Summaries(kind)[0]})
 }
 
 // Varies reports whether the subject of a context of this kind decides too.

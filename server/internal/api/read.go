@@ -54,7 +54,7 @@ func (a *API) read(who access.Principal, op string, address model.Address) (mode
 	if !there {
 		return model.Reading{}, access.NotFound(op, address) // it was removed meanwhile
 	}
-	reading.Sample.Value = a.Router.Shown(who, reading.Sample.Value)
+	reading.Sample.Value = a.Router.ShownAt(who, address, reading.Sample.Value)
 	return reading, nil
 }
 

@@ -274,7 +274,7 @@ func (w *Watch) Samples(to sink) error {
 			continue
 		}
 		r := w.reading(at, u, conflated)
-		if r.Sample.Value = w.API.Router.Shown(w.Caller.Principal, r.Sample.Value); !sameReading(&r, &w.told[at]) {
+		if r.Sample.Value = w.API.Router.ShownAt(w.Caller.Principal, w.addresses[at], r.Sample.Value); !sameReading(&r, &w.told[at]) {
 			w.told[at] = r
 			out = append(out, toReading(r))
 		}

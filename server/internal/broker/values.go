@@ -236,7 +236,7 @@ func (v *valueFeed) send(w *variable, r *model.Reading) error {
 	if err != nil {
 		return err
 	}
-	if !v.has(d, model.RightView, access.Entity{Path: r.Path, Kind: w.kind}) {
+	if !v.has(d, model.RightView, access.Entity{Path: r.Path, Kind: w.kind, Sort: model.EntryVariable, Name: r.Name}) {
 		w.ahead = true // so that it catches up if the right comes back
 		return nil
 	}

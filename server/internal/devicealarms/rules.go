@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/model"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/subjects"
 )
 
 // atDevice stands for the person who acknowledged at the device. No user has this name, since it lacks a node.
@@ -100,6 +102,11 @@ func remember(r *lifecycle.Record, a *devices.Alarm) {
 	r.Alarm.Occurrence = cmp.Or(a.Occurrence, r.Alarm.Occurrence)
 	r.Alarm.Awaiting = uint8(a.Awaiting)
 	r.Alarm.Listed = true
+
+	// A driver that has just started may not know the child, which the record still does.
+	if a.Watched != "" && (a.Watched != devices.AnyChild || len(r.Named) == 0) {
+		r.Named = []model.Path{subjects.NameChild(r.Path, a.Watched)}
+	}
 }
 
 // update applies a further report of an alarm that has its alert.

@@ -12,6 +12,7 @@ import (
 	"banyan/pki"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/subjects"
 	"banyan/tree"
 )
 
@@ -44,6 +45,10 @@ func (l *Links) Exported(at *tree.Context) (*follow.View, *access.Selection, err
 	// The key identifies the view to the peer, and is stable across restarts. It depends on this node's
 	// secret, because a plain hash would let a peer confirm a guess of the patterns.
 	made := follow.NewView(l.Tree, root, follow.KeyedExport(selected, l.Config.Sealer.Name(root.String()+"\n"+selected.Key())))
+	if !selected.Shows(access.EverythingBelow(model.Root)) {
+		sight := subjects.Sight{Tree: l.Tree, Sees: selected.Shows}
+		made.Mask = func(at model.Address, v model.Value) model.Value { return sight.Setting(l.Config.Subjects, at, v) }
+	}
 	l.Mu.Lock()
 	defer l.Mu.Unlock()
 	l.reaches[made.ID] = reach(root, export.Paths)

@@ -132,7 +132,7 @@ func (r *run) current(s *subject, name string) reading {
 	if !there { // it has just been removed
 		now.Sample.Quality.Level = model.Bad
 	}
-	value := r.cfg.Router.Shown(r.who, now.Sample.Value)
+	value := r.cfg.Router.ShownAt(r.who, model.Address{Path: s.Path, Name: name}, now.Sample.Value)
 	if to, inside := value.Ref(); inside {
 		r.used(to.Path, "", "", model.EntryUnknown)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/subjects"
 )
 
 // mayName reports whether an address may be shown to a principal: they can see its target, or could
@@ -32,6 +33,14 @@ func (r *Router) mayName(who access.Principal, to model.Address) bool {
 // that the targets exist.
 func (r *Router) Shown(who access.Principal, v model.Value) model.Value {
 	return refer(v, func(to model.Address) (model.Address, bool) { return to, r.mayName(who, to) })
+}
+
+// ShownAt is Shown for the value of a setting or a variable. It also masks the record of an alert.
+func (r *Router) ShownAt(who access.Principal, at model.Address, v model.Value) model.Value {
+	if subjects.MayBeRecord(at, v) {
+		return subjects.SightOf(r.tree, r.Decider(), who).Setting(r.rules.Subjects, at, v)
+	}
+	return r.Shown(who, v)
 }
 
 // Unreferred hides all references in a value.

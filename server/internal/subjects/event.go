@@ -10,7 +10,7 @@ import (
 
 // MayHaveSubject reports whether events with this name can be about something besides their context.
 func MayHaveSubject(name string) bool {
-	return strings.HasPrefix(name, EventPrefix) || rules.IsFinding(name)
+	return strings.HasPrefix(name, EventPrefix) || rules.IsFinding(name) || name == bacnetNotification
 }
 
 // OfEvent returns what a reader must be allowed to view, to see an event of the context with this
@@ -22,6 +22,8 @@ func (x *Index) OfEvent(path model.Path, kind string, e *model.KeptEvent) access
 		entity = x.AlertOf(path, e)
 	case (kind == access.KindRule || kind == "") && rules.IsFinding(e.Name):
 		entity = x.finding(path, e)
+	case (kind == kindBACnet || kind == "") && e.Name == bacnetNotification:
+		entity.Subject = notification(path, e)
 	}
 	entity.Sort, entity.Name, entity.Severity = model.EntryEvent, e.Name, e.Severity
 	return entity
@@ -41,6 +43,38 @@ func (x *Index) finding(rule model.Path, e *model.KeptEvent) access.Entity {
 	}
 	subject := &access.Subject{Kind: access.KindRule, Root: root, Named: allBelow(root, rules.PathsOf(&e.Event))}
 	return access.Entity{Path: rule, Kind: access.KindRule, Subject: subject}
+}
+
+// A BACnet device has the notifications of its event enrollments, which have no contexts.
+const (
+	kindBACnet         = "bacnet"
+	bacnetNotification = "notification"
+	enrollmentPrefix   = "event-enrollment"
+	fieldWatched       = "watched"
+)
+
+// notification returns the subject of an enrollment's event, which is hidden with the watched object as
+// a finding is with what it names. An event without fields stands for all of them.
+func notification(device model.Path, e *model.KeptEvent) *access.Subject {
+	if len(e.Fields) > 0 && !strings.HasPrefix(e.Source, enrollmentPrefix) {
+		return nil
+	}
+	var watched string
+	for _, f := range e.Fields {
+		if f.Name == fieldWatched {
+			watched = f.Value.Text()
+		}
+	}
+	return &access.Subject{Kind: access.KindRule, Named: []model.Path{NameChild(device, watched)}}
+}
+
+// NameChild returns the entry of access.Subject.Named for a child of a device. What is not a segment
+// stands for any child.
+func NameChild(device model.Path, segment string) model.Path {
+	if child, err := device.Child(segment); err == nil {
+		return child
+	}
+	return access.NameAllBelow(device)
 }
 
 // allBelow translates paths of the node whose tree is at root.

@@ -3,6 +3,7 @@ package subjects
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"banyan/access"
 	"banyan/model"
@@ -52,6 +53,16 @@ func (q Quote) Mapped(to func(model.Path) model.Path) Quote {
 		for i := range paths {
 			paths[i] = to(paths[i])
 		}
+	}
+	return q
+}
+
+// OfTransition returns the quote of an alert with what one of its transitions names besides.
+func (q Quote) OfTransition(kind, text string) Quote {
+	// The path of an alert is ROOT/alerts/..., and its action has the paths of that node.
+	prefix, _, _ := strings.Cut(q.Path.String(), "/alerts/")
+	if target, names := targetIn(below(model.Root, prefix), kind, text); names {
+		q.Named = append(slices.Clip(q.Named), target)
 	}
 	return q
 }

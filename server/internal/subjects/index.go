@@ -16,8 +16,10 @@ import (
 )
 
 // Index holds the subjects of a tree's contexts. The tree updates it as part of each change, and
-// reading it never calls the tree, so that is safe in a walk. A nil Index knows no subjects.
+// reading a context's subject never calls the tree, so that is safe in a walk. A nil Index knows no subjects.
 type Index struct {
+	tree *tree.Tree // only for transitions; nil until Attach
+
 	mu      sync.RWMutex // guards the rest
 	entries map[model.Path]*entry
 	mounts  map[model.Path]mount // by the path of the mount's context, at every tier
@@ -54,6 +56,9 @@ func New() *Index {
 		central: map[model.Path]map[model.Path]*entry{},
 	}
 }
+
+// Attach gives the index the tree that it observes, before either is used.
+func (x *Index) Attach(t *tree.Tree) { x.tree = t }
 
 // Of returns the subject of the context at path, or nil.
 func (x *Index) Of(path model.Path) *access.Subject {

@@ -2,10 +2,12 @@ package subjects
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/tree"
 )
 
 // EventPrefix begins the names of the events of a definition that are transitions of its alerts.
@@ -16,6 +18,17 @@ const (
 	FieldSubject = "subject"
 	FieldSites   = "sites" // of link-down: the mount points, separated by commas
 	FieldNamed   = "named" // further contexts in its message, separated by commas
+	// FieldAnchor finds the subject after a move: the ID of its device, followed by its path below that.
+	FieldAnchor = "anchor"
+	FieldText   = "text"
+)
+
+// Kinds of transitions whose text names another context.
+const (
+	KindMaintenance = "maintenance"
+	KindAction      = "action"
+	// WindowBegan begins the text of the first, and is followed by the window's path.
+	WindowBegan = "began: "
 )
 
 // anyKey stands for the last segment of an alert's path, which transitions do not record.
@@ -23,12 +36,12 @@ const anyKey = "/0000000000000000"
 
 // AlertOf returns the alert that a transition belongs to. Whoever may see that, and nobody else,
 // may see the event. An event without fields, as counting makes them, stands for all alerts of the
-// definition.
+// definition. One whose subject has moved is hidden with either path. Do not call this during a walk.
 func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity {
 	if x == nil {
 		return access.EveryAlert(definition, model.Root)
 	}
-	var subject string
+	var subject, anchor, text string
 	var sites, named []string
 	for _, f := range e.Fields {
 		switch f.Name {
@@ -38,8 +51,13 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 			sites = strings.Split(f.Value.Text(), ",")
 		case FieldNamed:
 			named = strings.Split(f.Value.Text(), ",")
+		case FieldAnchor:
+			anchor = f.Value.Text()
+		case FieldText:
+			text = f.Value.Text()
 		}
 	}
+	places := x.placesOf(anchor) // it calls the tree, which must not wait for this lock's readers
 
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -47,7 +65,81 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 	if subject == "" {
 		return access.EveryAlert(definition, root)
 	}
-	return entityOf(definition, x.alert(root, definition, subject, sites, named))
+
+	s := x.alert(root, definition, subject, sites, named)
+	if target, names := targetIn(root, strings.TrimPrefix(e.Name, EventPrefix), text); names {
+		s.Named = append(s.Named, target)
+	}
+	if i := slices.IndexFunc(places, root.Contains); i >= 0 && !slices.Contains(places, s.Path) {
+		moved := s
+		moved.Path = places[i]
+		s.Quotes = []access.Entity{entityOf(definition, moved)}
+	}
+	return entityOf(definition, s)
+}
+
+// Anchor returns the FieldAnchor of a subject that is at or below a context.
+func Anchor(c *tree.Context, subject model.Path) string {
+	rest, _ := c.Path.Below(subject)
+	return c.ID.String() + " " + rest.String()
+}
+
+// placesOf returns where the subject with an anchor is now, or was when it was removed.
+func (x *Index) placesOf(anchor string) (places []model.Path) {
+	text, rest, _ := strings.Cut(anchor, " ")
+	if text == "" || x.tree == nil {
+		return nil
+	}
+	id, err := model.ParseContextID(text)
+	if err != nil {
+		return nil
+	}
+
+	if places = x.tree.ByID(id); len(places) == 0 {
+		if stone, removed := x.tree.Removed(id); removed && !stone.Withdrawn {
+			places = []model.Path{stone.Path}
+		}
+	}
+	for i := range places {
+		places[i] = below(places[i], rest)
+	}
+	return places
+}
+
+// windowIn returns the window that the text of a transition names.
+func windowIn(root model.Path, kind, text string) (window model.Path, names bool) {
+	path, began := strings.CutPrefix(text, WindowBegan)
+	if kind != KindMaintenance || !began {
+		return model.Root, false
+	}
+	return below(root, path), true
+}
+
+// targetIn returns the target of a corrective action, unless that is relative to the alert's subject. The
+// text is "VERB PATH:NAME ...".
+func targetIn(root model.Path, kind, text string) (target model.Path, names bool) {
+	if kind != KindAction {
+		return model.Root, false
+	}
+	_, address, _ := strings.Cut(text, " ")
+	path, _, _ := strings.Cut(strings.TrimLeft(address, `" `), ":")
+	return below(root, path), strings.HasPrefix(path, "/")
+}
+
+// CoveredBesides returns what else the window covers that a transition of an own alert names. The window
+// is hidden with any of that, so the transition has it in FieldNamed, where it outlasts the window.
+func (x *Index) CoveredBesides(subject model.Path, kind, text string) (others []model.Path) {
+	window, names := windowIn(model.Root, kind, text)
+	of := x.Of(window)
+	if !names || of == nil {
+		return nil
+	}
+	for _, pattern := range of.Patterns {
+		if prefix := pattern.Prefix(); !prefix.Contains(subject) {
+			others = append(others, prefix)
+		}
+	}
+	return others
 }
 
 func entityOf(definition model.Path, s access.Subject) access.Entity {

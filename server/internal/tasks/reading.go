@@ -57,7 +57,7 @@ func (h *host) current(address string) ([]script.Record, error) {
 	if !there {
 		return nil, access.NotFound("get", at)
 	}
-	v, q := h.cfg.Router.Shown(h.who, r.Sample.Value), r.Sample.Quality
+	v, q := h.cfg.Router.ShownAt(h.who, at, r.Sample.Value), r.Sample.Quality
 	fields := sample(v, q.Level.String(), q.Reason.String(), r.Sample.Source)
 	fields["last"], fields["unit"] = v, model.String(r.Unit)
 	return []script.Record{script.RecordOf(fields)}, nil

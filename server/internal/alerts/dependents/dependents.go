@@ -6,12 +6,13 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/subjects"
 	"banyan/tree"
 )
 
 // IsDevice goes by the schema, because a mounted context may be of a driver that this node lacks.
 func IsDevice(s *model.Schema) bool {
-	return s.VariableIndex(devices.VariableLastPollDuration) >= 0 && s.VariableIndex(devices.VariableStateSince) >= 0
+	return subjects.IsDevice(s)
 }
 
 // ParentOf returns the parent that a device names.

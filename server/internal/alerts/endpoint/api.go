@@ -70,12 +70,18 @@ func (f *filter) selects(a *index.Alert) bool {
 	return a.Severity >= f.minimum && (f.below.Contains(a.Path) || f.below.Contains(a.Context) || a.CutsOff(f.below)) && index.Visible(f.decider, f.who, a)
 }
 
+func (f *filter) sight() subjects.Sight { return subjects.SightOf(f.tree, f.decider, f.who) }
+
 // message shows an alert to the caller.
 func (f *filter) message(a *index.Alert) *apiv1.Alert {
 	m := messageOf(a)
 	m.Affected = int64(a.AffectedFor(f.tree, f.decider, f.who))
 	if !a.SuppressedFor(f.decider, f.who) {
 		m.Suppressed, m.Cause = "", ""
+	}
+	if a.InMaintenance() {
+		window, _ := model.ParsePath(a.Cause)
+		m.Cause = f.sight().Window(a.Root, window).String()
 	}
 	for path := a.Path; !path.IsRoot() && m.GetDevice() == ""; path = path.Parent() {
 		if c, there := f.tree.Lookup(path); there && dependents.IsDevice(c.Schema) && controller.Sees(f.decider, f.who, &c) {

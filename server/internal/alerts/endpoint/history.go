@@ -114,8 +114,8 @@ func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse
 		}
 	}
 	answer := &apiv1.GetAlertResponse{Closed: a == nil, Missing: h.missing, Truncated: h.truncated}
-	timeline := mergeTimeline(h.events, a)
 	f, _ := s.filter(ctx, "", "")
+	timeline := mergeTimeline(h.events, f.timeline(a))
 	if a == nil && len(h.events) > 0 {
 		a = reconstruct(id, h.events, s.owners(&f))
 	}
@@ -129,12 +129,20 @@ func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse
 	return answer, h.events, nil
 }
 
-// mergeTimeline combines events, newest first, with the timeline of an alert that may be nil.
-func mergeTimeline(events []*apiv1.Event, a *index.Alert) (timeline []index.Entry) {
-	var recent []index.Entry
-	if a != nil {
-		recent = a.Timeline
+// timeline returns the latest transitions of an alert, which may be nil, as the caller may see them.
+func (f *filter) timeline(a *index.Alert) []index.Entry {
+	if a == nil {
+		return nil
 	}
+	shown := slices.Clone(a.Timeline)
+	for i, e := range shown {
+		shown[i].Text = f.sight().Transition(a.Entity(), e.Kind, e.Text)
+	}
+	return shown
+}
+
+// mergeTimeline combines events, newest first, with the latest transitions in an alert's record.
+func mergeTimeline(events []*apiv1.Event, recent []index.Entry) (timeline []index.Entry) {
 	for _, e := range slices.Backward(events) {
 		entry := index.Entry{
 			Time: timeOf(e), Kind: kindOf(e), By: field(e, lifecycle.FieldBy), Via: controller.SplitList(field(e, lifecycle.FieldVia)), Text: field(e, lifecycle.FieldText),

@@ -5,8 +5,6 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/alerts/dependents"
-	"banyan/server/internal/controller"
 	"banyan/server/internal/subjects"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
@@ -14,12 +12,16 @@ import (
 
 // Visible reports whether somebody may see an alert, whose context may be gone.
 func Visible(d *access.Decider, who access.Principal, a *Alert) bool {
+	return d.Decide(access.Question{Principal: who, Entity: a.Entity(), Need: model.RightView}).Allowed
+}
+
+// Entity describes the alert for the authorizer.
+func (a *Alert) Entity() access.Entity {
 	subject := &access.Subject{Kind: access.KindOpenAlert, Root: a.Root, Path: a.Path, Named: a.Named, Patterns: a.unwatched}
 	if a.isLinkDown() {
 		subject.Sites = a.Covers
 	}
-	entity := access.Entity{Path: a.Context, Kind: access.KindOpenAlert, Subject: subject}
-	return d.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
+	return access.Entity{Path: a.Context, Kind: access.KindOpenAlert, Subject: subject}
 }
 
 // SuppressedFor reports whether an alert counts as suppressed for a user. A root cause suppresses it
@@ -32,38 +34,13 @@ func (a *Alert) SuppressedFor(d *access.Decider, who access.Principal) bool {
 	return c.Severity >= a.Severity && Visible(d, who, &Alert{Path: c.Path, Definition: c.Definition, Context: c.context, Covers: c.Covers, Root: c.root})
 }
 
-// AffectedFor returns how many devices are behind a root cause, without those that are hidden from a
-// user. Only the owner knows which devices are behind another, so that count is 0 if any may be hidden.
-func (a *Alert) AffectedFor(t *tree.Tree, d *access.Decider, who access.Principal) (visible int) {
-	if a.Affected == 0 || d.SeesAllAlerts(who, a.Definition) {
-		return a.Affected
+// AffectedFor returns how many devices are behind a root cause, without those that are hidden from a user.
+func (a *Alert) AffectedFor(t *tree.Tree, d *access.Decider, who access.Principal) int {
+	if a.Affected == 0 {
+		return 0
 	}
-	hidesAny := func(path model.Path) bool {
-		all, err := model.ParsePattern(path.String() + "/**")
-		return err != nil || !d.Covers(who, all, model.RightView)
-	}
-	if !a.isLinkDown() {
-		if devices, err := a.Root.Join(devicesPath); err != nil || hidesAny(devices) {
-			return 0
-		}
-		return a.Affected
-	}
-
-	if !slices.ContainsFunc(a.Covers, hidesAny) {
-		return a.Affected
-	}
-	for _, site := range a.Covers {
-		t.Walk(site, func(at model.Path) bool { return d.MayMatchBelow(who, at) }, func(c *tree.Context) bool {
-			if dependents.IsDevice(c.Schema) && controller.Sees(d, who, c) {
-				visible++
-			}
-			return true
-		})
-	}
-	return visible
+	return subjects.SightOf(t, d, who).Affected(a.Definition, a.Entity().Subject, a.Affected)
 }
-
-var devicesPath = model.MustPath("/devices")
 
 var linkDownPath = model.MustPath(subjects.LinkDown)
 

@@ -6,10 +6,11 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/server/internal/subjects"
 )
 
 // SettingState is the setting of an alert's context that holds its Record.
-const SettingState = "state"
+const SettingState = subjects.SettingState
 
 // Parameters of the functions of that context, one for each action.
 const (

@@ -24,7 +24,7 @@ const (
 	FieldValue      = "value"
 	FieldBy         = "by"
 	FieldVia        = "via"
-	FieldText       = "text"
+	FieldText       = subjects.FieldText
 	FieldAfter      = "after"
 	FieldLimit      = "limit"
 	FieldWarningAt  = "warning_at"

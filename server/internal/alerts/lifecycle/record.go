@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/subjects"
 )
 
 // Kinds of transitions.
@@ -28,8 +29,8 @@ const (
 	Flapping       = "flapping"
 	Stable         = "stable"
 	Escalated      = "escalated"
-	ActionRun      = "action"
-	Maintenance    = "maintenance"
+	ActionRun      = subjects.KindAction
+	Maintenance    = subjects.KindMaintenance
 	Closed         = "closed"
 	Worsened       = "worsened"
 	Withdrawn      = "withdrawn"
@@ -43,13 +44,14 @@ var Kinds = []string{
 
 // Record is the durable state of the latest occurrence of an alert. Its JSON form is stored and
 // sent to other nodes, so fields may be added but never renamed. Paths are in the owner's tree.
+// A field that can name or count other contexts must be masked by subjects.Sight.
 // Slices and maps are replaced rather than modified, so a shallow copy is a snapshot.
 type Record struct {
 	ID         string       `json:"id"`
 	Definition model.Path   `json:"definition"`
 	Path       model.Path   `json:"path"`
 	Variable   string       `json:"variable,omitempty"`
-	Named      []model.Path `json:"named,omitempty"` // further contexts in its message; package subjects reads only up to the key
+	Named      []model.Path `json:"named,omitempty"` // further contexts in its message or value; package subjects reads only up to the key
 	Key        string       `json:"key"`             // identifies the alert within its definition
 
 	// Subject is the ID of the context at Path, and Identity the text whose digest is the key, if that

@@ -44,6 +44,11 @@ type Observer struct {
 	Records Records
 	Who     access.Principal
 	Time    time.Time // of the latest observation; At is earlier by the rule's offset
+
+	listed struct { // when the sources of alerts were last listed
+		at       time.Time
+		selected int
+	}
 }
 
 // Outcome is what one run of a query found.
@@ -51,6 +56,7 @@ type Outcome struct {
 	Samples  []Sample
 	Selected int
 	notGood  []missed
+	sources  Set // the inputs; nil unless findSources has listed them
 	// The sets are filled only when an alert begins or may end.
 	Inputs, Good Set                // the variables that the query selects
 	Values       map[string]float64 // of those series by their keys, if the query only compares them with a number
@@ -103,6 +109,9 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 		key, verdict := lifecycle.Digest(o.Samples[i].Name), o.Samples[i].Verdict
 		changes = changes || followed[key] && verdict == lifecycle.Clear || !followed[key] && verdict == lifecycle.Raise
 		delete(followed, key)
+	}
+	if err == nil {
+		err = v.findSources(&o, selectors, changes)
 	}
 	if err != nil || !changes && len(followed) == 0 {
 		return o, err

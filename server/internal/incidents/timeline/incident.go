@@ -135,7 +135,7 @@ func (in *Incident) AboutEntry(e *Entry) subjects.About {
 	case e.Alert != nil:
 		return in.About.With(e.Alert.Quote)
 	case m != nil:
-		return in.About.With(m.Quote)
+		return in.About.With(m.Quote.OfTransition(e.Value, e.Text))
 	}
 	return in.About.With(e.Targets...)
 }

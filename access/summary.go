@@ -1,0 +1,132 @@
+package access
+
+import (
+	"slices"
+
+	"banyan/model"
+)
+
+// IsSummary reports whether a variable counts or names other contexts: a definition's inputs, or what
+// lies below its own context. It is hidden from anyone who may not see all of those.
+func IsSummary(kind, variable string) bool { return slices.Contains(Summaries(kind), variable) }
+
+// Summaries lists those variables of a kind. They are not marked in the schema, because the contexts of
+// older providers would lack the mark.
+func Summaries(kind string) []string { return summaries[kind] }
+
+var summaries = map[string][]string{
+	KindAlert:            {"watched"},
+	"devices":            {"devices", "devices_ok", "devices_silent", "polls"},
+	"mqtt-broker":        {"last_refusal", "last_unreadable", "blocked_client"},
+	"mqtt":               {"last_refused_message"},
+	"amqp":               {"last_refused_message"},
+	"push":               {"last_refused_message"},
+	"snmp":               {"problems"},
+	"zabbix":             {"problems"},
+	"nagios":             {"problems"},
+	"sql":                {"unreadable"},
+	"coap":               {"unreadable"},
+	"bacnet":             {"warning"},
+	"prometheus-targets": {"detail"},
+	"metrics-receiver":   {"detail"},
+}
+
+func (e *Entity) isSummary() bool { return e.Sort == model.EntryVariable && IsSummary(e.Kind, e.Name) }
+
+// summarized returns what the summaries of the entity's context are about.
+func (e *Entity) summarized() []model.Pattern {
+	switch {
+	case e.Kind != KindAlert:
+		return []model.Pattern{patternBelow(e.Path)}
+	case e.Subject == nil: // it was removed, and may have watched anything
+		return []model.Pattern{model.Everything}
+	}
+	return e.Subject.Patterns
+}
+
+// patternBelow matches everything below a path.
+func patternBelow(path model.Path) model.Pattern {
+	pattern, err := model.ParsePattern(textOf(path) + "/*/**")
+	if err != nil { // the path is too deep for the pattern
+		return model.Everything
+	}
+	return pattern
+}
+
+// EverythingBelow returns an entity that is visible only if no context below a path can be hidden by
+// its path.
+func EverythingBelow(path model.Path) Entity {
+	return Entity{Kind: KindOpenAlert, Subject: &Subject{Kind: KindOpenAlert, Patterns: []model.Pattern{patternBelow(path)}, whole: true}}
+}
+
+// anyChild is the last segment of a path in Subject.Named that stands for all below its parent. To
+// release 0.4.0 it is an ordinary child, which only a rule with a wildcard matches.
+const anyChild = "_all_below"
+
+// NameAllBelow returns the entry of Subject.Named that stands for everything below a path.
+func NameAllBelow(path model.Path) model.Path {
+	child, err := path.Child(anyChild)
+	if err != nil { // nothing can be below it
+		return path
+	}
+	return child
+}
+
+// atNamed returns the rule that decides for an entry of Subject.Named.
+func (rules ruleList) atNamed(path model.Path) *policyRule {
+	if path.Base() == anyChild {
+		return rules.atWhole(patternBelow(path.Parent()))
+	}
+	return rules.at(textOf(path))
+}
+
+// atWhole returns the rule that matches all that a pattern does, or an earlier one that denies some of it.
+func (rules ruleList) atWhole(pattern model.Pattern) *policyRule {
+	return rules.first(func(r *policyRule) bool {
+		return covers(r.pattern, pattern) || r.denies() && overlaps(r.pattern, pattern)
+	})
+}
+
+// onWhole gives view if nothing that the patterns match is hidden.
+func (rules ruleList) onWhole(patterns []model.Pattern) verdict {
+	v := verdict{right: model.RightView}
+	for _, pattern := range patterns {
+		r := rules.atWhole(pattern)
+		if v.rule = r.number; r.right == model.RightNone {
+			return verdict{rule: r.number}
+		}
+	}
+	return v
+}
+
+// HidesSummaries reports whether the selection omits the summaries of a context that it selects.
+func (s *Selection) HidesSummaries(path model.Path, kind string) bool {
+	e := Entity{Path: path, Kind: kind}
+	e.resolve(s.subjects)
+	return len(Summaries(kind)) > 0 && s.hidesSummaries(&e)
+}
+
+func (s *Selection) hidesSummaries(e *Entity) bool {
+	return slices.ContainsFunc(s.parts, func(p *part) bool {
+		if e.Kind != KindAlert && p.mayOmitParts() {
+			return true
+		}
+		return !p.whole && p.rules.onWhole(e.summarized()).right == model.RightNone
+	})
+}
+
+// mayOmitParts reports whether the export's kinds can leave out devices, or parts of them.
+func (p *part) mayOmitParts() bool {
+	for kind := range p.except {
+		if !HasSubject(kind) {
+			return true
+		}
+	}
+	return len(p.kinds) > 0
+}
+
+// Shows reports whether the selection includes an entity.
+func (s *Selection) Shows(e Entity) bool {
+	e.resolve(s.subjects)
+	return s.rightOn(&e) != model.RightNone
+}

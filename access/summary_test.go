@@ -1,0 +1,57 @@
+package access
+
+import (
+	"testing"
+
+	"banyan/model"
+)
+
+func TestSummariesNeedAllThatTheyAreAbout(t *testing.T) {
+	broker := model.MustPath("/devices/broker")
+	refusal := Entity{Path: broker, Kind: "mqtt-broker", Sort: model.EntryVariable, Name: "last_refusal"}
+	clients := Entity{Path: broker, Kind: "mqtt-broker", Sort: model.EntryVariable, Name: "clients"}
+	watched := Entity{Path: model.MustPath("/alerts/hot"), Kind: KindAlert, Sort: model.EntryVariable, Name: "watched", Subject: covering(KindAlert, "/devices/*")}
+	quoting := Entity{
+		Path: model.MustPath("/alerts/blocked/devices/broker/k"), Kind: KindOpenAlert,
+		Subject: &Subject{Kind: KindOpenAlert, Path: broker, Named: []model.Path{NameAllBelow(broker)}},
+	}
+
+	for _, c := range []struct {
+		rules  string
+		entity Entity
+		want   bool
+	}{
+		{"/devices/broker/** view", refusal, true},
+		{"/devices/broker view", refusal, false},
+		{"/devices/broker view", clients, true},
+		{"/devices/broker/vault none, /** view", refusal, false},
+		{"/devices/other/** none, /** view", refusal, true},
+		{"/devices/** view, /alerts/* view", watched, true},
+		{"/devices/pump/** view, /alerts/* view", watched, false},
+		{"/devices/vault/** none, /** view", watched, false},
+		{"/devices/broker/** view+", quoting, true},
+		{"/devices/broker view+", quoting, false},
+		{"/devices/broker/vault none, /** view", quoting, false},
+	} {
+		rules := relatedRules(t, c.rules)
+		ann := Principal{Chain: Chain{Person: Person{Name: "ann"}}}
+		if got := withSubjects(t, rules).Decide(Question{Principal: ann, Entity: c.entity, Need: model.RightView}).Allowed; got != c.want {
+			t.Errorf("%s: %s:%s is visible: %v", c.rules, c.entity.Path, c.entity.Name, got)
+		}
+		if rules[0].Right == model.RightNone {
+			continue // an export has no such rule
+		}
+
+		export := Export{Name: "e", Right: model.RightView, Related: rules[0].Related}
+		for _, r := range rules {
+			export.Paths = append(export.Paths, r.Pattern)
+		}
+		selection, err := NewSelection(export, Areas{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := selection.Shows(c.entity); got != c.want {
+			t.Errorf("an export of %s: %s:%s is visible: %v", c.rules, c.entity.Path, c.entity.Name, got)
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package subjects
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+)
+
+// SettingState is the setting of an alert's context that holds its record.
+const SettingState = "state"
+
+var everything = access.EverythingBelow(model.Root)
+
+// MayBeRecord is a cheap test that is true for the record of every alert.
+func MayBeRecord(at model.Address, v model.Value) bool {
+	return at.Name == SettingState && v.Type() == model.TypeString && strings.HasPrefix(v.Text(), `{"id":`)
+}
+
+// Setting returns the value of a setting as the reader may see it. Only the record of an alert differs:
+// it lacks what it says about hidden contexts. One that needs no change keeps its bytes.
+func (s Sight) Setting(all access.Subjects, at model.Address, v model.Value) model.Value {
+	if !MayBeRecord(at, v) || s.Sees(everything) {
+		return v
+	}
+
+	of := all.Of(at.Path)
+	if of == nil { // it has just been removed
+		of = subjectOfRemoved(at.Path, v.Text())
+	}
+	if of == nil || of.Kind != access.KindOpenAlert {
+		return v
+	}
+	record, readable := parseObject([]byte(v.Text()))
+	if !readable {
+		return v
+	}
+
+	m := masking{Sight: s, alert: access.Entity{Path: at.Path, Kind: access.KindOpenAlert, Subject: of}, record: record}
+	m.apply()
+	if !m.record.changed {
+		return v
+	}
+	return model.String(string(m.record.encode()))
+}
+
+// subjectOfRemoved returns nil if state is not the record of an alert at that path.
+func subjectOfRemoved(path model.Path, state string) *access.Subject {
+	var record struct{ Definition, Path string }
+	if json.Unmarshal([]byte(state), &record) != nil || record.Definition == "" {
+		return nil
+	}
+	prefix, whole := strings.CutSuffix(path.Parent().String(), record.Definition+record.Path)
+	if !whole {
+		return nil
+	}
+	root := below(model.Root, prefix)
+	return &access.Subject{Kind: access.KindOpenAlert, Root: root, Path: below(root, record.Path)}
+}
+
+// masking edits one record for one reader. The names of its fields are those of lifecycle.Record.
+type masking struct {
+	Sight
+	alert  access.Entity
+	record *object
+}
+
+func (m *masking) apply() {
+	of := m.alert.Subject
+	var definition string
+	var affected int
+	if m.record.get("definition", &definition) && m.record.get("affected", &affected) {
+		if visible := m.Affected(below(of.Root, definition), of, affected); visible != affected {
+			m.record.set("affected", visible)
+		}
+	}
+
+	// Its own subject stands in for a hidden cause, so that a consumer still knows that it has no input.
+	m.replacePath("behind", func(cause model.Path) model.Path {
+		if m.knowsCause(of, cause) {
+			return cause
+		}
+		return of.Path
+	})
+	for _, name := range []string{"maintenance", "expected_in"} {
+		m.replacePath(name, func(window model.Path) model.Path { return m.Window(of.Root, window) })
+	}
+	m.maskSites()
+	m.maskTimeline()
+}
+
+// replacePath maps a field, which is a path of the owner, in this node's tree.
+func (m *masking) replacePath(name string, shown func(model.Path) model.Path) {
+	var text string
+	if !m.record.get(name, &text) {
+		return
+	}
+	root := m.alert.Subject.Root
+	path := below(root, text)
+	if other := shown(path); other != path {
+		atOwner, _ := root.Below(other)
+		m.record.set(name, atOwner)
+	}
+}
+
+// maskSites leaves out the hidden mount points of a link that has several.
+func (m *masking) maskSites() {
+	var sites []string
+	of := m.alert.Subject
+	if len(of.Sites) < 2 || !m.record.get("covers", &sites) {
+		return
+	}
+	known := slices.DeleteFunc(slices.Clone(sites), func(site string) bool { return !m.knowsSite(m.alert, below(of.Root, site)) })
+	if len(known) < len(sites) {
+		m.record.set("covers", known)
+	}
+}
+
+func (m *masking) maskTimeline() {
+	var entries []json.RawMessage
+	m.record.get("timeline", &entries)
+	changed := false
+	for i, raw := range entries {
+		var kind, text string
+		entry, readable := parseObject(raw)
+		if !readable || !entry.get("kind", &kind) || !entry.get("text", &text) {
+			continue
+		}
+		if shown := m.Transition(m.alert, kind, text); shown != text {
+			entry.set("text", shown)
+			entries[i], changed = entry.encode(), true
+		}
+	}
+	if changed {
+		m.record.set("timeline", entries)
+	}
+}
+
+// object is a JSON object that keeps its order, on which readAlert relies, and the fields of later releases.
+type object struct {
+	names   []string
+	values  map[string]json.RawMessage
+	changed bool
+}
+
+func parseObject(text []byte) (o *object, readable bool) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	if opening, _ := decoder.Token(); opening != json.Delim('{') {
+		return nil, false
+	}
+
+	o = &object{values: map[string]json.RawMessage{}}
+	for decoder.More() {
+		token, _ := decoder.Token()
+		name, isName := token.(string)
+		var value json.RawMessage
+		if !isName || decoder.Decode(&value) != nil {
+			return nil, false
+		}
+		o.names = append(o.names, name)
+		o.values[name] = value
+	}
+	return o, true
+}
+
+func (o *object) get(name string, into any) bool { return json.Unmarshal(o.values[name], into) == nil }
+
+// set replaces the value of a field that the object has.
+func (o *object) set(name string, value any) {
+	o.values[name], _ = json.Marshal(value) // numbers, texts and paths always encode
+	o.changed = true
+}
+
+func (o *object) encode() []byte {
+	fields := make([][]byte, len(o.names))
+	for i, name := range o.names {
+		quoted, _ := json.Marshal(name)
+		fields[i] = slices.Concat(quoted, []byte(":"), o.values[name])
+	}
+	return slices.Concat([]byte("{"), bytes.Join(fields, []byte(",")), []byte("}"))
+}
