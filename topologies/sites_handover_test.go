@@ -292,3 +292,34 @@ func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 		n.same("the password that the new node sends", password.Load(), "new")
 	})
 }
+
+func TestParentOfAHiddenDeviceIsNotHandedOver(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		const from, to = "/north/sites/berlin/devices/switch", "/north/sites/kiel/devices/switch"
+		n.create("berlin", "/devices/switch", "simulator")
+		n.create("berlin", "/devices/vault", "simulator", "parent=/devices/switch")
+		const columns = `[{"name": "pattern", "type": "string"}, {"name": "right", "type": "string"}]`
+		n.set("hq", "/users/partial:rules", `{"columns": `+columns+`, "rows": [["/north/sites/berlin/devices/vault/**", "none"], ["/**", "configure"]]}`)
+		time.Sleep(10 * time.Second)
+
+		expectRefusal := func(place string) {
+			t.Helper()
+			_, err := n.sites(place).HandOver(n.Context(), &apiv1.HandOverRequest{Path: from, To: to})
+			n.contains("the answer to "+place, fmt.Sprint(err), "switch is the parent of a device that is hidden from you")
+			n.same("the new device exists", n.exists("kiel", "/devices/switch"), false)
+		}
+		expectRefusal("partial@hq")
+		_, err := n.at("partial@hq").Tree.Remove(n.Context(), &apiv1.RemoveRequest{Path: from, Below: true})
+		n.contains("the answer to a removal", fmt.Sprint(err), "hidden from you")
+
+		n.Cut("berlin", "north")
+		time.Sleep(time.Minute)
+		expectRefusal("partial@hq")
+		n.Heal("berlin", "north")
+
+		n.set("berlin", "/exports/north:paths", "/system,/devices,/devices/switch/**")
+		time.Sleep(2 * time.Minute)
+		expectRefusal("hq")
+		n.same("the state of the child", n.get("berlin", "/devices/vault:state"), "ok")
+	})
+}

@@ -38,3 +38,11 @@ func Because(detail string) string {
 	}
 	return ": " + pki.Printable(detail, 600)
 }
+
+// HiddenChild refuses to take away the parent of a device that the caller may not view.
+func HiddenChild(parent model.Path) error {
+	return &model.Error{
+		Kind: model.KindDenied, Detail: parent.Base() + " is the parent of a device that is hidden from you",
+		Remedy: "ask an administrator to unset that device's parent first",
+	}
+}

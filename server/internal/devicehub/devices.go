@@ -14,6 +14,7 @@ import (
 	"banyan/profiles"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
+	"banyan/server/internal/subjects"
 	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
@@ -294,6 +295,9 @@ func (h *Hub) openSecrets(ctx context.Context, spec *devices.Spec) error {
 // Check rejects invalid settings by opening a device with the proposed ones, without starting it.
 func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
+		if err := h.checkHiddenChildren(p); err != nil {
+			return err
+		}
 		return h.checkObligations(ctx, p)
 	}
 	if folder := folderOf(p.Tree, p.Path); p.Op == controller.OpCreate && !folder.Contains(p.Path.Parent()) {
@@ -335,7 +339,7 @@ func (h *Hub) checkParent(p *controller.Proposal, parent model.Value) error {
 	if err := checkParentShown(p); err != nil {
 		return err
 	}
-	for range maxParents {
+	for generation := range maxParents {
 		to, named := parent.Ref()
 		if parent.IsNone() || !named {
 			return nil
@@ -347,12 +351,37 @@ func (h *Hub) checkParent(p *controller.Proposal, parent model.Value) error {
 		if !there {
 			return nil
 		}
-		if !controller.Own(&c) || !h.kinds[c.Schema.Kind] {
+		switch isDevice := controller.Own(&c) && h.kinds[c.Schema.Kind]; {
+		case !isDevice && generation == 0:
 			return devices.BadSetting(devices.SettingParent, "%s is not a device of this node", to.Path)
+		case !isDevice: // the caller may not see it
+			return devices.BadSetting(devices.SettingParent, "the chain of parents leads to something that is not a device of this node")
 		}
 		parent = c.SettingNamed(devices.SettingParent)
 	}
 	return devices.BadSetting(devices.SettingParent, "the chain of parents has more than %d devices", maxParents)
+}
+
+// checkHiddenChildren refuses to remove the parent of a device that the caller may not view. That device
+// would stop as misconfigured, and the caller could neither know nor repair it.
+func (h *Hub) checkHiddenChildren(p *controller.Proposal) error {
+	folder, sight := folderOf(p.Tree, p.Path), subjects.SightOf(p.Tree, p.Rights, p.By)
+	if sight.Sees(access.EverythingBelow(folder)) {
+		return nil
+	}
+
+	hasHidden := false
+	p.Tree.Walk(folder, nil, func(c *tree.Context) bool {
+		if h.kinds[c.Schema.Kind] {
+			parent, _ := c.SettingNamed(devices.SettingParent).Ref()
+			hasHidden = parent.Path == p.Path && !sight.Sees(access.Entity{Path: c.Path, Kind: c.Schema.Kind})
+		}
+		return !hasHidden
+	})
+	if hasHidden {
+		return controller.HiddenChild(p.Path)
+	}
+	return nil
 }
 
 // checkParentShown rejects a parent that the caller may not view, whether or not it exists, because

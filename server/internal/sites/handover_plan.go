@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"
@@ -53,6 +54,10 @@ func (h *handover) plan(ctx context.Context) error {
 	kind := model.KindOf(err)
 	if h.oldIsDown = kind == model.KindUnavailable || kind == model.KindTimeout; err != nil && !h.oldIsDown {
 		return err
+	}
+
+	if h.oldIsDown && h.hasHiddenChild() { // otherwise its node has checked that
+		return controller.HiddenChild(h.move.From)
 	}
 
 	if err := h.compareProfiles(); err != nil {
@@ -115,10 +120,19 @@ func (h *handover) findDevice() error {
 func (h *handover) seesAllOf(c *tree.Context) bool {
 	hidesVariable := slices.ContainsFunc(c.Schema.Variables, func(v model.Variable) bool {
 		entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: v.Name, Sort: model.EntryVariable}
-		return !h.cfg.Router.Decide(h.who, entity, model.RightView, false).Allowed
+		return !access.IsSummary(c.Schema.Kind, v.Name) && !h.cfg.Router.Decide(h.who, entity, model.RightView, false).Allowed
 	})
 	hidesSetting := slices.ContainsFunc(c.Schema.Settings, func(s model.Setting) bool { return !s.Secret && !h.seesSetting(h.who, c, s.Name) })
 	return h.sees(h.who, c) && !hidesVariable && !hidesSetting
+}
+
+// hasHiddenChild reports whether this node knows a device that the caller does not see, and whose parent goes.
+func (h *handover) hasHiddenChild() bool {
+	others := h.referrers(model.Root, h.cfg.History.Owner(&h.old[0]).Node, h.move.From)
+	return slices.ContainsFunc(others, func(c tree.Context) bool {
+		parent, _ := c.SettingNamed(devices.SettingParent).Ref()
+		return parent.Path == h.move.From && !h.sees(h.who, &c)
+	})
 }
 
 // findHeir finds the node that owns the new path.
