@@ -230,3 +230,37 @@ users:
 	expect("<nil>")(n.at("hq").Tree.Remove(t.Context(), &apiv1.RemoveRequest{Path: "/desks/it"}))
 	n.await("hq", id, "the removal", ticketHas("removed"))
 }
+
+func TestTicketIsReleasedOnlyByWhoSeesItsDesk(t *testing.T) {
+	t.Parallel()
+	n := deskTrial{start(t, `network: desk
+nodes: {hq: {}, site: {}}
+links:
+  - {provider: site, consumer: hq, dials: provider, export: {paths: ["/**"], right: operate}, mount: /sites/a}
+users:
+  hq: {bob: [{pattern: "/sites/**", right: operate}, {pattern: "/incidents/**", right: operate}]}
+  site: {bob: [{pattern: "/incidents/**", right: operate}]}
+`, nil)}
+	n.createDesk("hq", serveDesk(t, desktest.New("jira")))
+	here, there := n.open("hq", "Flooded basement"), n.open("site", "Leaking roof")
+	n.await("hq", here, "the ticket", ticketHas("OPS-"))
+	n.await("hq", there, "the ticket", ticketHas("OPS-"))
+
+	for _, c := range []struct{ node, id, path string }{
+		{"hq", here, "/incidents/"}, {"hq", there, "/sites/a/incidents/"}, {"site", there, "/incidents/"},
+	} {
+		bob, err := n.network.Client(t.Context(), c.node, "bob")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, byAction := bob.Incidents.ActOnIncident(t.Context(), &apiv1.ActOnIncidentRequest{Id: c.id, Action: "release-ticket"})
+		entry := map[string]string{"entry": `{"id":"u1","kind":"ticket-released"}`}
+		_, byCall := bob.Tree.Call(t.Context(), &apiv1.CallRequest{Path: c.path + c.id, Function: "add", Texts: entry})
+		bob.Close()
+		if got := fmt.Sprint(byAction, byCall); strings.Count(got, "a desk that you may not see") != 2 {
+			t.Errorf("at %s, the release of %s gives %s", c.node, c.path+c.id, got)
+		}
+	}
+	n.act("hq", here, "release-ticket", "", "")
+	n.act("site", there, "release-ticket", "", "")
+}

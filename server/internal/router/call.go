@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/tenancy"
 	"banyan/store"
+	"banyan/tree"
 
 	protobuf "google.golang.org/protobuf/proto"
 )
@@ -25,6 +26,18 @@ type traffic interface {
 // relay is implemented by controllers whose functions reach other contexts, to apply this node's rules.
 type relay interface {
 	Relay(who access.Principal, q *Request, forward func() (Response, error)) (Response, error)
+}
+
+// screen is implemented by controllers that check a call at each node on its way, and at the owner.
+type screen interface {
+	Screen(who access.Principal, at *tree.Context, function string, arguments []model.Argument) error
+}
+
+func (r *Router) screen(who access.Principal, c *tree.Context, q *Request) error {
+	if local, is := r.Kinds[c.Schema.Kind].Controller.(screen); is {
+		return local.Screen(who, c, q.Name, q.Arguments)
+	}
+	return nil
 }
 
 // call runs a function of the controller.
@@ -46,6 +59,9 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 		declared = append(declared, model.Field{Name: "relayed", Type: model.TypeBool, Optional: true})
 	}
 	if err := checkFields(declared, q.Arguments); err != nil {
+		return Response{}, err
+	}
+	if err := r.screen(who, &c, q); err != nil {
 		return Response{}, err
 	}
 	if !controller.Own(&c) {
