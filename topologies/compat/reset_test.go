@@ -15,7 +15,9 @@ func TestLostPasswordOfARelease(t *testing.T) {
 		return password
 	}
 
-	reset()
+	if password := reset(); !release.predates040(t) {
+		n.password = password // earlier releases do not apply it
+	}
 	n.start(release) // nothing was migrated
 	n.stop()
 
