@@ -30,6 +30,9 @@ type Reading struct {
 	Hold time.Duration
 	// Origin lets a timed reading correct another. Without one, both are kept.
 	Origin *Origin
+	// Retained is set if a broker sends the reading to each new subscriber. If it has no time of its
+	// own, and the value of the newest one in history, it is not counted again.
+	Retained bool
 }
 
 // Commit is a write to the disk that many readings share. Its values can be compared.
@@ -71,7 +74,7 @@ type Delivery struct{ commits []Commit }
 // Publish publishes live, and adds readings to the delivery. See Historian.Deliver.
 func (d *Delivery) Publish(to Publisher, live []Update, readings []Reading) error {
 	h, ok := to.(Historian)
-	if !ok || d == nil && !slices.ContainsFunc(readings, func(r Reading) bool { return r.Timed }) {
+	if !ok || d == nil && !slices.ContainsFunc(readings, func(r Reading) bool { return r.Timed || r.Retained }) {
 		if len(live) > 0 {
 			to.Publish(live)
 		}

@@ -46,13 +46,16 @@ func (m *message) delivery() *devices.Delivery {
 
 // deliver publishes live values, and hands the message's readings to history.
 func (m *message) deliver(to devices.Publisher, live []devices.Update, readings []devices.Reading) outcome {
+	for i := range readings {
+		readings[i].Retained = m.retained
+	}
 	return m.refuse(m.delivery().Publish(to, live, readings))
 }
 
 // publish is deliver for values that have no time of their own. Those from earlier messages are only
 // published.
 func (m *message) publish(to devices.Publisher, live []devices.Update) outcome {
-	if m.delivery() == nil {
+	if m.delivery() == nil && !m.retained {
 		to.Publish(live)
 		return taken
 	}

@@ -7495,9 +7495,12 @@ type HistorySeries struct {
 	Unrecorded  bool                   `protobuf:"varint,9,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"`                      // a limit keeps the variable from being recorded
 	HoursFrom   int64                  `protobuf:"varint,10,opt,name=hours_from,json=hoursFrom,proto3" json:"hours_from,omitempty"`      // before it only daily rollups exist
 	// The fields from here on are unknown to 0.3.0.
-	Fractions     []byte  `protobuf:"bytes,11,opt,name=fractions,proto3" json:"fractions,omitempty"`  // of a variable of integers: the samples that are not whole, as floats; data has gaps there
-	Holes         []int64 `protobuf:"varint,12,rep,packed,name=holes,proto3" json:"holes,omitempty"`  // pairs of from and until: readings were due then, and are missing
-	Corrected     int64   `protobuf:"varint,13,opt,name=corrected,proto3" json:"corrected,omitempty"` // how many of the samples have replaced others
+	Fractions []byte  `protobuf:"bytes,11,opt,name=fractions,proto3" json:"fractions,omitempty"`  // of a variable of integers: the samples that are not whole, as floats; data has gaps there
+	Holes     []int64 `protobuf:"varint,12,rep,packed,name=holes,proto3" json:"holes,omitempty"`  // pairs of from and until: readings were due then, and are missing
+	Corrected int64   `protobuf:"varint,13,opt,name=corrected,proto3" json:"corrected,omitempty"` // how many of the samples have replaced others
+	// The first time with several readings, which may be corrections because no policy says what they
+	// are; 0 if there is none. It is unknown to 0.4.0.
+	SameTime      int64 `protobuf:"varint,14,opt,name=same_time,json=sameTime,proto3" json:"same_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7619,6 +7622,13 @@ func (x *HistorySeries) GetHoles() []int64 {
 func (x *HistorySeries) GetCorrected() int64 {
 	if x != nil {
 		return x.Corrected
+	}
+	return 0
+}
+
+func (x *HistorySeries) GetSameTime() int64 {
+	if x != nil {
+		return x.SameTime
 	}
 	return 0
 }
@@ -8058,12 +8068,15 @@ func (x *AggregateRequest) GetSkipHoles() bool {
 }
 
 type AggregateResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Groups        []*AggregateGroup      `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
-	Skipped       []uint32               `protobuf:"varint,2,rep,packed,name=skipped,proto3" json:"skipped,omitempty"` // indexes of addresses that are in no group: ask for their samples
-	Gaps          []*AggregateGap        `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	TimedOut      bool                   `protobuf:"varint,4,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"` // the owner of the skipped ones is silent
-	Empty         []uint32               `protobuf:"varint,5,rep,packed,name=empty,proto3" json:"empty,omitempty"`                // indexes of addresses that have no sample in that time
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Groups   []*AggregateGroup      `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	Skipped  []uint32               `protobuf:"varint,2,rep,packed,name=skipped,proto3" json:"skipped,omitempty"` // indexes of addresses that are in no group: ask for their samples
+	Gaps     []*AggregateGap        `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	TimedOut bool                   `protobuf:"varint,4,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"` // the owner of the skipped ones is silent
+	Empty    []uint32               `protobuf:"varint,5,rep,packed,name=empty,proto3" json:"empty,omitempty"`                // indexes of addresses that have no sample in that time
+	// By the index of an address, as in HistorySeries. These are not among the gaps, because a consumer
+	// of 0.4.0 would take the result for incomplete.
+	SameTimes     map[uint32]int64 `protobuf:"bytes,6,rep,name=same_times,json=sameTimes,proto3" json:"same_times,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8129,6 +8142,13 @@ func (x *AggregateResponse) GetTimedOut() bool {
 func (x *AggregateResponse) GetEmpty() []uint32 {
 	if x != nil {
 		return x.Empty
+	}
+	return nil
+}
+
+func (x *AggregateResponse) GetSameTimes() map[uint32]int64 {
+	if x != nil {
+		return x.SameTimes
 	}
 	return nil
 }
@@ -9135,7 +9155,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x0fexports_changed\x18\x02 \x01(\bR\x0eexportsChanged\x12\x18\n" +
 	"\acovered\x18\x03 \x03(\bR\acovered\x12\x16\n" +
 	"\x06purged\x18\x04 \x03(\bR\x06purged\x12\x1c\n" +
-	"\tdistances\x18\x05 \x03(\rR\tdistances\"\xe8\x02\n" +
+	"\tdistances\x18\x05 \x03(\rR\tdistances\"\x85\x03\n" +
 	"\rHistorySeries\x12\x18\n" +
 	"\afailure\x18\x01 \x01(\tR\afailure\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x12\n" +
@@ -9153,7 +9173,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	" \x01(\x03R\thoursFrom\x12\x1c\n" +
 	"\tfractions\x18\v \x01(\fR\tfractions\x12\x14\n" +
 	"\x05holes\x18\f \x03(\x03R\x05holes\x12\x1c\n" +
-	"\tcorrected\x18\r \x01(\x03R\tcorrected\"<\n" +
+	"\tcorrected\x18\r \x01(\x03R\tcorrected\x12\x1b\n" +
+	"\tsame_time\x18\x0e \x01(\x03R\bsameTime\"<\n" +
 	"\x0eRemovedRequest\x12\x14\n" +
 	"\x05below\x18\x01 \x01(\tR\x05below\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\"\x92\x01\n" +
@@ -9194,13 +9215,18 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x03end\x18\x06 \x01(\x03R\x03end\x12\x12\n" +
 	"\x04step\x18\a \x01(\x03R\x04step\x12\x1d\n" +
 	"\n" +
-	"skip_holes\x18\b \x01(\bR\tskipHoles\"\xca\x01\n" +
+	"skip_holes\x18\b \x01(\bR\tskipHoles\"\xd9\x02\n" +
 	"\x11AggregateResponse\x126\n" +
 	"\x06groups\x18\x01 \x03(\v2\x1e.banyan.link.v1.AggregateGroupR\x06groups\x12\x18\n" +
 	"\askipped\x18\x02 \x03(\rR\askipped\x120\n" +
 	"\x04gaps\x18\x03 \x03(\v2\x1c.banyan.link.v1.AggregateGapR\x04gaps\x12\x1b\n" +
 	"\ttimed_out\x18\x04 \x01(\bR\btimedOut\x12\x14\n" +
-	"\x05empty\x18\x05 \x03(\rR\x05empty\"V\n" +
+	"\x05empty\x18\x05 \x03(\rR\x05empty\x12O\n" +
+	"\n" +
+	"same_times\x18\x06 \x03(\v20.banyan.link.v1.AggregateResponse.SameTimesEntryR\tsameTimes\x1a<\n" +
+	"\x0eSameTimesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"V\n" +
 	"\x0eAggregateGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06counts\x18\x02 \x03(\rR\x06counts\x12\x16\n" +
@@ -9299,7 +9325,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 101)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -9408,16 +9434,17 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*HistoryChanges)(nil),        // 104: banyan.link.v1.HistoryChanges
 	(*HistoryChange)(nil),         // 105: banyan.link.v1.HistoryChange
 	(*HistoryRevision)(nil),       // 106: banyan.link.v1.HistoryRevision
-	(*modelv1.Epoch)(nil),         // 107: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 108: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 109: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 110: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 111: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 112: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 113: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 114: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 115: banyan.model.v1.Location
-	(modelv1.Right)(0),            // 116: banyan.model.v1.Right
+	nil,                           // 107: banyan.link.v1.AggregateResponse.SameTimesEntry
+	(*modelv1.Epoch)(nil),         // 108: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 109: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 110: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 111: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 112: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 113: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 114: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 115: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 116: banyan.model.v1.Location
+	(modelv1.Right)(0),            // 117: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	10,  // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -9439,11 +9466,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	18,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	27,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	9,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	107, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	108, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	108, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	109, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	15,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	107, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	108, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	108, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	109, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	27,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	13,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -9453,18 +9480,18 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	28,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	20,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	109, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	110, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	25,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	1,   // 35: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	107, // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	108, // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	28,  // 37: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	27,  // 38: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	29,  // 39: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	31,  // 40: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	33,  // 41: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	32,  // 42: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	110, // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	111, // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	111, // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	112, // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	36,  // 45: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	41,  // 46: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	42,  // 47: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -9473,16 +9500,16 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	45,  // 50: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	46,  // 51: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
 	37,  // 52: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
-	112, // 53: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	113, // 54: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	113, // 53: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	114, // 54: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
 	38,  // 55: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
 	38,  // 56: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
 	38,  // 57: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
-	110, // 58: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	112, // 59: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	114, // 60: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	114, // 61: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	112, // 62: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	111, // 58: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	113, // 59: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	115, // 60: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	115, // 61: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	113, // 62: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	47,  // 63: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	44,  // 64: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	51,  // 65: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -9494,44 +9521,44 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	51,  // 71: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
 	49,  // 72: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
 	51,  // 73: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	115, // 74: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	112, // 75: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	114, // 76: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	112, // 77: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	109, // 78: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	112, // 79: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	114, // 80: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	116, // 74: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	113, // 75: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	115, // 76: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	113, // 77: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	110, // 78: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	113, // 79: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	115, // 80: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 81: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	112, // 82: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	113, // 83: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	113, // 82: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	114, // 83: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
 	54,  // 84: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	116, // 85: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	109, // 86: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	117, // 85: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	110, // 86: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	54,  // 87: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	109, // 88: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	108, // 89: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	109, // 90: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	108, // 91: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	110, // 88: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	109, // 89: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	110, // 90: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	109, // 91: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	59,  // 92: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	60,  // 93: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	109, // 94: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	110, // 94: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	62,  // 95: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	62,  // 96: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	109, // 97: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	110, // 97: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	41,  // 98: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	116, // 99: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	109, // 100: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	117, // 99: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	110, // 100: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	67,  // 101: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	116, // 102: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	116, // 103: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	117, // 102: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	117, // 103: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	69,  // 104: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
 	71,  // 105: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
 	70,  // 106: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
-	116, // 107: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	107, // 108: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	117, // 107: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	108, // 108: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
 	73,  // 109: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
 	3,   // 110: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	107, // 111: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	108, // 111: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
 	75,  // 112: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
 	3,   // 113: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
 	76,  // 114: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
@@ -9539,11 +9566,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	76,  // 116: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
 	3,   // 117: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
 	79,  // 118: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	113, // 119: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	114, // 119: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
 	76,  // 120: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
 	80,  // 121: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
 	81,  // 122: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	110, // 123: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	111, // 123: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
 	41,  // 124: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
 	3,   // 125: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
 	83,  // 126: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
@@ -9553,7 +9580,7 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	85,  // 130: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	4,   // 131: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
 	82,  // 132: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	113, // 133: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	114, // 133: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
 	88,  // 134: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
 	85,  // 135: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	27,  // 136: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
@@ -9573,45 +9600,46 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	98,  // 150: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
 	101, // 151: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
 	102, // 152: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	105, // 153: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
-	106, // 154: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	6,   // 155: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	6,   // 156: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	37,  // 157: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	37,  // 158: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	56,  // 159: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	65,  // 160: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	68,  // 161: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	72,  // 162: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	77,  // 163: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	82,  // 164: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	86,  // 165: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	89,  // 166: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	39,  // 167: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
-	58,  // 168: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	53,  // 169: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	63,  // 170: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	7,   // 171: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	7,   // 172: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	52,  // 173: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	52,  // 174: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	57,  // 175: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	66,  // 176: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	69,  // 177: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	74,  // 178: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	78,  // 179: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	84,  // 180: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	87,  // 181: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	90,  // 182: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	40,  // 183: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
-	61,  // 184: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	55,  // 185: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	64,  // 186: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	171, // [171:187] is the sub-list for method output_type
-	155, // [155:171] is the sub-list for method input_type
-	155, // [155:155] is the sub-list for extension type_name
-	155, // [155:155] is the sub-list for extension extendee
-	0,   // [0:155] is the sub-list for field type_name
+	107, // 153: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
+	105, // 154: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
+	106, // 155: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
+	6,   // 156: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	6,   // 157: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	37,  // 158: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	37,  // 159: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	56,  // 160: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	65,  // 161: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	68,  // 162: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	72,  // 163: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	77,  // 164: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	82,  // 165: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	86,  // 166: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	89,  // 167: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	39,  // 168: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
+	58,  // 169: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	53,  // 170: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	63,  // 171: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	7,   // 172: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	7,   // 173: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	52,  // 174: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	52,  // 175: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	57,  // 176: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	66,  // 177: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	69,  // 178: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	74,  // 179: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	78,  // 180: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	84,  // 181: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	87,  // 182: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	90,  // 183: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	40,  // 184: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
+	61,  // 185: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	55,  // 186: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	64,  // 187: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	172, // [172:188] is the sub-list for method output_type
+	156, // [156:172] is the sub-list for method input_type
+	156, // [156:156] is the sub-list for extension type_name
+	156, // [156:156] is the sub-list for extension extendee
+	0,   // [0:156] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -9683,7 +9711,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   101,
+			NumMessages:   102,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

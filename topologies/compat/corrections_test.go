@@ -61,3 +61,59 @@ func TestUpgradeJoinsThePastOfAChangedType(t *testing.T) {
 	n.start(current)
 	n.await(`(?s) 1\.5 +good.* 2\.25 +good`, "history", "/devices/m:energy", "--since", "2h")
 }
+
+// TestUpgradeKeepsTheRuleForOneTime sends several weights for one second, each in its own message,
+// before and after an upgrade. Releases up to 0.3.0 stored them all, and 0.4.0 the last.
+func TestUpgradeKeepsTheRuleForOneTime(t *testing.T) {
+	release, current := versions(t)
+	if !release.revisesHistory(t) {
+		return
+	}
+	n := newNode(t, release, "site")
+	n.cli("create", "/profiles/scale", "device-profile", "source=kind: push\noptions: {time: $.ts}\npoints:\n  weight: {path: $.v, unit: kg}\n")
+	n.cli("create", "/history/own", "history-policy", "paths=/devices/with-policy", "retention=30d")
+	scales := []string{"/devices/plain", "/devices/with-policy"}
+	for _, scale := range scales {
+		n.cli("create", scale, "push", "profile=scale")
+	}
+
+	corrects := !release.predates040(t)
+	send := func(tens int, at time.Time) {
+		t.Helper()
+		for _, scale := range scales {
+			for weight := 10*tens + 1; weight <= 10*tens+3; weight++ {
+				n.await("", "call", scale+":push", fmt.Sprintf(`payload={"ts":%d,"v":%d}`, at.Unix(), weight))
+			}
+			history := []string{"history", scale + ":weight", "--since", "3h"}
+			if !corrects {
+				n.await(fmt.Sprintf(`(?s) %[1]d1 +good.* %[1]d2 +good.* %[1]d3 +good`, tens), history...)
+				continue
+			}
+			n.await(fmt.Sprintf(` %d3 +good`, tens), history...)
+			if past := n.cli(history...); strings.Contains(past, fmt.Sprintf(" %d1 ", tens)) {
+				t.Errorf("%s has kept a corrected weight of %s:\n%s", n.version.name, scale, past)
+			}
+		}
+	}
+	send(1, time.Now().Add(-time.Minute))
+
+	n.stop()
+	n.start(current)
+	send(2, time.Now())
+	send(3, hourAgo)
+
+	n.stop()
+	n.start(current) // the release's traces are gone by now
+	send(4, hourAgo.Add(time.Minute))
+
+	sum, err := current.command(t.Context(), n.home, "query", "sum(sum_over_time(weight[3h]))", "--json").CombinedOutput()
+	if err != nil || strings.Contains(string(sum), "same_time=replace") == corrects {
+		t.Errorf("the sum is %s, %v", sum, err)
+	}
+
+	n.importSample(scales[0]+":weight", hourAgo.Add(-time.Hour), 51)
+	n.importSample(scales[0]+":weight", hourAgo.Add(-time.Hour), 52, "--replace")
+	if past := n.cli("history", scales[0]+":weight", "--since", "3h"); !strings.Contains(past, " 52 ") || strings.Contains(past, " 51 ") {
+		t.Errorf("after an import with --replace, history has:\n%s", past)
+	}
+}

@@ -14,6 +14,7 @@ import (
 // place of the fractions in a series of integers.
 func (s *Series) encodeRemarks(wire *linkv1.HistorySeries) {
 	wire.Corrected = s.Corrected
+	wire.SameTime = s.SameTime
 	for _, h := range cadence.Bounded(s.Holes) {
 		wire.Holes = append(wire.Holes, h.From, h.Until)
 	}
@@ -33,6 +34,7 @@ func (s *Series) encodeRemarks(wire *linkv1.HistorySeries) {
 // decodeRemarks is the reverse, once the samples are decoded.
 func (s *Series) decodeRemarks(wire *linkv1.HistorySeries) error {
 	s.Corrected = max(0, wire.GetCorrected())
+	s.SameTime = min(max(0, wire.GetSameTime()), maxTime)
 	if n := len(wire.GetHoles()); n%2 != 0 || n > 2*cadence.MaxHoles {
 		return errBadAnswer
 	}

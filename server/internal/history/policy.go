@@ -41,7 +41,8 @@ var policySchema = model.Schema{
 		setting("deadband", model.Float64(0), "A number is recorded only if it differs from the last recorded one by more than this; 0 records all."),
 		setting("retention", model.Duration(0), "How long samples are stored; 0 for as long as they fit."),
 		setting("rollup_retention", model.Duration(0), "How long rollups are stored, and at least as long as their samples; 0 for as long as they fit."),
-		setting("same_time", model.String("replace"), "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks."),
+		setting(settingSameTime, model.String(sameTimeReplace), "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks."),
+		setting("expect_corrections", model.Bool(false), "Whether senders replace their readings within seconds on purpose, so that this raises no alert."),
 		setting("expected_interval", model.String("auto"), "How often a reading is due, like 15m, so that sums can tell when one is missing; auto learns it, and none is for irregular readings."),
 	},
 }
@@ -60,6 +61,7 @@ var storageSchema = model.Schema{
 type policy struct {
 	archive.Rule
 	selection
+	decided bool // it says what same_time is
 }
 
 // selection is the settings paths and variables.
@@ -101,13 +103,15 @@ func policyOf(setting func(string) model.Value) (p policy, err error) {
 	if p.Expected, err = parseExpected(setting("expected_interval").Text()); err != nil {
 		return p, err
 	}
-	sameTime := cmp.Or(setting("same_time").Text(), "replace")
-	p.KeepsSameTime = sameTime == "keep"
+	sameTime := setting(settingSameTime).Text()
+	p.KeepsSameTime = sameTime == sameTimeKeep
+	p.ExpectsCorrections = setting("expect_corrections").Bool()
+	p.decided = sameTime != ""
 
 	switch p.selection, err = selectionOf(setting); {
 	case err != nil:
 		return p, err
-	case sameTime != "replace" && sameTime != "keep":
+	case !slices.Contains([]string{"", sameTimeReplace, sameTimeKeep}, sameTime):
 		return p, model.Errorf(model.KindInvalid, "same_time must be replace or keep")
 	case p.Interval < 0 || p.Retention < 0 || p.RollupRetention < 0:
 		return p, model.Errorf(model.KindInvalid, "interval, retention and rollup_retention must not be negative")
@@ -144,7 +148,7 @@ func (p *selection) matches(a model.Address) bool {
 }
 
 // settingsOf turns the contexts below /history into settings of the archive, and rules for copies.
-func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings, copyRules) {
+func settingsOf(configured map[model.ContextID]tree.Context, origin controller.Origin) (*archive.Settings, copyRules) {
 	limits := tree.Context{Schema: &storageSchema}
 	var all []policy
 	var copied copyRules
@@ -166,6 +170,10 @@ func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings,
 		}
 	}
 	all = append(all, defaultPolicy)
+	for i := range all {
+		all[i].inherit(origin)
+	}
+
 	var recorded []model.Pattern
 	for _, p := range all {
 		if p.Record && limits.SettingNamed("max_series").Int64() > 0 {

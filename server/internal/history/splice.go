@@ -52,6 +52,7 @@ func (s *Series) splice(q *Request, from int64, other *archive.Result, unknown f
 		if other.Next != 0 {
 			s.Next = min(other.Next, cmp.Or(s.Next, other.Next))
 		}
+		s.SameTime = cmp.Or(other.SameTime, s.SameTime)
 		s.Holes = append(unfilled(s.Holes, other.Points), unfilled(other.Holes, s.Points)...)
 		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until), unknown)
 	case other.Step == s.Step:

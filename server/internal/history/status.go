@@ -83,7 +83,7 @@ func (h *History) publishStatus() {
 	const megabyte = 1e6 // so that they are not published again for each write
 	f := h.forecast.Load()
 	values := []model.Value{
-		details(h.limits()), details(h.shortfalls()),
+		details(append(h.limits(), h.burstSummary()...)), details(h.shortfalls()),
 		model.Int64(h.archive.Budget() / megabyte * megabyte), model.Int64((h.archive.Status().Bytes + megabyte - 1) / megabyte * megabyte),
 	}
 	for _, d := range slices.Concat(f.Age[:], f.Reach[:]) {

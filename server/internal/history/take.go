@@ -19,7 +19,7 @@ func (h *History) Take(c *tree.Context, readings []devices.Reading, publish func
 		if key, p, ok := sampleFor(c, &r.Update); ok {
 			taken = append(taken, archive.Reading{
 				Key: key, Point: p, Source: r.Source, Timed: r.Timed, Hold: r.Hold.Milliseconds(), Claim: claimOf(c, r, p),
-				Published: r.Standing != devices.Superseded, Current: r.Standing == devices.Current,
+				Published: r.Standing != devices.Superseded, Current: r.Standing == devices.Current, Repeat: h.isRepeat(key, r, p),
 			})
 		}
 	}
@@ -28,6 +28,18 @@ func (h *History) Take(c *tree.Context, readings []devices.Reading, publish func
 		return nil, err
 	}
 	return commit, err
+}
+
+// isRepeat reports whether a broker has only sent the newest reading again. One with a time of its
+// own is recognized by that.
+func (h *History) isRepeat(key archive.Key, r *devices.Reading, p archive.Point) bool {
+	if !r.Retained || r.Timed || !p.Good() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askWithin)
+	defer cancel()
+	same, _ := h.archive.IsNewest(ctx, key, p) // in doubt it is stored as a new one
+	return same
 }
 
 // sampleFor returns false for an update that cannot be recorded.

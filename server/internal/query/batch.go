@@ -36,6 +36,7 @@ type batchResult struct {
 type member struct {
 	gaps           []gap
 	failure        string
+	sameTime       int64 // as in series
 	empty, skipped bool
 }
 
@@ -128,7 +129,7 @@ func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result 
 		result.members[i] = member{empty: true}
 		if n < len(from.all) {
 			s := &from.all[n]
-			result.members[i] = member{gaps: s.gaps, failure: s.failure, empty: s.empty(), skipped: b.skips(s)}
+			result.members[i] = member{gaps: s.gaps, failure: s.failure, sameTime: s.sameTime, empty: s.empty(), skipped: b.skips(s)}
 			if s.failure == history.TimedOut {
 				b.owner.silent.Store(true)
 			}

@@ -13,6 +13,9 @@ const reasonNoData = "no-data"
 // sums reports whether each missing reading makes the result too small.
 func (w *window) sums() bool { return w.length > 0 && w.function == "sum_over_time" }
 
+// counts reports whether a reading that is repeated would make the result too large.
+func (w *window) counts() bool { return w.sums() || w.length > 0 && w.function == "count_over_time" }
+
 // lacks reports whether a gap point says that the result lacks time.
 func (w *window) lacks(p *archive.Point, page *history.Series) bool {
 	switch {

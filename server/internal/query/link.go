@@ -55,6 +55,12 @@ func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResul
 		m := &result.members[g.GetIndex()]
 		m.gaps = append(m.gaps, gap{g.GetReason(), g.GetFrom(), g.GetUntil()})
 	}
+	for i, at := range answer.GetSameTimes() {
+		if i >= size || at < 0 || at > lastTime {
+			return false
+		}
+		result.members[i].sameTime = at
+	}
 	if slices.ContainsFunc(slices.Concat(answer.GetSkipped(), answer.GetEmpty()), func(i uint32) bool { return i >= size }) {
 		return false
 	}
@@ -121,7 +127,7 @@ func (e *Engine) decodeBatch(of []model.Address, wire *linkv1.AggregateRequest) 
 }
 
 func encodeBatch(b *batch, result *batchResult) *linkv1.AggregateResponse {
-	answer := &linkv1.AggregateResponse{TimedOut: b.owner.silent.Load()}
+	answer := &linkv1.AggregateResponse{TimedOut: b.owner.silent.Load(), SameTimes: map[uint32]int64{}}
 	for i := range result.members {
 		if t := &result.totals[i]; t.counts != nil {
 			g := &linkv1.AggregateGroup{Group: uint32(i), Counts: t.counts}
@@ -137,6 +143,9 @@ func encodeBatch(b *batch, result *batchResult) *linkv1.AggregateResponse {
 		}
 		if m.empty {
 			answer.Empty = append(answer.Empty, uint32(i))
+		}
+		if m.sameTime != 0 {
+			answer.SameTimes[uint32(i)] = m.sameTime
 		}
 		for _, g := range m.gaps {
 			answer.Gaps = append(answer.Gaps, &linkv1.AggregateGap{Index: uint32(i), Reason: g.reason, From: g.from, Until: g.until})

@@ -126,6 +126,9 @@ func (s *series) add(page *history.Series, w window) int {
 	s.next, s.found, s.removed, s.state = page.Next, true, page.Removed, page.Result
 	s.state.Points = nil
 	s.missed = append(s.missed, page.Holes...)
+	if w.sums() {
+		s.sameTime = cmp.Or(s.sameTime, page.SameTime)
+	}
 	page.Points = withoutMissedPolls(page, w)
 	before := len(s.floats)
 	s.floats = slices.Grow(s.floats, len(page.Points))
@@ -142,7 +145,8 @@ func (s *series) add(page *history.Series, w window) int {
 		}
 		number := staleMarker
 		s.heldBack = p.Code == model.QualityHeldBack.Code()|tree.NoValue
-		if p.Usable() {
+		uncounted := i > 0 && p.Repeats(page.Points[i-1]) && w.counts()
+		if p.Usable() && !uncounted {
 			number = p.Number(page.Type)
 		} else if p.IsGap() && w.lacks(p, page) {
 			s.beginGap(p, w)

@@ -25,6 +25,8 @@ type series struct {
 	next    int64 // where the next page begins
 	held    int   // what it counts against the limit of samples
 
+	sameTime int64 // as in archive.Result, if the series is summed
+
 	found, removed bool
 	inGap          bool // its last point begins the last of gaps
 	inBad          bool // its last point is one of those

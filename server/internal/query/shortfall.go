@@ -74,6 +74,7 @@ type shortfall struct {
 	bad      []*apiv1.QueryGap // apart, so that dead devices do not take the places of other gaps
 	unlisted map[cause]bool
 	tracer   *tracer
+	sameTime sameTimes
 
 	// Of the selector that is being read.
 	recorded map[likeness]bool
@@ -83,6 +84,7 @@ type shortfall struct {
 // noteMember takes what was found for one selected variable. One of which nothing at all was found
 // does not show that its like is recorded.
 func (s *shortfall) noteMember(v variable, m member) {
+	s.sameTime.note(v, m.sameTime)
 	if !m.empty || len(m.gaps) > 0 || m.failure != "" {
 		s.note(v, m.gaps, m.failure)
 	}
@@ -191,7 +193,7 @@ func (s *shortfall) warnings() (texts []string) {
 	} else if len(all) > maxGapWarnings {
 		texts = append(texts, "incomplete: there are more gaps than are listed")
 	}
-	return texts
+	return append(texts, s.sameTime.warnings()...)
 }
 
 func (o outage) String() string {

@@ -226,7 +226,7 @@ func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, f
 	}
 	kept := all[:0]
 	for i, one := range all {
-		if s.lacks.noteMember(found[i], member{gaps: s.markBrief(one.gaps, w.from, w.until), failure: one.failure, empty: one.empty()}); !one.empty() {
+		if s.lacks.noteMember(found[i], member{gaps: s.markBrief(one.gaps, w.from, w.until), failure: one.failure, sameTime: one.sameTime, empty: one.empty()}); !one.empty() {
 			one.metric = found[i].labels()
 			if kept = append(kept, one); found[i].Unit != "" {
 				s.units[at] = append(s.units[at], measure{metric: one.metric, unit: found[i].Unit})

@@ -13,10 +13,17 @@ type flowFeed struct {
 	*tally.Flow
 	typ   model.Type
 	scale float64
+	sums  bool // its readings are amounts
+
+	previous archive.Point
 }
 
-func (f flowFeed) point(p archive.Point, _ int64) error {
+func (f *flowFeed) point(p archive.Point, _ int64) error {
+	uncounted := f.sums && p.Repeats(f.previous)
+	f.previous = p
+
 	switch at := time.UnixMilli(p.Time); {
+	case uncounted:
 	case p.Good():
 		f.Reading(at, p.Number(f.typ)*f.scale)
 	case p.Code == archive.GapNoData:
@@ -27,7 +34,7 @@ func (f flowFeed) point(p archive.Point, _ int64) error {
 	return nil
 }
 
-func (f flowFeed) rollups(part rollups) error {
+func (f *flowFeed) rollups(part rollups) error {
 	previous := &archive.Bucket{}
 	for i := range part.buckets {
 		b := &part.buckets[i]
@@ -45,7 +52,7 @@ func (f flowFeed) rollups(part rollups) error {
 	return nil
 }
 
-func (f flowFeed) runOf(b *archive.Bucket, area float64) tally.Run {
+func (f *flowFeed) runOf(b *archive.Bucket, area float64) tally.Run {
 	run := tally.Run{
 		First: tally.Reading{At: time.UnixMilli(b.FirstTime), Value: b.First * f.scale},
 		Last:  tally.Reading{At: time.UnixMilli(b.ReadTime), Value: b.Last * f.scale},

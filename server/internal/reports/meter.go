@@ -27,7 +27,8 @@ func (r *run) meter(ctx context.Context, s *series, how metering, changes []tall
 	counter := &tally.Meter{Declaration: how.Declaration, Steps: r.steps, Changes: changes}
 	var feed usageFeed = meterFeed{counter, s.Type}
 	if how.Type.IsFlow() {
-		feed = flowFeed{&tally.Flow{Declaration: how.Declaration, Steps: r.steps}, s.Type, how.scale}
+		s.summed = how.Type == tally.IntervalEnd || how.Type == tally.IntervalStart
+		feed = &flowFeed{Flow: &tally.Flow{Declaration: how.Declaration, Steps: r.steps}, typ: s.Type, scale: how.scale, sums: s.summed}
 	} else if how.Type != tally.Daily {
 		counter.Rollover = r.rollover
 	}

@@ -46,6 +46,7 @@ func (r *run) fetch(ctx context.Context, s *series, from, until, step int64, lim
 		}
 	}
 	s.keptFrom, s.unrecorded = max(s.keptFrom, got.KeptFrom), s.unrecorded || got.Unrecorded
+	s.sameTime = s.sameTime || got.SameTime != 0
 	s.off = !got.Recording && !got.Removed
 	return &got.Result, nil
 }
@@ -136,7 +137,7 @@ func (r *run) timedOut(s *series) bool {
 
 // explainGaps warns of the series whose history is cut short, and says why.
 func (r *run) explainGaps(all []*series) {
-	var deleted, unrecorded []string
+	var deleted, unrecorded, sameTime []string
 	asked := map[model.NodeID]bool{}
 	for _, s := range all {
 		if !asked[s.owner.Node] {
@@ -151,6 +152,12 @@ func (r *run) explainGaps(all []*series) {
 		if s.unrecorded {
 			unrecorded = append(unrecorded, s.address().String())
 		}
+		if s.summed && s.sameTime {
+			sameTime = append(sameTime, s.address().String())
+		}
+	}
+	if len(sameTime) > 0 {
+		r.doc.Warn("Readings that share a time were all added: %s. At its node, %s.", document.Some(sameTime), history.SameTimeHint)
 	}
 	if len(deleted) > 0 {
 		r.doc.Warn("History no longer reaches back to the start of the period: %s.", document.Some(deleted))

@@ -25,6 +25,8 @@ type series struct {
 	unrecorded bool
 	off        bool // no policy records it
 	keptFrom   int64
+	sameTime   bool // as in archive.Result
+	summed     bool // its readings are amounts
 }
 
 func (s *series) address() model.Address { return model.Address{Path: s.Path, Name: s.Name} }

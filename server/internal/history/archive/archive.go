@@ -57,6 +57,10 @@ type Rule struct {
 	Retention, RollupRetention time.Duration
 	// KeepsSameTime is for senders with coarse clocks: no reading corrects another.
 	KeepsSameTime bool
+	// DoubtsSameTime is set besides if no user has chosen that, so that some may be corrections.
+	DoubtsSameTime bool
+	// ExpectsCorrections keeps a series out of Bursts.
+	ExpectsCorrections bool
 	// Expected is the interval of readings, as in cadence.Question.
 	Expected int64
 }
@@ -103,6 +107,7 @@ type Archive struct {
 	reserved  int       // series that have a place but no binding
 	changes   changes
 	behind    behind
+	bursts    map[Key]replacements
 	compared  []byte // for repeat
 	status    Status
 }
@@ -135,6 +140,7 @@ type series struct {
 	base      int32     // where the code and the value of the buffer's last point begin; 0 if it cannot be repeated
 	bindings  int32     // contexts that record into it: two while one replaces the other
 	ringSlot  tree.Slot // of the newest of them
+	arrival   arrival
 
 	dirty, named bool // it is in Archive.dirty; the journal has its key and its pulse
 	repeating    bool // the buffer's last point repeats up to until, and no mark says so yet

@@ -61,6 +61,9 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 	if rule.KeepsSameTime || sameMillisecond || amongUntimed {
 		r.Claim = fill.Claim{}
 	}
+	if r.Claim.Corrects {
+		r.Claim.Prompt = s.arrival.next(p.Time, now) && !rule.ExpectsCorrections
+	}
 	if other := a.retyped(r.Key); other != nil {
 		s.fence = max(s.fence, other.last.Time, other.fence)
 	}

@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,6 +32,8 @@ type Reading struct {
 	// Published says that the tree gets it. Current adds that it is not so old as to be stale there.
 	Published, Current bool
 	Claim              fill.Claim // of a timed reading
+	// Repeat is set for a reading without a time that is the newest one again; see IsNewest.
+	Repeat bool
 }
 
 // intake groups the readings of many senders into commits.
@@ -68,6 +71,9 @@ func (a *Archive) Take(readings []Reading, publish func() uint64) (commit *Commi
 	var lead int64
 	a.mu.Lock()
 	head, now := publish(), a.now()
+	if slices.ContainsFunc(readings, func(r Reading) bool { return r.Repeat }) {
+		readings = a.withRepeatsMarked(readings, head)
+	}
 	for i := range readings {
 		c, refusal := a.claim(&readings[i], head, now)
 		if err = cmp.Or(err, refusal); c.recorded {

@@ -12,6 +12,7 @@ import (
 type planned struct {
 	Imported
 	filled, corrected Addition
+	promptlyReplaced  int
 }
 
 // plan is fit, and reserves the times.
@@ -56,6 +57,7 @@ func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imp
 	p.filled.Units = units.Store(p.filled.Points, nil)
 	p.corrected.Units = units.Store(p.corrected.Points, p.corrected.Corrections)
 	p.Imported = Imported{Added: f.Fresh, Conflicting: f.Conflicting, Replaced: len(p.corrected.Points)}
+	p.promptlyReplaced = f.PromptlyReplaced
 	return p, nil
 }
 
@@ -86,5 +88,8 @@ func (a *Archive) carryOut(ctx context.Context, plans []planned) (done Imported,
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.status.Corrected += int64(done.Replaced)
+	for i := range plans {
+		a.noteBurst(*plans[i].filled.Key, plans[i].promptlyReplaced)
+	}
 	return done, nil
 }

@@ -91,6 +91,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 		}
 		err = cmp.Or(err, v.ApplyCadence(ctx, r, now, result))
 		v.Conversion.Points(result.Points)
+		result.SameTime = a.doubtfulSameTime(key, result.Points)
 	}
 	if err == nil {
 		result.Corrected, err = v.CountCorrections(ctx, r.From, cmp.Or(result.Next, r.Until))

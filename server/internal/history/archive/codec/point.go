@@ -60,6 +60,11 @@ const (
 // MarkThrough is the code of Addition.Through in a buffer. It is never stored in a block.
 const MarkThrough = gapFlag + 0xff
 
+// CodeRepeat is the code of a point which says that the sample right after it is no new reading: a
+// broker has sent the last one again, so its value holds once more. It is an uncertain quality with a
+// reason that no live value has, so that earlier releases pass it on. It is stored, and sent over links.
+const CodeRepeat = uint16(model.Uncertain)<<8 | 0x80
+
 var gapNames = [...]string{
 	"node-stopped", "overload", "storage", "not-recorded", "too-long", "no-data", "not-copied", "not-leader", "failover", "other-unit", "deleted", "lost",
 	"clock",
@@ -88,6 +93,9 @@ func (p Point) Usable() bool { return p.Good() || p.Code == model.QualityIncompl
 
 // Quality returns the quality and its reason in words. A gap has the quality "gap".
 func (p Point) Quality() (quality, reason string) {
+	if p.Code == CodeRepeat {
+		return model.Uncertain.String(), "repeated"
+	}
 	if !p.IsGap() {
 		q := model.QualityFromCode(p.Code &^ tree.NoValue)
 		return q.Level.String(), q.Reason.String()
@@ -149,4 +157,10 @@ func (p Point) Silent() bool {
 func (p Point) SameAs(other Point) bool {
 	other.Time = p.Time
 	return p == other
+}
+
+// Repeats reports whether the point before a sample marks it as no new reading; see CodeRepeat.
+func (p Point) Repeats(before Point) bool {
+	before.Code ^= CodeRepeat
+	return p.Good() && p.SameAs(before)
 }

@@ -41,6 +41,9 @@ type Result struct {
 
 	Holes     []cadence.Hole // for cadence.Counted
 	Corrected int64          // samples of this part that have replaced others
+	// SameTime is the first time of this part that has several readings, of which the later ones may
+	// be corrections, because no policy says what they are. It is 0 if there is none.
+	SameTime int64
 
 	// How far back each level reaches; 0 if it has lost nothing. Before SamplesFrom only rollups are
 	// complete, before HoursFrom only daily ones, and before KeptFrom everything was deleted.

@@ -15,6 +15,8 @@ type Claim struct {
 	Yields bool
 	// Redelivered is set if its message may have been taken before, and corrected since.
 	Redelivered bool
+	// Prompt is set if the reading before it had the same time, and came only seconds earlier.
+	Prompt bool
 	// Source is its exact time. Readings within one millisecond are distinct if that differs.
 	Source model.Time
 	// Nth counts the variable's earlier readings with this time in the same message, and Of the
@@ -50,6 +52,9 @@ func (f *Filling) correct(r *Reading) bool {
 		}
 		f.corrected[at] = last.Next(old, r.Point, f.Type, f.Now)
 		f.taken[at] = r.Point
+		if r.Prompt {
+			f.PromptlyReplaced++
+		}
 	}
 	return true
 }

@@ -30,6 +30,8 @@ type Filling struct {
 	Imported    bool
 	Conflicting int
 	Fresh       int // how many samples are not stored yet
+	// PromptlyReplaced counts the samples that readings with Claim.Prompt have replaced.
+	PromptlyReplaced int
 
 	// Corrections need these.
 	Type    model.Type

@@ -1,0 +1,102 @@
+package server
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/store"
+)
+
+// makeNodeFrom030 returns a node that has come straight from release 0.3.0.
+func makeNodeFrom030(t *testing.T, name string) *linkedNode {
+	t.Helper()
+	n := makeNode(t, name)
+	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{controller.Origin030.Record()}}); err != nil {
+		t.Fatal(err)
+	}
+	n.stop()
+	n.start(name)
+	return n
+}
+
+// sendBurst creates /devices/m, and sends it the amounts 1 to 5 for one time.
+func sendBurst(t *testing.T, n *Node, at time.Time) {
+	t.Helper()
+	createFromText(t, n, "/profiles/logger", "device-profile", "source="+loggerProfile("unit: kg"))
+	createFromText(t, n, "/devices/m", "push", "profile=logger")
+	for amount := 1; amount <= 5; amount++ {
+		sendAmounts(t, n, "/devices/m", amount, at)
+	}
+}
+
+func TestSumOverReadingsOfOneTimeWarns(t *testing.T) {
+	t.Parallel()
+	hq, site := startNode(t), makeNodeFrom030(t, "site")
+	createFromText(t, site.Node, "/history/old", "history-policy", "retention=30d") // it does not decide
+	at := loggerDay.Add(time.Hour)
+	sendBurst(t, site.Node, at)
+	linkUp(site, &linkedNode{Node: hq.Node, t: t}, "site", "/site", "view")
+
+	expect := func(warns bool) {
+		t.Helper()
+		for _, n := range []*Node{site.Node, hq.Node} {
+			for _, text := range []string{"sum_over_time(amount[1m])", "sum(sum_over_time(amount[1m]))"} {
+				waitForAmount(t, n, text, at.Add(time.Second), "15")
+				answer := queryAt(t, n, administrator, text, at.Add(time.Second))
+				warnings := strings.Join(answer.GetWarnings(), "\n")
+				if strings.Contains(warnings, "history-policy with same_time=replace") != warns || answer.GetIncomplete() {
+					t.Errorf("%s at %s: incomplete is %t, and the warnings are %q", text, n.cfg.File.Name, answer.GetIncomplete(), warnings)
+				}
+			}
+		}
+
+		_, report := hq.report(hq.token, "format=html", "type=consumption", "paths=/site/devices/m", "variables=amount", "meter_type=interval-end",
+			"timezone=UTC", "period="+loggerDay.Format(time.DateOnly))
+		if strings.Contains(report, "share a time") != warns {
+			t.Errorf("the report is %s", report)
+		}
+	}
+	expect(true)
+	if got := queryAt(t, hq.Node, administrator, "max_over_time(amount[1m])", at.Add(time.Second)).GetWarnings(); len(got) > 0 {
+		t.Errorf("a maximum has the warnings %q", got)
+	}
+
+	site.set("/history/old", "same_time", model.String("keep"))
+	expect(false)
+
+	site.set("/history/old", "same_time", model.String("replace"))
+	later := at.Add(2 * time.Minute) // while the burst still holds, so that no gap lies between
+	for _, amount := range []int{10, 11} {
+		sendAmounts(t, site.Node, "/devices/m", amount, later)
+	}
+	waitForAmount(t, site.Node, "sum_over_time(amount[1m])", later.Add(time.Second), "11")
+}
+
+func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
+	t.Parallel()
+	n := makeNode(t, "site")
+	n.set("/alerts/history-limited", "delay", model.Duration(0))
+	at := time.Now().Add(-time.Hour)
+	sendBurst(t, n.Node, at)
+	waitForAmount(t, n.Node, "sum_over_time(amount[1m])", at.Add(time.Second), "5")
+
+	n.until("the alert names the setting", func() bool { return n.alertsOf("history-limited", "same_time=keep") })
+	if n.alertsOf("history-limited", "/devices/m") {
+		t.Error("the alert names a device to all who may see /system")
+	}
+	isNamed := func(to access.Principal) bool {
+		return slices.ContainsFunc(n.system.Examine(t.Context(), to), func(f doctor.Finding) bool { return strings.Contains(f.Detail, "/devices/m:amount") })
+	}
+	if !isNamed(administrator) || isNamed(n.confinedUser("keeper", rule("/system/**", model.RightAdminister))) {
+		t.Error("doctor must name the variable to those who may see it, and to nobody else")
+	}
+
+	createFromText(t, n.Node, "/history/totals", "history-policy", "expect_corrections=true")
+	n.until("the alert clears", func() bool { return !n.alertsOf("history-limited", "") })
+}
