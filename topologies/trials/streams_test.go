@@ -76,15 +76,41 @@ func (s *sharedStream) integer(reading *apiv1.Reading) int64 {
 }
 
 func (s *sharedStream) drain(node string) {
-	s.until("the group has no lag", 10*time.Minute, func() bool {
+	s.Helper()
+	drained := false
+	defer func() {
+		if !drained {
+			s.logConsumers()
+		}
+	}()
+	s.until("the group has no lag at "+node, 10*time.Minute, func() bool {
 		time.Sleep(250 * time.Millisecond) // polls cost CPU time
 		return s.polled(node, "lag") == 0
 	})
+	drained = true
+}
+
+// logConsumers shows what each node's device says, so that a stall can be explained afterwards.
+func (s *sharedStream) logConsumers() {
+	s.Logf("%d events have been sent", s.sent)
+	for _, node := range storageNodes {
+		if s.clients[node] == nil { // it may not be running
+			continue
+		}
+		for _, address := range []string{
+			"/devices/logs:enabled", "/devices/logs:state", "/devices/logs:last_error", "/devices/logs:partitions", "/devices/logs:lag",
+			"/devices/logs:records", "/events:refused",
+		} {
+			reading := s.get(node, address)
+			s.Logf("%s %s is %v, %s", node, address, reading.GetValue().AsInterface(), quality(reading))
+		}
+	}
 }
 
 // during makes a change halfway through producing some events, and waits until all are stored.
 // witness is a node that consumes throughout.
 func (s *sharedStream) during(count int, witness string, change func()) {
+	s.Helper()
 	s.must(s.send(count / 2))
 	sent := make(chan error, 1)
 	go func() { sent <- s.send(count - count/2) }()
