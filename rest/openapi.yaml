@@ -1100,6 +1100,11 @@ components:
           items:
             type: string
           type: array
+        warnings:
+          description: "Of a dry run of edits: what the nodes above would lose through changed exports and links."
+          items:
+            type: string
+          type: array
       required:
         - mirrored
       type: object

@@ -1402,6 +1402,9 @@ type Done struct {
 
 	// Via The nodes that the request went through, the owner last.
 	Via *[]string `json:"via,omitempty"`
+
+	// Warnings Of a dry run of edits: what the nodes above would lose through changed exports and links.
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // Edit defines model for Edit.

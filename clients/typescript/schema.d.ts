@@ -1550,6 +1550,8 @@ export interface components {
             revision?: string;
             /** @description The nodes that the request went through, the owner last. */
             via?: string[];
+            /** @description Of a dry run of edits: what the nodes above would lose through changed exports and links. */
+            warnings?: string[];
         };
         Edit: {
             /** @description Change its settings or its label. */

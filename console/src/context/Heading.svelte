@@ -142,7 +142,8 @@
     list.push({ label: 'Edit tags…', icon: 'tag', run: () => openDialog(RenameDialog, { context, tagsOnly: true }) });
     if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
       list.push({ label: 'Add below…', icon: 'add', run: addBelow });
-    const provides = context.kind === 'link' && context.settings.some((s) => s.name === 'role' && s.value === 'provider');
+    const provides =
+      context.kind === 'link' && context.settings.some((s) => s.name === 'role' && s.value === 'provider');
     if (provides && !context.via?.length && session.can(path, 'administer'))
       list.push({ label: 'Purge withdrawn history…', icon: 'remove', run: () => askToPurge().catch(toastFailure) });
     if (FIXED.includes(context.kind)) return list;
