@@ -3,6 +3,7 @@ package trials
 import (
 	"bytes"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/modelv1"
@@ -259,6 +261,44 @@ func (f *fullTrial) settled() {
 	}
 }
 
+// mirrored waits until the file of hq's mirror has the writers' last changes. A mirror is written in
+// the background, and pauses after it has found the disk full.
+func (f *fullTrial) mirrored(within time.Duration) {
+	f.Helper()
+	mirrors, err := filepath.Glob(f.nodeFile("hq", "mirrors/*.db"))
+	if err != nil || len(mirrors) != 1 {
+		f.Fatalf("want one mirror, got %v, %v", mirrors, err)
+	}
+
+	waittest.Within(f.T, within, func() error {
+		for _, w := range f.writers {
+			path, _, _ := strings.Cut(w.own, ":")
+			own := f.selectNumber(f.nodeFile("edge", "node.db"), "SELECT revision FROM contexts WHERE path = ?", path)
+			above := f.selectNumber(mirrors[0], "SELECT version FROM contexts WHERE path = ?", path)
+			if above != own {
+				return fmt.Errorf("the mirror's file has revision %d of %s, and its owner has %d", above, path, own)
+			}
+		}
+		return nil
+	})
+}
+
+// selectNumber reads one number from a database of a running node, or returns 0 if there is no row.
+func (f *fullTrial) selectNumber(file, query string, args ...any) (number int64) {
+	f.Helper()
+	db, err := sql.Open("sqlite3", "file:"+file+"?mode=ro")
+	if err != nil {
+		f.Fatal(err)
+	}
+	defer db.Close()
+
+	err = db.QueryRowContext(f.Context(), query, args...).Scan(&number)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		f.Fatal(err)
+	}
+	return number
+}
+
 // check reports what the writers met.
 func (f *fullTrial) check() {
 	f.Helper()
@@ -282,10 +322,12 @@ func TestDiskFull(t *testing.T) {
 	pids := map[string]int{"hq": f.pid("hq"), "edge": f.pid("edge")}
 	f.write()
 	var slowest, longest time.Duration
+	var freed time.Time
 	for cycle := range times(5, 500) {
 		f.fill()
 		f.lives()
 		f.free()
+		freed = time.Now()
 		back := f.until("every writer is confirmed", backWithin, func() bool { return f.all(func(_ int64, refused int) bool { return refused == 0 }) })
 		f.check()
 		f.grow()
@@ -306,6 +348,7 @@ func TestDiskFull(t *testing.T) {
 	f.until("the disk is told to have room", 10*time.Second, func() bool { return f.get("edge", "/system:disk_full").GetType() == "none" })
 
 	// What the mount keeps was written when there was room: after a restart it is there without its provider.
+	f.mirrored(backWithin - time.Since(freed))
 	f.signal(pids["edge"], syscall.SIGTERM)
 	f.until("edge has ended", 10*time.Second, func() bool { return gone(pids["edge"]) })
 	f.kill(pids["hq"])
