@@ -2,8 +2,12 @@ package trials
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"net"
 	"os/exec"
+	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -13,7 +17,10 @@ import (
 	natsserver "github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // streamBroker has one topic or stream.
@@ -29,13 +36,7 @@ func eachStreamBroker(t *testing.T, test func(*testing.T, streamBroker)) {
 
 func startKafka(t *testing.T) streamBroker {
 	kcat := devicetest.Program(t, "kcat", "kcat")
-	cluster, err := kfake.NewCluster(kfake.SeedTopics(12, "logs"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cluster.Close)
-
-	address := cluster.ListenAddrs()[0]
+	address := startKafkaCluster(t).ListenAddrs()[0]
 	return streamBroker{fmt.Sprintf("kind: kafka, address: %q, topic: logs, session_timeout: 10s", address), func(lines []string) error {
 		var input bytes.Buffer
 		for key, line := range lines {
@@ -48,6 +49,97 @@ func startKafka(t *testing.T) streamBroker {
 		}
 		return nil
 	}}
+}
+
+func startKafkaCluster(t *testing.T) *kfake.Cluster {
+	listen := func(network, address string) (net.Listener, error) {
+		listener, err := net.Listen(network, address)
+		return lingeringListener{listener, t.Context().Done()}, err
+	}
+	cluster, err := kfake.NewCluster(kfake.SeedTopics(12, "logs"), kfake.GroupMinSessionTimeout(time.Second), kfake.ListenFn(listen))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(cluster.Close)
+	return cluster
+}
+
+// lingeringListener hides from kfake that a client has hung up, until the test ends.
+//
+// Kafka starts a new member's session when it answers the join. If the connection has ended by then,
+// kfake starts none in half of all cases, and the member keeps its partitions for ever. That hits a node
+// which is stopped while it joins, and which does not leave the group because it has an uncommitted batch.
+type lingeringListener struct {
+	net.Listener
+	ended <-chan struct{}
+}
+
+func (l lingeringListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return lingeringConn{conn, l.ended}, nil
+}
+
+type lingeringConn struct {
+	net.Conn
+	ended <-chan struct{}
+}
+
+func (c lingeringConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if err != nil {
+		_ = c.Close() // frees the descriptor
+		<-c.ended
+	}
+	return n, err
+}
+
+// TestKafkaBrokerExpiresMembersThatHangUp checks the broker of the trials. See lingeringListener.
+func TestKafkaBrokerExpiresMembersThatHangUp(t *testing.T) {
+	const group, leavers = "group", 16
+	cluster := startKafkaCluster(t)
+	join := func(ctx context.Context, instance, member string, session time.Duration) (string, error) {
+		client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.DisableClientMetrics())
+		if err != nil {
+			return "", err
+		}
+		defer client.Close()
+
+		request := kmsg.NewPtrJoinGroupRequest()
+		request.Group, request.InstanceID, request.MemberID = group, &instance, member
+		request.ProtocolType, request.Protocols = "consumer", []kmsg.JoinGroupRequestProtocol{{Name: "roundrobin"}}
+		request.SessionTimeoutMillis = int32(session.Milliseconds())
+		request.RebalanceTimeoutMillis = int32(time.Hour.Milliseconds()) // so that only a session's end removes a member
+		answer, err := request.RequestWith(ctx, client)
+		if err != nil {
+			return "", err
+		}
+		return answer.MemberID, kerr.ErrorForCode(answer.ErrorCode)
+	}
+	hasMembers := func(count int) func() bool {
+		return func() bool { return len(cluster.GroupInfo(group).Members) == count }
+	}
+
+	leader, err := join(t.Context(), "leader", "", 5*time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	joining, hangUp := context.WithCancel(t.Context())
+	defer hangUp()
+	var others sync.WaitGroup
+	for i := range leavers {
+		others.Go(func() { _, _ = join(joining, strconv.Itoa(i), "", time.Second) }) // waits for the leader
+	}
+	waittest.Until(t, "all are joining", hasMembers(1+leavers))
+	hangUp()
+	others.Wait()
+
+	if _, err := join(t.Context(), "leader", leader, 5*time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	waittest.Until(t, "only the leader is left", hasMembers(1))
 }
 
 func startJetStream(t *testing.T) streamBroker {
