@@ -354,12 +354,18 @@ func TestNothingHiddenArrives(t *testing.T) {
 		return !slices.ContainsFunc(withdrawn, func(word string) bool { return bytes.Contains(heap, []byte(word)) })
 	}
 
-	// The nodes take turns, so that neither uses up the other's time. One dump is not enough: a
-	// pooled write buffer outlives it if a heartbeat is sent between its two collections.
-	for waiting := []string{"region", "hq"}; len(waiting) > 0 && time.Since(began) < goneWithin; {
-		time.Sleep(time.Second) // each dump stops the node
-		waiting = slices.DeleteFunc(waiting, forgot)
+	// This only ends the wait early. The dumps of nothingOf decide.
+	awaitForgotten := func(node string) {
+		for time.Since(began) < goneWithin && !forgot(node) {
+			time.Sleep(time.Second) // each dump stops the node
+		}
 	}
+
+	// Until HQ has forgotten the words, it asks the region about them. Part of its last question
+	// stays in the region's TLS read buffer for as long as that connection stands.
+	awaitForgotten("hq")
+	h.connectAnew("region", "hq")
+	awaitForgotten("region")
 	forgotten := heard.now()
 	h.onlyAskedAbout(heard.since(takenBack), withdrawn)
 	for _, node := range []string{"region", "hq"} {

@@ -94,8 +94,11 @@ func telling(cfg *server.Config, dir string) {
 	signal.Notify(asked, syscall.SIGUSR1)
 	go func() {
 		for range asked {
-			runtime.GC()
-			runtime.GC() // what pools keep goes with the second one
+			// A pool drops a buffer that is not used between two collections. A heartbeat may use it
+			// between one pair of them, but hardly between all.
+			for range 6 {
+				runtime.GC()
+			}
 			file, err := os.Create(filepath.Join(dir, cfg.Name+".part"))
 			if err != nil {
 				continue
