@@ -1,6 +1,6 @@
 // A site narrows its export and purges it, while headquarters keeps its stored report.
 import { expect, test } from '@playwright/test';
-import { button, fill, go, submit } from './fixtures';
+import { button, go, submit } from './fixtures';
 import { Network } from './network';
 
 const TOPOLOGY = `
@@ -30,7 +30,7 @@ test('narrow an export, and purge what it no longer has', async ({ browser }, { 
   const page = await net.signIn(browser, 'kiel');
   const dialog = page.getByRole('dialog');
   await go(page, 'tree?path=/exports/hq');
-  await fill(page, { Paths: '/devices,/devices/pump/**' });
+  await page.getByLabel('Paths', { exact: true }).fill('/devices,/devices/pump/**');
   await button(page, 'Save').click();
   await expect(dialog).toContainText('hq and the nodes above it will lose 1 context (/devices/vault)');
   await expect(dialog).toContainText('0.4.0 deletes');
