@@ -81,13 +81,13 @@ func TestSumOverReadingsOfOneTimeWarns(t *testing.T) {
 func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "site")
-	n.set("/alerts/history-limited", "delay", model.Duration(0))
+	n.set("/alerts/history-overwritten", "delay", model.Duration(0))
 	at := time.Now().Add(-time.Hour)
 	sendBurst(t, n.Node, at)
 	waitForAmount(t, n.Node, "sum_over_time(amount[1m])", at.Add(time.Second), "5")
 
-	n.until("the alert names the setting", func() bool { return n.alertsOf("history-limited", "same_time=keep") })
-	if n.alertsOf("history-limited", "/devices/m") {
+	n.until("the alert names the setting", func() bool { return n.alertsOf("history-overwritten", "same_time=keep") })
+	if n.alertsOf("history-overwritten", "/devices/m") {
 		t.Error("the alert names a device to all who may see /system")
 	}
 	isNamed := func(to access.Principal) bool {
@@ -98,5 +98,29 @@ func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
 	}
 
 	createFromText(t, n.Node, "/history/totals", "history-policy", "expect_corrections=true")
-	n.until("the alert clears", func() bool { return !n.alertsOf("history-limited", "") })
+	n.until("the alert clears", func() bool { return !n.alertsOf("history-overwritten", "") })
+}
+
+func TestNewAlertStartsNoTaskAfterAnUpgrade(t *testing.T) {
+	t.Parallel()
+	n := makeNode(t, "site")
+	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{controller.Origin040.Record()}}); err != nil {
+		t.Fatal(err)
+	}
+	n.stop()
+	n.start("site")
+	createFromText(t, n.Node, "/tasks/any", "task", "on_alert=/alerts/**", "script=pass")
+	n.set("/alerts/history-overwritten", "delay", model.Duration(0))
+	sendBurst(t, n.Node, time.Now().Add(-time.Second))
+	n.until("the new alert is raised", func() bool { return n.alertsOf("history-overwritten", "same_time=keep") })
+
+	// Alerts start runs in order, so a run for the new one would come first.
+	createFromText(t, n.Node, "/alerts/heavy", "alert", "watch=/devices/m:amount", "when=value > 0")
+	n.until("the other alert is raised", func() bool { return n.alertsOf("heavy", "") })
+	runs := func() (rows [][]model.Value) { return n.call("/tasks/any", "runs")["runs"].Table().Rows }
+	n.until("the other alert starts a run", func() bool { return len(runs()) > 0 })
+	time.Sleep(time.Second)
+	if len(runs()) != 1 {
+		t.Errorf("the task has the runs %v", runs())
+	}
 }

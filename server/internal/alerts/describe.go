@@ -33,6 +33,9 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		}
 		r.Labels, r.Description = map[string]string{labelCheck: k.Name}, lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
+	if model.TimeOf(e.Now()) < e.newUntil[in.def.builtin] {
+		r.Labels = map[string]string{LabelAfterUpgrade: "true"}
+	}
 	quote := func(variable string) { // a summary can name any part of its device
 		if there && access.IsSummary(c.Schema.Kind, variable) {
 			r.Named = []model.Path{access.NameAllBelow(in.path)}

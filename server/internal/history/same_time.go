@@ -45,7 +45,7 @@ func (p *policy) inherit(origin controller.Origin) {
 	}
 }
 
-// burstSummary is for /system, and so for the alert history-limited. It names no variable, because
+// burstSummary is for /system, and so for the alert history-overwritten. It names no variable, because
 // those who can read /system may not see it.
 func (h *History) burstSummary() []doctor.Finding {
 	bursts := h.archive.Bursts()

@@ -17,11 +17,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// SystemVariables are those of /system. The built-in alerts history-limited and history-retention
-// watch the first two.
+// SystemVariables are those of /system. The built-in alerts history-limited, history-retention and
+// history-overwritten watch the first three.
 var SystemVariables = []model.Variable{
 	{Name: "history_limited", Type: model.TypeString, Description: "Which limit or error keeps samples out of history. Empty if none does."},
 	{Name: "history_shortfall", Type: model.TypeString, Description: "Which retention of a policy does not fit in the disk budget. Empty if all do."},
+	{Name: "history_overwritten", Type: model.TypeString, Description: "Says that senders keep replacing their own readings within seconds. Empty if none does."},
 	{Name: "history_budget", Type: model.TypeInt64, Unit: "B", Description: "Disk space that history may use."},
 	{Name: "history_bytes", Type: model.TypeInt64, Unit: "B", Description: "Disk space that history uses."},
 	{Name: "history_samples_age", Type: model.TypeDuration, Description: "How far back samples reach now."},
@@ -83,7 +84,7 @@ func (h *History) publishStatus() {
 	const megabyte = 1e6 // so that they are not published again for each write
 	f := h.forecast.Load()
 	values := []model.Value{
-		details(append(h.limits(), h.burstSummary()...)), details(h.shortfalls()),
+		details(h.limits()), details(h.shortfalls()), details(h.burstSummary()),
 		model.Int64(h.archive.Budget() / megabyte * megabyte), model.Int64((h.archive.Status().Bytes + megabyte - 1) / megabyte * megabyte),
 	}
 	for _, d := range slices.Concat(f.Age[:], f.Reach[:]) {

@@ -202,6 +202,10 @@ func (t *task) followAlerts(ctx context.Context, d *definition) {
 
 func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.Change, raises, clears bool) bool {
 	a := change.After
+	if a.Labels[alerts.LabelAfterUpgrade] != "" {
+		return true
+	}
+
 	t.mu.Lock()
 	seen := t.alerts[a.ID]
 	t.mu.Unlock()

@@ -43,6 +43,9 @@ var ReportKinds = []string{"table", "availability-report", "alert-report", "cons
 // state of every other context need not be watched.
 var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
 
+// Added are the definitions that release 0.4.0 lacks. Each has at most one alert, which sums up its node.
+var Added = []string{"history-overwritten"}
+
 // Definitions are the definitions that every node has. They apply to own contexts only, since a
 // mounted node raises these alerts itself. Their delays outlast a restart of the other end.
 // They use only settings that release 0.2.0 has: one of its members may lead a cluster that is being
@@ -92,6 +95,10 @@ var Definitions = map[string]map[string]model.Value{
 	"history-limited": {
 		"watch": model.String("/system:history_limited"), "when": model.String(`value != ""`), "severity": model.String("error"),
 		"message": model.String("the history of {node} is incomplete: {value}"), "delay": model.Duration(30 * time.Second),
+	},
+	"history-overwritten": {
+		"watch": model.String("/system:history_overwritten"), "when": model.String(`value != ""`),
+		"message": model.String("the history of {node} loses readings: {value}"), "delay": model.Duration(30 * time.Second),
 	},
 	"history-retention": {
 		"watch": model.String("/system:history_shortfall"), "when": model.String(`value != ""`),
