@@ -20,7 +20,7 @@ var promiseIDs = strings.Fields(`
 	A1 A2 A3 A4 A5 A6 A7 A8 A9 A10 A11 A12
 	W1 W2 W3 W4 W5 W6 W7 W8 W9 W10 W11 W12 W13 W14 W15
 	I1 I2 I3
-	H1 H2 H3 H4 H5 H6 H7 H8 H9 H10 H11 H12 H13 H14 H15 H16 H17 H18 H19 H20 H21 H22 H23 H24 H25
+	H1 H2 H3 H4 H5 H6 H7 H8 H9 H10 H11 H12 H13 H14 H15 H16 H17 H18 H19 H20 H21 H22 H23 H24 H25 H26
 	L1 L2 L3 L4 L5 L6 L7 L8 L9
 	N1 N2 N3 N4 N5 N6 N7
 	J1 J2
@@ -31,7 +31,7 @@ var promiseIDs = strings.Fields(`
 	M1 M2 M3 M4 M5 M6
 	R1 R2 R3 R4 R6 R7
 	S1 S2 S3
-	C1 C2 C3 C4`)
+	C1 C2 C3 C4 C5 C6`)
 
 // promise is one row of docs/promises.md.
 type promise struct {
