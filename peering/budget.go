@@ -76,9 +76,7 @@ func (i *requestBudget) read(ctx context.Context, from func(any) error, into any
 		return 0, proto.Status(ctx.Err())
 	}
 	awaitTurn(ctx, i.pace)
-	if cap(i.frame.Bytes) > keptFrame {
-		i.frame.Bytes = nil
-	}
+	defer i.forgetFrame()
 	if err := from(&i.frame); err != nil {
 		return 0, err
 	}
@@ -91,6 +89,15 @@ func (i *requestBudget) read(ctx context.Context, from func(any) error, into any
 		return nil
 	})
 	return share, proto.Status(err)
+}
+
+// forgetFrame erases the request that was read, which may name withdrawn data, and drops a large
+// buffer. The caller holds reads.
+func (i *requestBudget) forgetFrame() {
+	if cap(i.frame.Bytes) > keptFrame {
+		i.frame.Bytes = nil
+	}
+	clear(i.frame.Bytes)
 }
 
 // awaitTurn waits until the rate limiter allows one more event, or ctx ends. A cancelled request

@@ -1,7 +1,9 @@
 package peering
 
 import (
+	"bytes"
 	"context"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -152,4 +154,23 @@ func TestRequestsWithoutAPauseArePaced(t *testing.T) {
 			t.Errorf("the first took %s, %d more %s", first, requestRate, then)
 		}
 	})
+}
+
+// A peer's last request may name withdrawn paths, and its next one may never come.
+func TestReadBufferForgetsTheLastRequest(t *testing.T) {
+	for _, repeats := range []int{1, keptFrame} {
+		sent := &linkv1.HistoryRequest{Export: strings.Repeat("secret", repeats)}
+		receive := func(into any) (err error) {
+			into.(*proto.RawFrame).Bytes, err = pb.Marshal(sent)
+			return err
+		}
+
+		budget, got := newRequestBudget(peerBudget), &linkv1.HistoryRequest{}
+		if _, err := budget.read(t.Context(), receive, got); err != nil || !pb.Equal(got, sent) {
+			t.Fatalf("the request of %d words was not read as it was sent: %v", repeats, err)
+		}
+		if kept := budget.frame.Bytes; cap(kept) > keptFrame || bytes.Contains(kept[:cap(kept)], []byte("secret")) {
+			t.Errorf("a request of %d words is still in the buffer of %d bytes", repeats, cap(kept))
+		}
+	}
 }
