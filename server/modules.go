@@ -195,7 +195,7 @@ func (n *Node) compose(context.Context) error {
 			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router, Storable: n.storable,
 			Quotas: func() links.Quotas { return n.tenants }, PurgedAll: n.withdrawal.PurgedAll,
 		},
-		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve, Purge: n.withdrawal.Purge,
+		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve, Purges: n.withdrawal,
 		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.SucceedRoot(ctx, who, why) },
 	})
 	if err != nil {

@@ -125,6 +125,25 @@ func TestHeavyPurgeTakesOnlyWhatWasWithdrawnThen(t *testing.T) {
 	})
 }
 
+func TestHeavyPurgeIsNotCancelledOnItsWay(t *testing.T) {
+	t.Parallel()
+	withCopies(t, []string{"pump", "vault"}, func(n *alertNetwork) {
+		n.exportFromBerlin("/devices,/devices/pump/**")
+		berlin := n.at("berlin").Tree
+		_, err := berlin.Call(n.Context(), &apiv1.CallRequest{Path: "/links/north", Function: "purge", Texts: map[string]string{"confirm": "true"}})
+		n.must(err)
+
+		_, err = berlin.Set(n.Context(), &apiv1.SetRequest{Address: "/exports/north:paths", Text: "/devices/**"})
+		n.contains("widening the export", fmt.Sprint(err), "could cancel it")
+		_, err = berlin.Remove(n.Context(), &apiv1.RemoveRequest{Path: "/links/north"})
+		n.contains("removing the link", fmt.Sprint(err), "could cancel it")
+		n.exportFromBerlin("/devices/pump/**") // narrowing is never refused
+
+		n.expectStored(false, "history.*", "vault")
+		n.exportFromBerlin("/devices/**")
+	})
+}
+
 func TestHeavyReturnedCopyFollowsItsOwnersDeletions(t *testing.T) {
 	t.Parallel()
 	withCopies(t, []string{"pump", "meter"}, func(n *alertNetwork) {
@@ -191,6 +210,9 @@ func TestNarrowingIsAnnounced(t *testing.T) {
 		n.contains("removing", warnings(&apiv1.Edit{Path: "/exports/north", Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{}}}), "3 contexts")
 		n.same("widening", change("/exports/north", "paths", "/**"), "")
 		n.same("another right", change("/exports/north", "right", "operate"), "")
+
+		n.set("berlin", "/exports/north:related", "true")
+		n.contains("hiding, with alerts", change("/exports/north", "hide", "setpoint"), "north will no longer get the alerts")
 
 		n.set("berlin", "/exports/north:paths", "/devices/pump/**,/devices/former/**,/typo/**")
 		n.contains("dropping a removed device", change("/exports/north", "paths", "/devices/pump/**"), "the past of removed devices")

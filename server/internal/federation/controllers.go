@@ -68,12 +68,15 @@ func (m linksController) Call(ctx context.Context, at *tree.Context, function st
 type linkController struct{ *Federation }
 
 // Check validates changes to a link. Links are created only by inviting or joining.
-func (k linkController) Check(_ context.Context, p *controller.Proposal) error {
+func (k linkController) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpCreate {
 		return &model.Error{Kind: model.KindUnsupported, Detail: "a link is made by inviting another node or by joining it", Remedy: "call /links:invite or /links:join"}
 	}
 	if p.Op == controller.OpRemove {
-		return k.MayForget(p.At)
+		if err := k.MayForget(p.At); err != nil {
+			return err
+		}
+		return k.purges.GuardPurge(ctx, p)
 	}
 	if p.Op == controller.OpSet {
 		for _, fixed := range []string{links.SettingPeer, links.SettingRole, links.SettingRoots, links.SettingInvitation, links.SettingInvitedTill, links.SettingInvitedBy, links.SettingAttempt} {
@@ -124,7 +127,7 @@ func (k linkController) Call(ctx context.Context, at *tree.Context, function str
 	case links.FunctionRevoke:
 		return nil, k.Revoke(ctx, at)
 	case links.FunctionPurge:
-		return k.purge(ctx, at, controller.ArgumentsOf(arguments), by)
+		return k.purges.Purge(ctx, at, controller.ArgumentsOf(arguments), by)
 	case FunctionExplainLink:
 		return k.explainLink(ctx, at), nil
 	case links.FunctionRehearse:
@@ -148,15 +151,17 @@ func (k linkController) Call(ctx context.Context, at *tree.Context, function str
 type exportController struct{ *Federation }
 
 // Check refuses an export with invalid settings or unsuitable links.
-func (exportController) Check(_ context.Context, p *controller.Proposal) error {
+func (k exportController) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
 	if err := links.CheckExported(p); err != nil {
 		return err
 	}
-	_, _, err := links.ReadExport(p.Path.Base(), p.After)
-	return err
+	if _, _, err := links.ReadExport(p.Path.Base(), p.After); err != nil {
+		return err
+	}
+	return k.purges.GuardPurge(ctx, p)
 }
 
 // Write refuses, since no variable is writable.

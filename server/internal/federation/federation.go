@@ -31,11 +31,16 @@ type Federation struct {
 	sent  *offsite.Sent      // backups for consumers
 
 	uptake *uptake.Tracker
-	purge  Purge
+	purges Purges
 }
 
-// Purge runs the function purge of a link.
-type Purge func(ctx context.Context, link *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error)
+// Purges has the nodes above delete what was withdrawn from them.
+type Purges interface {
+	// Purge runs the function purge of a link.
+	Purge(ctx context.Context, link *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error)
+	// GuardPurge refuses a proposal that would cancel a purge.
+	GuardPurge(ctx context.Context, p *controller.Proposal) error
+}
 
 var _ Peers = (*Federation)(nil)
 
@@ -47,7 +52,7 @@ type Config struct {
 	Backups  *backups.Backups
 	// History answers the requests of consumers for past values.
 	History func(ctx context.Context, link string, request *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error)
-	Purge   Purge
+	Purges  Purges
 	// RotateRoot replaces the node's root CA.
 	RotateRoot func(ctx context.Context, who, why string) error
 }
@@ -60,7 +65,7 @@ func New(cfg Config) (*Federation, error) {
 	}
 	f := &Federation{Links: l, Replication: replication.New(l, cfg.Logs, cfg.Searcher), Shelf: offsite.NewKeptShelf(l), sent: offsite.NewSent(cfg.Backups, l)}
 	f.Enrolment = enrolment.New(l, f.Shelf, cfg.RotateRoot)
-	f.uptake, f.purge = &uptake.Tracker{Links: l}, cfg.Purge
+	f.uptake, f.purges = &uptake.Tracker{Links: l}, cfg.Purges
 	events := f.ExportsOfEvents
 	l.Connect(peering.HubConfig{
 		OfferEvents: events.Offer, FetchEvents: events.Fetch, Search: events.Search, Count: events.Count,

@@ -18,6 +18,10 @@ const maxExamples = 3
 const consequences = "They hide the history that they have copied of it, and only their administrators can read stored reports that contain it. " +
 	"Both return when it is exported again. A node of release 0.4.0 deletes both instead, for good."
 
+// lostAlerts follows the name of a consumer.
+const lostAlerts = " will no longer get the alerts of all the devices that it still sees, so it cannot notify anyone of them. " +
+	"An export of chosen devices needs the setting related for that. One that hides names or kinds needs a second export with the preset alerts-only."
+
 // Warnings says what the nodes above would lose if the links and exports were as in another view.
 func (s *Service) Warnings(by access.Principal, after controller.View) (warnings []string) {
 	for _, link := range providerLinks(s.cfg.Tree) {
@@ -35,11 +39,19 @@ func (s *Service) Warnings(by access.Principal, after controller.View) (warnings
 		if what != "" {
 			warnings = append(warnings, fmt.Sprintf("%s and the nodes above it will lose %s.", peerOf(&link), what))
 		}
+		if len(has) > 0 && hasAllAlerts(had) && !hasAllAlerts(has) {
+			warnings = append(warnings, peerOf(&link)+lostAlerts)
+		}
 	}
 	if len(warnings) > 0 {
 		warnings = append(warnings, consequences)
 	}
 	return warnings
+}
+
+// hasAllAlerts reports whether some view has the alerts of all its devices.
+func hasAllAlerts(views []view) bool {
+	return slices.ContainsFunc(views, func(v view) bool { return !v.LeavesOutAlerts(model.Root) })
 }
 
 // viewsOf compiles the exports of a link. One that is revoked or removed has none.
@@ -62,10 +74,7 @@ func (s *Service) viewsOf(in controller.View, path model.Path) (views []view) {
 func (s *Service) dropsPatterns(had, has []view) bool {
 	for _, v := range had {
 		for _, pattern := range v.patterns {
-			covers := func(p model.Pattern) bool {
-				return p.Equal(pattern) || strings.HasSuffix(p.String(), "/**") && p.Matches(pattern.Prefix())
-			}
-			isCovered := slices.ContainsFunc(has, func(other view) bool { return slices.ContainsFunc(other.patterns, covers) })
+			isCovered := slices.ContainsFunc(has, func(other view) bool { return coversPattern(other.patterns, pattern) })
 			if _, hasFolder := s.cfg.Tree.Lookup(pattern.Prefix().Parent()); hasFolder && !isCovered && !pattern.Prefix().Parent().IsRoot() {
 				return true
 			}
