@@ -96,7 +96,8 @@ func (c *cli) noteLeftOut(nodes []string) {
 	if len(nodes) > listed {
 		names += fmt.Sprintf(" and %d more", len(nodes)-listed)
 	}
-	c.note("Alerts and checks of devices at %s are left out by an export or your rules. Both need \"related\", and must include the devices' parents.", clean(names))
+	c.note("Alerts and checks of devices at %s are left out by an export or your rules. Both need \"related\", and must include the devices' parents. "+
+		"An export that hides names or kinds needs a second one with the preset alerts-only.", clean(names))
 }
 
 func alertState(a *apiv1.Alert) string {

@@ -23,8 +23,8 @@ are exported.
 
 Change an export with "banyan set /exports/NAME:paths ...". "banyan remove /exports/NAME"
 withdraws it. Both first say what the nodes above will lose; to see that without changing
-anything, run "banyan set /exports/NAME paths=... --dry-run". Those nodes hide the history
-that they have copied, and "banyan links purge" has it deleted.`,
+anything, add --dry-run. Those nodes hide the history that they have copied, and
+"banyan links purge" has it deleted.`,
 		"  banyan exports\n  banyan exports add devices --link hq,ops --path '/devices/**' --related\n  banyan exports preview north\n  banyan set /exports/north:right operate")
 	cmd.AddCommand(newExportAdd(c), newPreview(c))
 	return cmd

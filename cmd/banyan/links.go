@@ -35,7 +35,8 @@ interval (beat).`,
 }
 
 func newRevoke(c *cli) *cobra.Command {
-	return &cobra.Command{
+	var dryRun bool
+	cmd := &cobra.Command{
 		Use:   "revoke NAME",
 		Short: "Revoke a link permanently",
 		Long: `Revoke a link permanently. Its connections close at once and the peer is refused from then
@@ -53,7 +54,11 @@ on. A consumer hides the history that it has copied; "banyan links purge" has it
 				return err
 			}
 			defer stop()
-			c.warnOfLosses(ctx, at, changeOf(path, named{texts: texts("revoked", "true")}))
+			edit := changeOf(path, named{texts: texts("revoked", "true")})
+			if dryRun {
+				return c.tryEdit(ctx, at, "revoke", path, edit)
+			}
+			c.warnOfLosses(ctx, at, edit)
 			address := model.Address{Path: path, Name: "revoke"}
 			answer, err := at.call(ctx, address, named{})
 			if err != nil {
@@ -62,4 +67,6 @@ on. A consumer hides the history that it has copied; "banyan links purge" has it
 			return c.printDone("revoked "+path.String(), doneJSON{Mirrored: true, Via: answer.GetVia()})
 		},
 	}
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only say what the nodes above would lose")
+	return cmd
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func newRemove(c *cli) *cobra.Command {
-	var below bool
+	var below, dryRun bool
 	var expected string
 	var keep keeping
 	cmd := &cobra.Command{
@@ -34,7 +34,11 @@ func newRemove(c *cli) *cobra.Command {
 				return err
 			}
 			defer stop()
-			c.warnOfLosses(ctx, at, &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{Below: below}}})
+			edit := &apiv1.Edit{Path: path.String(), Expected: expected, Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{Below: below}}}
+			if dryRun {
+				return c.tryEdit(ctx, at, "remove", path, edit)
+			}
+			c.warnOfLosses(ctx, at, edit)
 			inUse := channelsInUse(ctx, at, path, below)
 			done, err := ask(ctx, at, "remove", model.Address{Path: path}, at.trees.Remove, &apiv1.RemoveRequest{
 				Path: path.String(), Expected: expected, Below: below, Until: keep.until,
@@ -57,6 +61,7 @@ func newRemove(c *cli) *cobra.Command {
 	}
 	keep.register(cmd)
 	cmd.Flags().BoolVar(&below, "below", false, "also remove everything below it")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "have the owner check it, and remove nothing")
 	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")
 	return cmd
 }

@@ -75,6 +75,9 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: c.completeAddress(nameSettable),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if path, name, isAddress := strings.Cut(args[0], ":"); many.dryRun && isAddress && len(args) == 2 && args[1] != "-" {
+				args = []string{path, name + "=" + args[1]} // a dry run is a selection of one
+			}
 			if many.selects(args) {
 				return c.setSelection(cmd, args, &many, &several, &keep)
 			}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"banyan/model"
@@ -25,6 +26,21 @@ func (c *cli) warnOfLosses(ctx context.Context, at *client, edits ...*apiv1.Edit
 	for _, warning := range answer.GetWarnings() {
 		c.note("warning: %s", clean(warning))
 	}
+}
+
+// tryEdit has the owner check an edit without making it, and prints what would happen.
+func (c *cli) tryEdit(ctx context.Context, at *client, verb string, path model.Path, edit *apiv1.Edit) error {
+	done, err := ask(ctx, at, verb, model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, DryRun: true})
+	if err != nil {
+		if refused := (*model.Error)(nil); errors.As(err, &refused) {
+			refused.Edit = 0 // there is only one edit
+		}
+		return err
+	}
+	for _, warning := range done.GetWarnings() {
+		c.note("warning: %s", clean(warning))
+	}
+	return c.printDone("would "+verb+" "+path.String(), doneJSON{Mirrored: true, Via: done.GetVia()})
 }
 
 // warnOfPlan is warnOfLosses for a settings file.
@@ -63,6 +79,7 @@ purge they only hide that history until it expires, and show it again if it is e
 
 Run this at the provider. It does not affect what you withdraw later, nor stored reports. A node
 that is offline deletes the history when it is connected again, so keep the link until then.
+For a minute after a purge, the link cannot be removed, nor its exports widened.
 
 Without --yes, the command only says what would be deleted, and exits with 1.`,
 		Example:           "  banyan links purge hq --dry-run\n  banyan links purge hq --yes",

@@ -2,10 +2,10 @@
 import { within } from '../format/paths';
 import { api } from './http';
 import { ask, call } from './tree';
-import type { Done, Edit } from './types';
+import type { Done } from './types';
 
 /** What the nodes above would lose through an edit. Only this node's own exports and links can be changed. */
-export async function lossesOf(edit: Edit): Promise<string[]> {
+export async function lossesOf(edit: { path: string; change?: object; remove?: object }): Promise<string[]> {
   if (!within(edit.path, '/exports') && !within(edit.path, '/links')) return [];
   return (await api<Done>('POST', 'edits', { body: { edits: [edit], dry_run: true } })).warnings ?? [];
 }

@@ -12,7 +12,7 @@
   const nodes = $derived(sites.leftOut(path));
   const names = $derived(nodes.length > 3 ? plural(nodes.length, 'node') : nodes.map((n) => sites.title(n)).join(', '));
   const text = $derived(
-    `An export or your rules leave out the alerts of devices at ${names}. Both need “Related”, and must include the devices’ parents.`,
+    `An export or your rules leave out the alerts of devices at ${names}. Both need “Related”, and must include the devices’ parents. An export that hides names or kinds needs a second one with the preset alerts-only.`,
   );
 </script>
 
