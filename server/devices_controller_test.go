@@ -138,7 +138,8 @@ func TestNoObligationBetweenCheckAndRemoval(t *testing.T) {
 	n := makeNodeWith(t, "site", []devices.Driver{&ddc{}})
 	createDDC(n, "/devices/ahu")
 	c, _ := n.Tree().Lookup(model.MustPath("/devices/ahu"))
-	if err := n.devices.Check(t.Context(), &controller.Proposal{Op: controller.OpRemove, Path: c.Path, At: &c, Schema: c.Schema, Tree: n.Tree()}); err != nil {
+	removal := &controller.Proposal{By: administrator, Op: controller.OpRemove, Path: c.Path, At: &c, Schema: c.Schema, Tree: n.Tree(), Rights: n.router.Decider()}
+	if err := n.devices.Check(t.Context(), removal); err != nil {
 		t.Fatal(err)
 	}
 

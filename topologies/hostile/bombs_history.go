@@ -56,6 +56,13 @@ func historyBombs() []*Bomb {
 					Groups: slices.Repeat([]*linkv1.AggregateGroup{{}}, 50_000), Gaps: slices.Repeat([]*linkv1.AggregateGap{{}}, 50_000),
 				}
 			}},
+		{Name: "doubts about series that were not asked for", Sends: "shared times for 100,000 addresses", Asks: AskHistory,
+			Aims: []string{"SameTimesEntry"}, past: func(answer *linkv1.HistoryResponse) {
+				answer.Aggregate = &linkv1.AggregateResponse{SameTimes: map[uint32]int64{}}
+				for i := range uint32(100_000) {
+					answer.Aggregate.SameTimes[i] = 1
+				}
+			}},
 		{Name: "removed series outside the export", Sends: "a request for removed series at a path that leads upwards", Reason: "path",
 			Aims: []string{"RemovedRequest"}, call: func(c *Calling) error {
 				return c.askHistory(&linkv1.HistoryRequest{Removed: &linkv1.RemovedRequest{Below: "/../users"}})
