@@ -75,7 +75,8 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: c.completeAddress(nameSettable),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if path, name, isAddress := strings.Cut(args[0], ":"); many.dryRun && isAddress && len(args) == 2 && args[1] != "-" {
+			hasValueArgument := len(args) == 2 && args[1] != "-"
+			if path, name, isAddress := strings.Cut(args[0], ":"); many.dryRun && isAddress && hasValueArgument {
 				args = []string{path, name + "=" + args[1]} // a dry run is a selection of one
 			}
 			if many.selects(args) {

@@ -92,7 +92,8 @@ func answerForRevoked(m *links.Mount, state State, entries []Entry, relays uint3
 		// A consumer of this node cannot tell a probe from the one that it replaced at the same path.
 		below, _ := m.Path.Below(e.Path)
 		isForeign := !e.Context.IsZero() && e.Context.Node != m.Peer()
-		if relays > 0 && isForeign && inOwnPlace(below) && state == Purged {
+		isOfReplacedProbe := isForeign && inOwnPlace(below)
+		if state == Purged && relays > 0 && isOfReplacedProbe {
 			found.verdicts = append(found.verdicts, Verdict{Withheld, 1})
 		} else {
 			found.verdicts = append(found.verdicts, Verdict{state, 1})

@@ -63,8 +63,10 @@ func includes(old, next *access.Export) bool {
 	addsPath := slices.ContainsFunc(next.Paths, func(pattern model.Pattern) bool { return !coversPattern(old.Paths, pattern) })
 	addsKind := len(old.Kinds) > 0 && (len(next.Kinds) == 0 || !isSubset(next.Kinds, old.Kinds))
 	omitsAsMuch := isSubset(old.ExceptKinds, next.ExceptKinds) && isSubset(old.Hide, next.Hide) && isSubset(old.Without, next.Without)
-	addsOthers := next.People && !old.People || next.Related && !old.Related
-	return omitsAsMuch && !addsPath && !addsKind && !addsOthers
+	addsUsers := next.People && !old.People
+	addsRelated := next.Related && !old.Related
+	addsContexts := addsPath || addsKind || addsUsers
+	return omitsAsMuch && !addsContexts && !addsRelated
 }
 
 // coversPattern reports whether one of some patterns certainly matches all that another does.
