@@ -93,6 +93,8 @@ type Entity struct {
 	Severity model.Severity
 	// Cosmetic means that the action changes only the context's label or position.
 	Cosmetic bool
+
+	lacksParts bool // see HasSummaries
 }
 
 // healthChecks reports whether the entity is a node's function doctor. It changes nothing, and is

@@ -79,7 +79,7 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	if e.Withheld&WithheldIncidents != 0 {
 		p.key += " without incidents"
 	}
-	if !p.whole || p.mayOmitParts() { // those up to 0.4.0 sent summaries, and whole records of alerts
+	if !p.whole || p.mayOmitBelow(kindDevices) { // those up to 0.4.0 sent summaries, and whole records of alerts
 		p.key += " masked"
 	}
 	return &Selection{name: e.Name, right: e.Right, parts: []*part{p}, key: hash(p.key)}, nil

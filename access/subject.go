@@ -62,6 +62,7 @@ type Subjects interface {
 
 // resolve sets the subject that the entity has in a tree.
 func (e *Entity) resolve(subjects Subjects) {
+	e.resolveParts(subjects)
 	if e.Subject != nil || subjects == nil || e.Kind != "" && !HasSubject(e.Kind) {
 		return
 	}

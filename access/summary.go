@@ -2,6 +2,7 @@ package access
 
 import (
 	"slices"
+	"strings"
 
 	"banyan/model"
 )
@@ -16,7 +17,7 @@ func Summaries(kind string) []string { return summaries[kind] }
 
 var summaries = map[string][]string{
 	KindAlert:            {"watched"},
-	"devices":            {"devices", "devices_ok", "devices_silent", "polls"},
+	kindDevices:          {"devices", "devices_ok", "devices_silent", "polls"},
 	"mqtt-broker":        {"last_refusal", "last_unreadable", "blocked_client"},
 	"mqtt":               {"last_refused_message"},
 	"amqp":               {"last_refused_message"},
@@ -25,13 +26,47 @@ var summaries = map[string][]string{
 	"zabbix":             {"problems"},
 	"nagios":             {"problems"},
 	"sql":                {"unreadable"},
+	"http":               {"unreadable"},
 	"coap":               {"unreadable"},
 	"bacnet":             {"warning"},
 	"prometheus-targets": {"detail"},
 	"metrics-receiver":   {"detail"},
 }
 
-func (e *Entity) isSummary() bool { return e.Sort == model.EntryVariable && IsSummary(e.Kind, e.Name) }
+// MayLackParts reports whether the settings of a device of this kind decide if it has contexts below it.
+func MayLackParts(kind string) bool {
+	return slices.Contains([]string{"amqp", "coap", "http", "mqtt", "push", "sql"}, kind)
+}
+
+// HasSummaries reports whether a context with this schema has summaries. A device that can have no
+// parts has none: those variables are about itself. See devices.WithParts for the mark.
+func HasSummaries(s *model.Schema) bool {
+	names := Summaries(s.Kind)
+	if !MayLackParts(s.Kind) {
+		return len(names) > 0
+	}
+	at := s.VariableIndex(names[0])
+	return at >= 0 && s.Variables[at].Right == model.RightView
+}
+
+// PartIndex is a Subjects that also knows which devices have no summaries.
+type PartIndex interface {
+	// LacksParts reports whether there is a device at path for which HasSummaries is false.
+	LacksParts(path model.Path) bool
+}
+
+func (e *Entity) isSummary() bool {
+	return e.Sort == model.EntryVariable && !e.lacksParts && IsSummary(e.Kind, e.Name)
+}
+
+// resolveParts notes if the entity is a variable of a device that can have no parts.
+func (e *Entity) resolveParts(subjects Subjects) {
+	if !e.isSummary() {
+		return
+	}
+	index, knows := subjects.(PartIndex)
+	e.lacksParts = knows && index.LacksParts(e.Path)
+}
 
 // summarized returns what the summaries of the entity's context are about.
 func (e *Entity) summarized() []model.Pattern {
@@ -108,22 +143,41 @@ func (s *Selection) HidesSummaries(path model.Path, kind string) bool {
 
 func (s *Selection) hidesSummaries(e *Entity) bool {
 	return slices.ContainsFunc(s.parts, func(p *part) bool {
-		if e.Kind != KindAlert && p.mayOmitParts() {
+		if e.Kind != KindAlert && p.mayOmitBelow(e.Kind) {
 			return true
 		}
 		return !p.whole && p.rules.onWhole(e.summarized()).right == model.RightNone
 	})
 }
 
-// mayOmitParts reports whether the export's kinds can leave out devices, or parts of them.
-func (p *part) mayOmitParts() bool {
-	for kind := range p.except {
-		if !HasSubject(kind) {
+// mayOmitBelow reports whether the export's kinds can leave out what the summaries of a kind are about.
+func (p *part) mayOmitBelow(kind string) bool {
+	for omitted := range p.except {
+		if MayBeBelow(kind, omitted) {
 			return true
 		}
 	}
 	return len(p.kinds) > 0
 }
+
+// MayBeBelow reports whether the summaries of one kind can be about contexts of another. The kinds of
+// parts have a dot, as in snmp.interfaces.
+func MayBeBelow(kind, other string) bool {
+	switch {
+	case other == "folder", strings.Contains(other, "."):
+		return true
+	case kind == kindDevices:
+		return slices.Contains(deviceKinds, other)
+	}
+	return kind == "prometheus-targets" && other == "prometheus"
+}
+
+// kindDevices is that of the folder /devices.
+const kindDevices = "devices"
+
+// deviceKinds are those that it counts.
+var deviceKinds = strings.Fields(`amqp bacnet coap dns exec flows host http kafka logfile modbus mqtt mqtt-broker nagios nats
+	opcua ping plant prometheus prometheus-targets push simulator snmp snmptrap sql syslog tcp zabbix`)
 
 // Shows reports whether the selection includes an entity.
 func (s *Selection) Shows(e Entity) bool {

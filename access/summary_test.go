@@ -55,3 +55,21 @@ func TestSummariesNeedAllThatTheyAreAbout(t *testing.T) {
 		}
 	}
 }
+
+func TestExceptedKindsHideOnlyTheSummariesAboutThem(t *testing.T) {
+	for except, want := range map[string][2]bool{
+		"report":          {false, false},
+		"ping":            {true, false},
+		"snmp.interfaces": {true, true},
+		"folder":          {true, true},
+	} {
+		s, err := NewSelection(Export{Name: "e", Right: model.RightView, Paths: []model.Pattern{model.Everything}, ExceptKinds: []string{except}}, Areas{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := [2]bool{s.HidesSummaries(model.MustPath("/devices"), "devices"), s.HidesSummaries(model.MustPath("/devices/switch"), "snmp")}
+		if got != want {
+			t.Errorf("except %s, the counts and the problems are hidden: %v, want %v", except, got, want)
+		}
+	}
+}

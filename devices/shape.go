@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/profiles"
 )
 
 // Shaper is a device whose variables and functions depend on its settings, for example on a
@@ -38,6 +39,28 @@ type ChildWriter interface {
 	// value of its type. The publisher is the device's own, valid for this call only; publish the
 	// result through its Child. An unknown child or variable gives an error of kind not-found.
 	WriteChild(ctx context.Context, at []string, variable string, value model.Value, publish Publisher) error
+}
+
+// WithParts returns a copy of the shape of a device that makes contexts below itself. Its diagnostic
+// variables can name those, so they are hidden from a reader who may not see them all. The mark is the
+// right view, which means nothing else on a read-only variable, and which older relays pass on.
+func WithParts(shape *model.Schema) *model.Schema {
+	marked := *shape
+	marked.Variables = slices.Clone(shape.Variables)
+	for i, v := range marked.Variables {
+		if !v.Writable && (v.Name == "unreadable" || v.Name == "last_refused_message") {
+			marked.Variables[i].Right = model.RightView
+		}
+	}
+	return &marked
+}
+
+// ShapeOfProfile returns the shape of a device whose only parts are the rows of its profile's tables.
+func ShapeOfProfile(p *profiles.Profile, base *model.Schema) *model.Schema {
+	if len(p.Tables) > 0 {
+		return WithParts(p.Schema(base))
+	}
+	return p.Schema(base)
 }
 
 // shapeOf returns the completed schema of an opened device: its own shape, or else its kind's. It

@@ -16,7 +16,7 @@ type Summarizing interface {
 }
 
 func (v *View) hidesSummaries(c *tree.Context) bool {
-	if len(access.Summaries(c.Schema.Kind)) == 0 {
+	if !access.HasSummaries(c.Schema) {
 		return false
 	}
 	s, some := v.selection.(Summarizing)

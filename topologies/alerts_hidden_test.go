@@ -159,3 +159,24 @@ func TestHeavyAggregateIsHiddenWithItsInputs(t *testing.T) {
 		expectOnlyOne("north")
 	})
 }
+
+func TestDeviceWithoutPartsKeepsItsDiagnostics(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		n.create("berlin", "/devices/web", "http", "url=http://127.0.0.1:1", "enabled=false")
+		n.create("berlin", "/devices/sensors", "push") // without a profile, it puts values into parts
+		n.set("hq", "/users/partial:rules", `{"columns": [{"name": "pattern", "type": "string"}, {"name": "right", "type": "string"}],
+			"rows": [["`+berlinAtHQ+`/devices/*", "view"]]}`)
+		time.Sleep(10 * time.Second)
+
+		expect := func(place string, seesParts bool) {
+			t.Helper()
+			n.same(place+" has the variable of a device without parts", n.hasVariable(place, berlinAtHQ+"/devices/web:unreadable"), true)
+			n.same(place+" has that of one with parts", n.hasVariable(place, berlinAtHQ+"/devices/sensors:last_refused_message"), seesParts)
+		}
+		expect("hq", true)
+		expect("partial@hq", false)
+		n.relate("berlin", "/exports/north", "/devices/*")
+		expect("hq", false)
+	})
+}

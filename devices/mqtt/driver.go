@@ -144,10 +144,10 @@ func (d Driver) viewOf(s devices.Settings, most int) (view, *model.Schema, error
 		return nil, nil, devices.BadSetting("topics", "give only one of profile, topics and sparkplug")
 	case edge != "":
 		v, err := newSparkplug(edge, s["host_id"].Text(), most)
-		return v, schema, err
+		return v, devices.WithParts(schema), err
 	case topics != "":
 		v, err := newTopics(topics, most)
-		return v, schema, err
+		return v, devices.WithParts(schema), err
 	}
 	if d.Profiles == nil {
 		return nil, nil, devices.BadSetting("profile", "this node has no profiles")
@@ -162,7 +162,7 @@ func (d Driver) viewOf(s devices.Settings, most int) (view, *model.Schema, error
 	}
 	v := newProfiled(l, most)
 	v.checks = p.Checks
-	return v, p.Schema(schema), nil
+	return v, devices.ShapeOfProfile(p, schema), nil
 }
 
 func drawClientID() string {

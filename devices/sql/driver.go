@@ -137,7 +137,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if made.plan, _ = p.Driver.(*plan); made.plan.engine != nil && made.plan.engine != to.engine {
 		return nil, devices.BadSetting("url", "the profile is for %s", made.plan.engine.name)
 	}
-	made.shape, made.values, made.FixedChecks = p.Schema(schema), made.plan.values.NewSnapshot(schema), slices.Concat(p.Checks, mapping.UnreadableChecks)
+	made.shape = devices.ShapeOfProfile(p, schema)
+	made.values = made.plan.values.NewSnapshot(schema)
+	made.FixedChecks = slices.Concat(p.Checks, mapping.UnreadableChecks)
 	return made, nil
 }
 

@@ -50,7 +50,7 @@ type View struct {
 // NewView makes the view of a device whose driver has the schema base. Values become stale after
 // staleAfter, or never if it is 0.
 func NewView(in Profiles, base *model.Schema, profile string, staleAfter time.Duration) (*View, error) {
-	v := &View{shape: base, staleAfter: staleAfter}
+	v := &View{shape: devices.WithParts(base), staleAfter: staleAfter}
 	if profile == "" {
 		return v, nil
 	}
@@ -85,7 +85,7 @@ func OpenView(in Profiles, base *model.Schema, s devices.Settings, staleAfter ti
 	case profile != "":
 		return nil, devices.BadSetting(FormatSetting.Name, "with a profile, use the profile's option format")
 	}
-	return &View{shape: base, format: format, stamp: format.Stamp(nil), staleAfter: staleAfter}, nil
+	return &View{shape: devices.WithParts(base), format: format, stamp: format.Stamp(nil), staleAfter: staleAfter}, nil
 }
 
 // Shape is the driver's schema with the profile's points.

@@ -37,7 +37,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		r.Labels = map[string]string{LabelAfterUpgrade: "true"}
 	}
 	quote := func(variable string) { // a summary can name any part of its device
-		if there && access.IsSummary(c.Schema.Kind, variable) {
+		if there && access.HasSummaries(c.Schema) && access.IsSummary(c.Schema.Kind, variable) {
 			r.Named = []model.Path{access.NameAllBelow(in.path)}
 		}
 	}

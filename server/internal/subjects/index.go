@@ -25,13 +25,15 @@ type Index struct {
 	mounts  map[model.Path]mount // by the path of the mount's context, at every tier
 	points  map[model.Path]int   // how many of this node's mounts are at each path
 
+	partless   map[model.Path]bool                  // devices that have no summaries, although others of their kind do
 	deviceDown map[model.Path]*entry                // each definition of that name
 	central    map[model.Path]map[model.Path]*entry // definitions that may watch mounted devices, by their owner's root
 }
 
 var (
-	_ access.Subjects = (*Index)(nil)
-	_ tree.Observer   = (*Index)(nil)
+	_ access.Subjects  = (*Index)(nil)
+	_ access.PartIndex = (*Index)(nil)
+	_ tree.Observer    = (*Index)(nil)
 )
 
 type entry struct {
@@ -53,7 +55,7 @@ const kindMount = "mount"
 func New() *Index {
 	return &Index{
 		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]*entry{},
-		central: map[model.Path]map[model.Path]*entry{},
+		central: map[model.Path]map[model.Path]*entry{}, partless: map[model.Path]bool{},
 	}
 }
 
@@ -73,6 +75,16 @@ func (x *Index) Of(path model.Path) *access.Subject {
 	return nil
 }
 
+// LacksParts reports whether there is a device at path that can have no contexts below it.
+func (x *Index) LacksParts(path model.Path) bool {
+	if x == nil {
+		return false
+	}
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.partless[path]
+}
+
 // Windows returns the paths of all maintenance windows, in no order.
 func (x *Index) Windows() (paths []model.Path) {
 	if x == nil {
@@ -89,7 +101,9 @@ func (x *Index) Windows() (paths []model.Path) {
 }
 
 // Observes reports whether the index needs the contexts of a kind.
-func (x *Index) Observes(kind string) bool { return access.HasSubject(kind) || kind == kindMount }
+func (x *Index) Observes(kind string) bool {
+	return access.HasSubject(kind) || access.MayLackParts(kind) || kind == kindMount
+}
 
 // Put records a context that was created or changed.
 func (x *Index) Put(c tree.Context) {
@@ -98,6 +112,10 @@ func (x *Index) Put(c tree.Context) {
 	x.remove(c.Path)
 	if c.Schema.Kind == kindMount {
 		x.putMount(&c)
+		return
+	}
+	if access.MayLackParts(c.Schema.Kind) {
+		x.partless[c.Path] = !access.HasSummaries(c.Schema)
 		return
 	}
 
@@ -149,6 +167,7 @@ func (x *Index) remove(path model.Path) {
 	delete(x.mounts, path)
 	delete(x.entries, path)
 	delete(x.deviceDown, path)
+	delete(x.partless, path)
 }
 
 func (x *Index) putMount(c *tree.Context) {
