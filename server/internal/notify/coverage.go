@@ -236,7 +236,7 @@ func (r *routed) doubt() string {
 // takes reports whether a route matches an alert.
 func (d *dispatcher) takes(id string) bool {
 	for _, r := range d.routes {
-		if r.works() && r.tracker.Entry(id) != nil {
+		if r.works() && (r.tracker.Entry(id) != nil || r.tracker.Awaits(id)) {
 			return true
 		}
 	}

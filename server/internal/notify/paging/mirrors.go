@@ -12,6 +12,9 @@ import (
 // confirmWithin is how long an alert that only a stale mirror shows waits for its owner's word.
 const confirmWithin = time.Minute
 
+// returnWithin is how long an alert that went out of sight must be back as it was, before it counts.
+const returnWithin = 5 * time.Second
+
 // rememberClosed is how long a tracker knows of an alert of another node that has closed.
 const rememberClosed = 10 * time.Minute
 
@@ -38,6 +41,7 @@ type closure struct {
 type regression struct {
 	state Observation
 	since time.Time
+	wait  time.Duration
 }
 
 // holdBack reports whether a state is to be ignored for now, because a later one is known.
@@ -66,14 +70,25 @@ func (t *Tracker) holdBack(o *Observation, now time.Time) bool {
 		t.dirty[id] = true
 		return true
 
+	// It is back in sight, as after the correction of an export, or a crashed tier shows it for a moment.
+	case dropped && !closed.ended && o.Serial == closed.serial && current:
+		t.held[id] = regression{*o, since, returnWithin}
+		return true
+
 	// It has gone back in time, which counts only if it lasts.
 	case dropped && o.Serial <= closed.serial, e != nil && o.Serial < e.Serial && current:
 		if current {
-			t.held[id] = regression{*o, since}
+			t.held[id] = regression{*o, since, confirmWithin}
 		}
 		return true
 	}
 	return false
+}
+
+// Awaits reports whether the tracker has been shown an alert, and waits to see if that lasts.
+func (t *Tracker) Awaits(id string) bool {
+	r, held := t.held[id]
+	return held && r.state.Match != Unmatched
 }
 
 // noteClosed remembers an alert of another node that the tracker drops.
@@ -115,7 +130,7 @@ func (t *Tracker) acceptRegressions(now time.Time) {
 	maps.DeleteFunc(t.newest, func(_ string, c closure) bool { return now.Sub(c.at) > rememberClosed })
 
 	for id, r := range t.held {
-		if now.Sub(r.since) < confirmWithin {
+		if now.Sub(r.since) < r.wait {
 			continue
 		}
 		switch e := t.entries[id]; {
