@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -54,19 +55,25 @@ func withCopies(t *testing.T, devices []string, f func(n *alertNetwork)) {
 	})
 }
 
+// hasWord reports whether one of the files that match a pattern contains a word.
+func hasWord(t *testing.T, pattern, word string) bool {
+	t.Helper()
+	files, err := filepath.Glob(pattern)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.ContainsFunc(files, func(file string) bool {
+		data, _ := os.ReadFile(file) // a log goes when its idle file is closed
+		return bytes.Contains(data, []byte(word))
+	})
+}
+
 // expectStored looks for words in the files of both consumers.
 func (n *alertNetwork) expectStored(want bool, pattern string, words ...string) {
 	n.Helper()
 	for _, node := range []string{"north", "hq"} {
-		files, err := filepath.Glob(filepath.Join(n.dir(node), pattern))
-		n.must(err)
-		var all []byte
-		for _, file := range files {
-			data, _ := os.ReadFile(file) // a log goes when its idle file is closed
-			all = append(all, data...)
-		}
 		for _, word := range words {
-			if got := bytes.Contains(all, []byte(word)); got != want {
+			if got := hasWord(n.T, filepath.Join(n.dir(node), pattern), word); got != want {
 				n.Errorf("%s of %s has %q: %v, want %v", pattern, node, word, got, want)
 			}
 		}
