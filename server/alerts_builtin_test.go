@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/alerts"
+	"banyan/server/internal/alerting/alerts"
 	"banyan/tree"
 )
 

@@ -9,10 +9,10 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/alerts"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/store"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/eventlog"
-	"banyan/server/internal/search"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/search"
 )
 
 // TestLongEventsAreRead: an answer has room for what is in it, however long events are, and none is missing: neither from pages nor from a stream that begins before them.

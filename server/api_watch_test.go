@@ -8,9 +8,9 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/rest"
-	"banyan/server/internal/api"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/serving/api"
 	"banyan/tree"
 )
 

@@ -12,9 +12,9 @@ import (
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/tree"
 
 	"google.golang.org/protobuf/types/known/structpb"

@@ -11,11 +11,11 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/audit"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/store"
 )
 

@@ -6,9 +6,9 @@ import (
 	"banyan/access"
 	"banyan/backup"
 	"banyan/model"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
 )
 
 // TestKeyOfBackups: who may administer the node itself and not everything cannot have its backups sealed to a key of their own, in which they would read

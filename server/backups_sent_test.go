@@ -9,8 +9,8 @@ import (
 
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/offsite"
+	"banyan/server/internal/federation/backups"
+	"banyan/server/internal/federation/offsite"
 )
 
 // TestBackupForConsumersFails: where no backup can be made for the consumer, the link says so and the doctor does, until one is made.

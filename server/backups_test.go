@@ -12,11 +12,11 @@ import (
 
 	"banyan/backup"
 	"banyan/model"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 )
 
 // tab sends requests as a page of the console would.

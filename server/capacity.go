@@ -4,8 +4,8 @@ import (
 	"strconv"
 
 	"banyan/model"
-	"banyan/server/internal/alerts"
-	"banyan/server/internal/tenancy"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/isolation"
 	"banyan/store"
 )
 
@@ -15,7 +15,7 @@ func (n *Node) room(changes []store.Change) error {
 	for _, change := range changes {
 		if create, is := change.(store.Create); is && create.Schema != n.kinds[alerts.KindOpen].Schema.Hash { // alerts are never refused
 			contexts++
-			if _, inside := tenancy.Above(n.tree, create.Path); inside {
+			if _, inside := isolation.Above(n.tree, create.Path); inside {
 				ofTenant = true
 			}
 			if n.deviceSchemas[create.Schema] {

@@ -11,10 +11,10 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 )
 
 // expectREST requires a status, and parts of the body.

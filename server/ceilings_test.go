@@ -12,9 +12,9 @@ import (
 	"banyan/doctor"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestCeilings: what is too much is refused with what to do, whatever makes it, and the doctor tells.

@@ -7,10 +7,10 @@ import (
 
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/checks"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/store"
 )
 

@@ -11,10 +11,10 @@ import (
 	"banyan/devices"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/alerts"
-	"banyan/server/internal/alerts/lifecycle"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // panel is a ddc whose one device has the alarms that the test gives it.

@@ -9,7 +9,7 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
-	"banyan/server/internal/controller"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 )
 

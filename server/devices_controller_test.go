@@ -9,9 +9,9 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/devicehub"
-	"banyan/server/internal/router"
+	"banyan/server/internal/collection/devicehub"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // ddc is a driver of building controllers. Each has a fan whose function hold sets its obligations.

@@ -16,10 +16,10 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/proto"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/devicehub"
-	"banyan/server/internal/router"
+	"banyan/server/internal/collection/devicehub"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/store"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // addProgram puts a shell script into the folder of a node's programs and returns its path.

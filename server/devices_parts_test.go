@@ -12,9 +12,9 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/tree"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // A change restarts the devices that have the old version before they take another message, and

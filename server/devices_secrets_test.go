@@ -7,8 +7,8 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestSecretsAreNotLedAway: who may configure a device and can read none of its secrets cannot have them sent elsewhere, by a single set or in a batch,

@@ -6,9 +6,9 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 const sqlProfile = "kind: sql\noptions: {queries: {q: SELECT 1 AS one}}\npoints: {one: {query: q}}\n"

@@ -21,9 +21,9 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/internal/porttest"
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // lowPort reserves a loopback address for the agent, which accepts no port above 32767.

@@ -18,11 +18,11 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
-	"banyan/server/internal/api"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
+	"banyan/server/internal/serving/api"
 	"banyan/tree"
 )
 

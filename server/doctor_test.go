@@ -10,10 +10,10 @@ import (
 	"banyan/doctor"
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 )
 

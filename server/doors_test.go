@@ -31,8 +31,8 @@ import (
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/config"
-	"banyan/server/internal/links"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/federation/links"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"

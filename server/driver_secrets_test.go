@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"banyan/internal/porttest"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 )
 
 // A new leader, like a restored node, has the store but not the file of the member that led before.

@@ -34,7 +34,7 @@ import (
 	"banyan/devices/tcp"
 	"banyan/devices/zabbix"
 	"banyan/profiles"
-	"banyan/server/internal/broker"
+	"banyan/server/internal/serving/broker"
 
 	"github.com/hashicorp/go-hclog"
 )

@@ -7,9 +7,9 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/proto/modelv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/eventlog"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/eventlog"
 	"banyan/store"
 
 	pb "google.golang.org/protobuf/proto"

@@ -10,9 +10,9 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/eventlog"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/eventlog"
 
 	"connectrpc.com/connect"
 )

@@ -7,18 +7,18 @@ import (
 	"banyan/access"
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/api"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/enrolment"
-	"banyan/server/internal/federation"
-	"banyan/server/internal/links"
-	"banyan/server/internal/replication"
-	"banyan/server/internal/router"
-	"banyan/server/internal/search"
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/events/search"
+	"banyan/server/internal/federation/enrolment"
+	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/replication"
+	"banyan/server/internal/serving/api"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -58,7 +58,7 @@ type (
 	Edit      = router.Edit
 	Forwarder = router.Forwarder
 	Caller    = auth.Caller
-	Peers     = federation.Peers
+	Peers     = linkadmin.Peers
 	Fetch     = enrolment.Fetch
 )
 

@@ -19,8 +19,8 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/rest"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 
 	"connectrpc.com/connect"
 )

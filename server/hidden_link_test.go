@@ -15,9 +15,9 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/proto/modelv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 
 	"google.golang.org/grpc/status"
 	pb "google.golang.org/protobuf/proto"

@@ -8,8 +8,8 @@ import (
 
 	"banyan/internal/seedtest"
 	"banyan/model"
-	"banyan/server/internal/alerts"
-	"banyan/server/internal/history/archive"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/timeseries/history/archive"
 )
 
 func (n *linkedNode) alertsOf(definition, text string) bool {

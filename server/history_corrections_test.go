@@ -9,9 +9,9 @@ import (
 
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/history/archive"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/timeseries/history/archive"
 )
 
 // loggerDay is when the readings of a logger begin.

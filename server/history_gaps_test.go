@@ -8,7 +8,7 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 )
 
 func TestHeavyShortGapBlindsNoAlertOrTask(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/history/archive"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/store"
 )
 

@@ -15,10 +15,10 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/history"
-	"banyan/server/internal/history/archive"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
 )
 
 // queryAt evaluates PromQL at one time.

@@ -23,8 +23,8 @@ import (
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/tree"
 
 	"connectrpc.com/connect"

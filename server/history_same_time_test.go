@@ -9,7 +9,7 @@ import (
 	"banyan/access"
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/controller"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 )
 

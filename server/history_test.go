@@ -21,9 +21,9 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 
 	"connectrpc.com/connect"
 	"github.com/prometheus/prometheus/model/labels"

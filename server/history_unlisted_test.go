@@ -10,7 +10,7 @@ import (
 
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/history/archive"
+	"banyan/server/internal/timeseries/history/archive"
 )
 
 func TestHeavySiteTwoLinksAwayThatCannotListRemovedDevicesIsNamed(t *testing.T) {

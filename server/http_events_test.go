@@ -13,10 +13,10 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/api"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/serving/api"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/structpb"

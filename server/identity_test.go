@@ -10,8 +10,8 @@ import (
 
 	"banyan/internal/porttest"
 	"banyan/pki"
-	"banyan/server/internal/config"
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/core/config"
 
 	"github.com/hashicorp/go-hclog"
 )

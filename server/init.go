@@ -17,16 +17,16 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/checks"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/devicehub"
-	"banyan/server/internal/eventlog"
-	"banyan/server/internal/federation"
-	"banyan/server/internal/query"
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/collection/devicehub"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/timeseries/query"
 	"banyan/store"
 )
 
@@ -189,7 +189,7 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 	}
 	first := store.Commit{Class: store.ClassPeople, Time: model.TimeOf(time.Now()), Changes: []store.Change{controller.OriginNew.Record()}}
 	schemas := map[string]model.SchemaHash{}
-	for _, schema := range []model.Schema{system.NodeSchema, controller.FolderSchema, devicehub.DevicesSchema, eventlog.EventsSchema, correlation.RulesSchema, federation.LinksSchema, auth.UserSchema, checks.Schema} {
+	for _, schema := range []model.Schema{system.NodeSchema, controller.FolderSchema, devicehub.DevicesSchema, eventlog.EventsSchema, correlation.RulesSchema, linkadmin.LinksSchema, auth.UserSchema, checks.Schema} {
 		encoded, err := proto.NewSchema(schema)
 		if err != nil {
 			return err

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestKeptBatchIsKnownAgain: a batch that is sent again with its ID is answered with what became of it, and another one with that ID is refused.

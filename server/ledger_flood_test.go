@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/router"
 	"banyan/store"
 )
 

@@ -12,9 +12,9 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/tree"
 
 	"connectrpc.com/connect"

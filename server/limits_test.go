@@ -12,7 +12,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 
 	"connectrpc.com/connect"
 )

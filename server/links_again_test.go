@@ -8,9 +8,9 @@ import (
 
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 )
 
 // shape is everything that is set at links, exports and mounts, but for what an invitation leaves there and what is pinned.

@@ -18,8 +18,8 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // listsPeers waits until /links:announced gives these states, by link.

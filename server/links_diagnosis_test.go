@@ -16,12 +16,12 @@ import (
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/peering/dialing"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/federation"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/federation/links"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -38,7 +38,7 @@ func (n *linkedNode) explain(link string) explained {
 	n.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
-	response, err := n.Router().Execute(ctx, administrator, router.Request{Op: controller.OpCall, Path: model.MustPath("/links/" + link), Name: federation.FunctionExplainLink})
+	response, err := n.Router().Execute(ctx, administrator, router.Request{Op: controller.OpCall, Path: model.MustPath("/links/" + link), Name: linkadmin.FunctionExplainLink})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -267,7 +267,7 @@ func TestExplainLink(t *testing.T) {
 			ended := other.authority.Root().NotAfter
 			late.stop()
 			late.startUnder("late", config.Config{Now: func() time.Time { return ended.Add(time.Second) }})
-			late.explains("other", false, "the root CA of other expired at "+federation.Instant(ended), "banyan identity rotate", "banyan invite --again")
+			late.explains("other", false, "the root CA of other expired at "+linkadmin.Instant(ended), "banyan identity rotate", "banyan invite --again")
 		},
 		"switched off here": func(p *pair) {
 			p.berlin.set("/links/hq", auth.SettingEnabled, model.Bool(false))

@@ -8,8 +8,8 @@ import (
 
 	"banyan/model"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestWhatAnExportLeavesOut is gone at the consumer and absent to it at the provider: what is asked for over the link is answered in the same words as

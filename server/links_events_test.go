@@ -10,11 +10,11 @@ import (
 
 	"banyan/model"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/eventlog"
-	"banyan/server/internal/links"
-	"banyan/server/internal/replication"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/replication"
 	"banyan/store"
 )
 

@@ -12,11 +12,11 @@ import (
 
 	"banyan/model"
 	"banyan/proto"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/federation"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 )
 
@@ -134,8 +134,8 @@ func TestExportsOfAnEarlierVersion(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	hq.waits("/berlin/system:name", is("berlin good"))
-	earlier := federation.ExportSchema
-	earlier.Settings = slices.Clone(federation.ExportSchema.Settings)
+	earlier := linkadmin.ExportSchema
+	earlier.Settings = slices.Clone(linkadmin.ExportSchema.Settings)
 	earlier.Settings[slices.IndexFunc(earlier.Settings, func(s model.Setting) bool { return s.Name == controller.SettingLinks })].Name = controller.SettingLink
 	schema, err := proto.NewSchema(earlier)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 
 	"banyan/model"
 	"banyan/peering"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 )
 

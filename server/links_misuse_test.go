@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/enrolment"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/enrolment"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestOwnersWhileTheTreeChanges: whose contexts an export has is found out while others write to the tree, and nobody waits for ever.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/search"
+	"banyan/server/internal/events/search"
 )
 
 // TestPatienceIsForOneConnection: what a neighbour did not answer before the link was cut does not count once it is there again.

@@ -11,9 +11,9 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 
 	pb "google.golang.org/protobuf/proto"
 )

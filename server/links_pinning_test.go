@@ -10,9 +10,9 @@ import (
 
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/audit"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 	"banyan/tree"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 const regionLinks = "/regions/north/links"

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/links"
+	"banyan/server/internal/federation/links"
 	"banyan/tree"
 )
 

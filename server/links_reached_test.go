@@ -7,8 +7,8 @@ import (
 
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestListeningEverywhere: who is invited by a node that listens at all addresses of its machine finds it there, without being told where.

@@ -8,11 +8,11 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/audit"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 )
 
 func (n *linkedNode) lines() *links.Rehearsals { return n.peers.Rehearsed }

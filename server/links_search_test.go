@@ -9,9 +9,9 @@ import (
 	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/eventlog"
-	"banyan/server/internal/search"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/search"
 )
 
 // tellingHub answers each search with the same events, and with how far it says that it has come.

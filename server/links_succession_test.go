@@ -14,12 +14,12 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/enrolment"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/enrolment"
+	"banyan/server/internal/federation/links"
 )
 
 // pins is the fingerprint of the root that a node has pinned at a link.

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/replication"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/replication"
 )
 
 // TestEventsAroundDamageAreCopied: a node above gets what lies around events that the disk has damaged, of the same start of the node and of later ones, and counts those.

@@ -18,8 +18,8 @@ import (
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 	"banyan/tree"
 

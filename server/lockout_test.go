@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 	"banyan/store"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"banyan/logging"
 	"banyan/model"
-	"banyan/server/internal/config"
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/core/config"
 
 	"github.com/hashicorp/go-hclog"
 )

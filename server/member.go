@@ -7,8 +7,8 @@ import (
 	"banyan/failover"
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/cluster"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/cluster"
+	"banyan/server/internal/core/config"
 )
 
 // JoinConfig describes a new member of a cluster.

@@ -10,8 +10,8 @@ import (
 	"banyan/durable"
 	"banyan/failover"
 	"banyan/model"
-	"banyan/server/internal/cluster"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/cluster"
+	"banyan/server/internal/core/config"
 )
 
 // MoveConfig describes new addresses for the members of a cluster.

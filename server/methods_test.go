@@ -8,8 +8,8 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/api"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/serving/api"
 
 	"connectrpc.com/connect"
 )

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 )
 
 // metrics are what a node tells Prometheus.

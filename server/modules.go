@@ -10,58 +10,58 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/acme"
-	"banyan/server/internal/alerts"
-	"banyan/server/internal/api"
-	"banyan/server/internal/audit"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/authors"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/broker"
-	"banyan/server/internal/browser"
-	"banyan/server/internal/catalog"
-	"banyan/server/internal/checks"
-	"banyan/server/internal/cluster"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/dashboards"
-	"banyan/server/internal/desks"
-	"banyan/server/internal/devicealarms"
-	"banyan/server/internal/devicehub"
-	"banyan/server/internal/displays"
-	"banyan/server/internal/federation"
-	"banyan/server/internal/fleet"
-	"banyan/server/internal/health"
-	"banyan/server/internal/history"
-	"banyan/server/internal/incidents"
-	"banyan/server/internal/incidents/review"
-	"banyan/server/internal/links"
-	"banyan/server/internal/models"
-	"banyan/server/internal/notify"
-	"banyan/server/internal/notify/explanation"
-	"banyan/server/internal/notify/pagerduty"
-	"banyan/server/internal/oncall"
-	"banyan/server/internal/outage"
-	"banyan/server/internal/proxies"
-	"banyan/server/internal/push"
-	"banyan/server/internal/query"
-	"banyan/server/internal/queues"
-	"banyan/server/internal/receiver"
-	"banyan/server/internal/reports"
-	"banyan/server/internal/router"
-	"banyan/server/internal/ruleapi"
-	"banyan/server/internal/search"
-	"banyan/server/internal/sinks"
-	"banyan/server/internal/sites"
-	"banyan/server/internal/sso"
-	"banyan/server/internal/status"
-	"banyan/server/internal/storedprofiles"
-	"banyan/server/internal/system"
-	"banyan/server/internal/targets"
-	"banyan/server/internal/tasks"
-	"banyan/server/internal/tenants"
-	"banyan/server/internal/topology"
-	"banyan/server/internal/withdrawal"
+	"banyan/server/internal/admin/sites"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/admin/tenants"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/devicealarms"
+	"banyan/server/internal/alerting/notify"
+	"banyan/server/internal/alerting/notify/explanation"
+	"banyan/server/internal/alerting/notify/pagerduty"
+	"banyan/server/internal/alerting/oncall"
+	"banyan/server/internal/alerting/ruleapi"
+	"banyan/server/internal/alerting/status"
+	"banyan/server/internal/collection/cabling"
+	"banyan/server/internal/collection/devicehub"
+	"banyan/server/internal/collection/push"
+	"banyan/server/internal/collection/targets"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/cluster"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/events/failovergaps"
+	"banyan/server/internal/events/search"
+	"banyan/server/internal/federation/backups"
+	"banyan/server/internal/federation/fleet"
+	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/storedprofiles"
+	"banyan/server/internal/federation/withdrawal"
+	"banyan/server/internal/reporting/dashboards"
+	"banyan/server/internal/reporting/displays"
+	"banyan/server/internal/reporting/reports"
+	"banyan/server/internal/serving/acme"
+	"banyan/server/internal/serving/api"
+	"banyan/server/internal/serving/broker"
+	"banyan/server/internal/serving/browser"
+	"banyan/server/internal/serving/catalog"
+	"banyan/server/internal/serving/health"
+	"banyan/server/internal/serving/proxies"
+	"banyan/server/internal/serving/sso"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/query"
+	"banyan/server/internal/timeseries/receiver"
+	"banyan/server/internal/workflows/desks"
+	"banyan/server/internal/workflows/incidents"
+	"banyan/server/internal/workflows/incidents/review"
+	"banyan/server/internal/workflows/models"
+	"banyan/server/internal/workflows/queues"
+	"banyan/server/internal/workflows/sinks"
+	"banyan/server/internal/workflows/tasks"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -119,7 +119,7 @@ func (n *Node) list() []controller.Module {
 		n.models.Module(),
 		ruleapi.Module(n.alerts.Rules, n.models.Rules),
 		n.cluster.Module(),
-		outage.Module(n.env(), n.logs.All[model.LogEvent]),
+		failovergaps.Module(n.env(), n.logs.All[model.LogEvent]),
 		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),
 		n.sso.Module(),
 		n.acme.Module(),
@@ -158,7 +158,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Audit: n.audit, Sealer: n.sealer, Grants: func() map[string]*access.Grant { return n.peers.Grants() },
 		Authors: func() map[access.AuthorKey]*access.Restriction { return n.peers.Restrictions() },
 	})
-	n.authors = authors.NewRemote(authors.Config{Env: env, Sealer: n.sealer, Decider: n.auth.Policies.Decider, Changed: n.auth.Policies.Changed})
+	n.authors = runas.NewRemote(runas.Config{Env: env, Sealer: n.sealer, Decider: n.auth.Policies.Decider, Changed: n.auth.Policies.Changed})
 	n.sso = sso.New(sso.Config{Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer})
 	n.acme = acme.New(acme.Config{Env: env, Options: n.cfg.ACME, Sealer: n.sealer})
 	n.router = router.New(router.Config{
@@ -189,7 +189,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, File: n.cfg.Text(), Authority: n.authority, Policies: n.auth.Policies, Logs: n.logs, Changed: n.measure,
 		History: n.history.Archive().CopyTo, HistoryScheduled: n.history.InBackups,
 	})
-	n.peers, err = federation.New(federation.Config{
+	n.peers, err = linkadmin.New(linkadmin.Config{
 		Links: links.Config{
 			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
 			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router, Storable: n.storable,
@@ -202,7 +202,7 @@ func (n *Node) compose(context.Context) error {
 		return err
 	}
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
-	n.topology = topology.New(topology.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
+	n.topology = cabling.New(cabling.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
 	n.checks = checks.New(checks.Config{
 		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
 		Storable: n.storable, Neighbours: n.topology.Neighbours, Engine: func() checks.Engine { return n.alerts },

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
+	"banyan/server/internal/core/controller"
 )
 
 // TestRootsLeaveUsersContextsAlone: a module's folder is created where its path is free, and neither
@@ -72,7 +72,7 @@ func TestHeavyAddingAFeature(t *testing.T) {
 	if len(blocks) != 2 {
 		t.Fatalf("the page has %d blocks of Go, want the package and the line", len(blocks))
 	}
-	register := strings.NewReplacer("import (\n", "import (\n\"banyan/server/internal/counters\"\n", "n.system.Module(),", blocks[1][1]+"n.system.Module(),")
+	register := strings.NewReplacer("import (\n", "import (\n\"banyan/server/internal/workflows/counters\"\n", "n.system.Module(),", blocks[1][1]+"n.system.Module(),")
 	dir, replace := t.TempDir(), map[string]string{}
 	write := func(name string, content []byte) string {
 		file := filepath.Join(dir, filepath.Base(name))
@@ -82,7 +82,7 @@ func TestHeavyAddingAFeature(t *testing.T) {
 		return file
 	}
 	for name, source := range map[string]string{
-		"internal/counters/counters.go": blocks[0][1], "modules.go": register.Replace(string(wiring)), "counter_test.go": counterStory,
+		"internal/workflows/counters/counters.go": blocks[0][1], "modules.go": register.Replace(string(wiring)), "counter_test.go": counterStory,
 	} {
 		replace[name] = write(name, []byte(source))
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/references"
+	"banyan/server/internal/core/references"
 )
 
 // TestEverySettingWithPathsFollowsAMove fails for a new setting whose description speaks of paths in

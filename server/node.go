@@ -12,38 +12,38 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/profiles"
-	"banyan/server/internal/acme"
-	"banyan/server/internal/alerts"
-	"banyan/server/internal/api"
-	"banyan/server/internal/audit"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/authors"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/broker"
-	"banyan/server/internal/catalog"
-	"banyan/server/internal/checks"
-	"banyan/server/internal/cluster"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/devicehub"
-	"banyan/server/internal/eventlog"
-	"banyan/server/internal/federation"
-	"banyan/server/internal/fleet"
-	"banyan/server/internal/history"
-	"banyan/server/internal/models"
-	"banyan/server/internal/query"
-	"banyan/server/internal/receiver"
-	"banyan/server/internal/router"
-	"banyan/server/internal/search"
-	"banyan/server/internal/sso"
-	"banyan/server/internal/status"
-	"banyan/server/internal/subjects"
-	"banyan/server/internal/system"
-	"banyan/server/internal/tasks"
-	"banyan/server/internal/tenants"
-	"banyan/server/internal/topology"
-	"banyan/server/internal/withdrawal"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/admin/tenants"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/status"
+	"banyan/server/internal/collection/cabling"
+	"banyan/server/internal/collection/devicehub"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/cluster"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/search"
+	"banyan/server/internal/federation/backups"
+	"banyan/server/internal/federation/fleet"
+	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/federation/withdrawal"
+	"banyan/server/internal/serving/acme"
+	"banyan/server/internal/serving/api"
+	"banyan/server/internal/serving/broker"
+	"banyan/server/internal/serving/catalog"
+	"banyan/server/internal/serving/sso"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/query"
+	"banyan/server/internal/timeseries/receiver"
+	"banyan/server/internal/workflows/models"
+	"banyan/server/internal/workflows/tasks"
 	"banyan/store"
 	"banyan/tree"
 
@@ -76,7 +76,7 @@ type Node struct {
 
 	audit       *audit.Log
 	auth        *auth.Auth
-	authors     *authors.Remote
+	authors     *runas.Remote
 	sso         *sso.SSO
 	brokers     *broker.Storage
 	acme        *acme.Manager
@@ -90,7 +90,7 @@ type Node struct {
 	receivers   *receiver.Receivers
 	models      *models.Models
 	backups     *backups.Backups
-	peers       *federation.Federation
+	peers       *linkadmin.Federation
 	correlation *correlation.Correlation
 	checks      *checks.Service
 	alerts      *alerts.Service
@@ -98,7 +98,7 @@ type Node struct {
 	fleet       *fleet.Fleet
 	tasks       *tasks.Service
 	tenants     *tenants.Service
-	topology    *topology.Topology
+	topology    *cabling.Topology
 	cluster     *cluster.Cluster
 	api         *api.API
 	catalog     *catalog.Catalog

@@ -16,7 +16,7 @@ import (
 
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 func TestAlertmanagerWebhookNeedsOperate(t *testing.T) {

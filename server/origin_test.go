@@ -6,8 +6,8 @@ import (
 
 	"banyan/model"
 	"banyan/proto"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 )
 

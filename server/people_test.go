@@ -16,10 +16,10 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestLoginSaysNothing: a wrong password and an unknown name are answered alike, and both are locked alike under parallel tries.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 )
 
 // TestPlainHTTP: the loopback listener needs a token like the other, and refuses foreign host names.

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/correlation"
 	"banyan/store"
 )
 

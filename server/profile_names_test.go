@@ -10,7 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 )
 
 // TestPointsKeepTheirNames gives each driver a profile with a point for every setting and variable

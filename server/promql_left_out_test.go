@@ -8,7 +8,7 @@ import (
 	"banyan/access"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/query/lineage"
+	"banyan/server/internal/timeseries/query/lineage"
 )
 
 func warnsOfLeftOut(t *testing.T, n *Node, who access.Principal, text string) bool {

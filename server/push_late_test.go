@@ -9,7 +9,7 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 
 	"github.com/coder/websocket"
 )

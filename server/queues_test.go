@@ -6,8 +6,8 @@ import (
 
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestRemovedQueueLeavesNoRecords removes a queue with more messages than one commit deletes.

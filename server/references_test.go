@@ -7,9 +7,9 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
 )
 
 // TestAnswersNameNothingHidden: what a function answers over a link names only what the other node may see, in tables too. What is hidden by its path,

@@ -13,9 +13,9 @@ import (
 	"banyan/internal/seedtest"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/reports/metertest"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/reporting/reports/metertest"
 )
 
 const declaredDays = 6

@@ -15,9 +15,9 @@ import (
 	"banyan/access"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // storedRuns returns the IDs of the stored runs that a principal is shown.

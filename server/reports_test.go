@@ -16,10 +16,10 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 
 	"google.golang.org/protobuf/types/known/structpb"
 )
@@ -154,7 +154,7 @@ func TestTablesAndReportsThroughALink(t *testing.T) {
 func TestReportsAreMailedWithTheirAuthorsRights(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
-	smtp := exec.CommandContext(t.Context(), "/usr/bin/python3", filepath.FromSlash("internal/notify/testdata/smtpd.py"), "none", "", "")
+	smtp := exec.CommandContext(t.Context(), "/usr/bin/python3", filepath.FromSlash("internal/alerting/notify/testdata/smtpd.py"), "none", "", "")
 	out, err := smtp.StdoutPipe()
 	if err == nil {
 		err = smtp.Start()

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 )
 
 // TestPasswordIsNotTriedByItsRequest: what is remembered of a request that set a password does not let anybody try passwords without the node's key.

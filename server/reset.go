@@ -7,7 +7,7 @@ import (
 	"banyan/failover"
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 )
 
 // What ResetUser is to do, and what it did.

@@ -14,8 +14,8 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 const newPassword = "a new password"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
 
 	"golang.org/x/time/rate"
 )

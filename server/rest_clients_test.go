@@ -15,7 +15,7 @@ import (
 
 	"banyan/clients/go"
 	"banyan/rest"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 )
 
 // startNamed makes and runs a node of a name of its own.

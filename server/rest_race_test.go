@@ -10,10 +10,10 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/rest"
-	"banyan/server/internal/api"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/serving/api"
 )
 
 // overtaking is a way to an owner who refuses each request for what somebody else has done, of which this node hears after the refusal.

@@ -8,8 +8,8 @@ import (
 
 	"banyan/model"
 	"banyan/rest"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestRESTSettingsDocument: it is read, edited and put back; what differs is one commit, and what two put back only the first one gets through.

@@ -10,7 +10,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/rest"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 )
 
 // restAnswer is what REST answered.

@@ -16,8 +16,8 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/rest"
-	"banyan/server/internal/api"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/serving/api"
 )
 
 // event is one server-sent event.

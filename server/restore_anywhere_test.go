@@ -8,10 +8,10 @@ import (
 
 	"banyan/backup"
 	"banyan/model"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
 )
 
 // TestScheduledBackupRestoresAnywhere restores a backup from backup_dir at another address and under

@@ -5,8 +5,8 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/links"
 	"banyan/store"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // confinedUser creates a user, and returns the principal.

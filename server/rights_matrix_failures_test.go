@@ -11,7 +11,7 @@ import (
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/alerts"
+	"banyan/server/internal/alerting/alerts"
 	"banyan/tree"
 )
 

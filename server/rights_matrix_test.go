@@ -20,8 +20,8 @@ import (
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/alerts"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/auth"
 )
 
 const hiddenDevice = "/devices/" + secretWord

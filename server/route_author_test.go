@@ -6,7 +6,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 )
 
 func TestHeavyRouteSendsWhatItsAuthorSees(t *testing.T) {

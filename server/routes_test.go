@@ -12,7 +12,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/api"
+	"banyan/server/internal/serving/api"
 )
 
 // TestEveryRouteIsDeclared: a route that says nothing about whom it answers fails here, and answers nobody.
@@ -60,12 +60,12 @@ func TestRoutesDenyByDefault(t *testing.T) {
 func TestNobodyGoesAroundTheRoutes(t *testing.T) {
 	t.Parallel()
 	names, _ := filepath.Glob("*.go")
-	inModules, _ := filepath.Glob("internal/*/*.go")
+	inModules, _ := filepath.Glob("internal/*/*/*.go")
 	if len(inModules) == 0 {
 		t.Fatal("no source of a module was found")
 	}
 	for _, name := range append(names, inModules...) {
-		if strings.HasSuffix(name, "_test.go") || name == "internal/api/routes.go" || name == "internal/api/api.go" {
+		if strings.HasSuffix(name, "_test.go") || name == "internal/serving/api/routes.go" || name == "internal/serving/api/api.go" {
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)

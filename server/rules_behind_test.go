@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/correlation"
 )
 
 // TestBehindSaysWhereTheRuleWasChanged: what stands behind a finding is made out by what the rule says now, and it is told where that is not what it said then.

@@ -6,7 +6,7 @@ import (
 
 	"banyan/events/rules"
 	"banyan/model"
-	"banyan/server/internal/correlation"
+	"banyan/server/internal/events/correlation"
 )
 
 // TestAllThatWasToldIsCompared: a rule may have told more than a page of findings since late events happened. What it left out would be told again.

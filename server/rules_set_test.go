@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/correlation"
 )
 
 // TestGreedyRuleIsStopped: a rule that remembers more than it may is stopped and says why; another one goes on.

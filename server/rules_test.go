@@ -18,11 +18,11 @@ import (
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
-	"banyan/server/internal/links"
-	"banyan/server/internal/replication"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/replication"
 	"banyan/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/correlation"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/correlation"
 	"banyan/store"
 )
 

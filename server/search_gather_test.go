@@ -10,10 +10,10 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
-	"banyan/server/internal/search"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/search"
 )
 
 // silentNodes are peers of whom each takes every question and answers none. They hang below /sites.

@@ -12,11 +12,11 @@ import (
 	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/links"
-	"banyan/server/internal/router"
-	"banyan/server/internal/search"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/search"
+	"banyan/server/internal/federation/links"
 )
 
 // drips appends errors, which are copied, and others, which are not, to a device.

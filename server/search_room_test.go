@@ -7,8 +7,8 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/search"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/events/search"
 )
 
 // crowdedNodes are peers behind which more nodes are missing than are named.

@@ -5,8 +5,8 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // TestSearchTerms goes from the API to the store; TestMixedLinks in topologies/compat crosses links.

@@ -9,11 +9,11 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/api"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
-	"banyan/server/internal/search"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/search"
+	"banyan/server/internal/serving/api"
 )
 
 // asks is the context of a question by somebody of this node.

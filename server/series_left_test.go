@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"banyan/internal/waittest"
-	"banyan/server/internal/alerts"
+	"banyan/server/internal/alerting/alerts"
 )
 
 const rulesOnABacklog = `groups: [{name: g, interval: %s, rules: [{record: "queue:backlog", expr: sum without (part) (backlog)},

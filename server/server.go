@@ -9,10 +9,10 @@ import (
 	"banyan/failover"
 	"banyan/model"
 	"banyan/pki"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/cluster"
-	"banyan/server/internal/config"
-	"banyan/server/internal/history/replica"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/cluster"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/timeseries/history/replica"
 	"banyan/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"banyan/internal/waittest"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 )
 
 // TestSignOutOnAFullDisk: it is not confirmed, ends the session at once all the same, and is stored

@@ -21,7 +21,7 @@ import (
 
 	"banyan/internal/waittest"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 
 	"github.com/miekg/dns"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
 	"banyan/store"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/replication"
-	"banyan/server/internal/subjects"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/federation/replication"
 	"banyan/store"
 )
 

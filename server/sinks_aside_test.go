@@ -11,8 +11,8 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"

@@ -15,10 +15,10 @@ import (
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/auth"
-	"banyan/server/internal/config"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 func TestMountsAreStaleBeforeTheNodeServes(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/backups"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )

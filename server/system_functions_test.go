@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"banyan/server/internal/system"
+	"banyan/server/internal/admin/system"
 )
 
 // TestSystemFunctions: what the node's own context declares is done by something, and nothing is done that is not declared.

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // hasTargets compares the devices of a list, each as "NAME URL JOB LABELS".

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/config"
+	"banyan/server/internal/core/config"
 )
 
 func TestTaskConsumesAQueue(t *testing.T) {

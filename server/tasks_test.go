@@ -10,8 +10,8 @@ import (
 	"banyan/access"
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/router"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // taskUser works with tasks on a node as one user. Settings and arguments are written NAME=TEXT.

@@ -11,7 +11,7 @@ import (
 
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/auth"
+	"banyan/server/internal/core/auth"
 	"banyan/store"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/server/internal/tenancy"
+	"banyan/server/internal/core/isolation"
 )
 
 const notAllowed = "not on the tenant's allow-list"
@@ -100,7 +100,7 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 		}
 		var all []pointed
 		var allow []string
-		for _, kind := range tenancy.Kinds {
+		for _, kind := range isolation.Kinds {
 			if connecting[kind] == nil && !slices.Contains(notConnecting, kind) {
 				t.Errorf("say whether the kind %s connects, and how to make it", kind)
 			}

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/alerts"
+	"banyan/server/internal/alerting/alerts"
 )
 
 // secretWord is in everything of the tenant that others must not see.

@@ -20,7 +20,7 @@ import (
 
 	"banyan/model"
 	"banyan/rest"
-	"banyan/server/internal/api"
+	"banyan/server/internal/serving/api"
 	"banyan/tree"
 
 	"google.golang.org/protobuf/reflect/protoreflect"

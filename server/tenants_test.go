@@ -12,8 +12,8 @@ import (
 
 	"banyan/internal/waittest"
 	"banyan/model"
-	"banyan/server/internal/config"
-	"banyan/server/internal/tenancy"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/isolation"
 )
 
 // cloud is a front node, with its tenants on itself or on one worker.
@@ -183,13 +183,13 @@ func TestTenantCreatesOnlyListedKinds(t *testing.T) {
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme")
-		for _, kind := range tenancy.Kinds {
+		for _, kind := range isolation.Kinds {
 			if _, known := c.kinds[kind]; !known {
 				t.Errorf("the list has the unknown kind %s", kind)
 			}
 		}
 		for name, kind := range c.kinds {
-			if !slices.Contains(tenancy.Kinds, name) && !kind.Fixed {
+			if !slices.Contains(isolation.Kinds, name) && !kind.Fixed {
 				if _, refusal := c.command(acme.token, "create "+acme.home+"/devices/x "+name); refusal == "" {
 					t.Errorf("a tenant has created a %s", name)
 				}

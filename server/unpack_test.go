@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/api"
+	"banyan/server/internal/serving/api"
 )
 
 // packed is so many megabytes of zeros, packed one by one.

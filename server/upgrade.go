@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"banyan/model"
-	"banyan/server/internal/controller"
-	"banyan/server/internal/models"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/workflows/models"
 	"banyan/store"
 	"banyan/tree"
 )

@@ -38,7 +38,7 @@ var unfuzzed = map[string]string{
 	"profiles.readFile":                       "reads a file for Parse, which is fuzzed",
 	"topologies/bench.readProfile":            "reads what the program itself has measured",
 	"server.ParseFile":                        "calls config.ParseFile, which is fuzzed",
-	"server/internal/api.API.read":            "reads a value of the tree; its text argument only names the operation in errors",
+	"server/internal/serving/api.API.read":    "reads a value of the tree; its text argument only names the operation in errors",
 }
 
 // function is a function or method of the product or of its tests.

@@ -13,9 +13,9 @@ var confined = []struct {
 	folders []string
 	reason  string
 }{
-	{"github.com/mattn/go-sqlite3", []string{"store", "failover", "server/internal/history/archive/disk"},
+	{"github.com/mattn/go-sqlite3", []string{"store", "failover", "server/internal/timeseries/history/archive/disk"},
 		"whoever opens a database sets its pragmas, and one that forgets synchronous=FULL loses what was confirmed"},
-	{"database/sql", []string{"store", "failover", "events", "alerts", "history", "server/internal/history/archive", "server/internal/history/archive/disk", "server/internal/history/archive/ship", "devices/sql"},
+	{"database/sql", []string{"store", "failover", "events", "alerts", "history", "server/internal/timeseries/history/archive", "server/internal/timeseries/history/archive/disk", "server/internal/timeseries/history/archive/ship", "devices/sql"},
 		"what is confirmed is written by a commit and by nothing else"},
 	{"google.golang.org/grpc", []string{"proto", "pki", "peering", "failover", "server", "console", "topologies", "cmd"},
 		"state, storage and decisions lie below the transports, so that no transport can go around them"},
@@ -31,9 +31,9 @@ var confined = []struct {
 		"it is set up by variables of its own that hold for the whole program, so that one package alone may use it"},
 	{"filippo.io/age", []string{"backup"},
 		"what is sealed to a recovery key has one form, and whatever opens it is checked in one place"},
-	{"github.com/xuri/excelize", []string{"yamlfile", "server/internal/reports/document"},
+	{"github.com/xuri/excelize", []string{"yamlfile", "server/internal/reporting/reports/document"},
 		"workbooks are read in one place and written in one, so that the same rules hold for all tables"},
-	{"github.com/jackc/pgx", []string{"server/internal/sinks/destination", "devices/sql"},
+	{"github.com/jackc/pgx", []string{"server/internal/workflows/sinks/destination", "devices/sql"},
 		"PostgreSQL is monitored, or receives records; the node's own state never depends on it"},
 	{"github.com/go-sql-driver/mysql", []string{"devices/sql"},
 		"it allocates what a server tells it to; one package guards against that"},

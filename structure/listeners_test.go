@@ -15,24 +15,24 @@ import (
 // listens lists the files that may open a listener, with the reason. Whatever a node listens on is opened in one place, from a table whose rows have limits
 // for strangers, metrics, and a column in the matrix of certificates.
 var listens = map[string]string{
-	"server/internal/config/listeners.go":      "opens the rows of the table",
-	"server/internal/system/doctor_offline.go": "looks whether a port is free, and closes it at once",
-	"devices/devicetest/port.go":               "finds a free port for a test, and closes it at once",
-	"internal/porttest/*.go":                   "reserves a port for a test, without listening",
-	"server/internal/broker/engine/listen.go":  "takes MQTT clients, behind the same limits for unauthenticated connections",
-	"devices/bacnet/internal/client/pool.go":   "hears answers and notifications, and replies only to the devices that it asks",
-	"devices/flows/*.go":                       "takes datagrams of exporters, which nobody can connect to",
-	"devices/snmptrap/*.go":                    "takes datagrams of agents, which nobody can connect to",
-	"devices/syslog/*.go":                      "takes messages of hosts, by limits of its own",
-	"devices/ping/socket_linux.go":             "hears the answers to its own pings on a raw socket, which nobody can connect to",
-	"devices/snmp/wire.go":                     "hears the answers to its own requests; from another address only with their ID and community",
-	"topologies/ports.go":                      "looks for free ports, and closes them at once",
-	"topologies/internal/refsite/agent.go":     "simulates a device on loopback, and is no part of a node",
-	"topologies/internal/refbuilding/*.go":     "simulates controllers on loopback, and is no part of a node",
-	"topologies/bench/*.go":                    "measures, and is no part of a node",
-	"topologies/hostile/*.go":                  "throws bombs, and is no part of a node",
-	"topologies/trials/*.go":                   "tries, and is no part of a node",
-	"topologies/soak/*.go":                     "tries, and is no part of a node",
+	"server/internal/core/config/listeners.go":        "opens the rows of the table",
+	"server/internal/admin/system/doctor_offline.go":  "looks whether a port is free, and closes it at once",
+	"devices/devicetest/port.go":                      "finds a free port for a test, and closes it at once",
+	"internal/porttest/*.go":                          "reserves a port for a test, without listening",
+	"server/internal/serving/broker/engine/listen.go": "takes MQTT clients, behind the same limits for unauthenticated connections",
+	"devices/bacnet/internal/client/pool.go":          "hears answers and notifications, and replies only to the devices that it asks",
+	"devices/flows/*.go":                              "takes datagrams of exporters, which nobody can connect to",
+	"devices/snmptrap/*.go":                           "takes datagrams of agents, which nobody can connect to",
+	"devices/syslog/*.go":                             "takes messages of hosts, by limits of its own",
+	"devices/ping/socket_linux.go":                    "hears the answers to its own pings on a raw socket, which nobody can connect to",
+	"devices/snmp/wire.go":                            "hears the answers to its own requests; from another address only with their ID and community",
+	"topologies/ports.go":                             "looks for free ports, and closes them at once",
+	"topologies/internal/refsite/agent.go":            "simulates a device on loopback, and is no part of a node",
+	"topologies/internal/refbuilding/*.go":            "simulates controllers on loopback, and is no part of a node",
+	"topologies/bench/*.go":                           "measures, and is no part of a node",
+	"topologies/hostile/*.go":                         "throws bombs, and is no part of a node",
+	"topologies/trials/*.go":                          "tries, and is no part of a node",
+	"topologies/soak/*.go":                            "tries, and is no part of a node",
 }
 
 // opens are the words of the standard library that open a listener.
@@ -105,17 +105,17 @@ func TestListenersAreInTheTable(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if name == "server/internal/config/listeners.go" {
+		if name == "server/internal/core/config/listeners.go" {
 			seen = len(found)
 		}
 		if !mayListen(name) {
 			for _, at := range found {
-				t.Errorf("%s opens a listener: a node's listeners are rows of Doors in server/internal/config/listeners.go, where they get limits for strangers and a column in the matrix of certificates", at)
+				t.Errorf("%s opens a listener: a node's listeners are rows of Doors in server/internal/core/config/listeners.go, where they get limits for strangers and a column in the matrix of certificates", at)
 			}
 		}
 	})
 	if seen != 1 {
-		t.Errorf("server/internal/config/listeners.go opens listeners in %d places, not in one", seen)
+		t.Errorf("server/internal/core/config/listeners.go opens listeners in %d places, not in one", seen)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // storageFolders matches the files of the packages that write a node's data.
-var storageFolders = regexp.MustCompile(`^(backup|columnar|durable|failover|store|server/internal/history/archive)/`)
+var storageFolders = regexp.MustCompile(`^(backup|columnar|durable|failover|store|server/internal/timeseries/history/archive)/`)
 
 // writingVerbs matches the names of functions that change stored data. Those that close, sync or
 // remove are left out, because they clean up after a failure.

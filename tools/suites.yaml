@@ -15,7 +15,7 @@
 exempt:
   - .* TestSoak.* # make soak
   - failover TestEventProcess|TestKilledProcess # helper processes of other tests
-  - server/internal/history/(archive|recent) Test(Growth|Writes)OfASite # helper processes of make bench
+  - server/internal/timeseries/history/(archive|recent) Test(Growth|Writes)OfASite # helper processes of make bench
 
 gate:
   # One short trial through real processes for each of the main promises.

@@ -52,7 +52,7 @@ func background(t *testing.T, cmd *exec.Cmd) (stop func()) {
 }
 
 func startMailbox(t *testing.T) *mailbox {
-	cmd := exec.Command("/usr/bin/python3", "../server/internal/notify/testdata/smtpd.py", "none", "", "")
+	cmd := exec.Command("/usr/bin/python3", "../server/internal/alerting/notify/testdata/smtpd.py", "none", "", "")
 	out, err := cmd.StdoutPipe()
 	noError(t, err)
 	background(t, cmd)

@@ -11,7 +11,7 @@ import { button, expect, fill, go, submit } from './fixtures';
 import { Network } from './network';
 
 const PHONE = { viewport: { width: 375, height: 740 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
-const SMTPD = resolve(import.meta.dirname, '../../server/internal/notify/testdata/smtpd.py');
+const SMTPD = resolve(import.meta.dirname, '../../server/internal/alerting/notify/testdata/smtpd.py');
 
 const TOPOLOGY = `
 network: incidents

@@ -12,7 +12,7 @@ interface Mail {
 }
 
 const PHONE = { viewport: { width: 375, height: 667 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
-const SMTPD = resolve(import.meta.dirname, '../../server/internal/notify/testdata/smtpd.py');
+const SMTPD = resolve(import.meta.dirname, '../../server/internal/alerting/notify/testdata/smtpd.py');
 
 /** Checks that a page fits a phone and is accessible, and keeps its picture. */
 async function look(page: Page, name: string): Promise<void> {

@@ -7486,7 +7486,7 @@ type HistorySeries struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Failure     string                 `protobuf:"bytes,1,opt,name=failure,proto3" json:"failure,omitempty"` // empty, or not-found, down, timeout, version, refused or failed
 	Type        uint32                 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"`      // of the variable
-	Data        []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`       // samples or rollups, as in server/internal/history/archive/encoding.go
+	Data        []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`       // samples or rollups, as in server/internal/timeseries/history/archive/encoding.go
 	Step        int64                  `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`      // of the rollups
 	Next        int64                  `protobuf:"varint,5,opt,name=next,proto3" json:"next,omitempty"`      // if not 0, the limit was reached: the rest begins at this time
 	Recording   bool                   `protobuf:"varint,6,opt,name=recording,proto3" json:"recording,omitempty"`

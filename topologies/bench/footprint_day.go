@@ -19,7 +19,7 @@ type virtualDay struct {
 
 func (d *virtualDay) measure(ctx context.Context, variables float64, every time.Duration) error {
 	for name, figures := range map[string][]*float64{"archive": {&d.probe, &d.growth}, "recent": {&d.hq}} {
-		test := exec.CommandContext(ctx, "go", "test", "-count=1", "-vet=off", "-timeout=2h", "-v", "-run", "^TestWritesOfASite$", "banyan/server/internal/history/"+name)
+		test := exec.CommandContext(ctx, "go", "test", "-count=1", "-vet=off", "-timeout=2h", "-v", "-run", "^TestWritesOfASite$", "banyan/server/internal/timeseries/history/"+name)
 		test.Env = append(os.Environ(), fmt.Sprintf("BANYAN_SITE=%.0f %.0f", variables, every.Seconds()))
 		out, err := test.CombinedOutput()
 

@@ -56,7 +56,7 @@ func measureSite(ctx context.Context, o *options) (*siteResult, error) {
 	if o.switches == 0 {
 		return r, nil
 	}
-	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=2h", "-v", "-run", "^TestGrowthOfASite$", "banyan/server/internal/history/archive")
+	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=2h", "-v", "-run", "^TestGrowthOfASite$", "banyan/server/internal/timeseries/history/archive")
 	test.Env, test.Stderr = append(os.Environ(), fmt.Sprint("BANYAN_SITE_SWITCHES=", o.switchesOr(1))), os.Stderr
 	out, err := test.Output()
 	if _, line, _ := strings.Cut(string(out), "growth: "); err == nil {

@@ -12,7 +12,7 @@ import (
 // checkpointMinutes is the period of a node's checkpoints. A window must hold whole periods.
 const checkpointMinutes = 10
 
-// Limits of HQ's recent copy of mounted values, in bytes, as in server/internal/history/recent.
+// Limits of HQ's recent copy of mounted values, in bytes, as in server/internal/timeseries/history/recent.
 const (
 	recentBudget = 64 << 20
 	recentShare  = 2048 // of a variable

@@ -1,0 +1,7 @@
+// Package admin groups the modules that manage a node, a site or a tenant as a whole, and so use
+// most others. It has no code. Each module imports only those before it, and earlier groups:
+//
+//   - sites: Retires a site, and hands a device over to another node.
+//   - tenants: Tenants, their users, probes and quotas, and their placement on workers.
+//   - system: /system, root CA rotation, health checks and /metrics.
+package admin

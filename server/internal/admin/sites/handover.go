@@ -1,0 +1,180 @@
+package sites
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/router"
+	"banyan/tree"
+)
+
+const (
+	opHandOver = "handover"
+	// mirroredWithin is how long the new device may take to appear in this node's tree.
+	mirroredWithin = time.Minute
+)
+
+// HandOver gives a device to another node.
+func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv1.HandOverResponse, error) {
+	from, err := model.ParsePath(q.GetPath())
+	if err != nil {
+		return nil, err
+	}
+	to, err := model.ParsePath(q.GetTo())
+	if err != nil {
+		return nil, err
+	}
+
+	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to}}
+	if err := h.plan(ctx); err != nil {
+		return nil, s.refused(ctx, opHandOver, from, err)
+	}
+	if q.GetDryRun() {
+		if h.oldIsDown {
+			h.noteQueued()
+		}
+		h.follow(ctx)
+	} else if err := h.run(ctx); err != nil {
+		return nil, controller.About(err, opHandOver, model.Address{Path: from})
+	}
+	return &apiv1.HandOverResponse{References: references.Wire(h.notes), Secrets: h.secrets}, nil
+}
+
+// run makes the changes in an order in which a failure or a crash loses nothing: the old device is polled
+// until the new one exists, and goes last.
+func (h *handover) run(ctx context.Context) error {
+	old := &h.old[0]
+	if _, busy := h.handing.LoadOrStore(old.ID, true); busy {
+		return model.Errorf(model.KindConflict, "it is being handed over")
+	}
+	defer h.handing.Delete(old.ID)
+	if err := h.cfg.Audit.Write(ctx, auditRow(ctx, opHandOver, old.Path, "to "+h.move.To.String(), audit.OutcomeBegun)); err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
+	defer cancel()
+	if err := h.apply(ctx, false, h.create); err != nil {
+		return err
+	}
+	created, err := h.awaitNew(ctx)
+	if err == nil {
+		err = h.catchUp(ctx)
+	}
+	if err == nil {
+		err = h.cfg.History.HandOver(ctx, h.old, &created, h.changesOf(h.meters))
+	}
+	if err != nil {
+		return &model.Error{
+			Kind: model.KindUnknownFate, Detail: "the new device was created, but does not continue the old one", Err: err,
+			Remedy: "remove " + h.move.To.String() + ", and try again",
+		}
+	}
+
+	if place := proto.LocationOf(old.Extra); place != (model.Location{}) {
+		if err := h.apply(ctx, false, router.Edit{Op: controller.OpSet, Path: h.move.To, Location: &place}); err != nil {
+			h.note(old, references.Note{Outcome: references.NotRewritten, Detail: "its position was not set: " + err.Error()})
+		}
+	}
+	carried := h.carry(ctx, false)
+	h.follow(ctx)
+	return h.cleanUp(ctx, carried)
+}
+
+// catchUp has the history copies fetch the old device's last samples, and notes if they could not.
+func (h *handover) catchUp(ctx context.Context) error {
+	late, err := h.cfg.History.CatchUp(ctx)
+	if lag := h.cfg.History.CopyLag(h.old[0].Path, late); lag != "" {
+		h.note(&h.old[0], references.Note{Outcome: references.Unknown, Detail: "its last samples may be only at its old node, because " + lag})
+	}
+	return err
+}
+
+func (h *handover) awaitNew(ctx context.Context) (tree.Context, error) {
+	ctx, cancel := context.WithTimeout(ctx, mirroredWithin)
+	defer cancel()
+	for {
+		if c, there := h.cfg.Tree.Lookup(h.move.To); there {
+			return c, nil
+		}
+		if !backoff.Sleep(ctx, 50*time.Millisecond) {
+			return tree.Context{}, model.Errorf(model.KindTimeout, "it has not appeared here within %s", mirroredWithin)
+		}
+	}
+}
+
+// follow rewrites this node's own settings, other than those that carry has dealt with.
+func (h *handover) follow(ctx context.Context) {
+	dealtWith := slices.Clone(h.notes)
+	for _, n := range h.cfg.Router.Follow(ctx, h.who, h.move, h.q.GetRights(), h.q.GetDryRun()) {
+		if !slices.ContainsFunc(dealtWith, func(other references.Note) bool { return other.Path == n.Path }) {
+			h.notes = append(h.notes, n)
+		}
+	}
+}
+
+// cleanUp takes the device and what was carried away from the old owner, through the request queue in
+// case that is unreachable.
+func (h *handover) cleanUp(ctx context.Context, carried []tree.Context) error {
+	requests := h.orphaned
+	for _, c := range append(carried, h.old[0]) {
+		requests = append(requests, router.Request{Op: controller.OpRemove, Path: c.Path, Below: true})
+	}
+
+	queued := false
+	var left []string
+	var failure error
+	for _, q := range requests {
+		if !controller.Own(&h.old[0]) {
+			q.Until, q.Async = model.TimeOf(h.cfg.Now().Add(router.MostUntil)), h.oldIsDown
+		}
+		done, err := h.cfg.Router.Execute(ctx, h.who, q)
+		if err != nil {
+			left, failure = append(left, model.Address{Path: q.Path, Name: q.Name}.String()), cmp.Or(failure, err)
+		}
+		queued = queued || q.Until != 0 && !done.Fate.Ended()
+	}
+
+	if failure != nil {
+		return &model.Error{
+			Kind: model.KindOf(failure), Detail: "the new device has taken over, but the old node still has " + strings.Join(left, ", "), Err: failure, Remedy: "remove that",
+		}
+	}
+	if queued {
+		h.noteQueued()
+	}
+	return nil
+}
+
+func (h *handover) noteQueued() {
+	h.note(&h.old[0], references.Note{
+		Outcome: references.Queued, Detail: fmt.Sprintf("its node is unreachable, and removes it if it returns within %d days", router.MostUntil/(24*time.Hour)),
+	})
+}
+
+// apply makes one edit as the caller, or only checks it.
+func (h *handover) apply(ctx context.Context, dryRun bool, e router.Edit) error {
+	_, err := h.cfg.Router.Execute(ctx, h.who, router.Request{Op: controller.OpApply, DryRun: dryRun, Edits: []router.Edit{e}})
+	if refusal := (*model.Error)(nil); errors.As(err, &refusal) {
+		refusal.Edit = 0 // the caller sent no batch
+	}
+	return err
+}
+
+func (h *handover) note(about *tree.Context, n references.Note) {
+	n.Node, n.Path = h.cfg.History.Owner(about).Name, about.Path
+	h.notes = append(h.notes, n)
+}

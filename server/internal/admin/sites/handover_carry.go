@@ -1,0 +1,184 @@
+package sites
+
+import (
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/tags"
+	"banyan/server/internal/reporting/meterscope"
+	"banyan/tree"
+)
+
+// carriedKinds go to the new node if they are about the device alone. Others have a past or secrets of
+// their own, or belong to the site.
+var carriedKinds = []string{"alert", "maintenance", "history-policy", access.KindOverride}
+
+// carry creates at the new node the old one's definitions that are about the device, and returns the
+// originals. It reports all other settings below this node that concern the device.
+func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Context) {
+	device := &h.old[0]
+	newRoot, hasNewRoot := h.rootOf(h.heir.Node, h.move.To)
+	hops := device.Route
+	if controller.Own(device) {
+		hops = tree.Route{h.cfg.History.Owner(device)}
+	}
+
+	for i, hop := range hops {
+		root, known := h.rootOf(hop.Node, device.Path)
+		if !known {
+			h.notes = append(h.notes, references.Note{Node: hop.Name, Outcome: references.Unknown, Detail: "it does not export /system: check its settings"})
+			continue
+		}
+
+		texts, isOwner := h.moveBetween(root, newRoot), i == len(hops)-1
+		for _, c := range h.referrers(root, hop.Node, device.Path) {
+			mentions, isDevice := mentionsIn(&c, texts, h.move), h.cfg.IsDevice(c.Schema.Kind)
+			switch {
+			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange, c.Schema.Kind == meterscope.Kind: // see meters.go
+			case isOwner && isDevice:
+				h.unsetReferences(&c, mentions)
+			case controller.Own(&c) && c.Schema.Kind != access.KindOverride: // it can name the new path, and follows
+			case len(mentions) == 0:
+				if isOwner && hasNewRoot {
+					h.noteDeselected(&c, texts, root, newRoot)
+				}
+			case isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind):
+				reason := h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
+				if h.noteMentions(&c, mentions, reason); reason == "" {
+					carried = append(carried, c)
+				}
+			default:
+				h.noteMentions(&c, mentions, "it stays at "+hop.Name)
+			}
+		}
+	}
+	return carried
+}
+
+// moveBetween returns the move with the paths that the two nodes at these roots have.
+func (h *handover) moveBetween(root, newRoot model.Path) *references.Move {
+	m := &references.Move{}
+	m.From, _ = root.Below(h.move.From)
+	m.To, _ = newRoot.Below(h.move.To)
+	for _, path := range h.move.Contexts {
+		below, _ := root.Below(path)
+		m.Contexts = append(m.Contexts, below)
+	}
+	return m
+}
+
+// unsetReferences plans to end another device's references, such as its parent. It would not be polled
+// with one that leads nowhere.
+func (h *handover) unsetReferences(c *tree.Context, mentions []mention) {
+	for _, m := range mentions {
+		n := references.Note{Setting: m.setting, Outcome: references.Rewritten, Before: m.before, Detail: "it is unset, since it cannot refer to another node"}
+		if entry, _ := router.Settable(c.Schema, m.setting); h.cfg.Router.May(h.who, controller.OpSet, c, m.setting, &entry) != nil {
+			n.Outcome, n.Detail = references.NotRewritten, "you may not change it, and it will be misconfigured"
+		} else {
+			h.orphaned = append(h.orphaned, router.Request{Op: controller.OpSet, Path: c.Path, Name: m.setting})
+		}
+		h.note(c, n)
+	}
+}
+
+// carryOne returns why a context is not carried, or "".
+func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, mentions []mention, root, newRoot model.Path) (reason string) {
+	if mentions[0].others {
+		return "it names other paths too, so create one for the device at " + h.heir.Name
+	}
+	if !h.cfg.Router.Decide(h.who, access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightConfigure, true).Allowed {
+		return "you may not change it"
+	}
+
+	below, _ := root.Below(c.Path)
+	at, err := newRoot.Join(below)
+	if err != nil {
+		return err.Error()
+	}
+	create := h.copyOf(c, at)
+	create.Settings = slices.DeleteFunc(create.Settings, func(a model.Argument) bool {
+		return runas.Has(c.Schema) && (a.Name == runas.SettingAuthor || a.Name == runas.SettingPrincipal) // the caller becomes its author
+	})
+	for i, a := range create.Settings {
+		if n := slices.IndexFunc(mentions, func(m mention) bool { return m.setting == a.Name }); n >= 0 {
+			create.Settings[i].Value = mentions[n].value
+		}
+	}
+
+	if err := h.apply(ctx, dryRun, create); err != nil {
+		return h.heir.Name + " refuses it: " + router.ReasonOf(err)
+	}
+	return ""
+}
+
+// noteDeselected reports a definition of the old node whose pattern selects the device, unless the new
+// node has an equal one of the same name.
+func (h *handover) noteDeselected(c *tree.Context, texts *references.Move, root, newRoot model.Path) {
+	below, _ := root.Below(c.Path)
+	at, _ := newRoot.Join(below)
+	detail := h.heir.Name + " has none of this name"
+	if twin, there := h.cfg.Tree.Lookup(at); there && h.seesAllOf(&twin) {
+		if sameSettings(c, &twin) {
+			return
+		}
+		detail = "the one of this name at " + h.heir.Name + " has other settings"
+	}
+
+	if c.Schema.Kind == access.KindOverride && h.overrides(c) {
+		h.note(c, references.Note{Outcome: references.Deselected, Before: c.SettingNamed("check").Text(), Detail: detail})
+	}
+	for _, setting := range c.Schema.Settings {
+		form, holdsPaths := references.Forms[c.Schema.Kind][setting.Name]
+		if pattern := texts.Selecting(form, c.SettingNamed(setting.Name).Text()); holdsPaths && !form.Grants && pattern != "" {
+			h.note(c, references.Note{Setting: setting.Name, Outcome: references.Deselected, Before: pattern, Detail: detail})
+		}
+	}
+}
+
+// overrides reports whether an override for a folder, for some tags or for all devices applies to the device.
+func (h *handover) overrides(c *tree.Context) bool {
+	target, hasTarget := c.SettingNamed("target").Ref()
+	selector, err := tags.ParseSelector(c.SettingNamed("tags").Text())
+	if err != nil || hasTarget && !target.Path.Contains(h.move.From) {
+		return false
+	}
+	reader := tags.NewReader(h.cfg.Tree, h.cfg.Router.Decider(), h.who)
+	return slices.ContainsFunc(h.move.Contexts, func(path model.Path) bool { return selector.Matches(reader.At(path)) })
+}
+
+func (h *handover) noteMentions(c *tree.Context, mentions []mention, reason string) {
+	for _, m := range mentions {
+		n := references.Note{Setting: m.setting, Outcome: references.Carried, Before: m.before, After: m.after, Detail: "to " + h.heir.Name}
+		if reason != "" {
+			n.Outcome, n.After, n.Detail = references.NotRewritten, "", reason
+		}
+		h.note(c, n)
+	}
+}
+
+// rootOf returns where a node's root is in this tree, on the way to a path.
+func (s *Service) rootOf(node model.NodeID, path model.Path) (root model.Path, known bool) {
+	for root = path.Parent(); ; root = root.Parent() {
+		system, _ := root.Join(controller.SystemPath)
+		if c, there := s.cfg.Tree.Lookup(system); there && c.Schema.Kind == controller.KindNode && s.cfg.History.Owner(&c).Node == node {
+			return root, true
+		}
+		if root.IsRoot() {
+			return root, false
+		}
+	}
+}
+
+// sameSettings reports whether two contexts have equal settings, other than their authors.
+func sameSettings(a, b *tree.Context) bool {
+	return a.Schema.Kind == b.Schema.Kind && !slices.ContainsFunc(a.Schema.Settings, func(s model.Setting) bool {
+		isAuthor := s.Name == runas.SettingAuthor || s.Name == runas.SettingPrincipal
+		return !isAuthor && b.Schema.SettingIndex(s.Name) >= 0 && !a.SettingNamed(s.Name).Equal(b.SettingNamed(s.Name))
+	})
+}

@@ -1,0 +1,79 @@
+package system
+
+import (
+	"context"
+	"maps"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/collection/cabling"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/cluster"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
+	"banyan/tree"
+)
+
+// SystemCalls returns the implementations of the functions of /system, by name.
+func (n *System) SystemCalls() map[string]controller.SystemCall {
+	calls := map[string]controller.SystemCall{
+		audit.FunctionAudit: n.Audit.Read, audit.FunctionVerifyAudit: n.Audit.Verify, router.FunctionExplainRight: n.Router.ExplainRight,
+		backups.FunctionBackup: n.Backups.Now, backups.FunctionSetRecovery: n.Backups.SetRecovery, FunctionDoctor: n.doctor,
+		functionIdentity: n.identity, FunctionRotateRoot: n.rotateRoot,
+	}
+	maps.Copy(calls, n.Auth.SessionCalls())
+	maps.Copy(calls, n.Calls)
+	return calls
+}
+
+// systemShows lists the functions that are read-only.
+var systemShows = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true,
+	cluster.FunctionStatus: true, cluster.FunctionDifference: true, auth.FunctionSignInMethods: true}
+
+// Call runs a function of /system.
+func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	run, known := c.calls[function]
+	if !known {
+		return nil, model.Errorf(model.KindUnsupported, "the node has no function %s", function)
+	}
+	return run(ctx, by, controller.ArgumentsOf(arguments))
+}
+
+// nodes is the controller of the node's own context.
+type nodes struct {
+	controller.Passive
+	calls map[string]controller.SystemCall
+}
+
+// Check validates changes to the settings of /system.
+func (*nodes) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpSet {
+		if err := audit.CheckAudit(p); err != nil {
+			return err
+		}
+		if err := checkLog(p); err != nil {
+			return err
+		}
+	}
+	if err := backups.CheckBackupSettings(p); err != nil {
+		return err
+	}
+	if err := cabling.CheckSettings(p); err != nil {
+		return err
+	}
+	if err := auth.CheckLimits(p); err != nil {
+		return err
+	}
+	if v, given := p.Given(controller.SettingHosts); given && !v.IsNone() {
+		for host := range strings.SplitSeq(v.Text(), ",") {
+			if err := pki.CheckHost(strings.TrimSpace(host)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package system
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/collection/cabling"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/cluster"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
+	"banyan/server/internal/federation/fleet"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/query"
+	"banyan/server/internal/workflows/tasks"
+	"banyan/tree"
+)
+
+var NodeSchema = model.Schema{
+	Kind: controller.KindNode, Description: "The node itself.",
+	Settings: slices.Concat([]model.Setting{{
+		Name: controller.SettingHosts, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
+		Description: "Comma-separated DNS names and IP addresses at which users reach the API. They are included in its certificate from the next start.",
+	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
+		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings),
+	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
+		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions),
+	Variables: slices.Concat([]model.Variable{
+		variableName:       {Name: "name", Type: model.TypeString, Description: "Name of the node."},
+		variableVersion:    {Name: "version", Type: model.TypeString, Description: "Version of Banyan that the node runs."},
+		variableEpoch:      {Name: "epoch", Type: model.TypeString, Description: "The node's current epoch, which identifies this run of it."},
+		variableStarted:    {Name: "started", Type: model.TypeTime, Description: "When the node started."},
+		variableUptime:     {Name: "uptime", Type: model.TypeDuration, Description: "Time since the node started."},
+		variableContexts:   {Name: "contexts", Type: model.TypeInt64, Description: "How many contexts the tree has, mounted ones included."},
+		variableSamples:    {Name: "samples", Type: model.TypeInt64, Description: "How many samples were published since the start, those of other nodes included."},
+		variableCommits:    {Name: "commits", Type: model.TypeInt64, Description: "How many commits were confirmed since the start."},
+		variableFollowers:  {Name: "followers", Type: model.TypeInt64, Description: "Number of API streams that are subscribed to changes or values."},
+		variableSessions:   {Name: "sessions", Type: model.TypeInt64, Description: "Number of login sessions."},
+		variableGoroutines: {Name: "goroutines", Type: model.TypeInt64, Description: "How many goroutines the process has."},
+		variableDiskFree:   {Name: "disk_free", Type: model.TypeInt64, Unit: "B", Description: "Free space on the node's disk."},
+		variableDiskFull:   {Name: "disk_full", Type: model.TypeTime, Description: "When the disk became full, so that nothing can be stored; no value while it has free space."},
+		variableStore:      {Name: "store", Type: model.TypeInt64, Unit: "B", Description: "Disk space used by the node's files."},
+		variableMemory:     {Name: "memory", Type: model.TypeInt64, Unit: "B", Description: "Memory used by the process, excluding SQLite."},
+		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
+			Description: "Last row of the audit log, as NUMBER:HASH. Save it elsewhere to verify later that the log has not been altered."},
+	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables, cabling.SystemVariables,
+		history.SystemVariables, writeVariables),
+}
+
+// The variables of a node.
+const (
+	variableName = iota
+	variableVersion
+	variableEpoch
+	variableStarted
+	variableUptime
+	variableContexts
+	variableSamples
+	variableCommits
+	variableFollowers
+	variableSessions
+	variableGoroutines
+	variableMemory
+	variableDiskFree
+	variableDiskFull
+	variableStore
+	variableAuditHead
+)
+
+// systemEvery is how often the variables of /system are published.
+const systemEvery = 5 * time.Second
+
+// measureSelf publishes the variables of /system until ctx ends.
+func (n *System) measureSelf(ctx context.Context) error {
+	ticker := time.NewTicker(systemEvery)
+	defer ticker.Stop()
+	for {
+		n.jumps.Look(n.Now(), time.Now())
+		if c, there := n.Tree.Lookup(controller.SystemPath); there && c.Schema.Hash == n.Kinds[controller.KindNode].Schema.Hash {
+			n.PublishSelf(&c)
+		}
+		select {
+		case <-ticker.C:
+		case <-n.measure:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (n *System) PublishSelf(c *tree.Context) {
+	var memory runtime.MemStats
+	runtime.ReadMemStats(&memory)
+	now := n.Now()
+	contexts, _ := n.Tree.Count()
+	disk := n.storage()
+	values := [...]model.Value{
+		variableName: model.String(n.Name), variableVersion: model.String(n.Version), variableEpoch: model.String(n.Store.Epoch().String()),
+		variableStarted: model.Instant(model.TimeOf(n.Started)), variableUptime: model.Duration(now.Sub(n.Started)),
+		variableContexts: model.Int64(int64(contexts)), variableSamples: model.Int64(int64(n.Tree.Head())),
+		variableCommits: model.Int64(n.Commits.Done.Load()), variableFollowers: model.Int64(n.API.Streams.Load()),
+		variableSessions: model.Int64(int64(n.Auth.Sessions.Count())), variableGoroutines: model.Int64(int64(runtime.NumGoroutine())),
+		variableMemory:   model.Int64(int64(memory.Sys - memory.HeapReleased)),
+		variableDiskFree: model.Int64(disk.free), variableDiskFull: disk.full(), variableStore: model.Int64(disk.total()),
+		variableAuditHead: model.String(n.Store.AuditHead().String()),
+	}
+	var batch tree.Batch
+	for i, v := range values {
+		batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: v, Source: model.TimeOf(now)})
+	}
+
+	add := func(name string, v model.Value) {
+		batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(name)), model.Sample{Value: v, Source: model.TimeOf(now)})
+	}
+	for name, v := range n.Backups.Values() {
+		add(name, v)
+	}
+	add(certificateVariable.Name, n.certificateExpiry())
+	written, perDay := n.diskWrites()
+	add(variableWritten, written)
+	add(variableWrittenPerDay, perDay)
+	n.Tree.Publish(&batch)
+}

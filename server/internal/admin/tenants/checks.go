@@ -1,0 +1,67 @@
+package tenants
+
+import (
+	"context"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/checks"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// missingChecks returns the changes that give a tenant the two contexts that its checks need, where
+// their paths are free. Release 0.2.0 can load both, as it does those of the node. They have no
+// labels, or a settings file would list them, and could not create the tenant on another node.
+func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store.Change) {
+	add := func(at model.Path, kind string, settings []store.Setting) {
+		schema := s.Kinds[kind].Schema
+		changes = append(changes, store.PutSchema{Schema: schema}, store.Create{ID: s.Commits.NewID(), Path: at, Schema: schema.Hash, Settings: settings})
+	}
+	free := slices.DeleteFunc(checks.Places(tenant), s.Router.Has)
+	if _, there := checks.Of(s.Tree, tenant); !there && len(free) > 0 {
+		var settings []store.Setting
+		if !notify {
+			settings = []store.Setting{{Name: checks.SettingNotify, Value: model.Bool(false)}}
+		}
+		add(free[0], checks.Kind, settings)
+	}
+	if at := checks.Beside(tenant, checks.DefinitionPath); !hasAnything(s.Tree, at) {
+		add(at, alerts.KindDefinition, builtin.Settings(builtin.Checks))
+	}
+	return changes
+}
+
+// completeChecks creates what an existing tenant lacks of them. Checks that are new to it notify nobody.
+func (s *Service) completeChecks(ctx context.Context, tenant *tree.Context) {
+	if homeOf(tenant) != tenant.Path {
+		return
+	}
+	if err := s.create(ctx, tenant, s.missingChecks(tenant.Path, false)); err != nil && ctx.Err() == nil {
+		s.Log.Warn("a tenant's checks cannot be set up now", "tenant", tenant.Path, "error", err)
+	}
+}
+
+// restoreChecks gives their definition to the tenants that have removed it or freed its path. It
+// leaves a new tenant to furnish.
+func (s *Service) restoreChecks(ctx context.Context) {
+	s.each(func(tenant *tree.Context, _ *account) {
+		if _, there := checks.Of(s.Tree, tenant.Path); there {
+			s.completeChecks(ctx, tenant)
+		}
+	})
+}
+
+// forChecks reports whether a context is one of the two. They count against no quota, so that a
+// tenant that is at its limit gets them too.
+func forChecks(c *tree.Context) bool {
+	return c.Schema.Kind == checks.Kind || c.Schema.Kind == alerts.KindDefinition && c.SettingNamed(builtin.Setting).Text() != ""
+}
+
+// createsForChecks is forChecks for a context that is yet to be created.
+func (s *Service) createsForChecks(c *store.Create) bool {
+	return c.Schema == s.Kinds[checks.Kind].Schema.Hash || c.Schema == s.Kinds[alerts.KindDefinition].Schema.Hash &&
+		slices.ContainsFunc(c.Settings, func(set store.Setting) bool { return set.Name == builtin.Setting })
+}

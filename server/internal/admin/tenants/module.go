@@ -1,0 +1,209 @@
+// Package tenants manages tenants: their placement on workers, their users, probes and quotas. It
+// does not confine what tenants create; package isolation does.
+//
+// A tenant is a context /tenants/NAME. On a lone node its subtree lies below that context. A front
+// node holds the settings and the users, and keeps a tenant of the same name and settings on a
+// worker, which runs it exactly as a lone node would.
+package tenants
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/federation/enrolment"
+	"banyan/tree"
+)
+
+// History is where the past values of tenants are stored.
+type History interface {
+	// Trim deletes the oldest history below a path down to a size, and returns the size.
+	Trim(ctx context.Context, below model.Path, limit int64) (int64, error)
+	// Forget deletes all history below a path. It has to be called again until it is done.
+	Forget(ctx context.Context, below model.Path) (done bool, err error)
+}
+
+// Config is what the module needs.
+type Config struct {
+	controller.Env
+	Policies *auth.Policies
+	Router   *router.Router
+	Logs     *eventlog.Logs
+	History  History
+	IsDevice func(kind string) bool
+
+	Enrolment *enrolment.Enrolment
+}
+
+// Service is the module.
+type Service struct {
+	Config
+	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeFurnisher chan struct{}
+
+	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
+
+	admitting sync.Mutex // held while a tenant's worker is chosen and checked
+	linking   sync.Mutex // held while the links and contexts of probes change
+
+	mu       sync.Mutex // guards the rest, and the accounts' fields
+	accounts map[model.Path]*account
+	deleted  map[model.Path]bool      // tenants whose history is still to be deleted
+	admitted map[model.Path]placement // placements whose commits do not show yet
+}
+
+// account is what is known of a tenant beside its settings.
+type account struct {
+	id      model.ContextID
+	problem string // why its worker does not have it as it is set
+
+	counted   bool   // usage is up to date, but for what is mounted
+	mounted   bool   // the tenant has probes, whose contexts change without a commit
+	head      uint64 // the tree's change number when usage was counted
+	usage     usage
+	countedAt time.Time
+	reserved  map[model.Path]reservation
+
+	minute          time.Time
+	events, refused int64
+
+	storage   model.Value // none until it is measured
+	trimmedAt time.Time
+	trimmedTo int64
+}
+
+// New makes the module, and has it admit the events of tenants.
+func New(cfg Config) *Service {
+	cfg.Log = cfg.Log.Named("tenants")
+	s := &Service{
+		Config: cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{},
+		wakePublisher: make(chan struct{}, 1), wakePlacer: make(chan struct{}, 1), wakeTrimmer: make(chan struct{}, 1),
+		wakeRestorer: make(chan struct{}, 1), wakeFurnisher: make(chan struct{}, 1), admitted: map[model.Path]placement{},
+	}
+	for _, log := range cfg.Logs.All {
+		log.Admit = s.admitEvents
+	}
+	return s
+}
+
+// Module describes the module to the node.
+func (s *Service) Module() controller.Module {
+	return controller.Module{
+		Name: "tenants",
+		Kinds: []controller.Declaration{
+			{Schema: tenantSchema, Kind: controller.Kind{Controller: tenantController{Service: s}, Folder: isolation.Root}},
+			{Schema: usersSchema, Kind: controller.Kind{Controller: usersController{Service: s}, Fixed: true, Confidential: true, Shows: map[string]bool{functionList: true}}},
+			{Schema: probeSchema, Kind: controller.Kind{Controller: probeController{Service: s}, Folder: model.MustPath("/" + isolation.FolderProbes), Confidential: true}},
+		},
+		Observe: s.observe,
+		Start:   s.furnishAll,
+		Tasks: []controller.Task{
+			s.task("tenant usage", time.Second, s.wakePublisher, s.publisher()),
+			s.task("tenant placement", 2*time.Second, s.wakePlacer, s.placeAll),
+			s.task("tenant checks", 10*time.Second, s.wakeRestorer, s.restoreChecks),
+			s.task("tenant probes", 10*time.Second, s.wakeFurnisher, s.furnishProbes),
+			s.task("tenant storage", 10*time.Second, s.wakeTrimmer, s.trimAll),
+		},
+	}
+}
+
+// task does a round of work when it is woken, and at an interval while there are tenants.
+func (s *Service) task(name string, interval time.Duration, wake chan struct{}, round func(context.Context)) controller.Task {
+	return controller.Task{Name: name, Run: func(ctx context.Context) error {
+		for {
+			round(ctx)
+			var again <-chan time.Time
+			s.mu.Lock()
+			if len(s.accounts)+len(s.deleted) > 0 {
+				again = time.After(interval)
+			}
+			s.mu.Unlock()
+			select {
+			case <-wake:
+			case <-again:
+			case <-ctx.Done():
+				return nil
+			}
+		}
+	}}
+}
+
+func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	tenants := false
+	for i := range removed {
+		gone := &removed[i]
+		if a := s.accounts[gone.Path]; a != nil && a.id == gone.ID {
+			delete(s.accounts, gone.Path)
+			s.deleted[gone.Path], tenants = true, true
+		}
+		if gone.Path == checks.Beside(gone.Path, checks.DefinitionPath) {
+			controller.Signal(s.wakeRestorer)
+		}
+		s.touch(gone.Path)
+	}
+	for i := range changed {
+		c := &changed[i]
+		if c.Schema.Kind == isolation.Kind {
+			s.accountOf(c)
+			delete(s.admitted, c.Path)
+			tenants = true
+		}
+		if c.Schema.Kind == controller.KindMount && len(s.accounts) > 0 {
+			controller.Signal(s.wakeFurnisher)
+		}
+		if c.Schema.Kind == isolation.KindProbe {
+			controller.Signal(s.wakePublisher)
+		}
+		s.touch(c.Path)
+	}
+	if tenants {
+		controller.Signal(s.wakePublisher)
+		controller.Signal(s.wakePlacer)
+		controller.Signal(s.wakeTrimmer)
+		controller.Signal(s.wakeRestorer)
+	}
+}
+
+// touch notes that a context came, changed or went. mu is held.
+func (s *Service) touch(path model.Path) {
+	if place, found := isolation.PlaceOf(path); found && s.accounts[place] != nil {
+		s.accounts[place].counted = false
+		delete(s.accounts[place].reserved, path)
+	}
+}
+
+// accountOf returns the account of a tenant, and opens it if there is none. mu is held.
+func (s *Service) accountOf(tenant *tree.Context) *account {
+	a := s.accounts[tenant.Path]
+	if a == nil || a.id != tenant.ID {
+		a = &account{id: tenant.ID, reserved: map[model.Path]reservation{}}
+		s.accounts[tenant.Path] = a
+	}
+	return a
+}
+
+// each visits the tenants that exist now. mu is not held during a visit.
+func (s *Service) each(visit func(tenant *tree.Context, a *account)) {
+	s.mu.Lock()
+	accounts := maps.Clone(s.accounts)
+	s.mu.Unlock()
+	for _, path := range slices.SortedFunc(maps.Keys(accounts), model.Path.Compare) {
+		if tenant, there := isolation.At(s.Tree, path); there && tenant.ID == accounts[path].id {
+			visit(&tenant, accounts[path])
+		}
+	}
+}
+
+func homeOf(tenant *tree.Context) model.Path {
+	return isolation.Home(tenant.Path, tenant.SettingNamed(isolation.SettingWorker).Text())
+}

@@ -1,0 +1,85 @@
+package tenants
+
+import (
+	"context"
+	"sync"
+
+	"banyan/model"
+	"banyan/server/internal/core/isolation"
+	"banyan/tree"
+)
+
+type samples = [variableCount]model.Sample
+
+// publisher returns the round that publishes the variables of all tenants where they have changed.
+func (s *Service) publisher() func(context.Context) {
+	published := map[model.ContextID]*samples{}
+	return func(context.Context) {
+		var batch tree.Batch
+		now, before := model.TimeOf(s.Now()), published
+		published = make(map[model.ContextID]*samples, len(before))
+		probes := sync.OnceValue(func() map[model.Path][]isolation.Probe { return isolation.Probes(s.Tree) })
+		s.each(func(tenant *tree.Context, a *account) {
+			s.publishProbes(tenant.Path, probes()[tenant.Path])
+			if tenant.Slots.Count != variableCount {
+				return
+			}
+			current, last := s.samplesOf(tenant, a), before[tenant.ID]
+			published[tenant.ID] = current
+			for i, sample := range current {
+				if last == nil || last[i].Quality != sample.Quality || !last[i].Value.Equal(sample.Value) {
+					sample.Source = now
+					batch.Add(tenant.Slots.First+tree.Slot(i), sample)
+				}
+			}
+		})
+		if len(published) > 0 {
+			s.Tree.Publish(&batch)
+		}
+	}
+}
+
+func (s *Service) samplesOf(tenant *tree.Context, a *account) *samples {
+	home, out := homeOf(tenant), &samples{}
+	state, detail := s.stateOf(tenant, a)
+	out[variableState].Value, out[variableDetail].Value = model.String(state), model.String(detail)
+	out[variableHome].Value = model.Ref(model.Address{Path: home})
+	if home == tenant.Path {
+		s.mu.Lock()
+		used := s.recentUsageOf(tenant, a)
+		out[variableDevices].Value, out[variableContexts].Value = model.Int64(used.devices), model.Int64(used.contexts)
+		out[variableEvents].Value, out[variableRefused].Value = model.Int64(a.eventsAt(s.Now())), model.Int64(a.refused)
+		out[variableStorage].Value = a.storage
+		s.mu.Unlock()
+	}
+	for i := variableDevices; i < variableCount; i++ {
+		if home != tenant.Path { // the worker's figure, with its quality
+			reading, _ := s.Tree.Read(model.Address{Path: home, Name: tenantSchema.Variables[i].Name})
+			if reading.Sample.Value.Type() == model.TypeInt64 {
+				out[i] = model.Sample{Value: reading.Sample.Value, Quality: reading.Sample.Quality}
+			}
+		}
+		if out[i].Value.IsNone() {
+			out[i].Quality = model.QualityNotRead
+		}
+	}
+	return out
+}
+
+func (s *Service) stateOf(tenant *tree.Context, a *account) (state, detail string) {
+	worker := tenant.SettingNamed(isolation.SettingWorker).Text()
+	s.mu.Lock()
+	problem := a.problem
+	s.mu.Unlock()
+	switch {
+	case worker == "":
+	case !s.reachable(worker):
+		return stateStale, "the worker " + worker + " is unreachable"
+	case len(s.missing(tenant)) == 0:
+	case problem != "":
+		return stateFailing, problem
+	default:
+		return stateStarting, "its settings are on their way to " + worker
+	}
+	return stateOK, ""
+}

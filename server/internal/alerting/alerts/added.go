@@ -1,0 +1,49 @@
+package alerts
+
+import (
+	"context"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+)
+
+// LabelAfterUpgrade marks an alert that a new built-in definition has raised soon after the upgrade
+// that brought it. Such an alert starts no task, because no task was written with it in mind.
+const LabelAfterUpgrade = "after_upgrade"
+
+const (
+	// spaceAdded says when an upgrade brought each of builtin.Added, by its name.
+	spaceAdded = "alerts-added"
+	// newFor is how long such a definition counts as new.
+	newFor = 24 * time.Hour
+)
+
+// noteAdded loads until when the added definitions are new, which begins with the first start that has them.
+func (s *Service) noteAdded(ctx context.Context) error {
+	if s.Origin == controller.OriginNew {
+		return nil
+	}
+
+	s.newUntil = map[string]model.Time{}
+	for _, name := range builtin.Added {
+		value, found, err := s.Store.Record(ctx, spaceAdded, name)
+		if err != nil {
+			return err
+		}
+
+		var since time.Time
+		if !found || since.UnmarshalText(value) != nil {
+			since = s.Now()
+			put := store.PutRecord{Space: spaceAdded, Key: name, Value: []byte(since.Format(time.RFC3339))}
+			_, err := s.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{put}})
+			if err != nil && model.KindOf(err) != model.KindExhausted { // a node with a full disk must still start
+				return err
+			}
+		}
+		s.newUntil[name] = model.TimeOf(since.Add(newFor))
+	}
+	return nil
+}

@@ -1,0 +1,408 @@
+package alerts
+
+import (
+	"math"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// maxWatched limits the pairs of definition and variable on a node. Each takes about 400 bytes.
+const maxWatched = 1_000_000
+
+// maxCachedSchemas keeps schemas that come and go from filling the cache of candidates.
+const maxCachedSchemas = 10_000
+
+// bindings maps variables to the instances that watch them. Patterns and rights are evaluated when
+// a context or a definition changes, never for a sample.
+type bindings struct {
+	seen     uint64 // the change number up to which the tree is known
+	overlays uint64 // the generation of staleness markers
+
+	bySlot     []*instance // heads of lists linked by input.sibling
+	byPath     map[model.Path][]*instance
+	candidates map[model.SchemaHash][]candidate
+	unbound    []*instance // lost their variable during this pass
+	watched    int
+	parents    dependents.Children // nil after the tree changed
+}
+
+// candidate is a watch that names variables of a schema.
+type candidate struct {
+	def   *definition
+	watch *watch
+}
+
+// sync catches up with changes of contexts, rights and staleness.
+func (e *engine) sync() {
+	all := false
+	if d := e.Router.Decider(); d != e.decider {
+		e.decider, all = d, true
+	}
+	if e.Tree.ChangeHead() != e.seen || all {
+		e.applyChanges(all)
+	}
+	if generation := e.Tree.OverlayGeneration(); generation != e.overlays {
+		e.overlays = generation
+		for _, list := range e.byPath {
+			for _, in := range list {
+				if in.mounted {
+					e.read(in)
+				}
+			}
+		}
+	}
+}
+
+func (e *engine) applyChanges(rightsChanged bool) {
+	delta := e.Tree.ChangesOf(e.seen, math.MaxInt32,
+		func(c *tree.Context) bool { return c.Schema.Kind != KindOpen }, func(t *tree.Tombstone) bool { return t.Kind != KindOpen })
+	missed := e.seen+1 < delta.Horizon
+	e.seen = delta.Through
+	if len(delta.Contexts)+len(delta.Tombstones) == 0 && !missed && !rightsChanged {
+		return
+	}
+	e.parents = nil
+	for i := range delta.Tombstones {
+		e.forget(delta.Tombstones[i].Path)
+	}
+	redo := map[*definition]bool{}
+	for i := range delta.Contexts {
+		if d := e.configure(&delta.Contexts[i]); d != nil {
+			redo[d] = true
+		}
+	}
+	e.followMoves(&delta, missed || len(redo) > 0)
+	for _, d := range e.definitions {
+		if missed || rightsChanged && d.author != nil {
+			redo[d] = true
+		}
+	}
+	if missed {
+		e.forgetMissing()
+	}
+	e.syncChecks(&delta, missed, redo)
+	e.updateWindows(rightsChanged) // before anything is raised
+	for d := range redo {
+		e.check(d)
+		for _, in := range d.instances {
+			e.restate(in)
+		}
+		e.candidates = nil
+	}
+	for i := range delta.Contexts {
+		e.rebindContext(&delta.Contexts[i], redo)
+	}
+	for d := range redo {
+		e.rebindDefinition(d)
+	}
+	for d := range redo { // last, since checks can have instances in other definitions
+		if d.builtin == builtinChecks {
+			e.bindAllChecks(d.path)
+		}
+	}
+	e.releaseUnbound()
+	e.publish()
+	controller.Signal(e.reschedule)
+}
+
+// forgetMissing handles removals of which the tree no longer has tombstones.
+func (e *engine) forgetMissing() {
+	for path := range e.definitions {
+		e.forget(path)
+	}
+	for path := range e.windows {
+		e.forget(path)
+	}
+}
+
+// forget drops what was at a path, unless it is still there.
+func (e *engine) forget(path model.Path) {
+	c, there := e.Tree.Lookup(path)
+	if !there {
+		e.unbindPath(path, nil)
+	}
+	if !there || c.Schema.Kind != KindMaintenance {
+		delete(e.windows, path)
+	}
+	if d := e.definitions[path]; d != nil && (!there || c.ID != d.id) {
+		e.remove(d)
+	}
+}
+
+func (e *engine) remove(d *definition) {
+	d.removed, e.candidates = true, nil
+	delete(e.definitions, d.path)
+	for _, in := range d.instances {
+		e.unbind(in)
+		in.Retire(e.step(in, nil), "its definition was removed")
+		if in.Record != nil {
+			delete(e.records, in.context())
+		}
+	}
+	clear(d.instances)
+}
+
+// configure reads an own definition or window. It returns a definition that changed.
+func (e *engine) configure(c *tree.Context) *definition {
+	if !controller.Own(c) {
+		return nil
+	}
+	if c.Schema.Kind == KindMaintenance {
+		delete(e.windows, c.Path)
+		if w, err := parseWindow(c.Path, c.SettingNamed); err != nil {
+			e.Log.Error("a maintenance window cannot be used", "path", c.Path, "error", err)
+		} else {
+			e.windows[c.Path] = w
+		}
+	}
+	if c.Schema.Kind != KindDefinition {
+		return nil
+	}
+	d := e.definitions[c.Path]
+	if d != nil && d.id != c.ID {
+		e.remove(d)
+		d = nil
+	}
+	if d == nil {
+		d = &definition{id: c.ID, path: c.Path, instances: map[string]*instance{}, loaded: e.started == 0}
+		e.definitions[c.Path] = d
+	}
+	var err error
+	d.invalid, d.failure, d.reported, d.selected = "", "", nil, 0
+	d.stock = changedInBuiltin(c.SettingNamed) == ""
+	if d.spec, err = parseSpec(c.SettingNamed); err != nil { // another version may have accepted it
+		d.spec, d.invalid = &spec{enabled: c.SettingNamed(settingEnabled).Bool(), builtin: c.SettingNamed(settingBuiltin).Text()}, err.Error()
+	} else if d.rule != nil {
+		d.selected = -1
+	}
+	return d
+}
+
+// check finds out whether a definition can run.
+func (e *engine) check(d *definition) {
+	d.broken, d.failing, d.limited = d.invalid, nil, false
+	if !d.author.present(e.Tree, e.decider, d.path, KindDefinition) {
+		d.broken = "its author no longer has access; set its condition again to take it over"
+	}
+}
+
+// rebindContext binds the variables of a context anew, for all definitions but those to skip.
+func (e *engine) rebindContext(c *tree.Context, skip map[*definition]bool) {
+	e.unbindPath(c.Path, skip)
+	if e.candidates == nil || len(e.candidates) > maxCachedSchemas {
+		e.candidates = map[model.SchemaHash][]candidate{}
+	}
+	list, known := e.candidates[c.Schema.Hash]
+	if !known {
+		for _, d := range e.definitions {
+			for i := range d.watches {
+				w := &d.watches[i]
+				if d.running() && slices.ContainsFunc(c.Schema.Variables, func(v model.Variable) bool { return w.names(v.Name) }) {
+					list = append(list, candidate{d, w})
+				}
+			}
+		}
+		e.candidates[c.Schema.Hash] = list
+	}
+	for _, candidate := range list {
+		if !skip[candidate.def] && candidate.watch.pattern.Matches(c.Path) {
+			e.bind(candidate.def, candidate.watch, c)
+		}
+	}
+	if !skip[e.checksDefinition(c.Path)] {
+		e.bindChecks(c)
+	}
+}
+
+func (e *engine) rebindDefinition(d *definition) {
+	if d.poll != nil && d.poll.spec == d.spec && d.running() {
+		return // its next query applies the new rights
+	}
+	for _, in := range d.instances {
+		if e.unbind(in); in.Record != nil || in.describe != nil {
+			e.unbound = append(e.unbound, in)
+		}
+	}
+	for i := 0; i < len(d.watches) && d.running(); i++ {
+		w := &d.watches[i]
+		var found []tree.Context
+		e.Tree.Walk(w.pattern.Prefix(), w.pattern.MayMatchBelow, func(c *tree.Context) bool {
+			if len(c.Schema.Variables) > 0 && d.covers(c) && w.pattern.Matches(c.Path) {
+				found = append(found, *c)
+			}
+			return true
+		})
+		for j := range found {
+			e.bind(d, w, &found[j])
+		}
+	}
+}
+
+// covers reports whether a definition applies to contexts of this owner and kind.
+func (d *definition) covers(c *tree.Context) bool {
+	rightKind := len(d.kinds) == 0 || slices.Contains(d.kinds, c.Schema.Kind)
+	return rightKind && (d.mounted || controller.Own(c))
+}
+
+// bind attaches the variables of a context that a watch names, and evaluates their latest samples.
+func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
+	if !d.covers(c) || e.leftToTenant(d, c) {
+		return
+	}
+	for i := range c.Schema.Variables {
+		v := &c.Schema.Variables[i]
+		if w.names(v.Name) && d.author.sees(e.decider, c.Path, c.Schema.Kind, model.EntryVariable, v.Name) && !e.leftToCheck(d, c, v.Name) {
+			e.attach(d, model.Address{Path: c.Path, Name: v.Name}.String(), c, i, nil)
+		}
+	}
+}
+
+// attach binds the instance with a key to the variable with index i, unless it is bound already.
+func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check *checked) {
+	v, in := &c.Schema.Variables[i], d.instances[key]
+	switch {
+	case in != nil && in.bound:
+		return
+	case e.watched >= maxWatched:
+		d.limited = true
+		return
+	case in == nil:
+		in = &instance{def: d, key: key, path: c.Path, variable: v.Name}
+		d.instances[key] = in
+	}
+	if check != nil && in.check != nil && check.Check == in.check.Check {
+		check.reading = in.check.reading // for a device that is down
+		check.lastCount = in.check.lastCount
+	}
+	in.bound, in.slot, in.typ, in.kind, in.check = true, c.Slots.First+tree.Slot(i), v.Type, c.Schema.Kind, check
+	in.mounted, in.device = !controller.Own(c), isDevice(c.Schema)
+	if grow := int(in.slot) + 1 - len(e.bySlot); grow > 0 {
+		e.bySlot = append(e.bySlot, make([]*instance, grow)...)
+	}
+	in.sibling, e.bySlot[in.slot] = e.bySlot[in.slot], in
+	in.index, e.byPath[c.Path] = len(e.byPath[c.Path]), append(e.byPath[c.Path], in)
+	e.watched++
+	d.watched++
+	if why := d.mismatchOn(c.Schema, v.Name); why != "" {
+		in.unfit, d.unfit, d.mismatch = true, d.unfit+1, why
+	}
+	if in.held != "" {
+		in.previous, _ = model.ParseText(in.typ, in.held) // if its type has changed, the delay begins anew
+		in.held = ""
+	}
+	if check != nil && in.Active() && in.Record.Labels[labelCheck] == "" { // it takes over from a built-in definition
+		in.Record.Labels = map[string]string{labelCheck: check.Name}
+		e.touch(in)
+	}
+	if check != nil && in.Record.Open() && !in.Record.Maintenance.IsRoot() {
+		e.windowsApplied = false // it is known now whether the check is a new one
+	}
+	e.read(in)
+	e.schedule(in) // the delays may have changed
+}
+
+// mismatchOn says why the conditions of a user's definition make no sense for a variable, or is empty.
+func (s *spec) mismatchOn(schema *model.Schema, variable string) string {
+	if s.author == nil || s.when == nil {
+		return ""
+	}
+	if why := s.when.Mismatch(schema, variable); why != "" {
+		return "its condition " + why
+	}
+	if s.clear != nil && s.clear.Mismatch(schema, variable) != "" {
+		return "its clear condition " + s.clear.Mismatch(schema, variable)
+	}
+	return ""
+}
+
+func isDevice(s *model.Schema) bool { return dependents.IsDevice(s) }
+
+func (e *engine) unbindPath(path model.Path, skip map[*definition]bool) {
+	for _, in := range slices.Clone(e.byPath[path]) {
+		if !skip[in.def] {
+			e.unbind(in)
+		}
+	}
+}
+
+func (e *engine) unbind(in *instance) {
+	if !in.bound {
+		return
+	}
+	link := &e.bySlot[in.slot]
+	for *link != in {
+		link = &(*link).sibling
+	}
+	*link, in.sibling, in.bound = in.sibling, nil, false
+	list := e.byPath[in.path]
+	last := len(list) - 1
+	list[in.index], list[last].index = list[last], in.index
+	if e.byPath[in.path] = slices.Delete(list, last, last+1); last == 0 {
+		delete(e.byPath, in.path)
+	}
+	e.watched--
+	in.def.watched--
+	if in.unfit {
+		in.unfit, in.def.unfit = false, in.def.unfit-1
+	}
+	e.unbound = append(e.unbound, in)
+}
+
+// releaseUnbound deals with the instances that were not bound again.
+func (e *engine) releaseUnbound() {
+	for _, in := range e.unbound {
+		if !in.bound && !in.def.removed {
+			e.release(in)
+		}
+	}
+	e.unbound = nil
+}
+
+// release closes the alert of an instance that has no variable any more. If the variable may only
+// be out of sight, the alert becomes unknown instead.
+func (e *engine) release(in *instance) {
+	d, step := in.def, e.step(in, nil)
+	if d.failing == in {
+		d.failing = nil
+	}
+	if in.variable != "" && e.isMoving(in) {
+		return // the sweep comes back to it
+	}
+	if in.ofCheck() && e.releaseCheck(in) {
+		return
+	}
+	_, stale := e.Tree.Staleness(in.path)
+	switch {
+	case in.Record == nil && in.followed() && d.running() && d.selects(in) && e.mayReappear(in):
+		in.Observe(step, lifecycle.Unknown, "") // pauses its delay
+	case in.Record == nil:
+		delete(d.instances, in.key)
+		return
+	case !d.enabled:
+		in.Retire(step, "its definition was disabled")
+	case d.broken != "":
+		in.Observe(step, lifecycle.Unknown, "its definition cannot be evaluated")
+	case in.variable == "" && d.rule != nil: // its next query decides
+	case in.variable == "" && len(d.watches) == 0:
+		e.listen(in)
+	case stale && in.variable != "" && d.selects(in):
+		in.Observe(step, lifecycle.Unknown, "its variable is behind a link that is down")
+		e.setBehind(in, in.path)
+	case in.variable != "" && d.selects(in) && e.mayReappear(in):
+		in.Observe(step, lifecycle.Unknown, "its variable has not reappeared since a restart")
+	default:
+		in.Retire(step, "it is no longer watched")
+	}
+	e.schedule(in)
+}
+
+func (d *definition) selects(in *instance) bool { return d.watchesVariable(in.path, in.variable) }
+
+func (d *definition) watchesVariable(path model.Path, variable string) bool {
+	return slices.ContainsFunc(d.watches, func(w watch) bool { return w.pattern.Matches(path) && w.names(variable) })
+}

@@ -1,0 +1,85 @@
+package alerts
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// builtinExternal names the definition under which alerts of other systems are stored.
+const builtinExternal = builtin.External
+
+type values = map[string]model.Value
+
+// decidedByChecks are the settings of a definition for which each check has its own values.
+var decidedByChecks = []string{
+	settingWatch, settingLog, series.SettingQuery, settingWhen, settingClear, settingSeverity, settingMessage, "delay", "missing_for", "clear_after",
+	"root_cause", settingWarningAt, settingCriticalAt,
+}
+
+// changedInBuiltin returns one of those settings that is not as the node made it, or "".
+func changedInBuiltin(get func(string) model.Value) string {
+	for _, name := range decidedByChecks {
+		usual, given := builtin.Value(get(settingBuiltin).Text(), name)
+		if !given {
+			usual = definitionSchema.Settings[definitionSchema.SettingIndex(name)].Default
+		}
+		if !get(name).Equal(usual) {
+			return name
+		}
+	}
+	return ""
+}
+
+// implied reports what a settings file leaves out, because the node supplies it: a built-in
+// definition itself (the empty name), its unchanged settings, and what the node writes.
+func implied(c *tree.Context, setting string) bool {
+	name := c.SettingNamed(settingBuiltin).Text()
+	switch setting {
+	case "":
+		return name != ""
+	case settingAuthor, settingPrincipal, settingBuiltin:
+		return true
+	}
+	v, given := builtin.Value(name, setting)
+	return given && v.Equal(c.SettingNamed(setting))
+}
+
+// createBuiltins creates the built-in definitions whose paths are free.
+func (s *Service) createBuiltins(ctx context.Context) error {
+	if err := s.noteAdded(ctx); err != nil {
+		return err
+	}
+	if root, there := s.Tree.Lookup(Root); !there || !controller.Own(&root) || s.Kinds[root.Schema.Kind].Whole {
+		s.Log.Warn("there are no built-in alerts, because their folder is used for something else", "path", Root)
+		return nil
+	}
+	schema := s.Kinds[KindDefinition].Schema
+	var changes []store.Change
+	mounts := controller.MountPoints(s.Tree)
+	for _, name := range slices.Sorted(maps.Keys(builtin.Definitions)) {
+		path, _ := Root.Child(name) // the names are valid segments
+		_, taken := s.Tree.Lookup(path)
+		below, _ := s.Tree.Children(path, "", 1)
+		if _, mounted := mounts.At(path); taken || mounted || len(below) > 0 {
+			continue
+		}
+		changes = append(changes, store.Create{ID: s.Commits.NewID(), Path: path, Schema: schema.Hash, Settings: builtin.Settings(name)})
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	_, err := s.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: append([]store.Change{store.PutSchema{Schema: schema}}, changes...)})
+	if model.KindOf(err) == model.KindExhausted { // a node at its limits must still start
+		s.Log.Warn("the built-in alerts cannot be created", "error", err)
+		return nil
+	}
+	return err
+}

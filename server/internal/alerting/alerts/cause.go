@@ -1,0 +1,116 @@
+package alerts
+
+import (
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/tree"
+)
+
+const (
+	// maxGenerations bounds a walk along parents, which a misconfiguration can make circular.
+	maxGenerations = 64
+	// parentTimeout is how long the alert of a device waits for the next poll of its parent.
+	parentTimeout = 2 * time.Minute
+)
+
+// dependents returns the subtrees that go dark with a link or a device, and how many other devices
+// depend on it.
+func (e *engine) dependents(c *tree.Context) (covers []model.Path, affected int) {
+	if controller.Own(c) && c.Path.Parent() == controller.LinksPath {
+		return dependents.MountedOver(e.Tree, c.Path.Base())
+	}
+	if controller.Own(c) && c.Schema.Kind == isolation.KindProbe {
+		point := isolation.PointOf(c.Path)
+		return []model.Path{point}, dependents.DevicesBelow(e.Tree, point)
+	}
+	if e.parents == nil {
+		e.parents = dependents.FindChildren(e.Tree)
+	}
+	return []model.Path{c.Path}, e.parents.Descendants(c.Path) + e.Topology.Affected(c.Path)
+}
+
+// leftToTenant reports whether a definition is link-down, and the link is that of a tenant's probe.
+// The tenant has a definition of its own for it, which its routes and users can act on.
+func (e *engine) leftToTenant(d *definition, link *tree.Context) bool {
+	if d.builtin != "link-down" {
+		return false
+	}
+	probe, is := isolation.ProbeOfLink(e.Tree, link.Path.Base())
+	_, shown := e.Tree.Lookup(probe.Context())
+	return is && shown
+}
+
+func (e *engine) latest(path model.Path, name string) model.Sample {
+	r, _ := e.Tree.Read(model.Address{Path: path, Name: name})
+	return r.Sample
+}
+
+// behind names the path whose outage explains why an instance has no usable input. An active
+// root-cause alert that covers this path suppresses the instance's alert.
+func (e *engine) behind(in *instance, verdict lifecycle.Verdict) model.Path {
+	if cause, explained := e.behindByCables(in, verdict); explained {
+		return cause
+	}
+	switch {
+	case verdict != lifecycle.Unknown && !in.missing:
+		return model.Root
+	case in.cut || !in.suspended():
+		return in.path
+	}
+	return e.downAncestor(in.path)
+}
+
+// downAncestor returns the device that a path is part of or, if that is suspended, the parent that is down.
+func (e *engine) downAncestor(of model.Path) model.Path {
+	c, there := e.Tree.Lookup(of)
+	for path := of; !path.IsRoot() && (!there || !isDevice(c.Schema)); {
+		path = path.Parent()
+		c, there = e.Tree.Lookup(path)
+	}
+	for range maxGenerations {
+		if !there {
+			break
+		}
+		parent, named := dependents.ParentOf(&c)
+		if !named || e.latest(c.Path, devices.VariableState).Value.Text() != devices.StateSuspended {
+			return c.Path
+		}
+		c, there = e.Tree.Lookup(parent)
+	}
+	return of
+}
+
+// parentInDoubt reports whether a device that stopped answering has a parent that was not polled
+// since. The parent may be the real cause, and its children must not be reported one by one first.
+// Without a parent, the same goes for its neighbours on the way to it.
+func (e *engine) parentInDoubt(in *instance) bool {
+	c, there := e.Tree.Lookup(in.path)
+	if !there {
+		return false
+	}
+	parent, named := dependents.ParentOf(&c)
+	since := e.latest(in.path, devices.VariableStateSince).Value.Time()
+	if !named {
+		_, doubt := e.explain(in, since)
+		return doubt && e.within(since, parentTimeout)
+	}
+	state := e.latest(parent, devices.VariableState).Value.Text()
+	polled := e.latest(parent, devices.VariablePolls).Source
+	awaitsPoll := state == devices.StateOK && polled <= since || state == devices.StateStarting
+	return awaitsPoll && e.within(since, parentTimeout)
+}
+
+func (e *engine) setBehind(in *instance, behind model.Path) {
+	if in.Active() && behind != in.Record.Behind {
+		in.Record.Behind = behind
+		if e.touch(in); e.windowsApplied {
+			e.applyWindows(in)
+		}
+	}
+}

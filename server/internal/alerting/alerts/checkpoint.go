@@ -1,0 +1,202 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/store"
+)
+
+// Running timers are stored as records, so that a restart or a failover pauses them. A record holds
+// when its timer began, so it is written once; the record keyAlive says until when they all ran.
+const (
+	timerSpace = "alert-timers"
+	keyAlive   = "alive"
+
+	// checkpointEvery is the most observed time that a crash takes from a timer.
+	checkpointEvery = 10 * time.Second
+	// checkpointLook is how soon a stored timer that was reset is removed.
+	checkpointLook = time.Second
+)
+
+// savedTimer is the stored form of the timers of one instance.
+type savedTimer struct {
+	timerState
+	Definition model.Path        `json:"definition"`
+	Key        string            `json:"key"`
+	Path       model.Path        `json:"path"`
+	Variable   string            `json:"variable,omitempty"`
+	Labels     map[string]string `json:"labels,omitempty"`
+}
+
+type timerState struct {
+	lifecycle.Timer
+	Heard    model.Time      `json:"heard,omitempty"` // for missing_for
+	Critical lifecycle.Timer `json:"critical,omitzero"`
+	Previous string          `json:"previous,omitempty"` // the value before the change that the delay is for
+}
+
+// checkpoint is what is stored of the timers. It belongs to runCheckpoints.
+type checkpoint struct {
+	stored map[string]timerState
+	at     model.Time
+}
+
+// runCheckpoints stores the running timers until ctx ends, and once more then.
+func (e *engine) runCheckpoints(ctx context.Context) error {
+	for stopping := false; !stopping; {
+		backoff.Sleep(ctx, checkpointLook)
+		stopping = ctx.Err() != nil
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommit)
+		if err := e.saveTimers(last, stopping); err != nil {
+			e.Log.Debug("the timers of alerts cannot be stored now", "error", err)
+			backoff.Sleep(ctx, checkpointEvery)
+		}
+		cancel()
+	}
+	return nil
+}
+
+// timerState returns the state to store for an instance, or the zero value. Silence is stored only once
+// it is unusual, or every variable with missing_for would be written at each of its samples.
+func (e *engine) timerState(in *instance, stopping, stored bool) (t timerState) {
+	d := in.def
+	awaited := in.ofCheck() && e.within(e.started, rediscoverWithin)
+	if in.timing() && (in.bound || in.variable == "" || in.Record != nil || awaited) {
+		t.Timer, t.Critical, t.Previous = in.Timer, in.critical, in.held
+		if in.Pending() && !in.previous.IsNone() && (d.everySample || in.check != nil && in.check.Previous) {
+			t.Previous = in.previous.String()
+		}
+	}
+	if d.missingFor > 0 && in.bound && !in.missing {
+		if silence := time.Duration(e.now - in.heard); stopping || silence >= d.missingFor/2 || stored && silence >= checkpointEvery {
+			t.Heard = in.heard
+		}
+	}
+	return t
+}
+
+// timing reports whether a timer of the instance counts towards a transition.
+func (in *instance) timing() bool {
+	return in.Timing(in.policy()) || in.Pending() || in.critical.Verdict == lifecycle.Raise && in.counted() != rule.Critical
+}
+
+// changedTimers compares the running timers with the stored ones. A nil timer is to be deleted.
+// urgent means that a stored timer would now claim more than was observed.
+func (e *engine) changedTimers(stopping bool) (changed map[string]*savedTimer, running int, urgent bool) {
+	changed = map[string]*savedTimer{}
+	gone := maps.Clone(e.checkpoint.stored)
+	for _, d := range e.definitions {
+		for _, in := range d.instances {
+			if d.missingFor == 0 && !in.timing() {
+				continue
+			}
+			key := d.path.String() + " " + in.key
+			before, stored := gone[key]
+			t := e.timerState(in, stopping, before.Heard != 0)
+			if t == (timerState{}) {
+				continue
+			}
+			delete(gone, key)
+			if running++; t != before {
+				changed[key] = &savedTimer{t, d.path, in.key, in.path, in.variable, in.labels}
+				urgent = urgent || stored && (t.Verdict != before.Verdict || t.Critical.Verdict != before.Critical.Verdict)
+			}
+		}
+	}
+	for key := range gone {
+		changed[key], urgent = nil, true
+	}
+	return changed, running, urgent
+}
+
+func (e *engine) saveTimers(ctx context.Context, stopping bool) error {
+	c := &e.checkpoint
+	e.lock()
+	now := e.now
+	changed, running, urgent := e.changedTimers(stopping)
+	e.mu.Unlock()
+	if due := stopping || time.Duration(now-c.at).Abs() >= checkpointEvery; !urgent && (running == 0 || !due) {
+		if running == 0 {
+			c.at = now // a timer that ends soon is never written
+		}
+		return nil
+	}
+	keys := slices.Collect(maps.Keys(changed))
+	for done := false; !done; {
+		some := keys[:min(len(keys), batchCount)]
+		keys = keys[len(some):]
+		var changes []store.Change
+		for _, key := range some {
+			if t := changed[key]; t == nil {
+				changes = append(changes, store.DeleteRecord{Space: timerSpace, Key: lifecycle.Digest(key)})
+			} else {
+				value, _ := json.Marshal(t) // it always encodes
+				changes = append(changes, store.PutRecord{Space: timerSpace, Key: lifecycle.Digest(key), Value: value})
+			}
+		}
+		if done = len(keys) == 0; done { // last, since it lengthens every stored timer
+			value, _ := json.Marshal(now)
+			changes = append(changes, store.PutRecord{Space: timerSpace, Key: keyAlive, Value: value})
+		}
+		if _, err := e.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes}); err != nil {
+			return err
+		}
+		for _, key := range some {
+			if delete(c.stored, key); changed[key] != nil {
+				c.stored[key] = changed[key].timerState
+			}
+		}
+	}
+	c.at = now
+	return nil
+}
+
+// loadTimers restores the timers as paused since the last checkpoint.
+func (e *engine) loadTimers(ctx context.Context) error {
+	e.checkpoint = checkpoint{stored: map[string]timerState{}, at: e.now}
+	var alive model.Time
+	var saved []savedTimer
+	err := e.Store.Records(ctx, timerSpace, "", func(key string, value []byte) error {
+		var t savedTimer
+		if key == keyAlive {
+			_ = json.Unmarshal(value, &alive) // without it, the timers begin anew
+		} else if json.Unmarshal(value, &t) == nil {
+			saved = append(saved, t)
+		}
+		return nil
+	})
+	for _, t := range saved {
+		e.checkpoint.stored[t.Definition.String()+" "+t.Key] = t.timerState
+		d := e.definitions[t.Definition]
+		if d == nil || alive == 0 {
+			continue
+		}
+		in := d.instances[t.Key]
+		if in == nil {
+			if d.rule == nil && t.Variable == "" {
+				continue // an alert on events has no timers without its record
+			}
+			in = &instance{def: d, key: t.Key, path: t.Path, variable: t.Variable, labels: t.Labels, restored: true}
+			d.instances[t.Key] = in
+		}
+		if t.Verdict != 0 {
+			in.Timer = lifecycle.Timer{Verdict: t.Verdict, Since: t.Since, Paused: cmp.Or(t.Paused, alive)}
+		}
+		if in.held = t.Previous; t.Critical.Verdict != 0 {
+			in.critical = lifecycle.Timer{Verdict: t.Critical.Verdict, Since: t.Critical.Since, Paused: cmp.Or(t.Critical.Paused, alive)}
+		}
+		if t.Heard != 0 {
+			in.heard = e.now - max(alive-t.Heard, 0)
+		}
+	}
+	return err
+}

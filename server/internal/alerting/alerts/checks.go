@@ -1,0 +1,263 @@
+package alerts
+
+import (
+	"cmp"
+	"slices"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/template"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+const (
+	// builtinChecks names the definition below which the alerts of checks are stored.
+	builtinChecks = builtin.Checks
+	// labelCheck is the label of such an alert that names its check.
+	labelCheck = "check"
+)
+
+var (
+	diskFullPath    = model.MustPath("/alerts/host-disk-full")
+	certificatePath = model.MustPath("/alerts/certificate-expiring")
+)
+
+// checked is what an instance has in addition if a check decides it, rather than its definition.
+type checked struct {
+	*rule.Rule
+	policy   lifecycle.Policy
+	part     checks.Part
+	memo     checks.Memo
+	presence presence
+	yields   *definition // raises the alerts for this variable instead
+
+	reading       rule.Reading
+	state, detail string
+	judged        model.Time
+	bootSeen      model.Time // since when it has been failing while its device starts
+	memory        *rule.Memory
+	lastCount     float64 // for a check with a Window: its previous measure during an alert
+	losses        string  // for PartLost: what has been lost
+}
+
+// remembers reports whether the check learns anything of its part.
+func (c *checked) remembers() bool { return c.Learn != "" || c.Peak || c.Transient != "true" }
+
+func (c *checked) countsLosses() bool { return c.DeviceCheck == &checks.PartLost }
+
+// unused reports whether the check waits for its part to be in use.
+func (c *checked) unused() bool { return c.Learn != "" && !c.memo.InUse }
+
+// checksDefinition returns the definition of all checks in the scope of a path, or nil if there is none.
+func (e *engine) checksDefinition(path model.Path) *definition {
+	if d := e.definitions[checks.Beside(path, checks.DefinitionPath)]; d != nil && d.builtin == builtinChecks {
+		return d
+	}
+	return nil
+}
+
+// olderBuiltin returns the built-in definition from before checks that watches a variable, if it
+// runs. One fault must be one alert, and routes may name that definition. So the check decides its
+// alerts where it can take over, and raises none itself where it cannot.
+func (e *engine) olderBuiltin(c *tree.Context, variable string) (d *definition, takesOver bool) {
+	switch {
+	case variable == "used_percent" && c.Schema.Kind == "host.disk":
+		d = e.definitions[diskFullPath]
+	case variable == "certificate_not_after":
+		d = e.definitions[certificatePath]
+	}
+	if d == nil || d.builtin == "" || !d.running() || !d.watchesVariable(c.Path, variable) || !checks.Scope(c.Path).IsRoot() {
+		return nil, false
+	}
+	all := e.checksDefinition(c.Path)
+	return d, d.stock && e.Checks.Quiet(c.Path).IsRoot() && all != nil && all.running()
+}
+
+// leftToCheck reports whether a check decides, or soon may, what d raises for a variable.
+func (e *engine) leftToCheck(d *definition, c *tree.Context, variable string) bool {
+	if older, takesOver := e.olderBuiltin(c, variable); older != d || !takesOver {
+		return false
+	}
+	rules, availability := e.Checks.Rules(c.Path)
+	return availability == checks.Awaited || slices.ContainsFunc(rules, func(r *rule.Rule) bool { return r.Variable == variable })
+}
+
+// syncChecks passes changes of the tree on, and adds to redo the definitions whose checks may differ.
+func (e *engine) syncChecks(delta *tree.Delta, missed bool, redo map[*definition]bool) {
+	for _, scope := range e.Checks.Sync(delta, missed) {
+		if d := e.checksDefinition(scope); d != nil {
+			redo[d], e.windowsApplied = true, false // its switch may have changed
+		}
+	}
+	related := slices.DeleteFunc([]*definition{e.checksDefinition(model.Root), e.definitions[diskFullPath], e.definitions[certificatePath]}, func(d *definition) bool { return d == nil })
+	if slices.ContainsFunc(related, func(d *definition) bool { return redo[d] }) {
+		for _, d := range related {
+			redo[d] = true
+		}
+	}
+}
+
+// refreshChecks binds anew the devices that report other checks than before.
+func (e *engine) refreshChecks(all bool) {
+	changed := e.Checks.Changed(all)
+	if len(changed) == 0 {
+		return
+	}
+	others := map[*definition]bool{} // binding them anew would skip samples
+	for path, d := range e.definitions {
+		others[d] = d.builtin != builtinChecks && path != diskFullPath && path != certificatePath
+	}
+	for _, device := range changed {
+		found, _ := e.Tree.Snapshot(device)
+		for i := range found {
+			e.rebindContext(&found[i], others)
+		}
+	}
+	e.releaseUnbound()
+}
+
+// bindAllChecks binds the checks of every device in the scope of a path.
+func (e *engine) bindAllChecks(path model.Path) {
+	found, _ := e.Tree.Snapshot(checks.Beside(path, controller.DevicesPath))
+	for i := range found {
+		e.bindChecks(&found[i])
+	}
+}
+
+// bindChecks attaches the checks of a device or a row to their variables.
+func (e *engine) bindChecks(c *tree.Context) {
+	all := e.checksDefinition(c.Path)
+	if all == nil || !all.running() || len(c.Schema.Variables) == 0 || !controller.Own(c) {
+		return
+	}
+	rules, _ := e.Checks.Rules(c.Path)
+	for _, r := range rules {
+		i := c.Schema.VariableIndex(r.Variable)
+		if i < 0 {
+			continue
+		}
+		d, key, k := all, r.Key(c.Path), &checked{Rule: r, reading: rule.Unread, memory: e.Checks.Memory(c.Path, r)}
+		if older, takesOver := e.olderBuiltin(c, r.Variable); takesOver {
+			d, key = older, model.Address{Path: c.Path, Name: r.Variable}.String()
+		} else {
+			k.yields = older
+		}
+		k.policy = d.policy
+		k.policy.Delay, k.policy.ClearAfter = r.Wait, r.ClearAfter
+		if k.remembers() || k.countsLosses() {
+			k.part = e.Checks.Learned.Part(c.Path, r)
+			k.memo = e.Checks.Learned.Of(k.part)
+		}
+		if d.author.sees(e.decider, c.Path, c.Schema.Kind, model.EntryVariable, r.Variable) {
+			e.attach(d, key, c, i, k)
+		}
+	}
+}
+
+// ofCheck reports whether a check decides the instance, or did before a restart.
+func (in *instance) ofCheck() bool {
+	return in.check != nil || in.def.builtin == builtinChecks ||
+		in.def.builtin != "" && in.variable != "" && in.Record != nil && in.Record.Labels[labelCheck] != ""
+}
+
+// releaseCheck deals with an instance of a check that has no variable, unless it can be disposed of.
+func (e *engine) releaseCheck(in *instance) (done bool) {
+	_, there := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
+	if in.check != nil && !there {
+		e.lapse(in.check)
+	}
+	if !in.def.running() || !in.Record.Open() && !in.followed() {
+		return false
+	}
+	rules, availability := e.Checks.Rules(in.path)
+	at := slices.IndexFunc(rules, func(r *rule.Rule) bool {
+		return r.Variable == in.variable && (in.def.builtin != builtinChecks || r.Key(in.path) == in.key)
+	})
+	gone := at >= 0 && !there
+	switch step := e.step(in, nil); {
+	case availability == checks.Awaited:
+		e.pause(in, "the checks of its device are not known until it answers")
+	case availability == checks.SwitchedOff:
+		in.Retire(step, "its device was disabled")
+	case gone && e.Checks.Expecting(in.path, e.Checks.Learned.Part(in.path, rules[at])) != nil:
+		e.pause(in, "its device no longer lists it")
+	case gone && e.mayReappear(in):
+		e.pause(in, "its variable has not reappeared since a restart")
+	default:
+		in.Retire(step, "it is no longer watched")
+	}
+	e.schedule(in)
+	return in.Record != nil || in.followed()
+}
+
+func (e *engine) pause(in *instance, reason string) {
+	in.critical.See(e.now, lifecycle.Unknown)
+	in.Observe(e.step(in, nil), lifecycle.Unknown, reason)
+	e.setBehind(in, e.behind(in, lifecycle.Unknown))
+}
+
+// CheckStates returns the state of each check at or below a path.
+func (s *Service) CheckStates(below model.Path) (states []checks.State) {
+	e := s.engine
+	e.lock()
+	defer e.mu.Unlock()
+	e.eachCheck(below, func(in *instance) {
+		c := in.check
+		if c.presence != lost && c.reading.Excluded || c.countsLosses() && c.losses == "" {
+			return
+		}
+		state := checks.State{Rule: c.Rule, Reading: c.reading, Path: in.path, Kind: in.kind, Value: template.Opaque(in.value), State: c.state, Detail: c.detail}
+		state.Lost = c.presence == lost && !e.deviceIsDown(c.Rule)
+		if c.countsLosses() {
+			state.Value, state.Detail = model.Value{}, cmp.Or(state.Detail, c.losses)
+		}
+		if c.memo.InUse && in.level > rule.OK {
+			state.InUse, _ = c.InUse(e.inputOf(in, c.Vars, c.Settings))
+		}
+		if in.Active() {
+			state.Alert = in.Record.ID
+		}
+		states = append(states, state.Listed(in.quality, in.level > in.counted()))
+	})
+	return append(states, e.goneStates(below)...)
+}
+
+func (e *engine) eachCheck(below model.Path, visit func(*instance)) {
+	e.sync()
+	e.refreshChecks(true)
+	for path, list := range e.byPath {
+		for i := 0; i < len(list) && below.Contains(path); i++ {
+			if list[i].check != nil {
+				visit(list[i])
+			}
+		}
+	}
+	controller.Signal(e.reschedule)
+}
+
+// ChecksProblem says why no check can run in the scope of a path, or is empty.
+func (s *Service) ChecksProblem(path model.Path) string {
+	e := s.engine
+	e.lock()
+	defer e.mu.Unlock()
+	e.sync()
+	switch d := e.checksDefinition(path); {
+	case d == nil:
+		return checks.Missing(path)
+	case !d.enabled:
+		return d.path.String() + " is disabled"
+	default:
+		return d.broken
+	}
+}
+
+// deviceIsDown reports whether a check's device has failed, whatever its values still say. A
+// driver may publish some of them before it reports the failure.
+func (e *engine) deviceIsDown(r *rule.Rule) bool {
+	return e.latest(r.Device, devices.VariableState).Value.Text() != devices.StateOK
+}

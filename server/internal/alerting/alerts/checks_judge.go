@@ -1,0 +1,213 @@
+package alerts
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/template"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/tree"
+)
+
+// inapplicable is the verdict of a check that has nothing to say about its row. It withdraws an alert.
+const inapplicable lifecycle.Verdict = 0
+
+// lossesEvery is how often the lost parts of a device are counted.
+const lossesEvery = 5 * time.Second
+
+// checkVerdict evaluates a check, and notes its state for lists.
+func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason string) {
+	c := in.check
+	in.level, c.judged = rule.OK, e.now
+	verdict, reason = e.readCheck(in)
+	c.state, c.detail = checks.StateName(in.level, verdict == lifecycle.Unknown, c.unused()), reason
+	if !c.Enabled {
+		in.level, c.state, c.detail = rule.OK, checks.StateDisabled, ""
+		return inapplicable, "its check was disabled"
+	}
+	if c.yields != nil {
+		c.detail = c.yields.path.String() + " raises its alerts"
+		return inapplicable, c.detail
+	}
+	return verdict, reason
+}
+
+func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
+	c := in.check
+	if c.countsLosses() {
+		return e.judgeLosses(in)
+	}
+	if in.quality.Reason == model.ReasonUnsupported {
+		const reason = "its device no longer reports the value"
+		if c.memo.Expected && c.Suspended(e.inputOf(in, c.Vars, c.Settings)) {
+			e.excuse(c)
+		}
+		if e.lapse(c) {
+			return lifecycle.Unknown, reason
+		} else if !c.KeepAlert || !in.Active() {
+			c.reading.Excluded = true
+			return inapplicable, reason
+		}
+	}
+	if reason := e.unusable(in); reason != "" {
+		e.noteUnreadable(in)
+		return lifecycle.Unknown, reason
+	}
+	input := e.inputOf(in, c.Vars, c.Settings)
+	var err error
+	c.reading, err = c.Evaluate(c.memory, in.heard, input, in.Active())
+	if err == nil && !c.reading.Excluded && c.unused() {
+		var inUse bool
+		if inUse, err = c.InUse(input); inUse || in.Active() { // a crash may have come before it was stored
+			c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { m.InUse = true })
+		}
+	}
+	switch undecided := rule.Undecided(err, input); {
+	case err != nil && in.lacking:
+		in.recheck = in.followed()
+		return lifecycle.Unknown, "another variable that it needs is not good"
+	case in.value.IsNone() && (!c.reading.Excluded || in.Active()):
+		return lifecycle.Unknown, "its variable has no value"
+	case undecided != "":
+		return lifecycle.Unknown, undecided
+	case err != nil:
+		if e.Checks.QuietFor(in.path, c.Added).IsRoot() && c.Enabled { // definition-failing would notify
+			in.def.fail(in, "the check "+c.Name, err)
+		}
+		return lifecycle.Unknown, lifecycle.Shorten("its check cannot be evaluated: "+err.Error(), lifecycle.MaxValueBytes)
+	case c.reading.Excluded && !c.reading.Suspended && e.lapse(c):
+		return lifecycle.Unknown, lifecycle.Shorten("its check no longer applies to it; its value is "+template.Text(in.value), lifecycle.MaxValueBytes)
+	case c.reading.Excluded:
+		e.excuse(c)
+		return inapplicable, "its check no longer applies to it"
+	case c.unused():
+		return inapplicable, ""
+	}
+	if e.expect(in); c.Peak {
+		e.learnPeak(c)
+	}
+	level := c.Level(&c.reading, in.counted())
+	if level == rule.OK {
+		c.bootSeen = 0
+	}
+	switch {
+	case level > rule.OK && e.deviceIsDown(c.Rule):
+		in.recheck = true
+		return lifecycle.Unknown, "the state of its device is not ok"
+	case level > rule.OK:
+		if in.level = level; !in.Active() && e.booting(c) {
+			in.recheck = true
+			return lifecycle.Hold, "its device has only just started"
+		}
+		if reason := c.HeldBack(c.memory, e.now, func(name string) (*rule.Rule, bool) { return e.checkBeside(in, name) }); reason != "" && !in.Active() {
+			in.recheck = true
+			return lifecycle.Hold, reason
+		}
+		return lifecycle.Raise, ""
+	case in.Active() && math.IsNaN(c.reading.Measure) && c.Warning.When+c.Critical.When == "":
+		return inapplicable, "there is no longer anything to measure"
+	case in.Active() && c.Window > 0 && e.within(e.latest(c.Device, devices.VariableStateSince).Value.Time(), c.Window):
+		in.recheck = true
+		return lifecycle.Unknown, "its count has begun anew"
+	case c.ClearAfter > 0:
+		return lifecycle.Hold, ""
+	}
+	return lifecycle.Clear, ""
+}
+
+// booting reports whether a failing part may yet come up after a start of its device. It stops waiting
+// for a device whose uptime does not advance.
+func (e *engine) booting(c *checked) bool {
+	uptime := time.Duration(-1)
+	for _, name := range []string{"uptime", "system_uptime"} { // the second tells a boot from a restart of the agent alone
+		if s := e.latest(c.Device, name); s.Quality.Level == model.Good && s.Value.Type() == model.TypeDuration {
+			uptime = max(uptime, s.Value.Duration())
+		}
+	}
+	if uptime < 0 || uptime >= c.AfterBoot || c.Wait != c.Delay {
+		c.bootSeen = 0
+		return false
+	}
+	c.bootSeen = cmp.Or(c.bootSeen, e.now)
+	return e.within(c.bootSeen, c.AfterBoot)
+}
+
+// checkBeside returns a check of an instance's row or device, or nil, and whether it fails. For a
+// check of the device itself, one of any row counts too, if it is at least as bad.
+func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails bool) {
+	for _, other := range slices.Concat(e.byPath[in.path], e.byPath[in.check.Device]) {
+		if other.check != nil && other.check.Name == name {
+			found, fails = other.check.Rule, fails || other.Active() || other.level > rule.OK
+		}
+	}
+	if in.path != in.check.Device || fails {
+		return found, fails
+	}
+	var rows []model.Path
+	e.Tree.Walk(in.path, nil, func(c *tree.Context) bool {
+		rows = append(rows, c.Path)
+		return true
+	})
+	for _, row := range rows {
+		for _, other := range e.byPath[row] {
+			if c := other.check; c != nil && c.Name == name && other.level >= max(in.level, rule.Warning) && (c.Severity == 0 || c.Severity >= model.SeverityWarning) {
+				return c.Rule, true
+			}
+		}
+	}
+	return found, false
+}
+
+// everySample reports whether an unchanged value can change the verdict.
+func (in *instance) everySample() bool {
+	if c := in.check; c != nil {
+		return c.Previous || len(c.Windows) > 0 || len(c.Vars) > 0 && (!c.Steady || in.level > rule.OK || c.state == checks.StateUnknown)
+	}
+	return in.def.everySample
+}
+
+// periodic reports whether the sweep has to judge the instance.
+func (e *engine) periodic(in *instance) bool {
+	switch c := in.check; {
+	case c == nil:
+		return in.def.periodic
+	case c.countsLosses():
+		return time.Duration(e.now-c.judged).Abs() >= lossesEvery && (c.losses != "" || in.Active() || e.Checks.Learned.Lapsed(c.part.Device) != nil)
+	default:
+		return c.Due(time.Duration(e.now - c.judged))
+	}
+}
+
+func (in *instance) policy() *lifecycle.Policy {
+	if in.check != nil {
+		return &in.check.policy
+	}
+	return &in.def.policy
+}
+
+// basis changes with whatever, other than its input, could end the instance's alert.
+func (in *instance) basis() string {
+	if c := in.check; c != nil {
+		return lifecycle.Digest(c.Basis(&c.reading))
+	}
+	return in.def.basis
+}
+
+// limit is the condition that raises the alert, for its readers.
+func (in *instance) limit() string {
+	operators, threshold := map[bool]string{false: ">= ", true: "<= "}, in.threshold()
+	switch c := in.check; {
+	case threshold == "":
+		return in.def.limit // which is empty for a check
+	case c == nil:
+		return "value " + operators[in.def.levels.Below] + threshold
+	default:
+		return c.Condition(threshold)
+	}
+}

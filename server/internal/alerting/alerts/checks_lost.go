@@ -1,0 +1,265 @@
+package alerts
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/core/controller"
+)
+
+// presence says whether a check finds its part.
+type presence uint8
+
+const (
+	unsettled presence = iota // it is not known, or the part is not expected
+	present
+	lost
+)
+
+// expect notes that a check applies to its row, so that it cannot stop without a word.
+func (e *engine) expect(in *instance) {
+	c := in.check
+	if c.presence == present || !c.remembers() {
+		return
+	}
+	c.presence = present
+	lasting := c.Enabled && c.Lasting(e.inputOf(in, c.TransientVars, nil))
+	row, _ := e.Tree.Lookup(in.path)
+	identity := e.Checks.Identity(in.path, c.Rule)
+	c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) {
+		m.Expected, m.Told = lasting, false
+		m.Kind, m.Label, m.Identity = in.kind, row.Label, identity
+	})
+	e.Checks.Learned.SetLapsed(c.part, false)
+}
+
+// excuse notes that a check has a reason to say nothing about its row.
+func (e *engine) excuse(c *checked) {
+	if c.presence = unsettled; c.memo.Expected {
+		c.memo = e.Checks.Learned.Change(c.part, checks.Unexpect)
+	}
+}
+
+// lapse notes that a check does not find its part, and reports whether that is a loss.
+func (e *engine) lapse(c *checked) bool {
+	if !c.Enabled {
+		e.excuse(c)
+	}
+	if c.memo.Expected && c.presence != lost {
+		c.memo = e.Checks.Lapse(c.part, c.Rule)
+	}
+	if c.presence = unsettled; c.memo.Expected {
+		c.presence = lost
+	}
+	return c.memo.Expected
+}
+
+// noteUnreadable counts a part as lost while its device answers, but not with its value.
+func (e *engine) noteUnreadable(in *instance) {
+	c := in.check
+	if c.memo.Expected && in.quality == (model.Quality{Level: model.Bad, Reason: model.ReasonFailed}) {
+		c.presence = lost
+		e.Checks.Learned.SetLapsed(c.part, true)
+	}
+}
+
+// learnPeak makes the highest measure of a row its warning threshold.
+func (e *engine) learnPeak(c *checked) {
+	if measure := c.reading.Measure; measure > c.memo.Peak && !math.IsInf(measure, 0) {
+		c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { m.Peak = measure })
+	}
+	c.reading.Warning = c.memo.Peak
+}
+
+// instanceOf returns the instance of a check on a row, or nil.
+func (e *engine) instanceOf(path model.Path, r *rule.Rule) *instance {
+	if all := e.checksDefinition(path); all != nil && all.instances[r.Key(path)] != nil {
+		return all.instances[r.Key(path)]
+	}
+	for _, older := range []model.Path{diskFullPath, certificatePath} {
+		if d := e.definitions[older]; d != nil {
+			if in := d.instances[model.Address{Path: path, Name: r.Variable}.String()]; in != nil && in.ofCheck() {
+				return in
+			}
+		}
+	}
+	return nil
+}
+
+// goneStates returns the checks at or below a path whose rows or variables are gone.
+func (e *engine) goneStates(below model.Path) (states []checks.State) {
+	for _, state := range e.Checks.Lapsed(below) {
+		in := e.instanceOf(state.Path, state.Rule)
+		if _, there := e.Tree.Read(model.Address{Path: state.Path, Name: state.Rule.Variable}); there {
+			continue
+		}
+		if in != nil && in.Active() {
+			state.Alert = in.Record.ID
+		}
+		if e.deviceIsDown(state.Rule) {
+			state.Lost, state.Detail = false, "the state of its device is not ok"
+		}
+		states = append(states, state)
+	}
+	return states
+}
+
+// sourceChecks fail when a device's source of values does, which explains the loss of any part.
+var sourceChecks = []string{"unreadable", "exporter-collector"}
+
+// losses returns the lost checks of a device. One does not count while another check fails whose alert
+// tells of it: one of the same row, or one of sourceChecks.
+func (e *engine) losses(in *instance) []checks.State {
+	all := slices.DeleteFunc(e.Checks.Lapsed(in.path), func(state checks.State) bool {
+		other := e.instanceOf(state.Path, state.Rule)
+		_, there := e.Tree.Read(model.Address{Path: state.Path, Name: state.Rule.Variable})
+		if there && (other == nil || other.check == nil || other.check.presence != lost) {
+			return true
+		}
+		return state.Path != in.path && slices.ContainsFunc(e.byPath[state.Path], func(o *instance) bool { return o.check != nil && o.level > rule.OK })
+	})
+	for _, name := range sourceChecks {
+		if len(all) == 0 {
+			break
+		} else if _, fails := e.checkBeside(in, name); fails {
+			return nil
+		}
+	}
+	return all
+}
+
+// lossText counts the parts, and names their checks. It does not name the parts, since a reader of the
+// device's alerts may not be allowed to see them.
+func lossText(losses []checks.State) string {
+	parts, names := map[model.Address]bool{}, map[string]bool{}
+	for _, state := range losses {
+		part := model.Address{Path: state.Path}
+		if state.Path == state.Rule.Device {
+			part.Name = state.Rule.Variable
+		}
+		parts[part], names[state.Rule.Name] = true, true
+	}
+	subject := "1 watched part is"
+	if len(parts) > 1 {
+		subject = fmt.Sprint(len(parts), " watched parts are")
+	}
+	return fmt.Sprintf("%s gone or unreadable (%s)", subject, strings.Join(slices.Sorted(maps.Keys(names)), ", "))
+}
+
+// judgeLosses evaluates the check PartLost of a device.
+func (e *engine) judgeLosses(in *instance) (lifecycle.Verdict, string) {
+	c := in.check
+	if e.deviceIsDown(c.Rule) {
+		return lifecycle.Unknown, "the state of its device is not ok"
+	}
+	losses := e.losses(in)
+	if c.losses, c.reading.Excluded = "", len(losses) == 0; len(losses) == 0 {
+		return lifecycle.Clear, ""
+	}
+	c.losses, in.level = lossText(losses), c.Level(&rule.Reading{Measure: rule.None, State: rule.Warning}, rule.OK)
+	if e.refreshMessage(in); in.Active() {
+		e.tellLosses(in, losses)
+	}
+	return lifecycle.Raise, ""
+}
+
+// tellLosses makes an active alert worse when a further part has been lost for the delay. Otherwise an
+// old loss that someone has acknowledged would hide all later ones.
+func (e *engine) tellLosses(in *instance, losses []checks.State) {
+	told, further := max(in.Record.Since, in.Record.WorseAt), false
+	for _, state := range losses {
+		part := e.Checks.Learned.Part(state.Path, state.Rule)
+		if e.Checks.Learned.Of(part).Told || state.LostSince > told && e.within(state.LostSince, in.check.Wait) {
+			continue
+		}
+		further = further || state.LostSince > told
+		e.Checks.Learned.Change(part, func(m *checks.Memo) { m.Told = true })
+	}
+	if further {
+		in.Worsen(e.step(in, nil), in.check.losses)
+	}
+}
+
+// AcceptChecks makes checks forget the parts that are lost or not in use now, and ends their alerts as
+// a user's action. It returns their paths once the alerts are committed.
+func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.Principal, dryRun bool) (accepted []model.Path, unknown int, err error) {
+	e := s.engine
+	e.lock()
+	entry := lifecycle.Entry{Text: "accepted as the expected state"}
+	entry.By, entry.Via = controller.Actor(by, e.Name)
+	done, left := map[model.Path]bool{}, map[model.Path]bool{}
+	e.eachCheck(below, func(in *instance) {
+		c := in.check
+		if c.memo == (checks.Memo{}) {
+			return
+		}
+		e.read(in) // the ring may hold a newer sample
+		if memo, sure := e.accepted(in); !sure {
+			left[in.path] = true
+		} else if memo != c.memo {
+			if done[in.path] = true; dryRun {
+				return
+			}
+			c.presence = unsettled
+			c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { *m = memo })
+			in.Dismiss(e.step(in, nil), entry)
+			e.judge(in)
+		}
+	})
+	for _, state := range e.goneStates(below) {
+		if !state.Lost {
+			left[state.Path] = true
+			continue
+		}
+		if done[state.Path] = true; dryRun {
+			continue
+		}
+		e.Checks.Learned.Change(e.Checks.Learned.Part(state.Path, state.Rule), func(m *checks.Memo) { *m = checks.Memo{} })
+		if in := e.instanceOf(state.Path, state.Rule); in != nil {
+			in.Dismiss(e.step(in, nil), entry)
+		}
+	}
+	if device, there := e.deviceOf(below); there {
+		below = device.Path
+	}
+	e.eachCheck(below, func(in *instance) {
+		if in.check.countsLosses() && in.Active() && !dryRun {
+			if verdict, _ := e.judgeLosses(in); verdict == lifecycle.Clear {
+				in.Dismiss(e.step(in, nil), entry)
+			}
+			e.judge(in)
+		}
+	})
+	maps.DeleteFunc(left, func(path model.Path, _ bool) bool { return done[path] })
+	return slices.SortedFunc(maps.Keys(done), model.Path.Compare), len(left), e.unlockAndFlush(ctx)
+}
+
+// accepted returns what a check knows of its row once the present state is the expected one. It is not
+// sure if that depends on a value that is not good.
+func (e *engine) accepted(in *instance) (m checks.Memo, sure bool) {
+	c := in.check
+	m = c.memo
+	if c.presence == lost && !e.deviceIsDown(c.Rule) {
+		return checks.Memo{}, true
+	}
+	if c.Peak && in.level > rule.OK {
+		m.Peak = c.reading.Measure
+	}
+	if !m.InUse {
+		return m, c.presence != lost
+	}
+	inUse, err := c.InUse(e.inputOf(in, c.Vars, c.Settings))
+	if !inUse {
+		m = checks.Memo{}
+	}
+	return m, err == nil && in.quality.Level == model.Good
+}

@@ -1,0 +1,134 @@
+package alerts
+
+import (
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+)
+
+// Topology knows the cables between this node's devices. Its methods do not block.
+type Topology interface {
+	// Explain returns the dead device that explains a fault first observed at since, or the root.
+	// doubt means that the answer needs polls that are yet to come.
+	Explain(at model.Address, since model.Time) (cause model.Path, doubt bool)
+	// Affected returns how many devices a dead one cuts off.
+	Affected(device model.Path) int
+}
+
+// consequences are the alerts that cables explain. They are raised like any other, so that a route
+// which is not told of the cause still gets them, but never before the cause: their delay runs, and
+// then they wait for it and are raised in the same pass.
+type consequences struct {
+	waiting        map[*instance]model.Time // since when
+	reviewed       model.Time
+	reviewedSerial uint64
+}
+
+var _ lifecycle.Gate = host{}
+
+func (e *engine) explain(in *instance, since model.Time) (cause model.Path, doubt bool) {
+	if in.mounted || in.variable == "" || in.missing || in.def.everySample { // a change is over before any poll
+		return model.Root, false
+	}
+	cause, doubt = e.Topology.Explain(model.Address{Path: in.path, Name: in.variable}, since)
+	if (doubt || !cause.IsRoot()) && in.device {
+		if c, there := e.Tree.Lookup(in.path); there {
+			if _, named := dependents.ParentOf(&c); named { // it goes before the cables
+				return model.Root, false
+			}
+		}
+	}
+	return cause, doubt
+}
+
+// causeAt returns the active root-cause alert of a device, and whether one is on its way.
+func (e *engine) causeAt(device model.Path) (active *lifecycle.Record, coming bool) {
+	for _, in := range e.byPath[device] {
+		if in.def.rootCause && in.Active() {
+			return in.Record, false
+		}
+	}
+	return nil, slices.ContainsFunc(e.byPath[device], func(in *instance) bool { return in.def.rootCause })
+}
+
+// Waits reports whether an alert that is due may yet turn out to be a consequence.
+func (h host) Waits() bool {
+	e, in := h.e, h.in
+	cause, doubt := e.explain(in, in.Timer.Since)
+	if _, coming := e.causeAt(cause); !coming && !doubt {
+		return false
+	}
+	if e.waiting == nil {
+		e.waiting = map[*instance]model.Time{}
+	}
+	if e.waiting[in] == 0 {
+		e.waiting[in] = e.now
+	}
+	// A device that is in doubt has had this time already, before its delay.
+	from := e.waiting[in]
+	if doubt && in.device && in.def.rootCause {
+		from = e.latest(in.path, devices.VariableStateSince).Value.Time()
+	}
+	return e.within(from, parentTimeout)
+}
+
+// behindByCables returns the device whose outage explains an active alert. While that cannot be
+// told, as after a start or just after the device has come back, the alert stays where it is.
+func (e *engine) behindByCables(in *instance, verdict lifecycle.Verdict) (model.Path, bool) {
+	r := in.Record
+	if r == nil {
+		return model.Root, false
+	}
+	cause, doubt := e.explain(in, r.Since)
+	if doubt {
+		return r.Behind, !r.Behind.IsRoot()
+	}
+	// A port that cannot be read keeps its cause while that lasts.
+	if verdict == lifecycle.Unknown && !in.device && !in.mounted && !in.suspended() && !r.Behind.Contains(in.path) {
+		if active, _ := e.causeAt(r.Behind); active != nil || e.within(e.started, settleTime) {
+			return r.Behind, true
+		}
+	}
+	// A port that went down before its neighbour did is a fault of its own.
+	if active, _ := e.causeAt(cause); !in.device && r.Behind != cause && (active == nil || active.Since > r.Since) {
+		return model.Root, false
+	}
+	return cause, !cause.IsRoot()
+}
+
+// reviewCauses raises what has waited for a cause, and follows changes of the outage.
+func (e *engine) reviewCauses() {
+	due := time.Duration(e.now-e.reviewed).Abs() >= sweepEvery
+	if !due && e.serial == e.reviewedSerial {
+		return
+	}
+	for in := range e.waiting {
+		if in.Waiting = false; in.def.instances[in.key] == in {
+			in.Tick(e.step(in, nil))
+			e.schedule(in)
+		}
+		if !in.Waiting {
+			delete(e.waiting, in)
+		}
+	}
+	if e.reviewedSerial = e.serial; !due {
+		return
+	}
+	e.reviewed = e.now
+	for _, in := range e.records {
+		if !in.Active() || !in.bound || in.mounted || in.Verdict() != lifecycle.Raise && in.Verdict() != lifecycle.Hold {
+			continue
+		}
+		if in.device || !in.Record.Behind.IsRoot() {
+			e.setBehind(in, e.behind(in, in.Verdict()))
+		}
+		if n := e.Topology.Affected(in.path); in.def.rootCause && n > in.Record.Affected {
+			in.Record.Affected = n
+			e.touch(in)
+		}
+	}
+}

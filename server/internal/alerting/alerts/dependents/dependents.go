@@ -1,0 +1,80 @@
+// Package dependents finds what goes dark with a link or with a parent device. It does not know
+// about cables, which the module topology owns.
+package dependents
+
+import (
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+	"banyan/tree"
+)
+
+// IsDevice goes by the schema, because a mounted context may be of a driver that this node lacks.
+func IsDevice(s *model.Schema) bool {
+	return subjects.IsDevice(s)
+}
+
+// ParentOf returns the parent that a device names.
+func ParentOf(c *tree.Context) (model.Path, bool) {
+	to, inside := c.SettingNamed(devices.SettingParent).Ref()
+	return to.Path, inside && IsDevice(c.Schema)
+}
+
+// Children maps each device to the devices that name it as their parent.
+type Children map[model.Path][]model.Path
+
+// FindChildren walks the whole tree.
+func FindChildren(t *tree.Tree) Children {
+	found := Children{}
+	t.Walk(model.Root, nil, func(child *tree.Context) bool {
+		if parent, named := ParentOf(child); named {
+			found[parent] = append(found[parent], child.Path)
+		}
+		return true
+	})
+	return found
+}
+
+// Descendants counts the devices that depend on one, also where parents are circular.
+func (c Children) Descendants(device model.Path) int {
+	seen := map[model.Path]bool{device: true}
+	for queue := []model.Path{device}; len(queue) > 0; queue = queue[1:] {
+		for _, child := range c[queue[0]] {
+			if !seen[child] {
+				seen[child], queue = true, append(queue, child)
+			}
+		}
+	}
+	return len(seen) - 1
+}
+
+// MountedOver returns the mount points of a link, and the number of devices below them.
+func MountedOver(t *tree.Tree, link string) (points []model.Path, devices int) {
+	points = mountPoints(t, link)
+	for _, point := range points {
+		devices += DevicesBelow(t, point)
+	}
+	return points, devices
+}
+
+// DevicesBelow counts the devices in a subtree.
+func DevicesBelow(t *tree.Tree, path model.Path) (devices int) {
+	t.Walk(path, nil, func(c *tree.Context) bool {
+		if IsDevice(c.Schema) {
+			devices++
+		}
+		return true
+	})
+	return devices
+}
+
+func mountPoints(t *tree.Tree, link string) (points []model.Path) {
+	t.Walk(controller.MountsPath, nil, func(m *tree.Context) bool {
+		if point, err := model.ParsePath(m.SettingNamed("path").Text()); err == nil && m.SettingNamed("link").Text() == link {
+			points = append(points, point)
+		}
+		return true
+	})
+	return points
+}

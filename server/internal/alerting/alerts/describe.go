@@ -1,0 +1,177 @@
+package alerts
+
+import (
+	"cmp"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/alerting/alerts/template"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// describeVariable fills in an occurrence of an alert on a variable.
+func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
+	c, there := e.Tree.Lookup(in.path)
+	if r.Value = template.Text(in.value); in.def.rootCause && there {
+		r.Covers, r.Affected = e.dependents(&c)
+	}
+	r.Behind, r.Missing = e.behind(in, lifecycle.Raise), in.missing
+	reading, _ := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
+	r.Unit = reading.Unit
+	message, measure, unit := in.def.message, r.Value, r.Unit
+	if k := in.check; k != nil {
+		message, measure, unit = template.OfCheck(k.Name, k.Message, variableNames, in.device), cmp.Or(k.losses, checks.Rounded(k.reading.Measure), r.Value), cmp.Or(k.Unit, unit)
+		if k.countsLosses() {
+			r.Value = "" // the state of the device says nothing about them
+		}
+		r.Labels, r.Description = map[string]string{labelCheck: k.Name}, lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
+	}
+	if model.TimeOf(e.Now()) < e.newUntil[in.def.builtin] {
+		r.Labels = map[string]string{LabelAfterUpgrade: "true"}
+	}
+	quote := func(variable string) { // a summary can name any part of its device
+		if there && access.HasSummaries(c.Schema) && access.IsSummary(c.Schema.Kind, variable) {
+			r.Named = []model.Path{access.NameAllBelow(in.path)}
+		}
+	}
+	quote(in.variable)
+	lookup := func(name string) string {
+		switch group, member, _ := strings.Cut(name, "."); group {
+		case "device":
+			device, _ := e.deviceOf(in.path)
+			return cmp.Or(device.Label, device.Path.Base())
+		case "measure":
+			return measure
+		case "threshold":
+			return in.threshold()
+		case "path":
+			return in.path.String()
+		case "name":
+			return dependents.Name(e.Tree, in.path, in.def.builtin != "")
+		case "label":
+			return cmp.Or(c.Label, in.path.Base())
+		case "variable":
+			return in.variable
+		case "value":
+			return r.Value
+		case "node":
+			return ownerName(&c, e.Name)
+		case "unit":
+			return unit
+		case "vars":
+			quote(member)
+			return template.Text(e.neighbours(in, model.EntryVariable, []string{member})[member])
+		default:
+			return template.Text(e.neighbours(in, model.EntrySetting, []string{member})[member])
+		}
+	}
+	if k := in.check; k == nil {
+		r.Message = message.Render(lookup)
+	} else {
+		r.Message = message.WithoutRepeat("label", lookup("label")).Render(lookup)
+		measure = checks.Rounded(k.reading.Measure) // in a detail, the value does not stand in for it
+		r.Message += template.Details(k.Details, variableNames, lookup)
+	}
+	if in.isEstimate() {
+		r.Message += " (from incomplete data)"
+	}
+	if !in.missing {
+		return
+	}
+	r.Limit = "no data for " + in.def.missingFor.String()
+	if in.def.limit != "" { // its message is about a value, and would quote one that was in order
+		r.Message = "no data from " + in.key + " for " + in.def.missingFor.String()
+	}
+}
+
+// refreshMessage renders the message of a check's alert anew, without a notification. It does not
+// while the value is at another level than the alert, or while the tree has a newer one.
+func (e *engine) refreshMessage(in *instance) {
+	if !in.Active() || in.level != in.counted() || !e.latest(in.path, in.variable).Value.Equal(in.value) {
+		return
+	}
+	r, now := in.Record, *in.Record
+	if e.describeVariable(in, &now); now.Message != r.Message {
+		r.Message, r.Value = now.Message, now.Value
+		e.touch(in)
+	}
+}
+
+func ownerName(c *tree.Context, self string) string {
+	if len(c.Route) == 0 {
+		return self
+	}
+	return c.Route[len(c.Route)-1].Name
+}
+
+// labelOf names a subject for readers: its device, followed by the part of it.
+func (e *engine) labelOf(subject model.Path) string {
+	if subject == controller.EventsPath || subject == controller.SystemPath {
+		return ""
+	}
+	own, _ := e.Tree.Lookup(subject)
+	label := cmp.Or(own.Label, subject.Base())
+	for path := subject.Parent(); !path.IsRoot() && (own.Schema == nil || !isDevice(own.Schema)); path = path.Parent() {
+		if c, there := e.Tree.Lookup(path); there && isDevice(c.Schema) {
+			if device := cmp.Or(c.Label, path.Base()); label == "values" { // where devices without a profile put their fields
+				label = device
+			} else {
+				label = device + ", " + label
+			}
+			break
+		}
+	}
+	return lifecycle.Shorten(label, lifecycle.MaxValueBytes)
+}
+
+// restate applies a changed definition to an active alert.
+func (e *engine) restate(in *instance) {
+	d, r := in.def, in.Record
+	if !in.Active() || !d.running() || builtin.Received(d.builtin) {
+		return
+	}
+	if r.Basis != "" && (r.Basis == basisOfEvents) != d.onEvents {
+		in.Retire(e.step(in, nil), "its definition was changed")
+		return
+	}
+	description, runbook := series.Guidance(r.Annotations, d.description, d.runbook)
+	if in.ofCheck() {
+		description = cmp.Or(description, r.Description)
+	}
+	if r.Description != description || r.Runbook != runbook {
+		r.Description, r.Runbook = description, runbook
+		e.touch(in)
+	}
+	if t := in.thresholds(); !in.ofCheck() && t != r.Thresholds {
+		r.Thresholds = t
+		e.touch(in)
+	}
+	if d.severity != 0 && d.levels == nil && !in.ofCheck() && (d.rule == nil || !d.rule.Alerting.Grades()) {
+		e.regrade(in, d.severity)
+		r.Peak = lifecycle.Peak{} // an edit is no oscillation
+	}
+}
+
+// regrade changes the severity of an active alert.
+func (e *engine) regrade(in *instance, severity model.Severity) {
+	r := in.Record
+	was := r.Severity
+	if r.Severity = severity; in.graded() || in.sample != nil && in.sample.Texts != nil && in.sample.Texts.Severity == severity { // the message of one level is wrong for the other
+		if r.Limit = in.limit(); in.describe != nil {
+			in.describe(r)
+		} else if in.variable != "" {
+			e.describeVariable(in, r)
+		}
+	}
+	if severity != was {
+		in.Regrade(e.step(in, nil), was)
+		e.touch(in)
+	}
+}

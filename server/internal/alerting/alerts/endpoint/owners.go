@@ -1,0 +1,113 @@
+package endpoint
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// owner is a node whose alert definitions are in this tree.
+type owner struct {
+	name    string
+	root    model.Path // where its tree is, on the shortest route
+	visible bool       // the caller may see alerts of one of its definitions
+}
+
+// owners has the nodes by their ID, as events name it.
+type owners map[string]*owner
+
+func (s *Server) owners(f *filter) owners {
+	all := owners{s.ID.String(): {name: s.Name}}
+	s.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
+		if c.Schema.Kind != access.KindAlert {
+			return true
+		}
+		o := all[s.ID.String()]
+		if n := len(c.Route); n > 0 {
+			hop, root := c.Route[n-1], rootOf(c.Path)
+			if o = all[hop.Node.String()]; o == nil {
+				o = &owner{name: hop.Name, root: root}
+				all[hop.Node.String()] = o
+			} else if len(root.String()) < len(o.root.String()) {
+				o.root = root
+			}
+		}
+		o.visible = o.visible || f.decider.MayMatchBelow(f.who, c.Path) && !f.hides(c)
+		return true
+	})
+	return all
+}
+
+// hides reports whether a rule hides a context, rather than none applying to it.
+func (f *filter) hides(c *tree.Context) bool {
+	d := f.decider.Decide(access.Question{Principal: f.who, Entity: access.Entity{Path: c.Path, Kind: c.Schema.Kind}, Need: model.RightView})
+	return !d.Allowed && d.Rule != 0
+}
+
+// rootOf returns the path above the folder alerts that a definition is in. For a definition
+// elsewhere it returns the definition, which is longer than the root that the built-in ones give.
+func rootOf(definition model.Path) model.Path {
+	for path := definition.Parent(); !path.IsRoot(); path = path.Parent() {
+		if path.Base() == "alerts" {
+			return path.Parent()
+		}
+	}
+	return definition
+}
+
+// locate returns the owner of a transition, and the paths here of its subject and its definition.
+// The definition is the root if it was removed and the event does not name it.
+func (all owners) locate(e *apiv1.Event) (node string, subject, definition model.Path) {
+	o := cmp.Or(all[e.GetNode()], &owner{name: e.GetNode()})
+	here := func(name string) model.Path {
+		path, _ := model.ParsePath(field(e, name))
+		path, _ = o.root.Join(path)
+		return path
+	}
+	node, subject = cmp.Or(field(e, lifecycle.FieldNode), o.name), here(lifecycle.FieldPath)
+	definition, _ = model.ParsePath(e.GetPath())
+	switch named := field(e, lifecycle.FieldDefinition); {
+	case named == "":
+	case e.GetPath() == "":
+		definition = here(lifecycle.FieldDefinition)
+	case strings.HasSuffix(e.GetPath(), named):
+		subject = subjectOf(e)
+	}
+	return node, subject, definition
+}
+
+// noteCoverage adds what the event logs cannot tell of a period: the times that retention has
+// deleted, and devices whose alerts the caller does not get.
+func (s *Server) noteCoverage(stats *apiv1.AlertStats, f *filter, p period, all owners) {
+	stats.Restricted = len(s.Index.LeftOut(f.decider, f.who, f.below)) > 0
+	for _, o := range all {
+		// A node above the path counts too: it may have definitions on what it has mounted.
+		if !f.below.Contains(o.root) && !o.root.Contains(f.below) {
+			continue
+		}
+		if !o.visible {
+			continue
+		}
+		// A user who reads transitions from a log may know how far back it reaches.
+		log, _ := o.root.Join(controller.EventsPath)
+		dropped, oldest := s.Variable(log, "dropped"), s.Variable(log, "oldest")
+		switch {
+		case dropped.IsNone():
+			stats.RetentionUnknown = append(stats.RetentionUnknown, o.name)
+		case dropped.Int64() == 0:
+		case oldest.IsNone(): // nothing is left
+			stats.Expired = append(stats.Expired, &apiv1.AlertExpiry{Node: o.name, Before: p.until.String()})
+		case oldest.Time() > p.from:
+			stats.Expired = append(stats.Expired, &apiv1.AlertExpiry{Node: o.name, Before: oldest.Time().String()})
+		}
+	}
+	slices.Sort(stats.RetentionUnknown)
+	slices.SortFunc(stats.Expired, func(a, b *apiv1.AlertExpiry) int { return cmp.Compare(a.GetNode(), b.GetNode()) })
+}

@@ -1,0 +1,355 @@
+package alerts
+
+import (
+	"container/heap"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// engine holds the definitions and the alerts that this node owns. Inputs change its memory under
+// one lock and mark what they changed; the writer commits all marked alerts together. Evaluation
+// therefore never waits for the disk, and a storm becomes a few large commits.
+type engine struct {
+	*Config
+	changed     func()                // tells the index to look again
+	hasCause    func(model.Path) bool // asks the index whether a root cause covers a path
+	openWindows atomic.Pointer[windowSet]
+	write       chan struct{} // capacity 1: there is something to commit
+	reschedule  chan struct{} // capacity 1: a timer was added from outside the evaluation loop
+	correct     chan struct{} // capacity 1: a corrective action is due
+	start       uint64        // the position in the ring of samples when the alerts were loaded
+
+	mu       sync.Mutex // guards everything below
+	now      model.Time
+	observed model.Time // while the result of an alerting rule is applied: the time that it is of
+	decider  *access.Decider
+
+	definitions map[model.Path]*definition
+	windows     map[model.Path]*window
+	records     map[model.Path]*instance // by the path of their contexts
+	timers      timers
+	bindings
+	consequences
+
+	dirty     []*instance
+	journal   []transition // not yet in the event log
+	serial    uint64       // of the latest transition
+	committed uint64       // of the latest one whose state is committed
+	logged    uint64       // of the latest one in the event log
+	cursors   [model.Logs]model.EventKey
+	marked    bool // the cursors are to be stored
+	next      *flush
+	due       []dueAction
+
+	windowsApplied bool
+	started, swept model.Time
+	checkpoint     checkpoint
+}
+
+// definition is a definition while the node runs.
+type definition struct {
+	*spec
+	id        model.ContextID
+	path      model.Path
+	instances map[string]*instance // by key
+	removed   bool
+	loaded    bool // it is from before the start
+	retained  int  // instances whose closed records are there only for other tiers
+	moves     int  // how often an instance has followed its subject
+
+	invalid  string    // what is wrong with its settings
+	broken   string    // why it cannot be evaluated at all
+	failing  *instance // whose latest evaluation failed, with failure
+	failure  string
+	watched  int
+	unfit    int    // watched variables whose type does not fit its conditions
+	mismatch string // why, for one of them
+	stock    bool   // it is built in, and nobody has changed what it raises
+	poll     *poll  // of a definition on a query
+	selected int    // variables that its query selects; -1 before it has run
+	limited  bool   // there were more variables than may be watched
+	reported *report
+	actedAt  []model.Time // when corrective actions ran
+}
+
+func (d *definition) running() bool { return d.enabled && d.broken == "" && !d.removed }
+
+// instance is one alert of a definition: for a variable, or for a group of events.
+type instance struct {
+	lifecycle.Machine
+	def      *definition
+	key      string
+	identity string     // see lifecycle.Record
+	path     model.Path // of the subject
+	storedAt model.Path // where its context was last committed; used only by the writer
+	variable string
+	deadline model.Time // for which it is in the timers
+	dirty    bool
+	restored bool                    // it is from before the start, and has had no good input since
+	noted    model.Time              // when its record last got the current value of its series
+	lost     model.Time              // since when it waits for its variable to reappear
+	moving   model.Time              // when its subject began to move
+	describe func(*lifecycle.Record) // the latest result of a query
+	labels   map[string]string       // of that result
+	inputs   int                     // good variables that fed the series when it went over the limit
+	sample   *series.Sample          // that result
+	sources  []model.Path            // of that result, if it is about no single context
+	ended    series.Names            // the inputs that were not good when it went over the limit
+	began    model.Time              // when that was; zero after a restart
+	check    *checked                // nil unless a check decides it
+	level    rule.Level              // of its latest input, if it has levels
+	critical lifecycle.Timer         // for how long that has been critical
+	input
+}
+
+// context is the path of the alert's context. It repeats the subject's path below the definition,
+// so that access rules can select alerts by what they are about.
+func (in *instance) context() model.Path { return lifecycle.ContextPath(in.def.path, in.path, in.key) }
+
+// transition is an entry together with the state that the event log needs.
+type transition struct {
+	lifecycle.Entry
+	of     model.ContextID // the definition
+	record lifecycle.Record
+}
+
+// lock begins a series of inputs.
+func (e *engine) lock() {
+	e.mu.Lock()
+	before := e.now
+	if e.now = model.TimeOf(e.Now()); e.now < before-model.Time(store.ClockStep) {
+		e.wakeAll()
+	}
+}
+
+// wakeAll makes every timer due, so that each is set anew after the clock was set back.
+func (e *engine) wakeAll() {
+	for i := range e.timers {
+		t := &e.timers[i]
+		if t.in.deadline == t.at {
+			t.in.deadline = e.now
+		}
+		t.at = e.now
+	}
+}
+
+// within reports whether less than d has passed since a time. One that the clock has since been set
+// back from is not recent for good.
+func (e *engine) within(since model.Time, d time.Duration) bool {
+	return time.Duration(e.now-since).Abs() < d
+}
+
+// host connects the state machine of one instance to the engine.
+type host struct {
+	e        *engine
+	in       *instance
+	describe func(*lifecycle.Record) // nil for an alert on a variable
+}
+
+func (e *engine) step(in *instance, describe func(*lifecycle.Record)) lifecycle.Step {
+	return lifecycle.Step{Now: e.now, Observed: e.observed, Policy: in.policy(), Host: host{e, in, describe}}
+}
+
+// Describe fills in a new occurrence.
+func (h host) Describe(r *lifecycle.Record) {
+	e, in := h.e, h.in
+	r.ID, r.Definition, r.Path, r.Variable, r.Key = lifecycle.NewID(e.now), in.def.path, in.path, in.variable, in.key
+	subject, _ := e.Tree.Lookup(in.path)
+	r.Subject, r.Identity = subject.ID, in.identity
+	r.Severity = e.severity(in)
+	r.Local, r.Label = in.def.local, e.labelOf(in.path)
+	r.Description, r.Runbook, r.Limit, r.Basis = in.def.description, in.def.runbook, in.limit(), in.basis()
+	r.Thresholds = in.thresholds()
+	switch {
+	case h.describe != nil:
+		h.describe(r)
+	case in.describe != nil:
+		in.describe(r)
+	default:
+		e.describeVariable(in, r)
+	}
+	at := in.context()
+	r.Maintenance, r.QuietInWindow = e.windowOf(in, e.openWindows.Load())
+	r.MaintenanceEnd, e.records[at] = e.endOfWindow(r.Maintenance), in
+}
+
+// Transition queues a transition for the event log, and its corrective action.
+func (h host) Transition(r *lifecycle.Record, entry lifecycle.Entry) (serial, logged uint64) {
+	e := h.e
+	e.serial++
+	entry.Serial = e.serial
+	e.journal = append(e.journal, transition{entry, h.in.def.id, *r})
+	e.touch(h.in)
+	e.planAction(h.in, entry.Kind)
+	return e.serial, e.logged
+}
+
+// touch has an instance committed at once.
+func (e *engine) touch(in *instance) {
+	e.touchLater(in)
+	controller.Signal(e.write)
+}
+
+// touchLater has an instance committed with the next one, or by the next sweep.
+func (e *engine) touchLater(in *instance) {
+	if !in.dirty {
+		in.dirty, e.dirty = true, append(e.dirty, in)
+	}
+}
+
+func (e *engine) setMaintenance(in *instance, window model.Path) {
+	text := "ended"
+	if !window.IsRoot() {
+		text = subjects.WindowBegan + window.String()
+	}
+	in.Record.Maintenance = window
+	in.Record.Note(e.step(in, nil), lifecycle.Entry{Kind: lifecycle.Maintenance, Text: text})
+	e.settle(in)
+}
+
+// act applies an action to the alert whose context is at, and waits for its commit.
+func (e *engine) act(ctx context.Context, at model.Path, action lifecycle.Action) error {
+	e.lock()
+	in, err := e.records[at], lifecycle.ErrOver()
+	if in != nil {
+		err = in.Act(e.step(in, nil), action)
+		e.settle(in)
+	}
+	if err != nil {
+		e.mu.Unlock()
+		return err
+	}
+	return e.unlockAndFlush(ctx)
+}
+
+// settle runs the timers of an instance after an input from outside the evaluation loop.
+func (e *engine) settle(in *instance) {
+	in.Tick(e.step(in, nil))
+	e.schedule(in)
+	controller.Signal(e.reschedule)
+}
+
+// schedule makes sure that an instance is woken for its next timer. An entry that turns out to be
+// too early or outdated is harmless, so none is ever removed.
+func (e *engine) schedule(in *instance) {
+	if at := in.Deadline(in.policy()); at != 0 && (in.deadline == 0 || at < in.deadline) {
+		in.deadline = at
+		heap.Push(&e.timers, timer{at, in})
+	}
+}
+
+// runTimers wakes the instances whose time has come.
+func (e *engine) runTimers() {
+	for len(e.timers) > 0 && e.timers[0].at <= e.now {
+		t, _ := heap.Pop(&e.timers).(timer)
+		if t.in.deadline != t.at || t.in.def.instances[t.in.key] != t.in {
+			continue
+		}
+		t.in.deadline = 0
+		t.in.Tick(e.step(t.in, nil))
+		e.schedule(t.in)
+	}
+}
+
+type timer struct {
+	at model.Time
+	in *instance
+}
+
+// timers is a heap with the earliest timer first.
+type timers []timer
+
+func (t timers) Len() int           { return len(t) }
+func (t timers) Less(i, j int) bool { return t[i].at < t[j].at }
+func (t timers) Swap(i, j int)      { t[i], t[j] = t[j], t[i] }
+func (t *timers) Push(x any)        { *t = append(*t, x.(timer)) }
+
+func (t *timers) Pop() any {
+	n := len(*t) - 1
+	last := (*t)[n]
+	(*t)[n], *t = timer{}, (*t)[:n]
+	return last
+}
+
+// report is what a definition's variables say.
+type report struct {
+	watched          int
+	problem, warning string
+	at               model.Address // not in problem, whose readers may not see it
+}
+
+// publish updates the variables of the definitions, where they changed.
+func (e *engine) publish() {
+	var batch tree.Batch
+	for _, d := range e.definitions {
+		now := report{watched: d.watched + max(d.selected, 0), problem: d.problem()}
+		if d.running() && d.builtin == "" && !d.onEvents && d.watched == 0 && d.selected == 0 {
+			now.warning = "it matches no variable that its author may see"
+		}
+		if d.failing != nil && now.problem == d.failure {
+			now.at = model.Address{Path: d.failing.path, Name: d.failing.variable}
+		}
+		// Before its first run, an empty problem would say that a failing query has recovered.
+		if d.reported != nil && now == *d.reported || d.running() && d.selected < 0 {
+			continue
+		}
+		c, there := e.Tree.Lookup(d.path)
+		if !there || c.ID != d.id || c.Slots.Count <= variableProblemAt {
+			continue
+		}
+		d.reported = &now
+		batch.Add(c.Slots.First+variableWatched, model.Sample{Value: model.Int64(int64(now.watched)), Source: e.now})
+		batch.Add(c.Slots.First+variableProblem, model.Sample{Value: model.String(now.problem), Source: e.now})
+		batch.Add(c.Slots.First+variableWarning, model.Sample{Value: model.String(now.warning), Source: e.now})
+		at := model.Sample{Source: e.now}
+		if now.at.Name != "" {
+			at.Value = model.Ref(now.at)
+		}
+		batch.Add(c.Slots.First+variableProblemAt, at)
+	}
+	if len(batch.Slots) > 0 {
+		e.Tree.Publish(&batch)
+	}
+}
+
+// fail notes that what was evaluated for an instance has failed. The definition's readers may not
+// see the instance, so the text has neither its path nor its value.
+func (d *definition) fail(in *instance, what string, err error) {
+	reason := err.Error()
+	if in.value.Type() == model.TypeString {
+		reason = strings.ReplaceAll(reason, strconv.Quote(in.value.Text()), "value")
+	}
+	d.failing = in
+	d.failure = lifecycle.Shorten(fmt.Sprintf("%s fails on the %s that problem_at names: %s", what, in.typ, reason), lifecycle.MaxValueBytes)
+}
+
+func (d *definition) problem() string {
+	switch {
+	case !d.enabled:
+		return ""
+	case d.broken != "":
+		return d.broken
+	case d.limited:
+		return "some variables are not watched: a node watches at most 1,000,000"
+	case d.failing != nil || d.rule != nil:
+		return d.failure
+	case d.unfit > 0 && d.unfit == d.watched:
+		return d.mismatch
+	}
+	return ""
+}

@@ -1,0 +1,152 @@
+package index
+
+import (
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+)
+
+// Reasons why nobody should be notified of an alert.
+const (
+	SuppressedShelved     = "shelved"
+	SuppressedMaintenance = "maintenance"
+	SuppressedRootCause   = "root-cause"
+)
+
+// Alert is one occurrence of an alert as this node sees it. Paths are in this node's tree. Values
+// are shared between readers and must not be modified.
+type Alert struct {
+	ID         string     // the same on every tier; every occurrence has a new one
+	Path       model.Path // the context that the alert is about; it may not be exported to this node
+	Variable   string     // empty for alerts on events
+	Definition model.Path
+	Context    model.Path // the alert's own context, on which rights are checked
+	Node       string     // the owner's name
+	Via        []string   // the route to the owner, nearest first; empty for an own alert
+
+	Severity model.Severity
+	Message  string // may contain text from devices
+	Value    string // the value that raised it
+	Labels   map[string]string
+	Since    model.Time // when it was raised
+	Updated  model.Time // the time of its latest transition
+	Count    int        // how many events it stands for; 1 for alerts on variables
+	Affected int        // devices behind a link or parent device that is down
+
+	Root                 model.Path // where the owner's tree is
+	Label                string     // of the subject, with that of its device
+	Unit, Limit          string     // Limit is the condition that raises it
+	Description, Runbook string
+	Thresholds           lifecycle.Thresholds
+	Covers               []model.Path    // the subtrees for which it is the root cause
+	Named                []model.Path    // further contexts in its message
+	unwatched            []model.Pattern // of an alert about a failing definition
+
+	Current   string         // the latest value of a series, at most a minute old
+	Missing   bool           // it was raised because no data arrived
+	Serial    uint64         // of its latest transition; it grows at the owner
+	Worsened  int            // how often it got worse
+	Peak      model.Severity // its severity, or a higher one that it left so recently that a return is not worse
+	EndReason string         // why it was withdrawn, or was cleared by anything but its input
+	Quiet     bool           // it cleared while it was shelved or in maintenance
+
+	Active    bool // still set in the final state of an alert that was withdrawn
+	ClearedAt model.Time
+	Flapping  bool
+	Escalated bool
+	// Unknown is set while the input is stale or bad, or the owner is unreachable. Active is then
+	// the last known state.
+	Unknown       bool
+	UnknownReason string
+	Unreachable   bool // the owner is, so this is what a mirror holds, which can lag after a restart
+	Blind         bool // it has no input because a device or a link is down
+
+	AcknowledgedBy string // "alice@hq"
+	AcknowledgedAt model.Time
+	Comment        string // of the acknowledgement
+	AssignedTo     string
+	ShelvedUntil   model.Time
+
+	Suppressed string // one of the Suppressed constants, or empty
+	Cause      string // the ID of the root-cause alert, or the path of the maintenance window
+	InWindow   bool   // a maintenance window covers it, also if it is shelved or its check notifies nobody
+
+	Pending  []Pending // actions taken on this node that have not reached the owner
+	Timeline []Entry   // the latest transitions of this occurrence, oldest first
+
+	record, cause *stored
+}
+
+// End is how an occurrence ended, as the record in a context tells.
+type End struct {
+	lifecycle.End
+	Context model.Path
+}
+
+// ReasonUnseen is the EndReason of an alert that vanished.
+const ReasonUnseen = "it ended, or is no longer exported, and this node did not see how"
+
+// Pending is an action that waits in this node's durable request queue.
+type Pending struct {
+	Action  string // "acknowledge", "shelve", ...
+	By      string
+	Time    model.Time
+	Request string // its ID in the queue
+	Comment string
+}
+
+// Entry is one line of an alert's timeline.
+type Entry struct {
+	Time model.Time
+	Kind string   // "raised", "acknowledged", "delivery", ...
+	By   string   // the user, empty for what a node did
+	Via  []string // the nodes that the action passed, starting where the user acted
+	Text string
+}
+
+// Silenced reports whether notifications are suppressed, counting a pending request to shelve.
+func (a *Alert) Silenced() bool {
+	return a.Suppressed != "" || slices.ContainsFunc(a.Pending, func(p Pending) bool { return p.Action == lifecycle.Shelve })
+}
+
+// InMaintenance reports whether a maintenance window covers the alert. Checks that notify nobody
+// also suppress their alerts as maintenance, with their switch as the cause, which does not count.
+func (a *Alert) InMaintenance() bool {
+	cause, _ := model.ParsePath(a.Cause)
+	return a.Suppressed == SuppressedMaintenance && !a.isQuietSwitch(cause)
+}
+
+func (a *Alert) isQuietSwitch(cause model.Path) bool {
+	definitions, _ := cause.Parent().Child("alerts")
+	return (cause.Base() == "checks" || cause.Base() == "device-checks") && definitions.Contains(a.Definition)
+}
+
+// IDAtOwner is the ID that actions must name. It differs from ID only if two nodes claim the same.
+func (a *Alert) IDAtOwner() string { return a.record.ID }
+
+// Shows reports whether the owner's record has an action, or is already as that would leave it.
+func (a *Alert) Shows(action *lifecycle.Action) bool {
+	return a.record.shows(action.Token) || a.record.satisfies(action.Name)
+}
+
+// Change is the difference between two states of one occurrence.
+type Change struct {
+	Before *Alert // nil if the alert is new to the subscriber
+	After  *Alert // the final state if Closed is set
+	// Closed means that the alert is no longer open: it was cleared and acknowledged, a new
+	// occurrence replaced it, or it was withdrawn (After.Active is then still true).
+	Closed bool
+	// Unseen marks an alert that was raised and cleared while its owner was unreachable. It may be closed too.
+	Unseen bool
+}
+
+// Subscription delivers changes of open alerts. It is for one goroutine. A slow subscriber gets
+// one change per occurrence, from the state it last saw to the latest.
+type Subscription interface {
+	// Wake is signalled when Next has something to return.
+	Wake() <-chan struct{}
+	// Next never blocks. The first call returns every open alert.
+	Next() []Change
+	Close()
+}

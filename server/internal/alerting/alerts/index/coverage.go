@@ -1,0 +1,42 @@
+package index
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+	"banyan/tree"
+)
+
+// LeftOut returns the nodes that have devices at or below a path which a user sees, but whose alerts
+// an export or the user's rules leave out. An empty list of alerts says nothing about those. The
+// answer does not depend on whether there are any alerts.
+func (x *Index) LeftOut(d *access.Decider, who access.Principal, path model.Path) []string {
+	for at := path; !at.IsRoot(); at = at.Parent() {
+		if c, there := x.Tree.Lookup(at); there && dependents.IsDevice(c.Schema) {
+			path = at // of a part of a device
+		}
+	}
+	coverage, nodes := x.Subjects.Coverage(d, who), map[string]bool{}
+	isDevice, device := map[*model.Schema]bool{}, model.Root
+	descend := func(at model.Path) bool { return (at.IsRoot() || at != device) && d.MayMatchBelow(who, at) }
+	x.Tree.Walk(path, descend, func(c *tree.Context) bool {
+		if _, known := isDevice[c.Schema]; !known {
+			isDevice[c.Schema] = dependents.IsDevice(c.Schema)
+		}
+		if !isDevice[c.Schema] || !controller.Sees(d, who, c) {
+			return true
+		}
+		device = c.Path
+		if name := cmp.Or(subjects.OwnerOf(c).Name, x.Name); !nodes[name] && !coverage.Includes(c) {
+			nodes[name] = true
+		}
+		return true
+	})
+	return slices.Sorted(maps.Keys(nodes))
+}

@@ -1,0 +1,194 @@
+package index
+
+import (
+	"cmp"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+)
+
+// derive combines a record with what this node knows.
+func (x *Index) derive(s *stored, now model.Time) *Alert {
+	a := &Alert{
+		ID: s.id, Path: s.Path, Variable: s.Variable, Definition: s.Definition, Context: s.context, Node: x.Name, Via: s.route.Names(),
+		Severity: s.Severity, Message: s.Message, Value: s.Value, Labels: s.Labels, Since: s.Since, Updated: s.Updated, Count: s.Count,
+		Affected: s.Affected, Active: s.Active, ClearedAt: s.ClearedAt, Flapping: s.Flapping, Escalated: s.Escalated, UnknownReason: s.Unknown,
+		AcknowledgedBy: s.AcknowledgedBy, AcknowledgedAt: s.AcknowledgedAt, AssignedTo: s.AssignedTo, Pending: x.queued.of(s), record: s,
+		Root: s.root, Label: s.Label, Unit: s.Unit, Limit: s.Limit, Description: s.Description, Runbook: s.Runbook,
+		Covers: s.Covers, Worsened: s.Worsened, Quiet: s.Quiet, Current: lifecycle.Shorten(s.Current, lifecycle.MaxValueBytes), Missing: s.Missing,
+		Thresholds: s.Thresholds, Named: s.Named, Peak: min(max(s.Severity, s.Peak.Severity), model.SeverityCritical),
+	}
+	if subject := x.Subjects.Of(s.context); subject != nil {
+		a.unwatched = subject.Patterns
+	}
+	end := s.End()
+	a.Active, a.EndReason = s.Active || end.Withdrawn, lifecycle.Shorten(end.Reason, lifecycle.MaxMessageBytes)
+	if s.AcknowledgedBy != "" {
+		a.Comment = lifecycle.Shorten(s.Latest(lifecycle.Acknowledged).Text, lifecycle.MaxCommentBytes)
+	}
+	if n := len(s.Timeline); n > 0 {
+		a.Serial = s.Timeline[n-1].Serial
+	}
+	for _, e := range s.Timeline {
+		if e.Alert == s.ID {
+			a.Timeline = append(a.Timeline, Entry{e.Time, e.Kind, e.By, e.Via, e.Text})
+		}
+	}
+	behind, window := s.Behind, s.Maintenance
+	if len(a.Via) > 0 {
+		a.Node = a.Via[len(a.Via)-1]
+		if overlay, stale := x.Tree.Staleness(s.context); stale && overlay.Before == 0 {
+			a.UnknownReason, behind = a.Node+" is unreachable since "+overlay.Since.Std().Format(time.RFC3339), overlay.Path
+			a.Unreachable = true
+			if end := s.MaintenanceEnd; end > now {
+				x.expiry = min(cmp.Or(x.expiry, end), end)
+			} else if end != 0 { // the owner cannot say that its window is over
+				window = model.Root
+			}
+		}
+		window = cmp.Or(x.ownWindowOf(s), window)
+	}
+	a.Unknown, a.Blind = a.UnknownReason != "", !behind.IsRoot()
+	a.InWindow = !window.IsRoot() && !a.isQuietSwitch(window) || s.QuietInWindow && !a.Unreachable
+	switch cause := x.causeOf(s, behind); {
+	case s.ShelvedUntil > now:
+		a.Suppressed, a.ShelvedUntil = SuppressedShelved, s.ShelvedUntil
+		x.expiry = min(cmp.Or(x.expiry, s.ShelvedUntil), s.ShelvedUntil)
+	case !window.IsRoot():
+		a.Suppressed, a.Cause = SuppressedMaintenance, window.String()
+	case cause != nil:
+		a.Suppressed, a.Cause, a.cause = SuppressedRootCause, cause.id, cause
+	}
+	return a
+}
+
+// ownWindowOf returns the window of this node that covers a mounted alert. One that only remembers an
+// event stays in the window in which that happened.
+func (x *Index) ownWindowOf(s *stored) model.Path {
+	window := x.basis.windows.Covering(x.basis.decider, s.context, s.Path, s.Related())
+	if !s.Active || s.Happened == 0 {
+		return window
+	}
+
+	if s.event.happened != s.Happened {
+		s.event = sighting{s.Happened, window}
+	}
+	return cmp.Or(window, s.event.window)
+}
+
+// causeOf returns the active alert that explains why the subtree at behind is dark.
+func (x *Index) causeOf(s *stored, behind model.Path) *stored {
+	for ; !behind.IsRoot(); behind = behind.Parent() {
+		for _, cause := range x.covering[behind] {
+			// Two alerts on the same subject must not silence each other.
+			if cause.id != s.id && (cause.Path != s.Path || cause.Unknown == "" && len(s.Covers) == 0) {
+				return cause
+			}
+		}
+	}
+	return nil
+}
+
+// HasCause reports whether an active alert, of this node or a mounted one, explains why a path is dark.
+func (x *Index) HasCause(path model.Path) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for ; !path.IsRoot(); path = path.Parent() {
+		if len(x.covering[path]) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// noteEnds records which occurrences the record at a path knows to have ended.
+func (x *Index) noteEnds(path model.Path, s *stored) {
+	if s == nil {
+		return
+	}
+	if s.Previous.ID != "" {
+		x.ends[s.Previous.ID] = s
+	}
+	if !s.Open() {
+		x.closed[path], x.ends[s.ID] = s, s
+	}
+}
+
+func (x *Index) forgetEnds(path model.Path) {
+	if s := cmp.Or(x.entries[path], x.closed[path]); s != nil {
+		for _, id := range []string{s.ID, s.Previous.ID} {
+			if x.ends[id] == s {
+				delete(x.ends, id)
+			}
+		}
+	}
+	delete(x.closed, path)
+}
+
+// End returns how an alert that is no longer open ended, if a record still tells.
+func (x *Index) End(id string) (End, bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.endOf(id)
+}
+
+// EndAt is End for an alert whose context is known. That also tells of an occurrence which several
+// later ones have followed.
+func (x *Index) EndAt(id string, context model.Path) (End, bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if end, told := x.endOf(id); told {
+		return end, true
+	}
+
+	later := cmp.Or(x.entries[context], x.closed[context])
+	if later == nil {
+		return End{}, false
+	}
+	end, told := later.EndOfEarlier(id)
+	return End{end, context}, told
+}
+
+// endOf returns how an occurrence ended, if a record tells.
+func (x *Index) endOf(id string) (End, bool) {
+	s := x.ends[id]
+	if s == nil {
+		return End{}, false
+	}
+	end := s.Previous
+	if s.ID == id {
+		end = s.End()
+	}
+	end.Reason = lifecycle.Shorten(end.Reason, lifecycle.MaxMessageBytes)
+	return End{end, s.context}, true
+}
+
+// final is the last state of an alert that is no longer open. It has recovered only if its own
+// context says so; otherwise it is withdrawn.
+func (x *Index) final(last *Alert, now model.Time) *Alert {
+	end, told := x.endOf(last.record.ID)
+	if told = told && x.ends[last.record.ID].contextID == last.record.contextID; told && x.ends[last.record.ID].ID == last.record.ID {
+		a := x.derive(x.ends[last.record.ID], now)
+		a.ID = last.ID
+		return a
+	}
+	if later := cmp.Or(x.entries[last.Context], x.closed[last.Context]); !told && later != nil && later.contextID == last.record.contextID {
+		end.End, told = later.EndOfEarlier(last.record.ID)
+	}
+	final := *last
+	switch _, defined := x.Tree.Lookup(last.Definition); {
+	case !last.Active:
+	case told && !end.Withdrawn:
+		final.Active, final.Unknown, final.UnknownReason, final.ClearedAt, final.EndReason = false, false, "", end.At, end.Reason
+	case told:
+		final.EndReason = end.Reason
+	case !defined && len(last.Via) == 0:
+		final.EndReason = "its definition was removed"
+	case !defined:
+		final.EndReason = "its definition was removed, or is no longer exported to " + x.Name
+	default:
+		final.EndReason = ReasonUnseen
+	}
+	return &final
+}

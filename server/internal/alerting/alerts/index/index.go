@@ -1,0 +1,349 @@
+// Package index lists the open alerts of all tiers, as this node sees them. It only reads: it does
+// not raise, clear or change an alert, which package alerts does for those that this node owns.
+package index
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/fault"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/subjects"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Index is the open alerts of all tiers. It reads own and mounted alerts alike from the tree, so it
+// shows only what is committed, and adds what only this node knows: staleness, pending actions and
+// its own maintenance windows.
+type Index struct {
+	Config
+	wake chan struct{} // capacity 1
+
+	mu          sync.Mutex // guards the rest
+	seen        uint64
+	basis       basis
+	expiry      model.Time // when time alone changes an alert next
+	entries     map[model.Path]*stored
+	byID        map[string][]*stored // several if an alert is mounted more than once
+	covering    map[model.Path][]*stored
+	closed      map[model.Path]*stored // records that are not open
+	ends        map[string]*stored     // by the ID of an occurrence whose end the record tells
+	gaps        map[model.Path]gap
+	mounts      controller.Mounts // nil until a refresh needs them
+	queued      queuedActions
+	open        map[string]*Alert
+	sorted      []*Alert // nil after a change
+	subscribers map[*subscription]bool
+}
+
+// Config is what an index needs of a node.
+type Config struct {
+	controller.Env
+	Router *router.Router
+	// Windows returns this node's maintenance windows that are in effect: an equal value until they change.
+	Windows func() Windows
+}
+
+// Windows is a set of maintenance windows.
+type Windows interface {
+	// Covering returns the path of a window that covers the alert whose context is at, or the root.
+	Covering(d *access.Decider, at, subject model.Path, covers []model.Path) model.Path
+}
+
+// New makes an index.
+func New(cfg Config) *Index {
+	return &Index{
+		Config: cfg, wake: make(chan struct{}, 1),
+		entries: map[model.Path]*stored{}, byID: map[string][]*stored{}, covering: map[model.Path][]*stored{},
+		ends: map[string]*stored{}, closed: map[model.Path]*stored{}, open: map[string]*Alert{}, subscribers: map[*subscription]bool{},
+		gaps: map[model.Path]gap{}, queued: queuedActions{map[store.RequestID]*queuedAction{}, map[string][]*queuedAction{}},
+	}
+}
+
+// Wake tells the index that the maintenance windows have changed.
+func (x *Index) Wake() { controller.Signal(x.wake) }
+
+// basis is what all alerts are derived from, besides their own records.
+type basis struct {
+	overlays uint64
+	windows  Windows
+	decider  *access.Decider
+}
+
+// stored is the context of an alert.
+type stored struct {
+	lifecycle.Record // with paths translated to this node's tree
+	id               string
+	context          model.Path
+	contextID        model.ContextID
+	route            tree.Route
+	root             model.Path // where its owner's tree is
+	event            sighting
+}
+
+// sighting is the event of a mounted alert that only remembers one, with the window of this node that
+// covered the alert when the event was first seen. It needs no agreement between the two clocks.
+type sighting struct {
+	happened model.Time
+	window   model.Path
+}
+
+// Run keeps the index current until ctx ends.
+func (x *Index) Run(ctx context.Context) error {
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for {
+		changed, queue := x.Commits.Pulse.Next(), x.Router.QueueChanged()
+		x.mu.Lock()
+		x.refresh(ctx)
+		x.mu.Unlock()
+		select {
+		case <-changed:
+		case <-queue:
+		case <-x.wake:
+		case <-ticker.C:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// refresh catches up with the tree and the request queue. mu is held.
+func (x *Index) refresh(ctx context.Context) {
+	now := model.TimeOf(x.Now())
+	current := basis{x.Tree.OverlayGeneration(), x.Windows(), x.Router.Decider()}
+	x.noteGaps(now)
+	all := current != x.basis || x.expiry != 0 && now >= x.expiry
+	x.basis, x.mounts = current, nil
+	touched := map[string]bool{}
+	replace := func(path model.Path, next *stored) {
+		for _, s := range []*stored{x.entries[path], next} {
+			if s != nil {
+				all = all || len(s.Covers) > 0
+			}
+		}
+		x.reportUnseen(cmp.Or(x.entries[path], x.closed[path]), next, now)
+		x.forgetEnds(path)
+		if old := x.unlink(path); old != nil {
+			touched[old.id] = true
+			if next != nil && next.ID == old.ID {
+				next.event = old.event
+			}
+		}
+		if next != nil && next.Open() {
+			x.link(next)
+			touched[next.id] = true
+		}
+		x.noteEnds(path, next)
+	}
+	delta := x.Tree.ChangesSince(x.seen, math.MaxInt32, func(c *tree.Context) bool { return c.Schema.Kind == access.KindOpenAlert })
+	if x.seen+1 < delta.Horizon {
+		for _, path := range slices.AppendSeq(slices.Collect(maps.Keys(x.entries)), maps.Keys(x.closed)) {
+			if _, there := x.Tree.Lookup(path); !there {
+				replace(path, nil)
+			}
+		}
+	}
+	x.seen = delta.Through
+	for i := range delta.Tombstones {
+		t := &delta.Tombstones[i]
+		if s := cmp.Or(x.entries[t.Path], x.closed[t.Path]); s != nil && s.contextID == t.ID {
+			replace(t.Path, nil)
+		}
+	}
+	for i := range delta.Contexts {
+		replace(delta.Contexts[i].Path, x.load(&delta.Contexts[i]))
+	}
+	x.queued.update(ctx, x.Router, now, touched)
+	if all {
+		x.expiry = 0
+		for id := range x.byID {
+			touched[id] = true
+		}
+	}
+	for id := range touched {
+		x.update(id, now)
+	}
+}
+
+// load reads an alert's context. It returns nil for one that is unreadable or not for this tier.
+func (x *Index) load(c *tree.Context) *stored {
+	s := &stored{context: c.Path, contextID: c.ID, route: c.Route}
+	state := c.SettingNamed(lifecycle.SettingState).Text()
+	if json.Unmarshal([]byte(state), &s.Record) != nil || len(s.ID) > 2*lifecycle.IDLength || model.CheckName(s.ID) != nil || s.Local && !controller.Own(c) {
+		return nil
+	}
+	s.id, s.Severity = s.ID, min(max(s.Severity, model.SeverityDebug), model.SeverityCritical)
+	s.Message = lifecycle.Shorten(s.Message, lifecycle.MaxMessageBytes)
+	s.Description, s.Runbook = lifecycle.Shorten(s.Description, lifecycle.MaxMessageBytes), lifecycle.Shorten(s.Runbook, lifecycle.MaxMessageBytes)
+	s.Label, s.Unit, s.Limit = lifecycle.Shorten(s.Label, lifecycle.MaxValueBytes), lifecycle.Shorten(s.Unit, lifecycle.MaxValueBytes), lifecycle.Shorten(s.Limit, lifecycle.MaxValueBytes)
+	if controller.Own(c) || fault.Planted(fault.AlertKeepsOwnersPath) && x.Now().Sub(x.Started) < time.Second {
+		return s
+	}
+	// The settings tell the mount point. The running links do not: they start after the mirrors are loaded.
+	if x.mounts == nil {
+		x.mounts = controller.MountPoints(x.Tree)
+	}
+	point, mounted := x.mounts.At(c.Path)
+	if !mounted {
+		return nil // its mount was removed, and the mirror is about to go
+	}
+	s.translate(subjects.Confined(point, c.Path, len(c.Route)))
+	return s
+}
+
+// translate converts the owner's paths. The owner's root is found by comparing where the context is
+// here with where its owner has it. Whatever the record says, all paths end up below the mount
+// point: a provider cannot suppress the alerts of another site.
+func (s *stored) translate(point model.Path) {
+	original := lifecycle.ContextPath(s.Definition, s.Path, s.Key)
+	definition := s.context
+	for range original.Depth() - s.Definition.Depth() {
+		definition = definition.Parent()
+	}
+	root := point
+	if prefix, whole := strings.CutSuffix(s.context.String(), original.String()); whole {
+		if path, err := model.ParsePath(prefix); err == nil && point.Contains(path) {
+			root = path
+		}
+	}
+	s.root = root
+	below := func(path model.Path) model.Path {
+		if joined, err := root.Join(path); err == nil {
+			return joined
+		}
+		return s.context
+	}
+	if s.Path, s.Definition = below(s.Path), definition; !point.Contains(definition) {
+		s.Definition = point
+	}
+	for _, path := range []*model.Path{&s.Behind, &s.Maintenance} {
+		if !path.IsRoot() {
+			*path = below(*path)
+		}
+	}
+	for _, paths := range [][]model.Path{s.Covers, s.Named} {
+		for i := range paths {
+			paths[i] = below(paths[i])
+		}
+	}
+}
+
+func (x *Index) link(s *stored) {
+	// IDs are random, so only a faulty or hostile node repeats one. Neither alert may hide the other.
+	if others := x.byID[s.id]; len(others) > 0 && others[0].contextID != s.contextID {
+		s.id += "-" + lifecycle.Digest(s.context.String())
+	}
+	x.entries[s.context], x.byID[s.id] = s, append(x.byID[s.id], s)
+	for i := 0; i < len(s.Covers) && s.Active; i++ {
+		x.covering[s.Covers[i]] = append(x.covering[s.Covers[i]], s)
+	}
+}
+
+func (x *Index) unlink(path model.Path) *stored {
+	s := x.entries[path]
+	if s == nil {
+		return nil
+	}
+	delete(x.entries, path)
+	drop(x.byID, s.id, s)
+	for _, covered := range s.Covers {
+		drop(x.covering, covered, s)
+	}
+	return s
+}
+
+func drop[K, V comparable](lists map[K][]V, key K, v V) {
+	if lists[key] = slices.DeleteFunc(lists[key], func(other V) bool { return other == v }); len(lists[key]) == 0 {
+		delete(lists, key)
+	}
+}
+
+// update derives an alert anew and tells the subscribers.
+func (x *Index) update(id string, now model.Time) {
+	before := x.open[id]
+	var after *Alert
+	for _, s := range x.byID[id] { // prefer a route that is up, then a short one
+		if a := x.derive(s, now); after == nil || after.Unknown && !a.Unknown || after.Unknown == a.Unknown && len(a.Via) < len(after.Via) {
+			after = a
+		}
+	}
+	closed := after == nil
+	switch {
+	case closed && before == nil, !closed && before != nil && same(before, after):
+		return
+	case !closed:
+		x.open[id] = after
+	default:
+		after = x.final(before, now)
+		delete(x.open, id)
+	}
+	x.sorted = nil
+	unseen := before == nil && !after.Active && x.inGap(after.Context, after.Since)
+	for s := range x.subscribers {
+		s.add(id, Change{Before: before, After: after, Closed: closed, Unseen: unseen})
+	}
+}
+
+// same reports whether two states of an occurrence look the same.
+func same(a, b *Alert) bool {
+	return a.record == b.record && a.UnknownReason == b.UnknownReason && a.Suppressed == b.Suppressed && a.Cause == b.Cause &&
+		a.cause == b.cause && slices.Equal(a.Pending, b.Pending)
+}
+
+// Compare orders by severity, then the newest first.
+func Compare(a, b *Alert) int {
+	return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(b.Since, a.Since), strings.Compare(a.ID, b.ID))
+}
+
+// List returns all open alerts in order. The slice is shared.
+func (x *Index) List(ctx context.Context) []*Alert {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.refresh(ctx)
+	if x.sorted == nil {
+		x.sorted = make([]*Alert, 0, len(x.open))
+		for _, a := range x.open {
+			x.sorted = append(x.sorted, a)
+		}
+		slices.SortFunc(x.sorted, Compare)
+	}
+	return x.sorted
+}
+
+// Lookup returns the open alert with exactly this ID.
+func (x *Index) Lookup(ctx context.Context, id string) (*Alert, bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.refresh(ctx)
+	a, found := x.open[id]
+	return a, found
+}
+
+// Latest returns the current state of an alert, which may have just been closed.
+func (x *Index) Latest(ctx context.Context, a *Alert) *Alert {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.refresh(ctx)
+	if open := x.open[a.ID]; open != nil {
+		return open
+	}
+	if c, there := x.Tree.Lookup(a.Context); there {
+		if s := x.load(&c); s != nil && s.ID == a.ID {
+			return x.derive(s, model.TimeOf(x.Now()))
+		}
+	}
+	return a
+}

@@ -1,0 +1,70 @@
+package index
+
+import (
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/subjects"
+	"banyan/tree"
+)
+
+// Visible reports whether somebody may see an alert, whose context may be gone.
+func Visible(d *access.Decider, who access.Principal, a *Alert) bool {
+	return d.Decide(access.Question{Principal: who, Entity: a.Entity(), Need: model.RightView}).Allowed
+}
+
+// Entity describes the alert for the authorizer.
+func (a *Alert) Entity() access.Entity {
+	subject := &access.Subject{Kind: access.KindOpenAlert, Root: a.Root, Path: a.Path, Named: a.Named, Patterns: a.unwatched}
+	if a.isLinkDown() {
+		subject.Sites = a.Covers
+	}
+	return access.Entity{Path: a.Context, Kind: access.KindOpenAlert, Subject: subject}
+}
+
+// SuppressedFor reports whether an alert counts as suppressed for a user. A root cause suppresses it
+// only if the user sees that cause, and it is at least as severe.
+func (a *Alert) SuppressedFor(d *access.Decider, who access.Principal) bool {
+	c := a.cause
+	if c == nil {
+		return a.Suppressed != ""
+	}
+	return c.Severity >= a.Severity && Visible(d, who, &Alert{Path: c.Path, Definition: c.Definition, Context: c.context, Covers: c.Covers, Root: c.root})
+}
+
+// AffectedFor returns how many devices are behind a root cause, without those that are hidden from a user.
+func (a *Alert) AffectedFor(t *tree.Tree, d *access.Decider, who access.Principal) int {
+	if a.Affected == 0 {
+		return 0
+	}
+	return subjects.SightOf(t, d, who).Affected(a.Definition, a.Entity().Subject, a.Affected)
+}
+
+var linkDownPath = model.MustPath(subjects.LinkDown)
+
+// Quote returns what decides who may see a copy of the alert.
+func (a *Alert) Quote() subjects.Quote {
+	q := subjects.Quote{Path: a.Context, Kind: access.KindOpenAlert, Subject: a.Path, Named: a.Named}
+	if a.isLinkDown() {
+		q.Sites = a.Covers
+	}
+	return q
+}
+
+// isLinkDown reports whether the alert is of the built-in definition link-down.
+func (a *Alert) isLinkDown() bool {
+	if len(a.Covers) == 0 {
+		return false
+	}
+	definition, err := a.Root.Join(linkDownPath)
+	return err == nil && definition == a.Definition
+}
+
+// CutsOff reports whether the alert says that a site is unreachable which is at, above or below a path.
+func (a *Alert) CutsOff(path model.Path) bool {
+	isProbeDown := slices.Contains(a.Covers, isolation.PointOf(a.Path)) && a.Path.Parent().Base() == isolation.FolderProbes
+	overlaps := func(point model.Path) bool { return point.Contains(path) || path.Contains(point) }
+	return (a.isLinkDown() || isProbeDown) && slices.ContainsFunc(a.Covers, overlaps)
+}

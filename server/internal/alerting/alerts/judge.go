@@ -1,0 +1,235 @@
+package alerts
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"banyan/condition"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/template"
+	"banyan/server/internal/core/controller"
+)
+
+// settleTime is how long after a start the node's own variables may still have initial values.
+const settleTime = 15 * time.Second
+
+// judge evaluates the conditions and applies the verdict.
+func (e *engine) judge(in *instance) {
+	verdict, reason := e.verdict(in)
+	if verdict == inapplicable {
+		if verdict, in.critical, in.recheck = lifecycle.Clear, (lifecycle.Timer{}), false; in.Active() {
+			in.Retire(e.step(in, nil), reason)
+		}
+	} else {
+		e.grade(in, verdict, condition.NumberOf(in.value))
+	}
+	defer e.followEvent(in)
+	r, active := in.Record, in.Active()
+	if verdict == in.Verdict() && verdict != lifecycle.Unknown && (!active || r.Basis == in.basis() && (verdict != lifecycle.Raise || r.Missing == in.missing)) {
+		return
+	}
+	switch {
+	case active && verdict != lifecycle.Raise && verdict != lifecycle.Unknown && in.switchedOff():
+		in.Retire(e.step(in, nil), in.path.Base()+" was disabled")
+	case active && verdict == lifecycle.Raise && r.Missing && !in.missing:
+		r.Severity = e.severity(in)
+		e.describeVariable(in, r) // the data is back, and is itself a problem
+		r.Limit, r.Thresholds = in.limit(), in.thresholds()
+		in.Worsen(e.step(in, nil), r.Message)
+	}
+	e.observe(in, verdict, reason)
+	// An alert that is about to clear stays behind its root cause, or it would be announced first.
+	if in.Active() && verdict != lifecycle.Clear {
+		e.setBehind(in, e.behind(in, verdict))
+	}
+	e.schedule(in)
+}
+
+// observe applies a verdict on a variable or a series. An alert that ends because its conditions
+// were changed is withdrawn: the problem itself may be as it was.
+func (e *engine) observe(in *instance, verdict lifecycle.Verdict, reason string) {
+	if r := in.Record; in.Active() && verdict != lifecycle.Unknown && r.Basis != in.basis() {
+		if verdict == lifecycle.Clear && r.Basis != "" {
+			what := "its definition was changed"
+			if in.check != nil {
+				what = "its thresholds were changed"
+			}
+			in.Retire(e.step(in, nil), what)
+		} else {
+			r.Basis, r.Limit, r.Thresholds = in.basis(), in.limit(), in.thresholds()
+			e.touch(in)
+		}
+	}
+	if verdict != lifecycle.Unknown {
+		in.restored, in.lost = false, 0
+	}
+	in.Observe(e.step(in, nil), verdict, reason)
+}
+
+// hasState reports whether the variable is the state of a device or of a part of the node.
+func (in *instance) hasState() bool {
+	return in.variable == devices.VariableState && (in.device || slices.Contains(statefulKinds, in.kind))
+}
+
+// switchedOff reports whether the variable is a state which says that its context was disabled. A report
+// is idle once its schedule is removed.
+func (in *instance) switchedOff() bool {
+	state := in.value.Text()
+	if in.variable == devices.VariableState && slices.Contains(builtin.ReportKinds, in.kind) {
+		return state == devices.StateDisabled || state == "idle"
+	}
+	return in.hasState() && state == devices.StateDisabled
+}
+
+var statefulKinds = slices.Concat([]string{"link", "route"}, builtin.ChannelKinds)
+
+// noEvidence says why a good sample does not show that things are in order, or is empty.
+func (e *engine) noEvidence(in *instance) string {
+	state := in.value.Text()
+	switch {
+	case in.isEstimate():
+		in.recheck = in.Active()
+		return "its variable is " + in.quality.String()
+	case in.value.IsNone() && !in.def.expectsNull:
+		return "its variable has no value"
+	case in.hasState() && (state == devices.StateStarting || state == "idle"):
+		return "nothing is known of " + in.path.Base() + " since it was started"
+	case in.hasState() && state == devices.StateOK && in.kind == "push":
+		if messages := e.latest(in.path, "messages"); messages.Quality.Level != model.Good || messages.Value.Int64() == 0 {
+			in.recheck = in.Active()
+			return "nothing was pushed since the device was started"
+		}
+	case in.Active() && in.Record.Since < e.started && e.within(e.started, settleTime) &&
+		(in.path == controller.SystemPath || in.kind == KindDefinition || in.kind == "model" || in.kind == "link" && !in.hasState()):
+		in.recheck = true
+		return "the node has just started"
+	}
+	return ""
+}
+
+// isEstimate reports whether the variable is a model's result from current but incomplete data. Like
+// such a result of a query, it can raise an alert but not clear one.
+func (in *instance) isEstimate() bool {
+	return in.kind == "model" && in.check == nil && !in.missing && in.quality == model.Quality{Level: model.Uncertain}
+}
+
+// unusable says why the latest sample cannot be judged, or is empty.
+func (e *engine) unusable(in *instance) string {
+	switch {
+	case in.cut:
+		return "its variable is behind a link that is down"
+	case in.suspended():
+		in.recheck = in.Active() // which ancestor is down can change
+		return "a parent device is down"
+	case in.missing && in.Active() && !in.Record.Missing:
+		in.recheck = true
+		return "no data has arrived for " + in.def.missingFor.String()
+	case in.missing:
+	case in.quality.Level != model.Good && !in.isEstimate():
+		in.recheck = in.Active()
+		return "its variable is " + in.quality.String()
+	case in.typ == model.TypeFloat64 && math.IsNaN(in.value.Float64()):
+		return "its value is not a number"
+	}
+	return ""
+}
+
+func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
+	d := in.def
+	in.recheck = false
+	if d.failing == in {
+		d.failing = nil
+	}
+	if in.check != nil {
+		return e.checkVerdict(in)
+	}
+	current := !in.cut && in.quality.Level == model.Good
+	if d.onSuspended && current && in.suspended() {
+		if raise, err := e.holds(in, d.when); err == nil && raise {
+			return lifecycle.Raise, ""
+		}
+	}
+	if reason := e.unusable(in); reason != "" {
+		return lifecycle.Unknown, reason
+	} else if in.missing {
+		return lifecycle.Raise, ""
+	}
+	raise, err := e.holds(in, d.when)
+	clears := !raise
+	if err == nil && !raise && d.clear != nil {
+		clears, err = e.holds(in, d.clear)
+	}
+	switch {
+	case err != nil && in.value.IsNone():
+		return lifecycle.Unknown, "its variable has no value"
+	case err != nil:
+		if !in.lacking && in.path != d.path {
+			d.fail(in, "its condition", err)
+		}
+		return lifecycle.Unknown, "its condition cannot be evaluated"
+	case raise && d.rootCause && in.device && !in.Active() && e.parentInDoubt(in):
+		in.recheck = true
+		return lifecycle.Hold, ""
+	case raise:
+		return lifecycle.Raise, ""
+	}
+	if reason := e.noEvidence(in); reason != "" {
+		return lifecycle.Unknown, reason
+	}
+	if clears || in.Active() && in.Record.Missing { // hysteresis is for values, not for their absence
+		return lifecycle.Clear, ""
+	}
+	return lifecycle.Hold, ""
+}
+
+// suspended reports whether the variable belongs to a device that is not polled because its parent
+// is down.
+func (in *instance) suspended() bool {
+	return in.quality.Reason == model.ReasonParent || in.device && in.variable == devices.VariableState && in.value.Text() == devices.StateSuspended
+}
+
+// paused is suspended, for variables such as polls that keep a good quality meanwhile.
+func (e *engine) paused(in *instance) bool {
+	return in.suspended() || in.device && e.latest(in.path, devices.VariableState).Value.Text() == devices.StateSuspended
+}
+
+func (e *engine) holds(in *instance, c *condition.OnValue) (bool, error) {
+	if holds, decided := c.Quick(in.value); decided {
+		return holds, nil
+	}
+	return c.Holds(e.inputOf(in, c.Vars, c.Settings))
+}
+
+func (e *engine) inputOf(in *instance, vars, settings []string) *condition.Input {
+	in.lacking = false
+	return &condition.Input{
+		Value: template.Opaque(in.value), Previous: template.Opaque(in.previous), Path: in.path, Kind: in.kind, Device: in.device, Now: e.now,
+		Vars: e.neighbours(in, model.EntryVariable, vars), Settings: e.neighbours(in, model.EntrySetting, settings),
+	}
+}
+
+// neighbours reads other variables or settings of the watched context. Those that are not good, or
+// that the author may not see, are left out. For a check, what the device does not have is null.
+func (e *engine) neighbours(in *instance, sort model.EntrySort, names []string) values {
+	if len(names) == 0 {
+		return nil
+	}
+	found := values{}
+	for _, name := range names {
+		r, there := e.Tree.Read(model.Address{Path: in.path, Name: name})
+		switch {
+		case in.check != nil && (!there || r.Sample.Quality.Reason == model.ReasonUnsupported):
+			found[name] = model.Value{}
+		case !there || r.Setting != (sort == model.EntrySetting) || !in.def.author.sees(e.decider, in.path, in.kind, sort, name):
+		case r.Sample.Quality.Level != model.Good:
+			in.lacking = true
+		default:
+			found[name] = template.Opaque(r.Sample.Value)
+		}
+	}
+	return found
+}

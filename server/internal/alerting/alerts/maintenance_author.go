@@ -1,0 +1,116 @@
+package alerts
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+	"banyan/tree"
+)
+
+// windowProblem says why a window that is not over cannot silence alerts, or is empty.
+func (e *engine) windowProblem(c *tree.Context) string {
+	until := c.SettingNamed("until").Time()
+	if !c.SettingNamed(settingEnabled).Bool() || until != 0 && until <= model.TimeOf(e.Now()) {
+		return ""
+	}
+	w, err := parseWindow(c.Path, c.SettingNamed)
+	if err != nil {
+		return "its settings cannot be read"
+	}
+
+	e.lock()
+	e.sync()
+	present, decider, definitions := e.authorPresent(w), e.decider, slices.Collect(maps.Keys(e.definitions))
+	e.mu.Unlock()
+	if !present {
+		return runas.Gone
+	}
+
+	for _, pattern := range w.patterns {
+		if !(probe{w.author, decider, definitions}).silencesAny(e.Tree, pattern) {
+			return "its author may not operate the alerts of " + pattern.String()
+		}
+	}
+	return ""
+}
+
+// probe finds out whether an author could shelve alerts, which need not exist.
+type probe struct {
+	author      *author
+	decider     *access.Decider
+	definitions []model.Path // of this node
+}
+
+// silencesAny reports whether that holds for some alert at or below a pattern. An author who has lost
+// a part keeps the rest, which is no problem.
+func (p probe) silencesAny(t *tree.Tree, pattern model.Pattern) bool {
+	if p.silencesOwn(pattern.Prefix()) {
+		return true
+	}
+
+	type subject struct {
+		path                model.Path
+		mounted, definition bool
+	}
+	var covered []subject
+	w := window{patterns: []model.Pattern{pattern}}
+	descend := func(at model.Path) bool { return w.selects(at) || pattern.MayMatchBelow(at) }
+	t.Walk(pattern.Prefix(), descend, func(c *tree.Context) bool {
+		isDefinition := c.Schema.Kind == KindDefinition
+		if pattern.Matches(c.Path) || (isDefinition || isDevice(c.Schema)) && w.selects(c.Path) {
+			covered = append(covered, subject{c.Path, !controller.Own(c), isDefinition})
+		}
+		return true
+	})
+
+	return len(covered) == 0 || slices.ContainsFunc(covered, func(s subject) bool {
+		switch {
+		case s.definition:
+			return p.silences(s.path, controller.DevicesPath, s.path)
+		case s.mounted && p.silencesMounted(s.path):
+			return true
+		}
+		return p.silencesOwn(s.path)
+	})
+}
+
+// silencesOwn tries the alerts that this node could raise about a subject.
+func (p probe) silencesOwn(subject model.Path) bool {
+	return slices.ContainsFunc(p.definitions, func(definition model.Path) bool { return p.silences(definition, subject, subject) })
+}
+
+// silencesMounted tries an alert of the subject's owner, whose tree may begin at any ancestor.
+func (p probe) silencesMounted(subject model.Path) bool {
+	for root := subject; !root.IsRoot(); root = root.Parent() {
+		definition, err := root.Join(deviceDownPath)
+		if atOwner, _ := root.Below(subject); err == nil && p.silences(definition, atOwner, subject) {
+			return true
+		}
+	}
+	return false
+}
+
+var deviceDownPath = model.MustPath("/alerts/device-down")
+
+func (p probe) silences(definition, atOwner, subject model.Path) bool {
+	return p.author.may(p.decider, alertAt(lifecycle.ContextPath(definition, atOwner, ""), subject, nil), model.RightOperate)
+}
+
+// checkWindows names the windows that have a problem, for `banyan doctor`.
+func (s *Service) checkWindows(_ context.Context, by access.Principal) (found []doctor.Finding) {
+	s.windowAuthors.Each(func(c *tree.Context, problem string) {
+		if problem != "" && controller.Sees(s.Router.Decider(), by, c) {
+			found = append(found, doctor.Found("authors", doctor.Warning, "save it again to become its author, or remove it", "%s does not work: %s", c.Path, problem))
+		}
+	})
+	slices.SortFunc(found, func(a, b doctor.Finding) int { return strings.Compare(a.Detail, b.Detail) })
+	return found
+}

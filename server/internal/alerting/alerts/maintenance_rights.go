@@ -1,0 +1,58 @@
+package alerts
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// fitRights refuses a window that covers more than its author may put into maintenance. To someone
+// who sees only some devices of a node, those are the whole site, so their new window is narrowed
+// to them.
+func (w *window) fitRights(p *controller.Proposal) error {
+	by := &author{Principal: p.By}
+	mayCover := func(patterns ...model.Pattern) bool {
+		subject := &access.Subject{Kind: KindMaintenance, Patterns: patterns}
+		return by.may(p.Rights, access.Entity{Path: p.Path, Kind: KindMaintenance, Subject: subject}, model.RightConfigure)
+	}
+	place := access.Entity{Path: p.Path, Kind: controller.KindFolder} // a right on the path itself allows any window
+	if mayCover(w.patterns...) || by.may(p.Rights, place, model.RightConfigure) {
+		return nil
+	}
+
+	parts := w.visibleParts(p, func(path model.Path) bool { return mayCover(model.MustPattern(path.String())) })
+	given := slices.IndexFunc(p.Settings, func(s model.Argument) bool { return s.Name == "paths" })
+	if len(parts) == 0 || len(w.patterns) > 1 || given < 0 {
+		return &model.Error{
+			Kind: model.KindDenied, Name: "paths", Detail: "the window covers more than you may put into maintenance",
+			Remedy: "name only devices and sites that you may operate",
+		}
+	}
+	p.Settings[given].Value = model.String(strings.Join(parts, ", "))
+	return nil
+}
+
+// visibleParts returns the largest allowed subtrees with the window's devices that its author sees.
+// It returns none if one of those devices is mounted or not allowed.
+func (w *window) visibleParts(p *controller.Proposal, allowed func(model.Path) bool) (parts []string) {
+	p.Tree.Walk(model.Root, func(at model.Path) bool { return p.Rights.MayMatchBelow(p.By, at) }, func(c *tree.Context) bool {
+		if !isDevice(c.Schema) || !w.selects(c.Path) || !controller.Sees(p.Rights, p.By, c) {
+			return true
+		}
+		if !controller.Own(c) || !allowed(c.Path) {
+			parts = nil
+			return false
+		}
+		top := c.Path
+		for !top.IsRoot() && w.selects(top.Parent()) && allowed(top.Parent()) {
+			top = top.Parent()
+		}
+		parts = append(parts, top.String())
+		return true
+	})
+	return slices.Compact(slices.Sorted(slices.Values(parts)))
+}

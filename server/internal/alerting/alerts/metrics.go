@@ -1,0 +1,17 @@
+package alerts
+
+import "banyan/server/internal/alerting/alerts/metrics"
+
+func (s *Service) figures() metrics.Figures {
+	f, e := metrics.Figures{Open: map[metrics.Class]int{}}, s.engine
+	for _, a := range s.Open() {
+		f.Open[metrics.Class{Severity: a.Severity, Active: a.Active, Unknown: a.Unknown}]++
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	f.Transitions, f.Watched = e.serial, e.watched
+	for _, d := range e.definitions {
+		f.Failing += min(len(d.problem()), 1)
+	}
+	return f
+}

@@ -1,0 +1,106 @@
+package alerts
+
+import (
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+)
+
+// A momentary alert only remembers an event, such as a reboot, and ends by itself. If that event
+// happened in a maintenance window, the alert stays in maintenance when the window ends, until the
+// event happens again.
+
+// uptimeJitter is how far the start that an uptime gives may move from poll to poll.
+const uptimeJitter = model.Time(30 * time.Second)
+
+// isMomentary reports whether a definition's alerts on events stand for no lasting state.
+func (s *spec) isMomentary() bool { return s.policy.ClearAfter > 0 && s.clearEvent == nil }
+
+// followEvent updates when the event of a momentary alert on a variable last happened.
+func (e *engine) followEvent(in *instance) {
+	if !in.Active() || in.Verdict() == lifecycle.Unknown || in.Verdict() == lifecycle.Clear {
+		return
+	}
+	e.setHappened(in, e.timeOfEvent(in))
+}
+
+// timeOfEvent returns that time, or 0 if the alert stands for a state that may last.
+func (e *engine) timeOfEvent(in *instance) model.Time {
+	c, known := in.check, in.Record.Happened
+	holds := in.Verdict() == lifecycle.Raise
+	comparesSamples := in.def.everySample || c != nil && c.Previous
+
+	switch {
+	case in.missing:
+		return 0
+	// The measure is the age of the event.
+	case c != nil && c.Age && c.Below && c.Unit == "min" && c.reading.Measure >= 0:
+		if at := in.heard - model.Time(c.reading.Measure*float64(time.Minute)); known == 0 || at > known+uptimeJitter {
+			return at
+		}
+		return known
+	// The value counts recent events. Without new ones, it would have fallen by the end of its period.
+	case c != nil && c.Window > 0:
+		rose := c.reading.Measure > c.lastCount
+		if c.lastCount = c.reading.Measure; known == 0 || rose || !e.within(known, c.Window+c.Window/4) {
+			return in.heard
+		}
+		return known
+	case in.policy().ClearAfter == 0:
+		return 0
+	// Each sample for which the condition holds is a change.
+	case holds && comparesSamples:
+		return in.heard
+	case holds:
+		return 0
+	// The condition has just stopped holding, and clear_after begins.
+	case known == 0:
+		return in.Timer.Since
+	}
+	return known
+}
+
+// setHappened notes the time of an active alert's latest event, and the window that covered it then.
+func (e *engine) setHappened(in *instance, at model.Time) {
+	r := in.Record
+	if at == r.Happened {
+		return
+	}
+
+	r.Happened = at
+	e.touchLater(in)
+	window := model.Root
+	if at != 0 {
+		window = e.windowsAt(at).Covering(e.decider, in.context(), in.path, r.Related())
+	}
+	e.setExpectedIn(in, window)
+}
+
+func (e *engine) setExpectedIn(in *instance, window model.Path) {
+	if window != in.Record.ExpectedIn {
+		in.Record.ExpectedIn = window
+		e.touch(in)
+		e.applyWindows(in)
+	}
+}
+
+// windowsAt returns the windows that were in effect at a time.
+func (e *engine) windowsAt(at model.Time) *windowSet {
+	if e.windowsApplied && at == e.now {
+		return e.openWindows.Load()
+	}
+	return e.findWindows(at)
+}
+
+func (e *engine) findWindows(at model.Time) *windowSet {
+	var open windowSet
+	for _, w := range e.windows {
+		if w.Open(at) && e.authorPresent(w) {
+			open = append(open, w)
+		}
+	}
+	slices.SortFunc(open, func(a, b *window) int { return a.path.Compare(b.path) })
+	return &open
+}

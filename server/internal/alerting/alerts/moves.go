@@ -1,0 +1,156 @@
+package alerts
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/tree"
+)
+
+// moveWithin is how long an alert waits for the other half of a move. A mounted context and the
+// definitions that name it do not change in the same instant.
+const moveWithin = 10 * time.Second
+
+// followMoves lets alerts follow their subjects, if a change of the tree has moved any. Subjects are
+// found by ID, so it makes no difference on which node the move was made, or whether this one was running.
+func (e *engine) followMoves(delta *tree.Delta, always bool) {
+	if always || slices.ContainsFunc(delta.Tombstones, func(t tree.Tombstone) bool { return len(e.Tree.ByID(t.ID)) > 0 }) {
+		e.followSubjects()
+	}
+	if slices.ContainsFunc(delta.Contexts, func(c tree.Context) bool { return c.Schema.Kind == controller.KindMount && controller.Own(&c) }) {
+		e.followMounts()
+	}
+}
+
+func (e *engine) followSubjects() {
+	for _, in := range slices.Collect(maps.Values(e.records)) {
+		if in.Record == nil || in.Record.Subject.IsZero() {
+			continue
+		}
+		if paths := e.Tree.ByID(in.Record.Subject); len(paths) == 1 && paths[0] != in.path {
+			e.relocate(in, paths[0])
+		}
+	}
+}
+
+// relocate gives an instance its subject's new path, and the key that its inputs will have there.
+// It leaves one that its definition does not watch there, which then ends as it would after a removal.
+func (e *engine) relocate(in *instance, to model.Path) {
+	d, r, move := in.def, in.Record, &references.Move{From: in.path, To: to}
+	key, identity := move.Rewrite(in.key), move.Rewrite(in.identity)
+	if identity != in.identity {
+		key = lifecycle.Digest(identity)
+	}
+
+	watched := in.variable == "" || in.ofCheck() || d.watchesVariable(to, in.variable)
+	other := d.instances[key]
+	taken := other != nil && other.Record.Open()
+	if !watched || key == in.key || taken {
+		e.hideWith(in, to) // it stays at the old path, but must be hidden with its subject
+		return
+	}
+	if other != nil {
+		e.unbind(other)
+	}
+
+	e.unbind(in)
+	delete(d.instances, in.key)
+	delete(e.records, in.context())
+	in.path, in.key, in.identity, in.labels = to, key, identity, relabel(in.labels, move)
+	r.Path, r.Key, r.Identity = to, key, identity
+	r.Named = moveNamed(r.Named, move)
+	r.Labels, r.Series = relabel(r.Labels, move), relabel(r.Series, move)
+	d.instances[key], e.records[in.context()] = in, in
+	in.moving = e.now
+	d.moves++
+
+	if c, there := e.Tree.Lookup(to); there && len(r.Covers) > 0 {
+		r.Covers, _ = e.dependents(&c)
+	}
+	r.Label = cmp.Or(e.labelOf(to), r.Label)
+	if in.variable != "" {
+		e.unbound = append(e.unbound, in)
+	}
+	e.touch(in)
+}
+
+// hideWith hides an alert from those who may not see a further context.
+func (e *engine) hideWith(in *instance, path model.Path) {
+	if r := in.Record; !slices.Contains(r.Named, path) {
+		r.Named = append(slices.Clip(r.Named), path)
+		e.touch(in)
+	}
+}
+
+// moveNamed returns what else an alert names, after its subject has moved.
+func moveNamed(named []model.Path, move *references.Move) (moved []model.Path) {
+	for _, path := range named {
+		if to, inside := move.NewPath(path); inside {
+			path = to
+		}
+		if path != move.To {
+			moved = append(moved, path)
+		}
+	}
+	return moved
+}
+
+// isMoving reports whether an alert that has lost its input should wait, because its subject is being moved.
+func (e *engine) isMoving(in *instance) bool {
+	if !in.Record.Open() || !in.def.running() {
+		return false
+	}
+
+	switch displaced := e.isDisplaced(in); {
+	case time.Duration(e.now-in.moving).Abs() < moveWithin:
+		return true
+	case !displaced:
+		in.moving = 0
+	case in.moving == 0:
+		in.moving = e.now
+		return true
+	}
+	return false
+}
+
+// isDisplaced reports whether a mounted subject is at another path than its alert, or its mount is.
+func (e *engine) isDisplaced(in *instance) bool {
+	paths := e.Tree.ByID(in.Record.Subject)
+	if len(paths) != 1 {
+		return false
+	}
+	if c, _ := e.Tree.Lookup(paths[0]); controller.Own(&c) {
+		return false
+	}
+
+	_, mounted := controller.MountPoints(e.Tree).At(paths[0])
+	return paths[0] != in.path || !mounted
+}
+
+func relabel(labels map[string]string, move *references.Move) map[string]string {
+	labels = maps.Clone(labels)
+	if path, has := labels["path"]; has {
+		labels["path"] = move.Rewrite(path)
+	}
+	return labels
+}
+
+// followMounts updates what the alert of a link that is down is the root cause for.
+func (e *engine) followMounts() {
+	for _, in := range e.records {
+		if !in.Active() || !in.def.rootCause || in.path.Parent() != controller.LinksPath {
+			continue
+		}
+		if points, _ := dependents.MountedOver(e.Tree, in.path.Base()); !slices.Equal(points, in.Record.Covers) {
+			in.Record.Covers = points
+			e.touch(in)
+		}
+	}
+}

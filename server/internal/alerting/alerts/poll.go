@@ -1,0 +1,301 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/alerting/alerts/template"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+)
+
+// maxPolls is how many definitions run their queries at a time, and again those of tenants.
+const maxPolls = 2
+
+// retrySoon is how soon a query runs again while a series of its result is deferred.
+const retrySoon = model.Time(10 * time.Second)
+
+// poll is the state of a definition on a query, until its settings change.
+type poll struct {
+	series.Observer
+	latest  series.Evaluation
+	spec    *spec
+	due     model.Time
+	running bool
+	waiting map[string]model.Time // since when each series waits for the alert of its root cause
+}
+
+func (c *Config) rangeOf(who access.Principal, text string) series.Range {
+	return func(ctx context.Context, start, end time.Time, step time.Duration) (*apiv1.QueryResponse, error) {
+		return c.Query.Range(ctx, who, text, start, end, step)
+	}
+}
+
+// runQueries starts the queries that are due, until ctx ends.
+func (e *engine) runQueries(ctx context.Context) error {
+	var wait sync.WaitGroup
+	defer wait.Wait()
+	places := map[bool]chan struct{}{false: make(chan struct{}, maxPolls), true: make(chan struct{}, maxPolls)}
+	for ; ctx.Err() == nil; backoff.Sleep(ctx, sweepEvery/2) {
+		e.lock()
+		for _, d := range e.definitions {
+			if d.rule == nil || d.author == nil || !d.running() || d.poll != nil && d.poll.running {
+				continue
+			}
+			if d.poll == nil || d.poll.spec != d.spec {
+				who := d.author.Principal
+				d.poll = &poll{spec: d.spec, Observer: series.Observer{Evaluator: series.NewEvaluator(d.rule, e.rangeOf(who, d.rule.Query)), Query: e.Query, Records: e.Records, Who: who}}
+			}
+			if p := d.poll; e.now >= p.due || time.Duration(p.due-e.now) > d.rule.Every { // or the clock was set back
+				p.running, p.due = true, e.now+model.Time(d.rule.Every)
+				path, now, clock := d.path, e.now.Std(), p.Clock(e.Now)
+				if d.rule.Alerting != nil {
+					p.due = model.TimeOf(series.Tick(now, d.rule.Every).Add(d.rule.Every))
+				}
+				wait.Go(func() {
+					p.Await(ctx, now)
+					_, tenant := isolation.Above(e.Tree, path)
+					places[tenant] <- struct{}{}
+					defer func() { <-places[tenant] }()
+					e.runQuery(e.Query.ForAlert(ctx, path), d, p, clock)
+				})
+			}
+		}
+		e.mu.Unlock()
+	}
+	return nil
+}
+
+func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock func() time.Time) {
+	followed := map[string]bool{}
+	e.lock()
+	moves := d.moves
+	for key, in := range d.instances {
+		if in.followed() {
+			followed[key] = true
+		}
+	}
+	e.mu.Unlock()
+	began := time.Now()
+	o, err := p.Observe(ctx, clock, followed)
+	e.lock()
+	defer e.mu.Unlock()
+	if p.running = false; ctx.Err() != nil || d.spec != p.spec || !d.running() {
+		return
+	}
+	if e.sync(); d.moves != moves { // the result may have the old paths
+		p.due = e.now
+		return
+	}
+	d.selected, d.failure, p.latest = o.Selected, "", series.Evaluation{Time: p.Time, Took: time.Since(began)}
+	if d.policy.Sampled {
+		e.observed = model.TimeOf(p.Time)
+		defer func() { e.observed = 0 }()
+	}
+	if err != nil {
+		o.Samples, d.failure = nil, lifecycle.Shorten(series.WithoutLabels(err), lifecycle.MaxValueBytes)
+	}
+	judged := map[*instance]*series.Sample{}
+	deferred := e.deferPremature(d, p, &o)
+	e.deferUntilCause(d, p, &o)
+	for i := range o.Samples {
+		s := &o.Samples[i]
+		subject := o.Subject(s.Labels, func(path model.Path) bool { _, is := e.deviceOf(path); return is })
+		if tenant, inside := isolation.Above(e.Tree, d.path); inside && !tenant.Path.Contains(subject) {
+			subject = d.path // a query can forge the label, and notifications carry the subject's tags
+		}
+		if in := d.group(s.Name, cmp.Or(subject, d.path), s.Verdict == lifecycle.Raise); in != nil {
+			if judged[in] = s; o.Good != nil && s.Verdict == lifecycle.Raise && !in.followed() {
+				in.inputs, in.ended, in.began = o.Good.Agreeing(s.Labels), o.Ended, model.TimeOf(p.Time)
+			}
+			outage, _ := e.outageOf(s)
+			e.followSources(in, &o, s)
+			in.describe, in.labels, in.sample = describeSeries(p.spec, s, in.inputs, outage, in.sources), s.Labels, s
+			if t := s.Texts; t != nil && t.Severity != 0 && in.Active() && t.Severity != in.Record.Severity {
+				e.regrade(in, t.Severity)
+			}
+		}
+	}
+	for key, in := range d.instances {
+		if err != nil {
+			e.grade(in, lifecycle.Unknown, 0)
+			e.observe(in, lifecycle.Unknown, "its query fails")
+		} else if waits := deferred[key] || judged[in] == nil && e.isMoving(in); !waits {
+			e.judgeSeries(in, p, &o, judged[in])
+		}
+		if e.settle(in); in.Record == nil && !in.followed() {
+			delete(d.instances, key)
+		}
+	}
+}
+
+// followSources notes the contexts whose values an alert shows, if it is about no single one, like that
+// on max(). It is hidden with any of them. An active alert keeps those that it has had.
+func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample) {
+	if in.path != in.def.path || s.Verdict != lifecycle.Raise && s.Verdict != lifecycle.Hold {
+		return
+	}
+	seesWhole := func(path model.Path) bool {
+		return in.def.author.may(e.decider, access.EverythingBelow(path), model.RightView)
+	}
+	sources := o.Sources(s.Labels, seesWhole)
+	if len(sources) == 0 {
+		return
+	}
+	if in.sources = sources; !in.Active() {
+		return
+	}
+
+	in.sources = series.Condense(slices.Concat(in.Record.Named, sources), seesWhole)
+	if !slices.Equal(in.sources, in.Record.Named) {
+		in.Record.Named = in.sources
+		e.touch(in)
+	}
+}
+
+// deferPremature takes the series out of a result that may be in it only because the node has just
+// started. It returns the keys of their alerts, which stay as they are until the query runs again.
+func (e *engine) deferPremature(d *definition, p *poll, o *series.Outcome) map[string]bool {
+	if !d.loaded {
+		return nil
+	}
+
+	deferred, uptime := map[string]bool{}, p.Time.Sub(e.started.Std())
+	o.Samples = slices.DeleteFunc(o.Samples, func(s series.Sample) bool {
+		key := lifecycle.Digest(s.Name)
+		in := d.instances[key]
+		premature := p.Premature(&s, uptime, in != nil && in.followed())
+		if premature {
+			deferred[key] = true
+		}
+		return premature
+	})
+	if len(deferred) > 0 || p.AwaitsNodes(uptime) {
+		deferred[overflowKey] = true // its series may be among those that are missing
+		p.due = min(p.due, e.now+retrySoon)
+	}
+	return deferred
+}
+
+// followed reports whether the series has an active alert, or a delay that runs towards one.
+func (in *instance) followed() bool { return in.Active() || in.Timer.Verdict == lifecycle.Raise }
+
+// judgeSeries applies the result of a query to one series; s is nil if the result lacks it. The
+// series has recovered only if all that it was computed from is still there and good.
+func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series.Sample) {
+	verdict, reason := lifecycle.Clear, ""
+	if s != nil {
+		verdict, reason = s.Verdict, s.Reason
+	}
+	if verdict == lifecycle.Clear && in.followed() && in.key != overflowKey {
+		if reason = e.doubtRecovery(in, p, o, s != nil); reason != "" {
+			verdict = lifecycle.Unknown
+		}
+	}
+	if in.Active() && verdict != lifecycle.Unknown {
+		value, known := o.Values[in.key]
+		if s != nil {
+			value, known = s.Value, true
+		}
+		e.noteCurrent(in, value, known, verdict == lifecycle.Clear)
+	}
+	if s != nil {
+		e.grade(in, verdict, s.Value)
+	} else {
+		e.grade(in, verdict, math.NaN())
+	}
+	e.observe(in, verdict, reason)
+	switch {
+	case !in.Active(), verdict == lifecycle.Clear:
+	case verdict == lifecycle.Unknown:
+		e.setBehind(in, in.path)
+	case in.key == overflowKey: // it stands for series with different causes
+		e.setBehind(in, model.Root)
+	default:
+		e.followOutage(in, p, s)
+	}
+}
+
+// doubtRecovery says why a series that is no longer over the limit may not have recovered, or is
+// empty. It withdraws the alert if an input is gone for good.
+func (e *engine) doubtRecovery(in *instance, p *poll, o *series.Outcome, inResult bool) string {
+	needed, edited := in.inputs, false
+	if in.Active() {
+		needed, edited = in.Record.Inputs, in.Record.Basis != "" && in.Record.Basis != in.def.basis
+	}
+	inputs := o.Inputs.Agreeing(in.labels)
+	measured := inResult || o.Measured.Agreeing(in.labels) > 0
+	gone := inputs < needed || !measured && inputs == 0
+
+	switch doubt := p.Doubt(in.labels); {
+	case doubt != "":
+		return doubt
+	case o.Missed(in.labels, in.ended):
+		return "a variable that its query selects is stale or bad"
+	case edited && (measured || gone): // observe withdraws it
+	case gone && !e.scrapedInFull(in) && e.mayReappear(in):
+		return "a variable that its query selected has not reappeared since a restart"
+	case gone:
+		in.Retire(e.step(in, nil), "a variable that its query selected is gone")
+	case o.Left(in.labels, in.ended, needed):
+		in.Retire(e.step(in, nil), "a series that its query selected is no longer reported by its source")
+	case o.Usable(in.labels, in.ended) < needed:
+		return "a variable that its query selects has no good value"
+	case !measured:
+		return "its query finds no samples"
+	}
+	return ""
+}
+
+// scrapedInFull reports whether an alert is about a scrape target that answers. Each scrape has all
+// of its series, so one that is missing is not just late.
+func (e *engine) scrapedInFull(in *instance) bool {
+	device, there := e.deviceOf(in.path)
+	if !there || device.Schema.Kind != "prometheus" {
+		return false
+	}
+
+	state, since := e.latest(device.Path, devices.VariableState), e.latest(device.Path, devices.VariableStateSince).Value.Time()
+	answers := state.Quality.Level == model.Good && state.Value.Text() == devices.StateOK
+	// The contexts of a mounted device can arrive after its state.
+	mirrorLags := !controller.Own(&device) && (e.within(since, settleTime) || e.within(e.started, reappearWithin))
+	return answers && !mirrorLags
+}
+
+// noteCurrent keeps a series' latest value for notifications: at its end, and at most once a minute.
+func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
+	r, text := in.Record, ""
+	if known {
+		text = template.Text(model.Float64(value))
+	}
+	if text != r.Current && (ending || !e.within(in.noted, time.Minute) && !e.within(r.Since, time.Minute)) {
+		r.Current, in.noted = text, e.now
+		e.touchLater(in)
+	}
+}
+
+func describeSeries(s *spec, sample *series.Sample, inputs int, outage model.Path, sources []model.Path) func(*lifecycle.Record) {
+	return func(r *lifecycle.Record) {
+		sample.Describe(r, s.message, s.ownMessage, s.description, s.runbook)
+		r.Inputs, r.Behind = inputs, outage
+		if sources != nil {
+			r.Named = sources
+		}
+		if r.Key == overflowKey {
+			r.Behind = model.Root
+			r.Message, r.Labels = fmt.Sprintf("%s has more than %d alerts", r.Definition, maxGroups), nil
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package alerts
+
+import (
+	"cmp"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+const (
+	// reappearWithin is how long after a start a missing context may still come back, since mirrors
+	// are written behind.
+	reappearWithin = 2 * time.Minute
+	// rediscoverWithin is how long a device that was restarted may take to show a variable again. One
+	// that learns its variables from messages, as over MQTT, has none until the next message.
+	rediscoverWithin = 24 * time.Hour
+)
+
+// deviceOf returns the device that a path is, or is a part of.
+func (e *engine) deviceOf(path model.Path) (tree.Context, bool) {
+	for ; !path.IsRoot(); path = path.Parent() {
+		if c, there := e.Tree.Lookup(path); there && isDevice(c.Schema) {
+			return c, true
+		}
+	}
+	return tree.Context{}, false
+}
+
+// mayReappear reports whether an instance's input is probably missing only because the node or its
+// device was restarted.
+func (e *engine) mayReappear(in *instance) bool {
+	device, there := e.deviceOf(in.path)
+	switch {
+	case !there:
+		return in.restored && e.within(e.started, reappearWithin)
+	case !in.def.mounted && !controller.Own(&device),
+		!in.def.author.sees(e.decider, in.path, cmp.Or(in.kind, device.Schema.Kind), model.EntryVariable, in.variable):
+		return false
+	}
+	state, since := e.latest(device.Path, devices.VariableState), e.latest(device.Path, devices.VariableStateSince).Value.Time()
+	if in.lost == 0 && (in.restored || state.Quality.Level != model.Good || e.within(since, time.Minute)) {
+		in.lost = e.now
+	}
+	return in.lost != 0 && e.within(in.lost, rediscoverWithin)
+}

@@ -1,0 +1,189 @@
+package replay
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sort"
+	"time"
+
+	"banyan/access"
+	"banyan/condition"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/query"
+	"banyan/tree"
+)
+
+const (
+	maxVariables = 1000
+	maxSamples   = 5_000_000
+)
+
+// watched is one variable with everything that its conditions read.
+type watched struct {
+	at       model.Address
+	context  tree.Context
+	past     *history.Past
+	vars     map[string]*history.Past
+	settings map[string]model.Value
+}
+
+func (r *run) variables(ctx context.Context, s *Source) error {
+	var all []*watched
+	seen := map[model.Address]bool{}
+	for _, item := range controller.SplitList(r.Watch) {
+		selection, err := query.ParseVariables(item)
+		if err != nil {
+			return err
+		}
+		selection.Each(s.Tree, s.Decider, s.Who, func(c *tree.Context, v *model.Variable) {
+			if at := (model.Address{Path: c.Path, Name: v.Name}); !seen[at] && archive.Recordable(v.Type) && (r.Mounted || controller.Own(c)) {
+				seen[at], all = true, append(all, &watched{at: at, context: *c})
+			}
+		})
+	}
+	if len(all) > maxVariables {
+		return model.Errorf(model.KindExhausted, "a test covers at most %d variables: try a narrower watch", maxVariables)
+	}
+	if len(all) == 0 {
+		r.notes["watch matches no variable that you may see and that can be recorded"] = true
+	}
+	samples := 0
+	for _, w := range all {
+		if err := r.load(ctx, s, w); err != nil {
+			return err
+		}
+		if samples += len(w.past.Points); samples > maxSamples {
+			return model.Errorf(model.KindExhausted, "a test covers at most %d samples: try a shorter period or a narrower watch", maxSamples)
+		}
+		r.play(w)
+		*w = watched{}
+	}
+	return nil
+}
+
+func (r *run) load(ctx context.Context, s *Source, w *watched) (err error) {
+	if w.past, err = s.History.Read(ctx, s.Who, w.at, r.from, r.until, 0); err != nil {
+		return err
+	}
+	if w.past.Missing != nil {
+		r.missing(w.past.Missing.GetName())
+	}
+	if len(w.past.Warnings) > 0 {
+		r.notes["some variables lack samples for a part of the period: `banyan history` says why"] = true
+	}
+	w.vars, w.settings = map[string]*history.Past{}, map[string]model.Value{}
+	for _, c := range []*condition.OnValue{r.When, r.Clear} {
+		if c == nil {
+			continue
+		}
+		for _, name := range c.Vars {
+			past, err := s.History.Read(ctx, s.Who, model.Address{Path: w.at.Path, Name: name}, r.from, r.until, 0)
+			if err == nil {
+				w.vars[name] = past
+			} else if model.KindOf(err) != model.KindNotFound {
+				return err
+			}
+		}
+		for _, name := range c.Settings {
+			entity := access.Entity{Path: w.at.Path, Kind: w.context.Schema.Kind, Sort: model.EntrySetting, Name: name}
+			v := w.context.SettingNamed(name)
+			if archive.Recordable(v.Type()) && s.Decider.Decide(access.Question{Principal: s.Who, Entity: entity, Need: model.RightView}).Allowed {
+				w.settings[name] = v
+			}
+		}
+	}
+	return nil
+}
+
+// heldAt returns the point that holds at a time, if it is good.
+func heldAt(past *history.Past, at int64) (archive.Point, bool) {
+	i := sort.Search(len(past.Points), func(i int) bool { return past.Points[i].Time > at }) - 1
+	if i < 0 {
+		return archive.Point{}, false
+	}
+	return past.Points[i], past.Points[i].Good()
+}
+
+// play judges a variable at each of its samples, and at those of the other variables that it reads.
+func (r *run) play(w *watched) {
+	if len(w.past.Points) == 0 {
+		return
+	}
+	var times []int64
+	for _, past := range append(slices.Collect(maps.Values(w.vars)), w.past) {
+		for _, p := range past.Points {
+			times = append(times, max(p.Time, r.from.UnixMilli()))
+		}
+	}
+	slices.Sort(times)
+	subject := w.at.String()
+	in := condition.Input{Path: w.at.Path, Kind: w.context.Schema.Kind, Device: r.IsDevice(w.context.Schema), Settings: w.settings}
+	var current int64
+	heard := model.TimeOf(time.UnixMilli(times[0]))
+	silent := func(now model.Time) bool {
+		due := heard + model.Time(r.MissingFor)
+		if r.MissingFor > 0 && due < now && due > in.Now {
+			r.observe(subject, due, lifecycle.Raise, model.Value{})
+		}
+		return r.MissingFor > 0 && due < now
+	}
+	for _, at := range slices.Compact(times) {
+		now := model.TimeOf(time.UnixMilli(at))
+		missing := silent(now)
+		p, good := heldAt(w.past, at)
+		if in.Now = now; good && p.Time != current {
+			if !r.pending(subject, now) { // as in the engine, previous stays while a delay runs
+				in.Previous = in.Value
+			}
+			if current, in.Value = p.Time, p.Value(w.past.Type); in.Previous.IsNone() {
+				in.Previous = in.Value
+			}
+			heard, missing = now, false
+		}
+		switch {
+		case missing:
+		case good:
+			r.observe(subject, now, r.verdict(w, &in, at), in.Value)
+		default:
+			r.observe(subject, now, lifecycle.Unknown, model.Value{})
+		}
+	}
+	silent(model.TimeOf(r.until))
+}
+
+func (r *run) verdict(w *watched, in *condition.Input, at int64) lifecycle.Verdict {
+	in.Vars = make(map[string]model.Value, len(w.vars))
+	for name, past := range w.vars {
+		if p, good := heldAt(past, at); good {
+			in.Vars[name] = p.Value(past.Type)
+		}
+	}
+	holds := func(c *condition.OnValue) (bool, error) {
+		if holds, decided := c.Quick(in.Value); decided {
+			return holds, nil
+		}
+		return c.Holds(in)
+	}
+	raise, err := holds(r.When)
+	clears := !raise
+	if err == nil && clears && r.Clear != nil {
+		clears, err = holds(r.Clear)
+	}
+	switch {
+	case err != nil:
+		if len(r.notes) < 10 {
+			r.notes["the condition could not be evaluated on some samples: "+controller.Clip(err.Error(), 200)] = true
+		}
+		return lifecycle.Unknown
+	case raise:
+		return lifecycle.Raise
+	case clears:
+		return lifecycle.Clear
+	}
+	return lifecycle.Hold
+}

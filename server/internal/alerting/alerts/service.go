@@ -1,0 +1,161 @@
+package alerts
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/alerting/alerts/endpoint"
+	"banyan/server/internal/alerting/alerts/index"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/metrics"
+	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/events/eventlog"
+	recorder "banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/query"
+
+	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Config is what the module needs of a node.
+type Config struct {
+	controller.Env
+	Router  *router.Router
+	Logs    *eventlog.Logs
+	History *recorder.History
+	Query   *query.Engine
+	Checks  *checks.Service
+	Records series.Records
+	// Topology explains outages by the cables between devices.
+	Topology Topology
+	// API returns the node's API, which is made after this module.
+	API func() API
+	// Explainer says who was notified of an alert.
+	Explainer endpoint.Explainer
+
+	newUntil map[string]model.Time // by the name of an added definition; set before anything is evaluated
+}
+
+// API is what the alerts service shares with the other services of a node.
+type API = endpoint.API
+
+// Service is the alerts module.
+type Service struct {
+	Config
+	*server
+	engine *engine
+	index  *index.Index
+
+	windowAuthors *runas.Monitor
+}
+
+// server is embedded one level deep, so that its fields do not compete with those of Config.
+type server struct{ endpoint.Server }
+
+var _ Feed = (*Service)(nil)
+
+// New makes the module.
+func New(cfg Config) *Service {
+	cfg.Log = cfg.Log.Named("alerts")
+	s := &Service{Config: cfg}
+	s.engine = &engine{
+		Config: &s.Config, changed: func() { s.index.Wake() }, hasCause: func(path model.Path) bool { return s.index.HasCause(path) },
+		write: make(chan struct{}, 1), reschedule: make(chan struct{}, 1), correct: make(chan struct{}, 1),
+		definitions: map[model.Path]*definition{}, windows: map[model.Path]*window{}, records: map[model.Path]*instance{},
+		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})},
+	}
+	s.engine.openWindows.Store(new(windowSet))
+	s.index = index.New(index.Config{Env: cfg.Env, Router: cfg.Router, Windows: func() index.Windows { return s.engine.openWindows.Load() }})
+	s.windowAuthors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == KindMaintenance }, s.engine.windowProblem)
+	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API, Explainer: cfg.Explainer}}
+	return s
+}
+
+// Module is what alerts add to a node.
+func (s *Service) Module() controller.Module {
+	e := s.engine
+	filtered := access.Requirement{Who: access.Filtered, Right: model.RightView}
+	return controller.Module{
+		Name: "alerts", Roots: []controller.Root{{Path: Root, Label: "Alert definitions"}},
+		Kinds: []controller.Declaration{
+			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{Config: &s.Config}, Whole: true, Implied: implied, Folder: Root}},
+			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
+			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied, Folder: Root}},
+		},
+		Observe: s.windowAuthors.Observe, Checks: s.checkWindows,
+		Start: func(ctx context.Context) error {
+			if err := s.createBuiltins(ctx); err != nil {
+				return err
+			}
+			return e.load(ctx)
+		},
+		Metrics: []prometheus.Collector{metrics.Collector(s.figures)},
+		Tasks: []controller.Task{
+			{Name: "alert timers", Run: e.runCheckpoints},
+			{Name: "authors of maintenance windows", Run: s.windowAuthors.Run},
+			{Name: "alerts on queries", Run: e.runQueries},
+			{Name: "alert evaluation", Run: e.evaluate}, {Name: "alert commits", Run: e.runWriter},
+			{Name: "alert index", Run: s.index.Run}, {Name: "corrective actions", Run: e.runActions},
+			{Name: "alerts on events", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogEvent) }},
+			{Name: "alerts on the alert log", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogAlert) }},
+		},
+		Services: []controller.Service{{
+			Name: apiv1connect.AlertServiceName,
+			Methods: access.Methods{
+				apiv1connect.AlertServiceListAlertsProcedure: filtered, apiv1connect.AlertServiceGetAlertProcedure: filtered,
+				apiv1connect.AlertServiceWatchAlertsProcedure: filtered, apiv1connect.AlertServiceGetAlertStatsProcedure: filtered,
+				apiv1connect.AlertServiceExplainAlertProcedure: filtered,
+				apiv1connect.AlertServiceActOnAlertProcedure:   {Who: access.Declared, Right: model.RightView, Field: "id"},
+			},
+			Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
+				return apiv1connect.NewAlertServiceHandler(s, options...)
+			},
+		}},
+	}
+}
+
+// Open returns the open alerts of all tiers, most severe first.
+func (s *Service) Open() []*Alert { return slices.Clone(s.index.List(context.Background())) }
+
+// Lookup returns the open alert with exactly this ID.
+func (s *Service) Lookup(id string) (*Alert, bool) { return s.index.Lookup(context.Background(), id) }
+
+// End returns how an alert that is no longer open ended, if a record still tells.
+func (s *Service) End(id string) (End, bool) { return s.index.End(id) }
+
+// EndAt is End for an alert whose context is known, even if it has recurred several times since.
+func (s *Service) EndAt(id string, at model.Path) (End, bool) { return s.index.EndAt(id, at) }
+
+// Subscribe returns a subscription whose first changes are all open alerts.
+func (s *Service) Subscribe() Subscription { return s.index.Subscribe(context.Background()) }
+
+// Escalate marks an alert as escalated, and runs its definition's action for that.
+func (s *Service) Escalate(ctx context.Context, who access.Principal, id, reason string) error {
+	a, open := s.index.Lookup(ctx, id)
+	if !open {
+		return lifecycle.ErrOver()
+	}
+	action := lifecycle.Action{Name: lifecycle.Escalate, Alert: a.IDAtOwner(), Comment: lifecycle.Shorten(reason, lifecycle.MaxCommentBytes)}
+	switch {
+	case who.Chain.Person.Name != "":
+		_, err := s.Router.Execute(ctx, who, s.RequestOf(a, &action))
+		return err
+	case len(a.Via) == 0:
+		return s.engine.act(ctx, a.Context, action)
+	}
+	return nil
+}
+
+// ActAsNode applies an action to an alert of this node, without checking rights.
+func (s *Service) ActAsNode(ctx context.Context, a *Alert, action lifecycle.Action) error {
+	action.Alert = a.IDAtOwner()
+	return s.engine.act(ctx, a.Context, action)
+}

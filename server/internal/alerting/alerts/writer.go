@@ -1,0 +1,310 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const (
+	// maxBacklog is how many transitions may wait for their commit before evaluation pauses.
+	maxBacklog = 50_000
+	// maxJournal is how many committed transitions wait for an event log that cannot be written.
+	maxJournal = 200_000
+	// Limits of one commit, and of one write to the event log.
+	batchCount = 1000
+	batchBytes = 4 << 20
+	retryPause = time.Second
+	// lastCommit is how long a node that is stopping tries to commit what is left.
+	lastCommit = 2 * time.Second
+)
+
+// mark is stored with the transitions in the event log. State and events are in different files,
+// so after a crash the mark tells which transitions of the stored timelines are still to be logged.
+type mark struct {
+	Serial  uint64                     `json:"serial"`
+	Cursors [model.Logs]model.EventKey `json:"cursors"`
+}
+
+// flush is one round of the writer.
+type flush struct {
+	done chan struct{}
+	err  error
+}
+
+// backlog is how many transitions are not committed yet.
+func (e *engine) backlog() int { return int(e.serial - e.committed) }
+
+// unlockAndFlush releases the lock and waits until everything changed so far is committed.
+func (e *engine) unlockAndFlush(ctx context.Context) error {
+	f := e.next
+	e.mu.Unlock()
+	controller.Signal(e.write)
+	select {
+	case <-f.done:
+		if f.err != nil {
+			return &model.Error{Kind: model.KindUnknownFate, Detail: "it cannot be stored now, and the node keeps trying", Err: f.err}
+		}
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// runWriter commits changed alerts and logs their transitions, until ctx ends.
+func (e *engine) runWriter(ctx context.Context) error {
+	for failing := false; ; {
+		select {
+		case <-e.write:
+		case <-ctx.Done():
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommit)
+			defer cancel()
+			if err := e.flush(last); err != nil {
+				e.Log.Warn("the latest changes of alerts were not stored", "error", err)
+			}
+			return nil
+		}
+		err := e.flush(ctx)
+		// A definition that was removed meanwhile fails a commit once; that is no reason to wait.
+		if kind := model.KindOf(err); err != nil && ctx.Err() == nil {
+			if kind == model.KindConflict || kind == model.KindNotFound {
+				backoff.Sleep(ctx, evaluationRest)
+			} else {
+				if !failing {
+					e.Log.Error("alerts cannot be stored now", "error", err)
+				}
+				backoff.Sleep(ctx, retryPause)
+			}
+			controller.Signal(e.write)
+		}
+		failing = err != nil
+	}
+}
+
+// snapshot is the state of an instance at the start of a round.
+type snapshot struct {
+	in     *instance
+	at     model.Path        // of its context
+	record *lifecycle.Record // nil removes the context
+}
+
+func (e *engine) flush(ctx context.Context) error {
+	e.lock()
+	e.sync()
+	f, position, marked := e.next, mark{e.serial, e.cursors}, e.marked
+	e.next, e.marked = &flush{done: make(chan struct{})}, false
+	// A disposed instance and its successor share a context; the later one counts.
+	batch := make([]snapshot, 0, len(e.dirty))
+	for _, in := range e.dirty {
+		in.dirty = false
+		current := in.def.instances[in.key]
+		switch {
+		case in.def.removed || current != nil && current != in && current.Record != nil && current.path == in.path:
+		case in.Record == nil:
+			batch = append(batch, snapshot{in: in, at: in.context()})
+		default:
+			record := *in.Record
+			batch = append(batch, snapshot{in, in.context(), &record})
+		}
+	}
+	e.dirty = nil
+	journal := e.journal
+	e.mu.Unlock()
+
+	failed, err := e.commit(ctx, batch)
+	f.err = err
+	close(f.done)
+	e.lock()
+	for _, s := range failed {
+		e.touch(s.in)
+	}
+	if err == nil {
+		e.committed = position.Serial
+	}
+	e.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	controller.Signal(e.correct)
+	if len(journal) == 0 && !marked {
+		return nil
+	}
+	return e.log(ctx, journal, position)
+}
+
+// commit writes the snapshots and returns those that failed. New contexts have commits of their
+// own, so that a node at its limit of contexts can still update the alerts it has.
+func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapshot, err error) {
+	type part struct {
+		store.Commit
+		of    []snapshot
+		bytes int
+	}
+	schema := e.Kinds[KindOpen].Schema
+	var updates, creations part
+	send := func(p *part) {
+		if len(p.of) == 0 {
+			return
+		}
+		if p == &creations {
+			p.Changes = slices.Insert(p.Changes, 0, store.Change(store.PutSchema{Schema: schema}))
+		}
+		if _, problem := e.Commits.Do(ctx, p.Commit); problem != nil {
+			failed, err = append(failed, p.of...), problem
+		} else {
+			for _, s := range p.of {
+				s.in.storedAt = s.at
+			}
+		}
+		*p = part{}
+	}
+	for _, s := range batch {
+		at, to := s.at, &updates
+		c, there := e.Tree.Lookup(at)
+		if former, left := e.Tree.Lookup(s.in.storedAt); left && s.in.storedAt != at && former.Schema.Kind == KindOpen {
+			if there {
+				to.Changes = append(to.Changes, store.Remove{Target: store.ByID(c.ID)})
+			}
+			to.Changes = append(to.Changes, store.Move{Target: store.ByID(former.ID), Path: at})
+			c, there = former, true
+		}
+		state, _ := json.Marshal(s.record) // a record always encodes
+		settings := []store.Setting{{Name: lifecycle.SettingState, Value: model.String(string(state))}}
+		switch {
+		case s.record == nil && !there:
+			continue
+		case s.record == nil:
+			to.Changes = append(to.Changes, store.Remove{Target: store.ByID(c.ID)})
+		case there:
+			to.Changes = append(to.Changes, store.Set{Target: store.ByID(c.ID), Settings: settings})
+		default:
+			to = &creations
+			to.Changes = append(to.Changes, store.Create{ID: e.Commits.NewID(), Path: at, Schema: schema.Hash, Settings: settings})
+			if parent := (store.Condition{Target: store.ByID(s.in.def.id)}); !slices.Contains(to.Conditions, parent) {
+				to.Conditions = append(to.Conditions, parent)
+			}
+		}
+		if to.of, to.bytes = append(to.of, s), to.bytes+len(state); len(to.of) >= batchCount || to.bytes >= batchBytes {
+			send(to)
+		}
+	}
+	send(&updates)
+	send(&creations)
+	return failed, err
+}
+
+// log writes committed transitions to the event log.
+func (e *engine) log(ctx context.Context, journal []transition, position mark) error {
+	system, _ := e.Tree.Lookup(controller.SystemPath)
+	for first := true; first || len(journal) > 0; first = false {
+		n := min(len(journal), batchCount)
+		events := make([]model.Event, n)
+		for i := range events {
+			events[i] = e.eventOf(&journal[i])
+		}
+		reached := position
+		if n < len(journal) {
+			reached.Serial = journal[n-1].Serial
+		}
+		encoded, _ := json.Marshal(reached) // numbers always encode
+		_, err := e.Logs.All[model.LogEvent].Append(ctx, store.Recording{Events: events, MarkOf: system.ID, Mark: encoded})
+		if err != nil && len(journal) <= maxJournal && model.KindOf(err) != model.KindInvalid {
+			return err
+		}
+		if err != nil {
+			e.Log.Error("transitions of alerts are missing in the event log", "count", n, "error", err)
+		}
+		journal = journal[n:]
+		e.lock()
+		if e.journal, e.logged = e.journal[n:], reached.Serial; len(e.journal) == 0 {
+			e.journal = nil
+		}
+		e.mu.Unlock()
+	}
+	return nil
+}
+
+// load restores the own alerts, and queues what a crash kept from the event log.
+func (e *engine) load(ctx context.Context) error {
+	system, _ := e.Tree.Lookup(controller.SystemPath)
+	stored, err := e.Logs.All[model.LogEvent].Mark(ctx, system.ID)
+	if err != nil {
+		return err
+	}
+	e.lock()
+	defer e.mu.Unlock()
+	var position mark
+	if json.Unmarshal(stored, &position) != nil { // the first start: the past raises no alerts
+		for log := range position.Cursors {
+			position.Cursors[log] = e.Logs.All[log].Before
+		}
+		e.marked = true
+		controller.Signal(e.write)
+	}
+	e.serial, e.logged = position.Serial, position.Serial
+	for log := range e.cursors {
+		e.cursors[log] = min(position.Cursors[log], e.Logs.All[log].Kept.Last())
+	}
+	var own []tree.Context
+	e.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
+		if controller.Own(c) && (c.Schema.Kind == KindDefinition || c.Schema.Kind == KindOpen) {
+			own = append(own, *c)
+		}
+		return true
+	})
+	for i := range own { // a definition comes before its alerts
+		if e.configure(&own[i]) == nil {
+			e.restore(&own[i])
+		}
+	}
+	e.started, e.swept = e.now, e.now
+	if err := e.loadTimers(ctx); err != nil {
+		return err
+	}
+	slices.SortFunc(e.journal, func(a, b transition) int { return cmp.Compare(a.Serial, b.Serial) })
+	e.committed, e.start = e.serial, e.Tree.Head()
+	e.followSubjects()
+	e.sync()
+	controller.Signal(e.write)
+	return nil
+}
+
+func (e *engine) restore(c *tree.Context) {
+	r := &lifecycle.Record{}
+	err := json.Unmarshal([]byte(c.SettingNamed(lifecycle.SettingState).Text()), r)
+	d := e.definitions[r.Definition]
+	if err != nil || d == nil {
+		e.Log.Error("a stored alert cannot be read", "path", c.Path, "error", err)
+		return
+	}
+	in := &instance{Machine: lifecycle.Machine{Record: r}, def: d, key: r.Key, path: r.Path, variable: r.Variable, restored: true, labels: r.Labels}
+	in.identity, in.storedAt = r.Identity, c.Path
+	if subject, there := e.Tree.Lookup(r.Path); there && r.Subject.IsZero() { // stored by a release up to 0.3.0
+		r.Subject = subject.ID
+	}
+	if r.Series != nil {
+		in.labels = r.Series
+	}
+	in.missing = r.Open() && r.Active && r.Missing
+	d.instances[r.Key], e.records[c.Path] = in, in
+	for _, entry := range r.Timeline {
+		e.serial = max(e.serial, entry.Serial)
+		if entry.Serial > e.logged {
+			e.journal = append(e.journal, transition{entry, d.id, *r})
+		}
+	}
+	for _, due := range r.Due {
+		e.due = append(e.due, dueAction{in: in, Due: due})
+	}
+	in.Timer.Paused = r.Updated // unless a checkpoint knows better
+	e.schedule(in)
+}

@@ -1,0 +1,250 @@
+package checks
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const (
+	learnedSpace = "checks-learned"
+	// learnedRest lets the ports of many devices collect for one commit.
+	learnedRest  = 200 * time.Millisecond
+	learnedBatch = 1000
+	pruneEvery   = time.Hour
+	// absentFor is how long what was learned outlasts its row. A device that restarts lists its ports
+	// late, and one that comes back down must not pass for unused.
+	absentFor = 24 * time.Hour
+)
+
+// Part is a row as one check sees it. It is named by the device's ID, so it stays the same when the
+// device moves, and a new device at an old path inherits nothing.
+type Part struct {
+	Device model.ContextID
+	Row    model.Path // below the device
+	Check  string
+}
+
+// key is the key of the part's records.
+func (p Part) key() string { return p.Device.String() + " " + p.Row.String() + " " + p.Check }
+
+func partOf(key string) (p Part, ok bool) {
+	device, rest, _ := strings.Cut(key, " ")
+	row, check, _ := strings.Cut(rest, " ")
+	p.Check = check
+	ok = p.Device.UnmarshalText([]byte(device)) == nil && p.Row.UnmarshalText([]byte(row)) == nil
+	return p, ok
+}
+
+// in reports whether the part's device and row are in a tree.
+func (p Part) in(t *tree.Tree) (device, row bool) {
+	paths := t.ByID(p.Device)
+	return len(paths) > 0, slices.ContainsFunc(paths, func(device model.Path) bool {
+		path, _ := device.Join(p.Row)
+		_, there := t.Lookup(path)
+		return there
+	})
+}
+
+// Memo is what a check has learned of a part. The zero value is nothing.
+type Memo struct {
+	InUse bool    `json:"in_use,omitempty"` // Learn has held
+	Peak  float64 `json:"peak,omitempty"`
+
+	// Expected says that the check has applied, so that the loss of the part counts. Kind and Label
+	// then describe the row, which may be gone.
+	Expected bool   `json:"expected,omitempty"`
+	Kind     string `json:"kind,omitempty"`
+	Label    string `json:"label,omitempty"`
+	Identity string `json:"identity,omitempty"` // the values of the variables that the check's Identity names
+	Told     bool   `json:"told,omitempty"`     // an alert has reported its loss
+
+	Neighbours string `json:"neighbours,omitempty"` // the names at the other end of a port, one on each line
+}
+
+// Learned is what checks know of parts. Each Memo is a record, so it survives a restart and a
+// failover, and is written when it changes rather than at each poll.
+type Learned struct {
+	env      controller.Env
+	wake     chan struct{}
+	flushing sync.Mutex // keeps commits in order
+
+	absent map[Part]time.Time // since when rows have been missing; only prune uses it
+
+	mu      sync.Mutex // guards the rest
+	parts   map[Part]Memo
+	unsaved map[Part]bool
+	lapsed  map[model.ContextID]map[Part]model.Time // by device: since when expected parts have not been checked
+}
+
+func newLearned(env controller.Env) *Learned {
+	return &Learned{env: env, wake: make(chan struct{}, 1), parts: map[Part]Memo{}, unsaved: map[Part]bool{}, lapsed: map[model.ContextID]map[Part]model.Time{}}
+}
+
+// Part names a device or a row for one of its checks.
+func (l *Learned) Part(path model.Path, r *rule.Rule) Part {
+	device, _ := l.env.Tree.Lookup(r.Device)
+	row, _ := r.Device.Below(path)
+	return Part{Device: device.ID, Row: row, Check: r.Name + " " + r.Variable}
+}
+
+// Of returns what is known of a part.
+func (l *Learned) Of(p Part) Memo {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.parts[p]
+}
+
+// Change edits what is known of a part, and returns the result. It is stored shortly after.
+func (l *Learned) Change(p Part, edit func(*Memo)) Memo {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	m := l.parts[p]
+	if edit(&m); !m.Expected {
+		m.Kind, m.Label, m.Identity, m.Told = "", "", "", false
+		l.setLapsed(p, false)
+	}
+	if m == l.parts[p] {
+		return m
+	}
+	if l.parts[p], l.unsaved[p] = m, true; m == (Memo{}) {
+		delete(l.parts, p)
+	}
+	controller.Signal(l.wake)
+	return m
+}
+
+// SetLapsed notes whether an expected part has stopped being checked, and reports whether that is news.
+func (l *Learned) SetLapsed(p Part, lapsed bool) (changed bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lapsed = lapsed && l.parts[p].Expected
+	if changed = (l.lapsed[p.Device][p] != 0) != lapsed; changed {
+		l.setLapsed(p, lapsed)
+	}
+	return changed
+}
+
+func (l *Learned) setLapsed(p Part, lapsed bool) {
+	of := l.lapsed[p.Device]
+	switch {
+	case lapsed && of == nil:
+		l.lapsed[p.Device] = map[Part]model.Time{p: model.TimeOf(l.env.Now())}
+	case lapsed:
+		of[p] = model.TimeOf(l.env.Now())
+	default:
+		if delete(of, p); len(of) == 0 {
+			delete(l.lapsed, p.Device)
+		}
+	}
+}
+
+// Lapsed returns the expected parts of a device that are not being checked, and since when.
+func (l *Learned) Lapsed(device model.ContextID) map[Part]model.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return maps.Clone(l.lapsed[device])
+}
+
+func (l *Learned) load(ctx context.Context) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.env.Store.Records(ctx, learnedSpace, "", func(key string, value []byte) error {
+		p, ok := partOf(key)
+		if !ok {
+			return nil
+		}
+		var m Memo
+		if json.Unmarshal(value, &m) != nil {
+			m = Memo{InUse: true} // release 0.3.0 stores one byte
+		}
+		l.parts[p] = m
+		l.setLapsed(p, m.Expected)
+		return nil
+	})
+}
+
+// flush stores all changes made so far.
+func (l *Learned) flush(ctx context.Context) error {
+	l.flushing.Lock()
+	defer l.flushing.Unlock()
+	l.mu.Lock()
+	taken := l.unsaved
+	l.unsaved = map[Part]bool{}
+	changes := make([]store.Change, 0, len(taken))
+	for p := range taken {
+		if m, known := l.parts[p]; known {
+			value, _ := json.Marshal(m) // its numbers are finite
+			changes = append(changes, store.PutRecord{Space: learnedSpace, Key: p.key(), Value: value})
+		} else {
+			changes = append(changes, store.DeleteRecord{Space: learnedSpace, Key: p.key()})
+		}
+	}
+	l.mu.Unlock()
+	for some := range slices.Chunk(changes, learnedBatch) {
+		if _, err := l.env.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			maps.Copy(l.unsaved, taken)
+			controller.Signal(l.wake)
+			return err
+		}
+	}
+	return nil
+}
+
+// prune forgets the devices that no longer exist, and the rows that have been absent for long
+// and are not expected.
+func (l *Learned) prune() {
+	l.mu.Lock()
+	parts := slices.Collect(maps.Keys(l.parts))
+	l.mu.Unlock()
+	absent := map[Part]time.Time{}
+	for _, p := range parts {
+		device, row := p.in(l.env.Tree)
+		if row || device && l.Of(p).Expected {
+			continue
+		}
+		if absent[p] = cmp.Or(l.absent[p], time.Now()); !device || time.Since(absent[p]) >= absentFor {
+			l.Change(p, func(m *Memo) { *m = Memo{} })
+		}
+	}
+	l.absent = absent
+}
+
+// run stores changes until ctx ends, and once more then.
+func (l *Learned) run(ctx context.Context) error {
+	ticker := time.NewTicker(pruneEvery)
+	defer ticker.Stop()
+	for l.prune(); ctx.Err() == nil; backoff.Sleep(ctx, learnedRest) {
+		select {
+		case <-l.wake:
+		case <-ticker.C:
+			l.prune()
+		case <-ctx.Done():
+			continue
+		}
+		if err := l.flush(ctx); err != nil {
+			l.env.Log.Debug("what checks have learned cannot be stored now", "error", err)
+			backoff.Sleep(ctx, time.Second)
+		}
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	if err := l.flush(last); err != nil {
+		l.env.Log.Warn("the latest of what checks have learned was not stored", "error", err)
+	}
+	return nil
+}

@@ -1,0 +1,156 @@
+package checks
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/profiles"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// PartLost is the check that every device with checks has in addition. It fails while others have
+// lost their parts, so that a line card with a hundred sensors is one alert. The engine evaluates it.
+// Its delay outlasts the start of a large device, which lists its parts late.
+var PartLost = profiles.DeviceCheck{
+	Name: "part-lost", Variable: devices.VariableState, Warning: profiles.Level{When: "false"}, Delay: 15 * time.Minute, Transient: "true", Live: true, Added: true,
+	Message:     "{device}: {measure}",
+	Description: "Parts that were watched are gone, unreadable or in an unknown state. The device's checks list them as unknown. Repair them, or accept the new state.",
+}
+
+// neutralSettings do not decide which parts a device shows.
+var neutralSettings = []string{devices.SettingPollInterval, devices.SettingTimeout, devices.SettingEnabled, devices.SettingParent, devices.SettingMember, "user"}
+
+// noteSettings excuses the parts that go in the first poll after a user has changed what a device reads.
+func (d *device) noteSettings(c *tree.Context, now time.Time) {
+	var all strings.Builder
+	for _, s := range c.Schema.Settings {
+		if !s.Secret && !slices.Contains(neutralSettings, s.Name) {
+			all.WriteString(c.SettingNamed(s.Name).String() + "\x00")
+		}
+	}
+	digest := maphash.String(settingsSeed, all.String())
+	if d.settings != 0 && d.settings != digest {
+		d.excusedUntil = now.Add(c.SettingNamed(devices.SettingPollInterval).Duration() + time.Minute)
+	}
+	d.settings = digest
+}
+
+var settingsSeed = maphash.MakeSeed()
+
+// Lapse notes that a check no longer finds its part, and returns what is known of it then. It stays
+// expected, unless a change of the device's settings explains its loss.
+func (s *Service) Lapse(p Part, r *rule.Rule) Memo {
+	s.mu.Lock()
+	d := s.devices[r.Device]
+	excused := d != nil && time.Now().Before(d.excusedUntil)
+	s.mu.Unlock()
+	if s.Learned.SetLapsed(p, true) && excused {
+		return s.Learned.Change(p, Unexpect)
+	}
+	return s.Learned.Of(p)
+}
+
+// Unexpect is the change after which the loss of a part does not count.
+func Unexpect(m *Memo) { m.Expected = false }
+
+// Lapsed returns the expected checks at or below a path that are not being evaluated, as if their rows
+// were gone. It forgets those that no longer count.
+func (s *Service) Lapsed(below model.Path) (states []State) {
+	owners := map[model.ContextID]model.Path{}
+	s.mu.Lock()
+	if d := s.deviceAt(below); d != nil {
+		owners[d.id] = d.path
+	} else {
+		for _, d := range s.devices {
+			if below.Contains(d.path) {
+				owners[d.id] = d.path
+			}
+		}
+	}
+	s.mu.Unlock()
+	for id, device := range owners {
+		for p, since := range s.Learned.Lapsed(id) {
+			path, _ := device.Join(p.Row)
+			if r := s.Expecting(path, p); r != nil && below.Contains(path) {
+				m := s.Learned.Of(p)
+				states = append(states, State{
+					Rule: r, Reading: rule.Unread, Path: path, Kind: m.Kind, Label: m.Label,
+					State: StateUnknown, Detail: "its device no longer lists it", Lost: true, LostSince: since,
+				})
+			}
+		}
+	}
+	return states
+}
+
+// Expecting returns the check that expects a part at a path, or nil. It ends the expectation if the
+// check no longer exists or is disabled, or if the row has been replaced or renamed.
+func (s *Service) Expecting(path model.Path, p Part) *rule.Rule {
+	rules, availability := s.Rules(path)
+	if availability != Known || !s.Learned.Of(p).Expected {
+		return nil
+	}
+	at := slices.IndexFunc(rules, func(r *rule.Rule) bool { return r.Name+" "+r.Variable == p.Check })
+	if _, there := s.cfg.Tree.Lookup(path); at < 0 || !rules[at].Enabled || !there && s.replaced(path, p, rules[at]) {
+		s.Learned.Change(p, Unexpect)
+		return nil
+	}
+	return rules[at]
+}
+
+func (s *Service) replaced(path model.Path, p Part, r *rule.Rule) bool {
+	identity := s.Learned.Of(p).Identity
+	if r.Replaceable || identity == "" {
+		return r.Replaceable
+	}
+	rows := controller.DirectlyBelow(s.cfg.Tree, path.Parent())
+	return slices.ContainsFunc(rows, func(row tree.Context) bool { return s.Identity(row.Path, r) == identity })
+}
+
+// Identity returns the values by which a check knows a row under any name. It is empty if one of them is.
+func (s *Service) Identity(row model.Path, r *rule.Rule) string {
+	var values []string
+	for _, name := range controller.SplitList(r.Identity) {
+		read, _ := s.cfg.Tree.Read(model.Address{Path: row, Name: name})
+		if v := read.Sample.Value; v.IsNone() || v.String() == "" {
+			return ""
+		}
+		values = append(values, read.Sample.Value.String())
+	}
+	return strings.Join(values, " ")
+}
+
+// classes are the kinds of parts that a piece of equipment may have, each with its check.
+var classes = [][2]string{
+	{"cpu", "CPU"}, {"memory", "memory"}, {"temperature", "temperature"}, {"fan", "fans"}, {"power-supply", "power supplies"}, {"disk", "disks"},
+	{"raid", "arrays"}, {"filesystem", "file systems"}, {"redundancy", "redundancy"}, {"port-down", "ports"},
+}
+
+// unwatched names the classes of parts for which a device has none of these checks. It is empty for
+// anything but a piece of equipment, which is a device that could have such a check.
+func (s *Service) unwatched(path model.Path, states []*State) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	d := s.devices[path]
+	if d == nil || d.disabled {
+		return ""
+	}
+	var names []string
+	equipment := false
+	for _, class := range classes {
+		equipment = equipment || slices.ContainsFunc(d.declared, func(c profiles.DeviceCheck) bool { return c.Name == class[0] || c.Name == "reboot" })
+		if !slices.ContainsFunc(states, func(state *State) bool { return state.Rule.Name == class[0] && state.State != StateDisabled }) {
+			names = append(names, class[1])
+		}
+	}
+	if !equipment {
+		return ""
+	}
+	return strings.Join(names, ", ")
+}

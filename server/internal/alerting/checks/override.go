@@ -1,0 +1,214 @@
+package checks
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/profiles"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/tags"
+	"banyan/tree"
+	"banyan/yamlfile"
+)
+
+const (
+	maxOverrides = 10_000
+	maxDelay     = 366 * 24 * time.Hour
+	// onceCounted had thresholds in release 0.3.0. Settings files that give them must still apply.
+	onceCounted = "systemd-unit"
+)
+
+// override is the parsed settings of a context of the kind KindOverride. It is immutable.
+type override struct {
+	rule.Override
+	path     model.Path
+	check    string
+	target   model.Path
+	tags     tags.Selector
+	tagsText string // its terms in order, so that equal selections have equal texts
+
+	name, alias, neighbour patterns
+}
+
+// conditions counts what narrows the override besides its target.
+func (o *override) conditions() int {
+	n := len(controller.SplitList(o.tagsText))
+	for _, p := range []*patterns{&o.name, &o.alias, &o.neighbour} {
+		n += min(len(p.text), 1)
+	}
+	return n
+}
+
+func parseOverride(path model.Path, get func(string) model.Value) (o *override, err error) {
+	o = &override{path: path, check: get(settingCheck).Text(), Override: rule.Override{
+		Name: path.Base(), Warning: get(settingWarning), Critical: get(settingCritical), Hysteresis: get(settingHysteresis), Delay: get(settingDelay), Enabled: get(settingEnabled),
+	}}
+	if o.check == "" {
+		return nil, invalid.Setting(settingCheck, "`banyan checks` lists the names", "the override names no check")
+	}
+	if o.target, err = targetOf(path, get(settingTarget)); err != nil {
+		return nil, invalid.In(settingTarget, err)
+	}
+	if o.tags, err = tags.ParseSelector(get(settingTags).Text()); err != nil {
+		return nil, invalid.In(settingTags, err)
+	}
+	o.tagsText = sortedTerms(get(settingTags))
+	for i, p := range []*patterns{&o.name, &o.alias, &o.neighbour} {
+		if *p, err = parsePatterns(selectors[i], get(selectors[i]).Text()); err != nil {
+			return nil, err
+		}
+	}
+	if text := get(settingSeverity).Text(); text != "" {
+		if o.Severity, err = model.ParseSeverity(text); err != nil {
+			return nil, invalid.In(settingSeverity, err)
+		}
+	}
+	for _, name := range []string{settingWarning, settingCritical, settingHysteresis} {
+		if n := get(name).Float64(); math.IsNaN(n) || math.IsInf(n, 0) {
+			return nil, invalid.Setting(name, "give a finite number", "%s is not a number", name)
+		}
+	}
+	if o.Hysteresis.Float64() < 0 {
+		return nil, invalid.Setting(settingHysteresis, "use 0 or more", "the hysteresis is negative")
+	}
+	if d := o.Delay.Duration(); d < 0 || d > maxDelay {
+		return nil, invalid.Setting(settingDelay, "use 0 to 8784h", "the delay is out of range")
+	}
+	return o, nil
+}
+
+// targetOf reads a reference to a row, a device or a folder of devices in the scope of the context
+// at a path. No value means all devices there.
+func targetOf(at model.Path, v model.Value) (model.Path, error) {
+	all := Beside(at, controller.DevicesPath)
+	if v.IsNone() {
+		return all, nil
+	}
+	to, inside := v.Ref()
+	if !inside || to.Name != "" || !all.Contains(to.Path) {
+		return model.Root, invalid.Input("use the /checks beside the /devices that it lies below, of a tenant or of a node, which must export it",
+			"the path is not a device of this %s, a part of one or a folder of devices", map[bool]string{true: "node", false: "tenant"}[Scope(at).IsRoot()])
+	}
+	return to.Path, nil
+}
+
+// twin returns another override in a folder that is for the same check of the same rows, or nil,
+// and how many contexts the folder has.
+func (o *override) twin(in controller.View, folder model.Path) (twin *tree.Context, count int) {
+	all := controller.DirectlyBelow(in, folder)
+	for i := range all {
+		c := &all[i]
+		if c.Schema.Kind != KindOverride || c.Path == o.path || c.SettingNamed(settingCheck).Text() != o.check {
+			continue
+		}
+		terms := func(setting string) string { return sortedTerms(c.SettingNamed(setting)) }
+		target, _ := targetOf(c.Path, c.SettingNamed(settingTarget))
+		samePatterns := terms(settingName) == o.name.text && terms(settingAlias) == o.alias.text && terms(settingNeighbour) == o.neighbour.text
+		if target == o.target && terms(settingTags) == o.tagsText && samePatterns {
+			twin = c
+		}
+	}
+	return twin, len(all)
+}
+
+func sortedTerms(selector model.Value) string {
+	return strings.Join(slices.Sorted(slices.Values(controller.SplitList(selector.Text()))), ",")
+}
+
+// overrides is the controller of overrides.
+type overrides struct {
+	controller.Passive
+	*Service
+}
+
+// Check refuses an override that could not take effect. Its target need not exist, because a row
+// appears only with a poll.
+func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
+	if p.At != nil {
+		if target, err := targetOf(p.Path, p.At.SettingNamed(settingTarget)); err == nil {
+			if err := mayBelow(p.Tree, p.Rights, p.By, target, model.RightConfigure); err != nil {
+				return err
+			}
+		}
+	}
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if folder, usable := folderOf(p.Tree, p.Path); p.Path.Parent() != folder || !usable {
+		return controller.Misplaced(KindOverride, folder)
+	}
+	o, err := parseOverride(p.Path, p.After)
+	if err != nil {
+		return err
+	}
+	if _, mounted := controller.MountPoints(p.Tree).At(o.target); mounted {
+		return invalid.Setting(settingTarget, "create the override below the /checks of that node", "the target belongs to another node")
+	}
+	if err := cmp.Or(mayBelow(p.Tree, p.Rights, p.By, o.target, model.RightConfigure), s.fits(p.Tree, o)); err != nil {
+		return err
+	}
+	switch twin, count := o.twin(p.Tree, p.Path.Parent()); {
+	case twin != nil:
+		return &model.Error{Kind: model.KindConflict, Detail: "the override " + twin.Path.Base() + " has the same check, target and tags", Remedy: "change or remove that one"}
+	case p.Op == controller.OpCreate && count >= maxOverrides:
+		return model.Errorf(model.KindExhausted, "a node has at most %d overrides: select by folders or tags", maxOverrides)
+	}
+	return nil
+}
+
+// fits compares an override with the checks of its name.
+func (s *Service) fits(in controller.View, o *override) error {
+	all := s.declared(in, Scope(o.path))
+	named := all[o.check]
+	if len(named) == 0 {
+		return invalid.Setting(settingCheck, yamlfile.DidYouMean(o.check, slices.Sorted(maps.Keys(all))), "there is no check %.64q", o.check)
+	}
+	named = slices.DeleteFunc(named, func(c *profiles.DeviceCheck) bool { return !rule.HasNumber(c) })
+	if len(named) == 0 && o.check != onceCounted && !(o.Warning.IsNone() && o.Critical.IsNone() && o.Hysteresis.IsNone()) {
+		return invalid.Setting(settingCheck, "set only delay, severity and enabled", "the check %s looks at a state, and has no thresholds", o.check)
+	}
+	if len(named) == 0 || o.Warning.IsNone() || o.Critical.IsNone() {
+		return nil
+	}
+	var l rule.Limits
+	for _, c := range named {
+		if l = (rule.Limits{Warning: o.Warning.Float64(), Critical: o.Critical.Float64(), Below: c.Below}); !l.Reversed() {
+			return nil
+		}
+	}
+	return reversed(o.check, &l)
+}
+
+func reversed(check string, l *rule.Limits) error {
+	hint := "high values are bad for " + check + ", so warning must not be above critical; set both"
+	if l.Below {
+		hint = "low values are bad for " + check + ", so warning must not be below critical; set both"
+	}
+	return invalid.Input(hint, "the warning threshold %g is beyond the critical threshold %g", l.Warning, l.Critical)
+}
+
+// mayBelow refuses a principal who lacks a right on a path or on anything below it.
+func mayBelow(in controller.View, d *access.Decider, who access.Principal, path model.Path, need model.Right) error {
+	may := func(path model.Path, kind string) bool {
+		return d.Decide(access.Question{Principal: who, Entity: access.Entity{Path: path, Kind: kind}, Need: need}).Allowed
+	}
+	_, there := in.Lookup(path)
+	allowed := there || may(path, "")
+	in.Walk(path, nil, func(c *tree.Context) bool {
+		allowed = allowed && may(c.Path, c.Schema.Kind)
+		return allowed
+	})
+	if !allowed {
+		return model.Errorf(model.KindDenied, "%s is needed on the devices that this affects, and on all their parts", need)
+	}
+	return nil
+}

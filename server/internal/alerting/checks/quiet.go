@@ -1,0 +1,165 @@
+package checks
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// The record that says that the node has run with the checks that are marked as added.
+const (
+	editionSpace = "checks-edition"
+	editionKey   = "added"
+)
+
+// switches are the settings of a context of the kind checks.
+type switches struct {
+	at                model.Path
+	notify, notifyNew bool
+}
+
+// implied keeps notify_new out of settings files. A file resets what it omits, so one from before the
+// upgrade would let the new checks notify without a review.
+func implied(_ *tree.Context, setting string) bool { return setting == SettingNotifyNew }
+
+// Quiet returns the context that keeps the alerts of checks in the scope of a path from being
+// notified, or the root.
+func (s *Service) Quiet(path model.Path) model.Path { return s.QuietFor(path, false) }
+
+// QuietFor is Quiet for one check, which may have been added by an upgrade.
+func (s *Service) QuietFor(path model.Path, added bool) model.Path {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch set, known := s.quiet[Scope(path)]; {
+	case !known:
+		return Beside(path, Path)
+	case !set.notify || added && (!set.notifyNew || s.upgraded[set.at]):
+		return set.at
+	}
+	return model.Root
+}
+
+// allScopes returns the contexts of the kind checks of the node and of its tenants.
+func (s *Service) allScopes() (all []tree.Context) {
+	roots := []model.Path{model.Root}
+	for _, tenant := range controller.DirectlyBelow(s.cfg.Tree, isolation.Root) {
+		roots = append(roots, tenant.Path)
+	}
+	for _, root := range roots {
+		if c, there := Of(s.cfg.Tree, root); there {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// quietenAdded keeps new checks from notifying after an upgrade, wherever devices have had the older
+// ones notified. A new node has no devices at its first start.
+func (s *Service) quietenAdded(ctx context.Context) error {
+	_, done, err := s.cfg.Store.Record(ctx, editionSpace, editionKey)
+	if done || err != nil {
+		return err
+	}
+	s.mu.Lock()
+	s.upgraded = map[model.Path]bool{}
+	for _, c := range s.allScopes() {
+		devices, _ := s.cfg.Tree.Children(Beside(c.Path, controller.DevicesPath), "", 1)
+		if len(devices) > 0 && c.SettingNamed(SettingNotify).Bool() {
+			s.upgraded[c.Path] = true
+		}
+	}
+	s.mu.Unlock()
+	if s.cfg.Cluster == nil && s.storeUpgrade(ctx) == nil { // otherwise the task does it
+		clear(s.upgraded)
+	}
+	return nil
+}
+
+// finishUpgrade stores the switches as soon as it can: a member of an earlier release could not lead with them.
+func (s *Service) finishUpgrade(ctx context.Context) error {
+	for !s.cfg.Storable(Kind, SettingNotifyNew) || s.storeUpgrade(ctx) != nil {
+		if !backoff.Sleep(ctx, time.Second) {
+			break
+		}
+	}
+	<-ctx.Done()
+	return nil
+}
+
+func (s *Service) storeUpgrade(ctx context.Context) error {
+	if _, done, err := s.cfg.Store.Record(ctx, editionSpace, editionKey); done || err != nil {
+		return err
+	}
+	changes := []store.Change{store.PutRecord{Space: editionSpace, Key: editionKey, Value: []byte{1}}}
+	s.mu.Lock()
+	for _, c := range s.allScopes() {
+		if s.upgraded[c.Path] {
+			changes = append(changes, store.Set{Target: store.At(c.Path), Settings: []store.Setting{{Name: SettingNotifyNew, Value: model.Bool(false)}}})
+		}
+	}
+	s.mu.Unlock()
+	_, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes})
+	return err
+}
+
+// createQuiet gives a node from an earlier release its context for checks, with notifications off.
+// A new node has it from the beginning.
+func (s *Service) createQuiet(ctx context.Context) error {
+	if _, there := Of(s.cfg.Tree, model.Root); there {
+		return nil
+	}
+	schema := s.cfg.Kinds[Kind].Schema
+	for _, path := range Places(model.Root) {
+		if !controller.Free(s.cfg.Tree, path) {
+			continue
+		}
+		_, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{
+			store.PutSchema{Schema: schema},
+			store.Create{ID: s.cfg.Commits.NewID(), Path: path, Label: Label, Schema: schema.Hash, Settings: []store.Setting{{Name: SettingNotify, Value: model.Bool(false)}}},
+		}})
+		if model.KindOf(err) != model.KindExhausted { // a node at its limits must still start
+			return err
+		}
+	}
+	s.cfg.Log.Warn("checks cannot be configured, because their context cannot be created", "path", Path)
+	return nil
+}
+
+func (s *Service) findings(_ context.Context, by access.Principal) []doctor.Finding {
+	c, there := Of(s.cfg.Tree, model.Root)
+	problem := s.cfg.Engine().ChecksProblem(model.Root)
+	switch {
+	case !there:
+		return []doctor.Finding{doctor.Found("checks", doctor.Warning, "free the path "+Path.String()+", and restart the node", "they notify nobody, because their context could not be created")}
+	case problem != "":
+		return []doctor.Finding{doctor.Found("checks", doctor.Warning, "see `banyan get /alerts/checks`", "they do not run: %s", problem)}
+	case !c.SettingNamed(SettingNotify).Bool():
+		return quietFinding(&c, SettingNotify, "they show their state but notify nobody, as after an upgrade")
+	case !c.SettingNamed(SettingNotifyNew).Bool() || s.QuietFor(c.Path, true) != s.Quiet(c.Path):
+		return quietFinding(&c, SettingNotifyNew, "those that came with the upgrade show their state but notify nobody")
+	}
+	for _, setting := range [][2]string{{SettingNotify, "checks"}, {SettingNotifyNew, "new checks"}} {
+		quiet := slices.DeleteFunc(s.allScopes(), func(c tree.Context) bool {
+			return c.SettingNamed(setting[0]).Bool() || !controller.Sees(s.cfg.Router.Decider(), by, &c)
+		})
+		if len(quiet) > 0 {
+			return quietFinding(&quiet[0], setting[0], fmt.Sprintf("tenants whose %s notify nobody: %d, such as %s", setting[1], len(quiet), quiet[0].Path.Parent().Base()))
+		}
+	}
+	return []doctor.Finding{doctor.Good("checks", "their alerts are notified")}
+}
+
+func quietFinding(c *tree.Context, setting, text string) []doctor.Finding {
+	hint := "review `banyan checks --problems`, then run `banyan set " + c.Path.String() + ":" + setting + " true`"
+	return []doctor.Finding{doctor.Found("checks", doctor.Warning, hint, "%s", text)}
+}

@@ -1,0 +1,21 @@
+// Package alerting groups the modules that find faults and tell people of them. It has no code.
+// Each module imports only those before it, and earlier groups:
+//
+//   - checks: Decides which checks and overrides apply to each device and row, stores what they
+//     learn and which parts they expect, and serves the /checks of the node and of each tenant.
+//     checks/rule evaluates one.
+//   - alerts: Evaluates definitions and checks, and lists the open alerts of all tiers. An alert is
+//     a context, so mirrors and the request queue carry it. The state machine is alerts/lifecycle,
+//     the list alerts/index and the API alerts/endpoint; alerts/series judges query results, and
+//     alerts/replay runs a definition over the past.
+//   - status: The worst status at or below a path, computed from the live tree and the open alerts.
+//   - oncall: Rotas, their calendar feeds, and users' access to their own addresses. Tells notify
+//     whom a rota stands for. The arithmetic is oncall/rota; auth/contact validates addresses.
+//   - notify: Channels and routes. paging decides what each route sends, and why, without a clock
+//     or storage; a queue in the store's records delivers it. message words notifications,
+//     transport speaks the protocols, explanation says who was notified of an alert, pagerduty
+//     reads acknowledgements back, and inbound receives from Alertmanager.
+//   - devicealarms: Makes alerts of the alarms that devices detect themselves, and passes
+//     acknowledgements back.
+//   - ruleapi: Serves Prometheus's API of rules and alerts, for Grafana.
+package alerting

@@ -1,0 +1,155 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/server/internal/alerting/notify/transport"
+)
+
+// attempted records the result of the lane's attempt.
+func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Time) {
+	sent, proven := l.busy, l.succeeded
+	l.busy = nil
+	later, partly := l.leftOut(sent, refused)
+	if partly {
+		refused = nil // the others have it, and those who were deferred get copies
+	}
+	l.note(answer, refused, now)
+	switch {
+	case sent.key == "" && sent.covers == nil: // a refresh
+	case refused == nil:
+		q.delivered(l, sent, answer, later, now)
+	case refused.Permanent:
+		q.refused(l, sent, refused, proven, now)
+	default:
+		q.postponed(l, sent, refused.Text, now)
+	}
+	q.store(l)
+}
+
+// note updates the lane's health and pauses after an attempt.
+func (l *lane) note(answer string, refused *failure, now time.Time) {
+	switch l.succeeded = refused == nil; {
+	case refused == nil:
+		l.failures, l.problem, l.owedAt = 0, "", time.Time{}
+		if strings.Contains(answer, transport.NotDeliveredTo) {
+			l.problem = answer
+		}
+	case refused.Permanent:
+		l.failures, l.problem, l.owedAt = 0, refused.Text, now.Add(owedRetry)
+	default:
+		l.failures, l.problem = l.failures+1, refused.Text
+		l.notBefore = now.Add(max(refused.RetryAfter, backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(l.failures)))
+	}
+}
+
+// carries reports whether a merged notification has the news of a delivery about an alert.
+func (d *delivery) carries(part *delivery, id string) bool { return part.order() <= d.covers[id] }
+
+// carried returns the waiting deliveries that an attempt stood for, oldest first. One that a digest
+// had only in part is split: the rest keeps its place in the lane.
+func (q *queue) carried(l *lane, sent *delivery) []*delivery {
+	if sent.covers == nil {
+		sent.Attempts++
+		return []*delivery{sent}
+	}
+	var all []*delivery
+	for _, d := range l.waiting {
+		in := func(id string) bool { return sent.carries(d, id) }
+		if !slices.ContainsFunc(d.AlertIDs, in) {
+			continue
+		}
+		d = q.detach(l, d, in, sent.ID)
+		d.Attempts++
+		all = append(all, d)
+	}
+	return all
+}
+
+// detach takes some alerts out of a waiting delivery, and returns them as one whose ID depends on
+// salt. If they are all that it has, it returns the delivery itself.
+func (q *queue) detach(l *lane, d *delivery, in func(id string) bool, salt string) *delivery {
+	rest := d.narrowed(func(id string) bool { return !in(id) })
+	if len(rest.Alerts) == 0 {
+		return d
+	}
+
+	part := d.narrowed(in)
+	part.ID, l.bytes = derivedID(d.ID, salt), l.bytes-d.size+rest.size
+	*d, q.journal[d.key] = *rest, marshal(rest)
+	return part
+}
+
+// delivered ends what an attempt has delivered. The recipients in later still have to get it.
+func (q *queue) delivered(l *lane, sent *delivery, answer string, later map[string]string, now time.Time) {
+	if l.channel != nil && l.channel.limit.count > 0 {
+		l.sent = append(l.sent[max(len(l.sent)+1-l.channel.limit.count, 0):], now.UTC())
+	} else {
+		l.sent = nil
+	}
+	debts, parts := l.debtsIn(sent), q.carried(l, sent)
+	for _, d := range debts {
+		q.settleDebt(l, d.AlertIDs[0])
+	}
+	if sent.covers == nil {
+		debts = nil // it is newer than they are
+	}
+	if len(later) > 0 {
+		q.passOn(l, slices.Concat(debts, parts), later, now)
+		return
+	}
+	if len(debts) > 0 {
+		late := sent.narrowed(func(id string) bool {
+			return slices.ContainsFunc(debts, func(d *delivery) bool { return d.AlertIDs[0] == id })
+		})
+		late.Attempts = 1
+		q.finish(l, late, outcomeDelivered, answer+"; the latest state, after a failure", now)
+	}
+	if sent.covers != nil {
+		answer += "; merged into " + sent.ID
+	}
+	for _, d := range parts {
+		q.finish(l, d, outcomeDelivered, answer, now)
+	}
+}
+
+// refused fails what the receiver has refused for good. proven says that it accepted the attempt
+// before this one, so that the fault may lie in the message and not in the channel.
+func (q *queue) refused(l *lane, sent *delivery, refused *failure, proven bool, now time.Time) {
+	for _, d := range l.debtsIn(sent) {
+		if d.blocks = sent.blocks; proven && sent.covers != nil {
+			d.Attempts++
+		}
+		if d.Attempts >= maxOwedRefusals || refused.Partial {
+			q.settleDebt(l, d.AlertIDs[0])
+		}
+	}
+	for _, d := range q.carried(l, sent) {
+		if !refused.Partial {
+			q.owe(l, d)
+		}
+		q.finish(l, d, outcomeFailed, refused.Text, now)
+	}
+}
+
+// postponed marks what will be tried again. Of a digest's deliveries only the first is rewritten
+// each time: that is enough to keep the pause across a restart.
+func (q *queue) postponed(l *lane, sent *delivery, reason string, now time.Time) {
+	parts := l.waiting
+	if sent.covers == nil {
+		parts = []*delivery{sent}
+	}
+	for i, d := range parts {
+		d.Attempts++
+		d.Outcome, d.Detail, d.Updated, d.NotBefore = outcomeRetrying, l.describe(reason), now.UTC(), l.notBefore
+		if i == 0 || d.Attempts == 1 {
+			q.journal[d.key] = marshal(d)
+		}
+		if d.Attempts == 1 {
+			q.report(d)
+		}
+	}
+}

@@ -1,0 +1,215 @@
+package notify
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/internal/invalid"
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// backlogAge is how long a notification may wait for a slow channel before the backlog is merged.
+const backlogAge = time.Minute
+
+// maxRate is the largest count of a rate limit.
+const maxRate = 1000
+
+// rateLimit allows count messages in any period. The zero value is no limit.
+type rateLimit struct {
+	count  int
+	period time.Duration
+}
+
+// parseRateLimit reads "10/1m".
+func parseRateLimit(text string) (rateLimit, error) {
+	if text = strings.TrimSpace(text); text == "" {
+		return rateLimit{}, nil
+	}
+	before, after, _ := strings.Cut(text, "/")
+	count, badCount := strconv.Atoi(strings.TrimSpace(before))
+	period, badPeriod := time.ParseDuration(strings.TrimSpace(after))
+	switch {
+	case badCount != nil || badPeriod != nil:
+		return rateLimit{}, invalid.Setting(settingRateLimit, "write it like 10/1m or 30/1h", "%.40q is not a number of messages and a period", text)
+	case count < 1 || count > maxRate || period < time.Second || period > 24*time.Hour:
+		return rateLimit{}, invalid.Setting(settingRateLimit, "use 1 to 1000 messages in 1s to 24h", "%.40q is out of range", text)
+	}
+	return rateLimit{count, period}, nil
+}
+
+// behind reports whether the lane's backlog should go out as a digest. A digest is made anew for
+// each attempt and is not stored, so the deliveries in it keep their own expiry and fallback.
+func (l *lane) behind(now time.Time) bool {
+	switch {
+	case l.channel.stateful || len(l.waiting) < 2 && !l.owes(now):
+		return false
+	case len(l.waiting) > 0 && l.waiting[0].Time.Before(l.limitEnd()):
+		return true
+	case !l.channel.merges:
+		return false
+	}
+	return l.owes(now) || slices.ContainsFunc(l.waiting, func(d *delivery) bool { return d.Attempts > 0 || now.Sub(d.Time) >= backlogAge })
+}
+
+// single returns an ordinary notification of one of a delivery's alerts.
+func (d *delivery) single(a Alert) Notification {
+	n := d.Notification
+	n.Event = cmp.Or(a.Event, n.Event)
+	n.Severity = a.Severity
+	n.Summary = nil
+	a.Event = ""
+	n.Alerts = []Alert{a}
+	return n
+}
+
+// singles takes a digest apart for a receiver that keeps incidents. What the digest only mentions is
+// left out, since nothing would end it.
+func (d *delivery) singles() (all []*delivery) {
+	for _, a := range d.Alerts {
+		if !a.Missed && !a.Restart {
+			one := *d
+			one.Notification = d.single(a)
+			one.ID = derivedID(d.ID, a.ID)
+			all = append(all, &one)
+		}
+	}
+	return all
+}
+
+// thread is what a lane has to tell about one alert, over all its occurrences, oldest first.
+type thread []mention
+
+// mention is an alert in a delivery.
+type mention struct {
+	*delivery
+	alert *Alert
+}
+
+func (t thread) latest() mention { return t[len(t)-1] }
+
+// news reports whether the receiver hears of the occurrence for the first time.
+func (m mention) news() bool {
+	return m.event() == eventRaised && m.alert.Was == "" || m.Untold || m.alert.Missed
+}
+
+// event is the alert's own in a digest, and else that of the delivery.
+func (m mention) event() string { return cmp.Or(m.alert.Event, m.Event) }
+
+func (m mention) over() bool { return message.IsEnd(m.event()) }
+
+// rank puts what needs attention first, then what has ended, then what came and went.
+func (t thread) rank() int {
+	switch last := t.latest(); {
+	case !last.over() && last.alert.AcknowledgedBy == "":
+		return 0
+	case !last.over():
+		return 1
+	case !t[0].news():
+		return 2
+	}
+	return 3
+}
+
+// threadsOf sorts deliveries by alert, the most urgent alert first.
+func threadsOf(deliveries []*delivery) []thread {
+	slices.SortFunc(deliveries, func(a, b *delivery) int { return strings.Compare(a.order(), b.order()) })
+	bySeries := map[string]thread{}
+	for _, d := range deliveries {
+		for i := range d.Alerts {
+			series := d.Alerts[i].Series()
+			bySeries[series] = append(bySeries[series], mention{d, &d.Alerts[i]})
+		}
+	}
+	return slices.SortedFunc(maps.Values(bySeries), func(a, b thread) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), compareAlerts(a.latest().alert, b.latest().alert))
+	})
+}
+
+// transitions lists every mention with its event.
+func (t thread) transitions() []Alert {
+	all := make([]Alert, len(t))
+	for i, m := range t {
+		all[i] = *m.alert
+		all[i].Event = m.event()
+	}
+	return all
+}
+
+// present lists the latest state of each occurrence. One that still needs attention stays "raised"
+// if the receiver has yet to hear that.
+func (t thread) present() []Alert {
+	var all []Alert
+	at, news := map[string]int{}, map[string]bool{}
+	for _, m := range t {
+		a := *m.alert
+		i, seen := at[a.ID]
+		if !seen {
+			i, at[a.ID], news[a.ID], all = len(all), len(all), m.news(), append(all, Alert{})
+		}
+		a.Event, a.Missed = m.event(), news[a.ID] && m.over()
+		if !m.over() && a.AcknowledgedBy == "" && (news[a.ID] || all[i].Event == eventRaised) {
+			a.Event, a.Was = eventRaised, cmp.Or(all[i].Was, a.Was)
+		}
+		if news[a.ID] {
+			a.Was = ""
+		}
+		all[i] = a
+	}
+	return all
+}
+
+// digest merges all that the lane has to send, or as much of it as one notification holds.
+func (l *lane) digest(now time.Time) *delivery {
+	all := slices.Clone(l.waiting)
+	if len(l.owed) > 0 {
+		waiting := l.waitingSeries()
+		for _, d := range l.owed {
+			if l.owes(now) || d.about(waiting) {
+				all = append(all, d)
+			}
+		}
+	}
+	return l.merge(threadsOf(all), l.channel.merges)
+}
+
+// merge makes one notification of the first threads. It is an ordinary one if they have the same
+// event. Its ID follows from its content, so a repeat after a crash has the same.
+func (l *lane) merge(threads []thread, present bool) *delivery {
+	first := threads[0].latest()
+	d := &delivery{Notification: first.Notification, Channel: first.Channel, Recipient: first.Recipient, Tenant: first.Tenant, covers: map[string]string{}}
+	d.Rota = first.Rota
+	d.Alerts = nil
+	var parts []string
+	for _, t := range threads {
+		if len(d.Alerts) >= l.channel.batch || d.size >= maxNotificationBytes {
+			break
+		}
+		entries := t.present
+		if !present {
+			t = t[:min(len(t), l.channel.batch-len(d.Alerts))]
+			entries = t.transitions
+		}
+		for _, a := range entries() {
+			d.Alerts, d.AlertIDs, d.size = append(d.Alerts, a), append(d.AlertIDs, a.ID), d.size+len(marshal(&a))
+		}
+		for _, m := range t {
+			d.covers[m.alert.ID], parts = m.order(), append(parts, m.alert.ID, m.ID)
+			if m.Time.After(d.Time) {
+				d.Time = m.Time
+			}
+			if m.Route != d.Route {
+				d.Route = ""
+			}
+		}
+	}
+	d.ID, d.Event, d.Severity = derivedID(parts...), d.Alerts[0].Event, first.alert.Severity
+	if slices.ContainsFunc(d.Alerts, func(a Alert) bool { return a.Event != d.Event || a.Missed || a.Restart }) {
+		d.Event = eventDigest
+	}
+	d.Summary = nil // what it says is back may be down again
+	return d
+}

@@ -1,0 +1,39 @@
+package notify
+
+import (
+	"context"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/transport"
+	"banyan/tree"
+)
+
+// Letter is a mail with one attachment that another module sends.
+type Letter = transport.Letter
+
+// Receipt is the outcome of a letter that some recipients have got.
+type Receipt = transport.Receipt
+
+// Mail makes one attempt to send a letter through an email channel, past the queue, and returns the
+// server's answer. The caller has checked the rights.
+func (s *Service) Mail(ctx context.Context, at *tree.Context, letter Letter) (Receipt, error) {
+	ch, err := s.channelOf(ctx, at)
+	if err != nil {
+		return Receipt{}, err
+	}
+	post, isMail := ch.sender.(transport.Mailer)
+	if !isMail || !ch.enabled {
+		return Receipt{}, model.Errorf(model.KindUnavailable, "the channel is disabled, or does not send mail")
+	}
+	if ch.onlyPersonal {
+		return Receipt{}, model.Errorf(model.KindUnavailable, detailOnlyPersonal)
+	}
+	ctx, cancel := ch.bound(ctx)
+	defer cancel()
+	receipt, err := post.Mail(ctx, letter, s.cfg.Now())
+	answer, refused := ch.outcome(ctx, receipt.Answer, err)
+	if refused != nil {
+		return Receipt{}, model.Errorf(model.KindUnavailable, "the mail was not delivered: %s", refused.Text)
+	}
+	return Receipt{Answer: answer, Deferred: receipt.Deferred}, nil
+}

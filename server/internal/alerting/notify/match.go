@@ -1,0 +1,64 @@
+package notify
+
+import (
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/paging"
+)
+
+// observed is the current state of an alert, with what each route needs to match it.
+type observed struct {
+	paging.Observation
+	path, definition model.Path
+	severity, peak   model.Severity
+
+	sight    func(*route) sight
+	affected func(*route) int // as the route's author may know it; nil if the alert has no count
+	// reaches reports whether a route selects anything for which it is the root cause. It may be nil.
+	reaches func(*route) bool
+}
+
+// offer matches an alert with a route, and passes it to the route's tracker. For adopted, see
+// paging.Observation.
+func (r *routed) offer(state *observed, adopted bool, now time.Time) {
+	seen := state.sight(r.route)
+	if seen == sightHidden {
+		r.tracker.Conceal(state.Alert.ID, reasonHidden, now)
+		return
+	}
+
+	o := *state
+	o.Adopted = adopted
+	if o.affected != nil && r.route.author != nil {
+		o.Alert.Affected = o.affected(r.route)
+	}
+	r.route.match(&o, r.tracker.Entry(o.Alert.ID))
+	if seen == sightOwnFailure {
+		o.Match = paging.Direct
+	}
+	r.tracker.Observe(o.Observation, now)
+}
+
+// match sets how the route selects an alert. known is its entry, or nil. An alert that was sent keeps
+// the tags that it was routed by, so that its end is sent even if its context is gone.
+func (r *route) match(o *observed, known *paging.Entry) {
+	if known != nil && known.Told() {
+		o.severity = max(o.severity, o.peak) // or a value around a threshold would leave and enter the route each time
+		o.Alert.Tags = known.Alert.Tags
+		if !r.labels.Matches(o.Alert.Labels) { // another system can change them
+			o.Alert.Labels = known.Alert.Labels
+		}
+	}
+
+	switch {
+	case r.matches(o):
+		o.Match = paging.Direct
+	case known != nil && known.Match == paging.Reached && !o.Adopted:
+		o.Match = paging.Reached
+	case o.reaches != nil && r.admits(o) && o.reaches(r):
+		o.Match = paging.Reached
+	default:
+		o.Match = paging.Unmatched
+	}
+}

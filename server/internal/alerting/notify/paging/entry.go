@@ -1,0 +1,187 @@
+package paging
+
+import (
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
+	"banyan/store"
+)
+
+// Entry is what one route knows and has sent about one occurrence of an alert. It is stored until
+// the alert closes, so that nothing is sent twice after a restart.
+type Entry struct {
+	Alert message.Alert
+	Facts
+
+	Phase   Phase
+	Skipped Reason    // why it is in PhaseSkipped
+	Hold    Reason    // what holds back all but its end: shelving, maintenance or the route; or empty
+	Hiding  Hiding    // by a root cause
+	Doubted time.Time // since when only a stale mirror has shown it; zero once its owner has
+	Sent    Sent
+
+	watch
+}
+
+// Facts is what an alert's state says beyond what receivers are shown.
+type Facts struct {
+	Serial   uint64     // grows with each transition
+	Worsened int        // grows each time that it gets worse
+	Closed   bool       // it is no longer open; if it is still active, it was withdrawn
+	Mounted  bool       // another node owns it
+	Site     model.Path // the root of its owner's tree
+	Match    Match
+
+	Cause  string       // the ID of its root cause
+	Blind  bool         // it has no input, because a device or a link is down
+	Covers []model.Path // the subtrees for which it is the root cause
+	Began  time.Time    // of a root cause: when contact was lost, before its delay; zero if that is not known
+}
+
+// Phase is how far a route has got with an alert.
+type Phase uint8
+
+// The phases.
+const (
+	PhaseUntold       Phase = iota // it will be sent once nothing holds it back
+	PhaseHandled                   // it was acknowledged before the route could send it
+	PhaseMissed                    // it came and went while its site was unreachable, which is yet to be mentioned
+	PhaseSkipped                   // it ended untold, and is not sent any more
+	PhaseTold                      // it was sent as raised
+	PhaseAcknowledged              // its acknowledgement was sent too
+	PhaseEnded                     // it was sent, and has ended
+)
+
+// Match is how a route's filters select an alert.
+type Match uint8
+
+// The matches.
+const (
+	Direct    Match = iota
+	Reached         // it is the root cause for something that they select
+	Unmatched       // they do not select it, or no longer
+)
+
+// Hiding says whether a root cause stands in for an alert.
+type Hiding uint8
+
+// The states of hiding.
+const (
+	Shown         Hiding = iota
+	BehindCause          // the route reports its root cause instead
+	AwaitingInput        // the cause has ended, and the alert has had no input since
+)
+
+// Sent is what the receivers know.
+type Sent struct {
+	Channels   []string  // that know of it, and will hear of its end
+	First      time.Time // when it was sent as raised, or as worse; escalation counts from then
+	Last       time.Time // when the wait for the next reminder began
+	Steps      int       // of escalation
+	Severity   model.Severity
+	Worsened   int      // Facts.Worsened at First
+	Severities []string // all with which it was raised, oldest first
+	Input      Input
+	Outdated   Reason // why the last message is out of date, so that a reminder is due at once; or empty
+	Folded     bool   // it is a restart that an outage's summary lists; people are sent nothing more
+	Chain      string // identifies the latest message by all that came before it
+}
+
+// Input is what the receivers last heard of an alert's input.
+type Input uint8
+
+// The states of input.
+const (
+	InputKnown   Input = iota
+	InputMixed         // an escalation has shown it as unknown, to one channel only
+	InputUnknown       // all have heard that it is unknown
+)
+
+func inputOf(a *message.Alert) Input {
+	if a.Unknown {
+		return InputUnknown
+	}
+	return InputKnown
+}
+
+// watch is not stored, so its timers count only the time for which this process has watched.
+type watch struct {
+	unknownSince     time.Time
+	causeEnded       time.Time // in AwaitingInput
+	repeatAfterCause bool      // a reminder is due when it is Shown again
+	holdEnds         time.Time // of a hold that a stale mirror no longer shows
+	ackSeen          bool      // an observation has had the acknowledgement
+
+	hiddenBy   string     // the ID of the root cause that last stood in for it
+	window     model.Path // the maintenance window that last covered it
+	unreported bool       // it was skipped, and Tracker.Unsent has not heard of that
+}
+
+// Told reports whether the route has sent the alert.
+func (e *Entry) Told() bool { return e.Phase >= PhaseTold }
+
+// Finished reports whether the route will send nothing more about the alert.
+func (e *Entry) Finished() bool { return e.Phase == PhaseSkipped || e.Phase == PhaseEnded }
+
+// live reports whether the alert is open and active, and the route has not finished with it.
+func (e *Entry) live() bool { return e.Alert.Active && !e.Closed && !e.Finished() }
+
+func (e *Entry) acknowledged() bool { return e.Alert.AcknowledgedBy != "" }
+func (e *Entry) doubtful() bool     { return !e.Doubted.IsZero() }
+
+// skip finishes an alert that was never sent. The first reason stands.
+func (e *Entry) skip(why Reason) {
+	if e.Phase == PhaseUntold || e.Phase == PhaseHandled {
+		e.Phase = PhaseSkipped
+		e.Skipped = why
+		e.unreported = true
+	}
+}
+
+// suppression is what keeps an untold alert from being sent, apart from the schedule; or empty.
+func (e *Entry) suppression() Reason {
+	switch {
+	case e.Hold != "":
+		return e.Hold
+	case e.Hiding != Shown:
+		return ReasonRootCause
+	case e.doubtful():
+		return ReasonUnconfirmed
+	}
+	return ""
+}
+
+// outdate makes a reminder due at once, if the alert was sent.
+func (e *Entry) outdate(why Reason) {
+	if e.Told() {
+		e.Sent.Outdated = why
+	}
+}
+
+// followClock restarts the timers that began in what is now the future.
+func (e *Entry) followClock(now time.Time) {
+	for _, past := range []*time.Time{&e.Sent.First, &e.Sent.Last, &e.Doubted, &e.unknownSince, &e.causeEnded} {
+		*past = UnlessAhead(*past, now)
+	}
+	e.holdEnds = UnlessAhead(e.holdEnds, now.Add(confirmWithin))
+}
+
+// UnlessAhead returns a past time, or now if the clock has since been set back before it.
+func UnlessAhead(past, now time.Time) time.Time {
+	if past.Sub(now) > store.ClockStep {
+		return now
+	}
+	return past
+}
+
+// include adds items to a set without changing the original.
+func include(set []string, items ...string) []string {
+	for _, item := range items {
+		if !slices.Contains(set, item) {
+			set = append(slices.Clip(set), item)
+		}
+	}
+	return set
+}

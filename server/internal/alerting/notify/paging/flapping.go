@@ -1,0 +1,214 @@
+package paging
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// An alert flaps from its third occurrence within flapWindow, until it has not changed for flapSettle.
+const (
+	flapRaises = 3
+	flapWindow = 10 * time.Minute
+	flapSettle = 5 * time.Minute
+	// settledWait lets alerts that flapped together share one summary.
+	settledWait = 10 * time.Second
+	// settledID is the outage without a scope that sums up the settled alerts other than root causes.
+	settledID = "settled"
+)
+
+// flap follows an alert over its occurrences.
+type flap struct {
+	Key     string      `json:"key"`
+	Raises  []time.Time `json:"raises"` // within flapWindow
+	Changed time.Time   `json:"changed"`
+	Steps   int         `json:"steps,omitempty"` // of escalation
+	stored  bool
+
+	// These are set while it flaps.
+	Since time.Time `json:"since,omitzero"`
+	Drops int       `json:"drops,omitempty"`
+	// Uncounted is set once its definition's flap_count holds it active, so that changes are not seen.
+	Uncounted    bool           `json:"uncounted,omitempty"`
+	Muted        bool           `json:"muted,omitempty"` // it has also changed while it was held, which Drops does not count
+	Told         time.Time      `json:"told,omitzero"`   // when people last heard of it
+	Severity     model.Severity `json:"severity,omitempty"`
+	Acknowledged bool           `json:"acknowledged,omitempty"`
+	Channels     []string       `json:"channels,omitempty"` // of people, who will hear how it settles
+	Latest       *storedEntry   `json:"latest,omitempty"`   // its latest occurrence
+}
+
+func (f *flap) flapping() bool { return f != nil && f.Drops > 0 }
+
+// mark adds to an alert that it flaps, if it does.
+func (f *flap) mark(shown *message.Alert) {
+	if f.flapping() {
+		shown.Flapping = true
+		shown.Occurrences = f.Drops
+		shown.FlappingSince = f.Since.UTC()
+	}
+}
+
+// recurring reports whether it has had more than one outage lately.
+func (f *flap) recurring() bool { return f != nil && len(f.Raises) > 1 || f.flapping() }
+
+// noteRaise counts a new occurrence. One that flaps continues the escalation of those
+// before it, since none of them may last long enough to escalate.
+func (t *Tracker) noteRaise(e *Entry, s Situation) {
+	f := t.flaps[e.Alert.Series()]
+	if f == nil {
+		f = &flap{Key: e.Alert.Series()}
+		t.flaps[f.Key] = f
+	}
+	f.Raises = slices.DeleteFunc(append(f.Raises, s.Now), func(at time.Time) bool { return s.Now.Sub(at).Abs() > flapWindow })
+	f.Raises = f.Raises[max(len(f.Raises)-flapRaises, 0):]
+	f.Changed = s.Now
+	t.touchFlap(f)
+
+	switch {
+	case f.flapping():
+		f.Drops++
+	case len(f.Raises) == flapRaises:
+		f.Since = f.Raises[0]
+		f.Drops = flapRaises
+		t.takeOver(f)
+	case len(f.Raises) == 1 && !t.notes[f.Key].stillDown(e):
+		f.Steps = 0
+	}
+
+	switch n := t.notes[f.Key]; {
+	case f.flapping() && !f.Acknowledged:
+		e.continueEscalation(f.Since, f.Steps, s)
+	case n.stillDown(e):
+		e.continueEscalation(n.First, f.Steps, s)
+	}
+}
+
+func (e *Entry) continueEscalation(first time.Time, steps int, s Situation) {
+	e.Sent.First = first
+	e.Sent.Steps = steps
+	e.Sent.entrust(e.resolve(s.reached(steps), s)...)
+}
+
+// takeOver removes an alert that begins to flap from the outage that was gathering it.
+func (t *Tracker) takeOver(f *flap) {
+	if n := t.notes[f.Key]; n != nil {
+		f.Channels = n.Channels
+		t.dropNote(n)
+	}
+	for _, o := range t.outages {
+		if _, has := o.Back[f.Key]; has {
+			delete(o.Back, f.Key)
+			t.touchOutage(o)
+		}
+	}
+}
+
+// noteFlapping keeps what a flapping alert needs of its latest occurrence.
+func (t *Tracker) noteFlapping(e *Entry) {
+	f := t.flaps[e.Alert.Series()]
+	if f == nil || !e.Told() && e.Skipped != ReasonDuringOutage {
+		return
+	}
+
+	if f.flapping() && (f.Latest == nil || f.Latest.Serial <= e.Serial) {
+		f.Latest = storedOf(e)
+		f.Acknowledged = f.Acknowledged || e.acknowledged()
+		f.Uncounted = f.Uncounted || e.Alert.Flapping
+	}
+	f.Steps = max(f.Steps, e.Sent.Steps)
+	t.touchFlap(f)
+}
+
+// noteHeldChange keeps an alert from counting as steady while it goes on flapping in maintenance.
+func (t *Tracker) noteHeldChange(e, before *Entry, now time.Time) {
+	changed := before.Alert.ID == "" || before.Alert.Active != e.Alert.Active
+	if f := t.flaps[e.Alert.Series()]; f.flapping() && changed && !e.Told() && e.Hold != "" {
+		f.Changed = now
+		f.Muted = true
+		t.touchFlap(f)
+	}
+}
+
+// passes reports whether people are sent an event of an alert that flaps. worse is set if that is
+// not by its severity.
+func (f *flap) passes(event string, worse bool, s Situation) bool {
+	switch event {
+	case message.EventEscalated, message.EventAcknowledged:
+		return true
+	case message.EventRaised, message.EventReminder:
+		reminderDue := s.Repeat > 0 && !f.Acknowledged && s.Now.Sub(f.Told) >= s.Repeat
+		if s.Severity > f.Severity || worse || reminderDue {
+			f.Told = s.Now
+			f.Acknowledged = false
+			f.Severity = max(f.Severity, s.Severity)
+			return true
+		}
+	}
+	return false
+}
+
+// settleFlaps ends the flapping of what has been steady, up or down, and forgets old outages.
+func (t *Tracker) settleFlaps(now time.Time) {
+	for key, f := range t.flaps {
+		f.Changed = UnlessAhead(f.Changed, now)
+		f.Since = UnlessAhead(f.Since, now)
+		f.Told = UnlessAhead(f.Told, now)
+
+		// While its latest occurrence is held back, neither "up" nor "down" can be sent.
+		if live := t.liveOccurrence(key); live != nil && (live.Alert.Flapping || f.flapping() && !live.Told() && !live.acknowledged()) {
+			f.Changed = now
+		}
+		if now.Sub(f.Changed) >= f.steadyAfter() || !t.gathers() {
+			t.settleFlap(f, now)
+		}
+	}
+}
+
+// steadyAfter is how long it must not change before it is over.
+func (f *flap) steadyAfter() time.Duration {
+	switch {
+	case f.Uncounted: // its definition has waited already
+		return settledWait
+	case f.flapping():
+		return flapSettle
+	}
+	return flapWindow
+}
+
+// settleFlap passes an alert that has flapped to an outage, whose summary says how it ended.
+func (t *Tracker) settleFlap(f *flap, now time.Time) {
+	t.touchFlap(f)
+	delete(t.flaps, f.Key)
+	if !f.flapping() || f.Latest == nil || len(f.Channels) == 0 {
+		return
+	}
+
+	e := f.Latest.entry()
+	event := e.presentEvent()
+	if event == message.EventKnown {
+		event = message.EventReminder
+	}
+	if !e.Alert.Active && !t.policy.SendResolved {
+		return
+	}
+
+	o := cmp.Or(t.outages[settledID], &outage{ID: settledID})
+	if len(e.Covers) > 0 {
+		o = t.outageFor(e, now)
+		o.noteReturn(e, message.Return{Since: f.Since, Ended: f.Changed, Drops: f.Drops, Uncounted: f.Uncounted || f.Muted, Down: e.Alert.Active})
+	}
+	t.outages[o.ID] = o
+	t.limit(o, now.Add(settledWait))
+
+	n := &note{Outage: o.ID, Alert: e.Alert, Channels: f.Channels, Heard: f.Severity, Chain: DeriveID(e.Sent.Chain, "settled")}
+	n.Withheld = f.Acknowledged && e.live()
+	n.Alert.Event = event
+	n.Alert.Occurrences = f.Drops
+	n.Alert.Settled = true
+	n.Alert.Flapping = false
+	t.putNote(n)
+}

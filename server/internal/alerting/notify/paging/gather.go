@@ -1,0 +1,260 @@
+package paging
+
+import (
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// gathered is what a tracker keeps from people for a while, so that an outage is one message.
+// Programs are sent every transition.
+type gathered struct {
+	outages  map[string]*outage         // by ID
+	notes    map[string]*note           // by the alert's key
+	flaps    map[string]*flap           // by the alert's key
+	failures map[model.Path][]time.Time // of the latest messages about dead devices, by site; not stored
+	changed  map[string]bool            // the names of records to store or delete
+}
+
+func newGathered() gathered {
+	return gathered{
+		outages: map[string]*outage{}, notes: map[string]*note{}, flaps: map[string]*flap{},
+		failures: map[model.Path][]time.Time{}, changed: map[string]bool{},
+	}
+}
+
+// note is what people have yet to hear about one alert, over all its occurrences.
+type note struct {
+	Outage   string         `json:"outage"`
+	Alert    message.Alert  `json:"alert"` // its latest state, with its event
+	Chain    string         `json:"chain"`
+	Channels []string       `json:"channels"`
+	Heard    model.Severity `json:"heard,omitempty"` // at which they believe it to be active; 0 if they do not
+	// First is when the escalation of its latest occurrence began.
+	First time.Time `json:"first,omitzero"`
+	// Withheld is set if no channel at all was sent its latest occurrence.
+	Withheld bool `json:"withheld,omitempty"`
+}
+
+// stillDown reports whether a root cause is back that people have not heard to have ended, and that
+// nobody had taken. They are right about it, and its escalation goes on.
+func (n *note) stillDown(e *Entry) bool {
+	if n == nil || len(e.Covers) == 0 {
+		return false
+	}
+	return n.Heard >= e.Alert.Level() && n.Alert.ID != e.Alert.ID && n.Alert.AcknowledgedBy == ""
+}
+
+func (t *Tracker) gathers() bool {
+	return t.policy.Gather > 0 && t.MayGather != nil && t.MayGather()
+}
+
+// gather takes an event that was just recorded, and returns the channels that are sent it now.
+func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []string, s Situation) []string {
+	fresh := event == message.EventRaised && shown.Was == ""
+	if t.gathers() && fresh {
+		t.noteRaise(e, s)
+		to = include(to, e.Sent.Channels...)
+	}
+	if event == message.EventResolved || event == message.EventDigest && len(e.Covers) == 0 {
+		t.noteRecovery(e, s.Now)
+	}
+	t.noteFlapping(e)
+
+	programs := slices.DeleteFunc(slices.Clone(to), t.reachesPeople)
+	people := slices.DeleteFunc(slices.Clone(to), func(channel string) bool { return !t.reachesPeople(channel) })
+	f := t.flaps[e.Alert.Series()]
+	var newcomers []string // have come on call since it was reported as flapping
+	if f.mark(shown); f.flapping() {
+		newcomers = slices.DeleteFunc(slices.Clone(people), func(channel string) bool { return !isNewUser(channel, f.Channels) })
+		f.Channels = include(f.Channels, people...)
+	}
+
+	switch {
+	case len(people) == 0:
+		return to
+
+	// A summary has said that the device restarted, and there is no more to say.
+	case e.Sent.Folded && event != message.EventRaised:
+		return programs
+
+	case f.flapping():
+		if f.passes(event, shown.Was != "" && shown.Was == shown.Severity, s) {
+			return to
+		}
+		return append(programs, newcomers...)
+	}
+
+	o := t.gatheringFor(e, event, fresh, s)
+	if o == nil {
+		t.overtake(e, event, people)
+		return to
+	}
+	known := t.notes[e.Alert.Series()].stillDown(e)
+	n := t.keep(o, e, event, *shown, people, s.Now)
+	if fresh {
+		n.Withheld = len(programs) == 0 && !known
+	}
+	return programs
+}
+
+func (t *Tracker) reachesPeople(channel string) bool {
+	return t.ReachesPeople != nil && t.ReachesPeople(channel)
+}
+
+// gatheringFor returns the outage that keeps an event for its summary, or nil if it is sent now.
+func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) *outage {
+	n := t.notes[e.Alert.Series()]
+	switch {
+	// A new critical fault does not wait, and neither does an escalation.
+	case event == message.EventRaised && t.isCriticalNews(e) && (!n.stillDown(e) || n.Heard < s.Severity):
+		return nil
+	case event == message.EventEscalated:
+		return nil
+
+	// It must not overtake what was gathered about the same alert.
+	case n != nil:
+		o := t.outages[n.Outage]
+		if o.ID != settledID && (isRecovery(e, event) || len(e.Covers) > 0) {
+			t.prolong(o, s.Now)
+		}
+		return o
+
+	case !t.gathers(), event == message.EventAcknowledged:
+		return nil
+	}
+
+	if fresh && e.ofDevice() {
+		t.noteFailure(e, s.Now)
+	}
+	o := t.outageOf(e)
+	if cause := t.darknessOf(e.Alert.Definition).cause; o == nil && cause != nil && isRecovery(e, event) {
+		o = t.outageFor(cause, s.Now) // what a site has to tell can arrive before its link counts as up
+	}
+
+	switch {
+	case o == nil:
+		return nil
+	case isRecovery(e, event), o.gathering() && e.ofDevice():
+		t.prolong(o, s.Now)
+	case fresh && s.Now.Before(o.Starting):
+		t.limit(o, s.Now.Add(t.policy.Gather))
+	case !o.gathering():
+		return nil
+	}
+	return o
+}
+
+// isCriticalNews reports whether an alert is critical, or hides a critical one that was not sent.
+func (t *Tracker) isCriticalNews(e *Entry) bool {
+	if t.severityOf(e) < model.SeverityCritical {
+		return false
+	}
+	for _, hidden := range t.consequences {
+		untold := hidden.Alert.Level() == model.SeverityCritical && hidden.Sent.Severity < model.SeverityCritical
+		if untold && hidden.live() && t.explanation(hidden) == e {
+			return true
+		}
+	}
+	return e.Alert.Level() == model.SeverityCritical
+}
+
+// isRecovery reports whether an event is of the kind that follows the end of an outage.
+func isRecovery(e *Entry, event string) bool {
+	return event == message.EventResolved || event == message.EventDigest || event == message.EventRaised && e.restart()
+}
+
+// keep adds an event to the note about its alert.
+func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, people []string, now time.Time) *note {
+	n := t.notes[e.Alert.Series()]
+	if n == nil {
+		n = &note{Outage: o.ID}
+		if known := event != message.EventDigest && (event != message.EventRaised || shown.Was != ""); known {
+			n.Heard = e.Sent.Severity
+		}
+		if shown.Was != "" {
+			n.Heard, _ = model.ParseSeverity(shown.Was)
+		}
+	}
+
+	before := n.Alert
+	switch event {
+	case message.EventDigest:
+	case message.EventReminder: // it is no news
+		shown.Event = e.presentEvent()
+	default:
+		shown.Event = event
+	}
+	if before.Event == message.EventRaised && e.live() && !e.acknowledged() { // they have yet to hear that
+		shown.Event = message.EventRaised
+		shown.Was = before.Was
+	}
+	if shown.Settled = before.Settled && before.ID == shown.ID; shown.Settled && event == message.EventReminder {
+		shown.Event = event
+	}
+	shown.Occurrences = before.Occurrences
+	if before.ID != shown.ID {
+		shown.Occurrences++
+	}
+	if e.restart() && n.Heard == 0 && e.Told() {
+		shown.Restart = true
+		e.Sent.Folded = true
+		o.Starting = now.Add(startUp)
+		t.touchOutage(o)
+	}
+
+	n.Alert = shown
+	n.First = e.Sent.First
+	n.Chain = DeriveID(n.Chain, e.Sent.Chain)
+	n.Channels = include(n.Channels, people...)
+	t.putNote(n)
+	return n
+}
+
+// overtake drops what was gathered about an alert for the people who are now sent something newer.
+func (t *Tracker) overtake(e *Entry, event string, people []string) {
+	n := t.notes[e.Alert.Series()]
+	if n == nil {
+		return
+	}
+
+	n.Channels = slices.DeleteFunc(slices.Clone(n.Channels), func(channel string) bool { return slices.Contains(people, channel) })
+	n.Withheld = n.Withheld && event != message.EventRaised
+	if len(n.Channels) == 0 {
+		t.dropNote(n)
+	} else {
+		t.putNote(n)
+	}
+}
+
+// noteUnsentEnd keeps a summary from showing an alert as active on a route that sends no ends.
+func (t *Tracker) noteUnsentEnd(e *Entry) {
+	if n := t.notes[e.Alert.Series()]; n != nil && n.Alert.ID == e.Alert.ID && !n.Alert.Restart {
+		occurrences := n.Alert.Occurrences
+		n.Alert = e.Alert
+		n.Alert.Event = e.presentEvent()
+		n.Alert.Occurrences = occurrences
+		t.putNote(n)
+	}
+	t.noteFlapping(e)
+}
+
+// Gathering is what people have yet to hear about an alert.
+type Gathering struct {
+	Reason   Reason // ReasonGathered or ReasonFlapping
+	Channels []string
+	Due      time.Time // the earliest time of their message
+}
+
+// Gathering reports whether the messages about an alert are kept for a summary. key is its Series.
+func (t *Tracker) Gathering(key string) (Gathering, bool) {
+	if f := t.flaps[key]; f.flapping() && len(f.Channels) > 0 {
+		return Gathering{ReasonFlapping, f.Channels, f.Changed.Add(f.steadyAfter())}, true
+	}
+	if n := t.notes[key]; n != nil {
+		return Gathering{ReasonGathered, n.Channels, t.outages[n.Outage].Due}, true
+	}
+	return Gathering{}, false
+}

@@ -1,0 +1,218 @@
+package paging
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// confirmWithin is how long an alert that only a stale mirror shows waits for its owner's word.
+const confirmWithin = time.Minute
+
+// returnWithin is how long an alert that went out of sight must be back as it was, before it counts.
+const returnWithin = 5 * time.Second
+
+// rememberClosed is how long a tracker knows of an alert of another node that has closed.
+const rememberClosed = 10 * time.Minute
+
+// mirrors is what a tracker needs to see through mirrors that go back in time. A tier in between
+// that has crashed passes on its older state a moment before it marks that as stale.
+type mirrors struct {
+	over   map[string]closure    // by the alert's ID
+	newest map[string]closure    // the latest of those, by the alert's key
+	held   map[string]regression // states that are older than what is known, and not marked as stale
+}
+
+func newMirrors() mirrors {
+	return mirrors{over: map[string]closure{}, newest: map[string]closure{}, held: map[string]regression{}}
+}
+
+type closure struct {
+	key    string
+	serial uint64
+	at     time.Time
+	ended  bool // it cleared; otherwise it may only be out of sight
+	chain  string
+}
+
+type regression struct {
+	state Observation
+	since time.Time
+	wait  time.Duration
+}
+
+// holdBack reports whether a state is to be ignored for now, because a later one is known.
+func (t *Tracker) holdBack(o *Observation, now time.Time) bool {
+	id := o.Alert.ID
+	since := cmp.Or(t.held[id].since, now)
+	delete(t.held, id)
+
+	e := t.entries[id]
+	closed, dropped := t.over[id]
+	dropped = dropped && e == nil
+	current := !o.Stale && !o.Closed
+
+	switch {
+	case !o.Mounted:
+		return false
+
+	// Its end was reported.
+	case dropped && closed.ended && !o.Alert.Active:
+		return true
+
+	// A stale mirror is no sign that it is back.
+	case dropped && o.Stale:
+		closed.at = now
+		t.over[id] = closed
+		t.dirty[id] = true
+		return true
+
+	// It is back in sight, as after the correction of an export, or a crashed tier shows it for a moment.
+	case dropped && !closed.ended && o.Serial == closed.serial && current:
+		t.held[id] = regression{*o, since, returnWithin}
+		return true
+
+	// It has gone back in time, which counts only if it lasts.
+	case dropped && o.Serial <= closed.serial, e != nil && o.Serial < e.Serial && current:
+		if current {
+			t.held[id] = regression{*o, since, confirmWithin}
+		}
+		return true
+	}
+	return false
+}
+
+// Awaits reports whether the tracker has been shown an alert, and waits to see if that lasts.
+func (t *Tracker) Awaits(id string) bool {
+	r, held := t.held[id]
+	return held && r.state.Match != Unmatched
+}
+
+// noteClosed remembers an alert of another node that the tracker drops.
+func (t *Tracker) noteClosed(e *Entry, now time.Time) {
+	c := closure{key: e.Alert.Key, serial: e.Serial, at: now, ended: !e.Alert.Active, chain: e.Sent.Chain}
+	if c.ended {
+		c.serial++
+	}
+	if e.Mounted {
+		t.remember(e.Alert.ID, c)
+	}
+}
+
+func (t *Tracker) remember(id string, c closure) {
+	t.over[id] = c
+	if c.key != "" && c.serial >= t.newest[c.key].serial {
+		t.newest[c.key] = c
+	}
+}
+
+// superseded reports whether the route has had a later occurrence of an alert.
+func (t *Tracker) superseded(o *Observation) bool {
+	later := func(other *Entry) bool {
+		return other.Alert.ID != o.Alert.ID && other.Serial > o.Serial && other.Told()
+	}
+	return t.newest[o.Alert.Key].serial > o.Serial || slices.ContainsFunc(t.byKey[o.Alert.Key], later)
+}
+
+// acceptRegressions takes an older state for the truth once it has lasted: its owner was restored
+// from a backup.
+func (t *Tracker) acceptRegressions(now time.Time) {
+	for id, c := range t.over {
+		if now.Sub(c.at) > rememberClosed {
+			delete(t.over, id)
+			t.dirty[id] = true
+		}
+	}
+
+	maps.DeleteFunc(t.newest, func(_ string, c closure) bool { return now.Sub(c.at) > rememberClosed })
+
+	for id, r := range t.held {
+		if now.Sub(r.since) < r.wait {
+			continue
+		}
+		switch e := t.entries[id]; {
+		case e == nil:
+		case e.Finished() && r.state.Alert.Active:
+			t.drop(e)
+		default:
+			e.Serial = 0
+			e.Sent.Worsened = min(e.Sent.Worsened, r.state.Worsened)
+		}
+
+		t.over[id] = closure{at: now, chain: t.over[id].chain}
+		r.state.Adopted = false
+		t.Observe(r.state, now)
+	}
+}
+
+// keepNewer corrects a state from a stale mirror with what is already known. Mirrors are written
+// behind, so after a crash or a failover they can show the past.
+func (e *Entry) keepNewer(o *Observation, now time.Time) {
+	e.holdEnds = time.Time{}
+	switch {
+	// Nothing comes after the end.
+	case !o.Stale, !o.Alert.Active:
+
+	case o.Serial < e.Serial:
+		newer := e.Alert
+		newer.Unknown = newer.Active
+		if newer.Active {
+			newer.Reason = o.Alert.Reason
+		}
+		if o.AckPending {
+			copyAcknowledgement(&newer, &o.Alert)
+		}
+		if e.Hold != "" && o.Silenced == "" { // nothing will say when that ends
+			e.holdEnds = now.Add(confirmWithin)
+		}
+		o.Alert = newer
+		o.Serial = e.Serial
+		o.Worsened = e.Worsened
+		o.Silenced = e.Hold
+
+	// The acknowledgement was pending, and has reached the owner.
+	case o.Serial == e.Serial && o.Alert.AcknowledgedBy == "" && !e.ackSeen:
+		copyAcknowledgement(&o.Alert, &e.Alert)
+	}
+}
+
+func copyAcknowledgement(to, from *message.Alert) {
+	to.AcknowledgedBy = from.AcknowledgedBy
+	to.Comment = from.Comment
+}
+
+// vanish closes an alert whose end was not observed. It is resolved only if a record says so.
+func (t *Tracker) vanish(e *Entry, reason string) {
+	e.Closed = true
+	t.touch(e)
+	if e.Alert.Active && !t.endIsRecorded(&e.Alert) {
+		e.Alert.Reason = reason
+	}
+
+	if why := e.suppression(); why != "" {
+		e.skip(why)
+	} else if e.Alert.Active {
+		e.skip(ReasonWithdrawn)
+	}
+}
+
+func (t *Tracker) endIsRecorded(a *message.Alert) bool { return t.Ended != nil && t.Ended(a) }
+
+// CloseMissing closes the alerts that have closed while this node was down, and reports whether
+// some are still in doubt. An alert that is not open is waited for as long as it may come back.
+// mayReturn also sets the reason with which it would be withdrawn.
+func (t *Tracker) CloseMissing(open func(id string) bool, mayReturn func(*message.Alert) bool) (waiting bool) {
+	for id, e := range t.entries {
+		switch final := e.Alert; {
+		case e.Closed || open(id):
+		case mayReturn(&final) && !t.endIsRecorded(&final):
+			waiting = true
+		default:
+			t.vanish(e, final.Reason)
+		}
+	}
+	return waiting
+}

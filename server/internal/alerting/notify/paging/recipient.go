@@ -1,0 +1,119 @@
+package paging
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// Recipient is whom a target of a route stood for when something was sent. A channel stands for
+// itself. A rota or a user stands for a user, or has a problem. Lists of channels hold it as text.
+type Recipient struct {
+	Target  string // the path that the route names
+	User    string
+	Problem string // why nobody can be told
+}
+
+// Resolver returns whom a target stands for at a time, with regard to one alert.
+type Resolver func(target string, a *message.Alert, now time.Time) Recipient
+
+// RecipientOf is the inverse of String.
+func RecipientOf(channel string) Recipient {
+	target, rest, _ := strings.Cut(channel, " ")
+	if problem, has := strings.CutPrefix(rest, "!"); has {
+		return Recipient{Target: target, Problem: problem}
+	}
+	return Recipient{Target: target, User: rest}
+}
+
+// String is the stored form.
+func (r Recipient) String() string {
+	switch {
+	case r.Problem != "":
+		return r.Target + " !" + r.Problem
+	case r.User != "":
+		return r.Target + " " + r.User
+	}
+	return r.Target
+}
+
+// IsChannel reports whether the target is neither a rota nor a user.
+func (r Recipient) IsChannel() bool { return r.User == "" && r.Problem == "" }
+
+// latestFor returns the last recipient of a target in a list, or "".
+func latestFor(channels []string, target string) string {
+	for _, channel := range slices.Backward(channels) {
+		if RecipientOf(channel).Target == target {
+			return channel
+		}
+	}
+	return ""
+}
+
+// resolve returns whom targets, or those of earlier recipients, stand for now.
+func (e *Entry) resolve(channels []string, s Situation) (present []string) {
+	if s.Resolve == nil {
+		return channels
+	}
+	for _, channel := range channels {
+		present = include(present, s.Resolve(RecipientOf(channel).Target, &e.Alert, s.Now).String())
+	}
+	return present
+}
+
+// successors returns who has taken over a target since it was last asked to attend to the alert.
+func (e *Entry) successors(s Situation) []string {
+	var last []string
+	for _, channel := range e.Sent.Channels {
+		r := RecipientOf(channel)
+		if !r.IsChannel() && (r.Target == s.Fallback || slices.Contains(s.reached(e.Sent.Steps), r.Target)) {
+			last = include(last, latestFor(e.Sent.Channels, r.Target))
+		}
+	}
+	return slices.DeleteFunc(e.resolve(last, s), func(channel string) bool { return slices.Contains(last, channel) })
+}
+
+// entrust makes each recipient the latest of its target. Earlier users stay, to be sent the end.
+func (s *Sent) entrust(channels ...string) {
+	for _, channel := range channels {
+		if r := RecipientOf(channel); !r.IsChannel() {
+			s.Channels = slices.DeleteFunc(slices.Clone(s.Channels), func(other string) bool {
+				earlier := RecipientOf(other)
+				return earlier == r || earlier.Target == r.Target && earlier.Problem != ""
+			})
+		}
+		s.Channels = include(s.Channels, channel)
+	}
+}
+
+// recordHandover is record for the reminder that only successors get. It restarts no timer.
+func (e *Entry) recordHandover(s Situation) (shown message.Alert, to []string) {
+	to = e.successors(s)
+	e.Sent.entrust(to...)
+
+	shown = e.Alert
+	shown.Severity = s.Severity.String()
+	shown.Announced = e.Sent.Severities
+	if shown.Unknown && e.Sent.Input == InputKnown {
+		e.Sent.Input = InputMixed
+	}
+	return shown, to
+}
+
+// isNewUser reports whether a recipient is a user whom a list does not have under any target.
+func isNewUser(channel string, known []string) bool {
+	user := RecipientOf(channel).User
+	return user != "" && !slices.ContainsFunc(known, func(other string) bool { return RecipientOf(other).User == user })
+}
+
+// oncePerUser leaves out a user's second and further targets.
+func oncePerUser(channels []string) (distinct []string) {
+	for _, channel := range channels {
+		if RecipientOf(channel).User == "" || isNewUser(channel, distinct) {
+			distinct = append(distinct, channel)
+		}
+	}
+	return distinct
+}

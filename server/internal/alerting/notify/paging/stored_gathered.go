@@ -1,0 +1,92 @@
+package paging
+
+import (
+	"encoding/json"
+	"errors"
+	"iter"
+	"strings"
+	"time"
+
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// storedGathered is the stored form of what is gathered. One field is set. Releases up to 0.3.0 drop
+// these records, so none is made while one of them may lead: see Tracker.MayGather.
+type storedGathered struct {
+	Outage *outage `json:"outage,omitempty"`
+	Note   *note   `json:"note,omitempty"`
+	Flap   *flap   `json:"flap,omitempty"`
+}
+
+func (t *Tracker) touchOutage(o *outage) { t.changed["outage "+o.ID] = true }
+
+// touchFlap stores nothing for a single occurrence, which most alerts are.
+func (t *Tracker) touchFlap(f *flap) {
+	if f.stored = f.stored || f.recurring(); f.stored {
+		t.changed["flap "+f.Key] = true
+	}
+}
+
+func (t *Tracker) putNote(n *note) {
+	t.notes[n.Alert.Series()] = n
+	t.changed["note "+n.Alert.Series()] = true
+}
+
+func (t *Tracker) dropNote(n *note) {
+	delete(t.notes, n.Alert.Series())
+	t.changed["note "+n.Alert.Series()] = true
+}
+
+// GatheredChanges is like Changes, for the records of what is gathered, by their names.
+func (t *Tracker) GatheredChanges() iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		for name := range t.changed {
+			delete(t.changed, name)
+			if !yield(name, t.gatheredRecord(name)) {
+				return
+			}
+		}
+	}
+}
+
+func (t *Tracker) gatheredRecord(name string) []byte {
+	var s storedGathered
+	switch kind, key, _ := strings.Cut(name, " "); kind {
+	case "outage":
+		s.Outage = t.outages[key]
+	case "note":
+		s.Note = t.notes[key]
+	case "flap":
+		s.Flap = t.flaps[key]
+	}
+
+	if s == (storedGathered{}) {
+		return nil
+	}
+	return message.Marshal(s)
+}
+
+// RestoreGathered reads a record that GatheredChanges has returned.
+func (t *Tracker) RestoreGathered(record []byte) error {
+	var s storedGathered
+	if err := json.Unmarshal(record, &s); err != nil {
+		return err
+	}
+
+	switch {
+	case s.Outage != nil:
+		t.outages[s.Outage.ID] = s.Outage
+	case s.Note != nil:
+		t.notes[s.Note.Alert.Series()] = s.Note
+		if t.outages[s.Note.Outage] == nil { // until its record is read, or if that was lost
+			t.outages[s.Note.Outage] = &outage{ID: s.Note.Outage, Due: time.Unix(0, 0)}
+		}
+	case s.Flap != nil:
+		s.Flap.Steps = max(s.Flap.Steps, 0)
+		s.Flap.stored = true
+		t.flaps[s.Flap.Key] = s.Flap
+	default:
+		return errors.New("the record is empty")
+	}
+	return nil
+}

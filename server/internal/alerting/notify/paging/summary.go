@@ -1,0 +1,195 @@
+package paging
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// summaries returns the messages of the outages that are due, and forgets those that are long over.
+func (t *Tracker) summaries(now time.Time) (out []Message) {
+	for _, id := range slices.Sorted(maps.Keys(t.outages)) {
+		o := t.outages[id]
+		o.Due = UnlessAhead(o.Due, now.Add(max(t.policy.Gather, settledWait)))
+		o.Starting = UnlessAhead(o.Starting, now.Add(startUp))
+		o.Expires = UnlessAhead(o.Expires, now.Add(aftermath))
+
+		switch {
+		case o.gathering() && (!now.Before(o.Due) || !t.gathers()):
+			out = append(out, t.summarize(o, now)...)
+		case !o.gathering() && now.After(o.Expires):
+			delete(t.outages, id)
+			t.touchOutage(o)
+		}
+	}
+	return out
+}
+
+// summarize ends an outage's gathering, and returns a message for each channel that has missed something.
+func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
+	var notes []*note
+	var channels []string
+	for _, key := range slices.Sorted(maps.Keys(t.notes)) {
+		if n := t.notes[key]; n.Outage == o.ID && !t.dropIfHeld(n) {
+			notes = append(notes, n)
+			channels = include(channels, n.Channels...)
+		}
+	}
+
+	fallback := t.policy.Fallback
+	if latestFor(channels, fallback) != "" {
+		fallback = "" // it gets a summary of its own
+	}
+	for _, channel := range channels {
+		m := t.summaryFor(channel, o, notes)
+		m.Fallback = fallback
+		t.noteUnknownShown(m.Alerts)
+		out = append(out, m)
+	}
+
+	for _, n := range notes {
+		if e := t.entries[n.Alert.ID]; e != nil && n.Withheld { // escalation counts from the first message
+			e.Sent.First = now
+			e.Sent.Last = now
+			t.touch(e)
+		}
+		t.dropNote(n)
+	}
+	o.Back = nil
+	o.Due = time.Time{}
+	t.touchOutage(o)
+	return out
+}
+
+// noteUnknownShown makes a message follow when the input is back of what a summary shows as unknown.
+func (t *Tracker) noteUnknownShown(alerts []message.Alert) {
+	for i := range alerts {
+		if e := t.entries[alerts[i].ID]; e != nil && alerts[i].Unknown && e.Sent.Input == InputKnown {
+			e.Sent.Input = InputMixed
+			t.touch(e)
+		}
+	}
+}
+
+// dropIfHeld drops a note that would ask for attention to an alert that has been shelved, put in
+// maintenance or left by its route since. The end of that hold sends a reminder.
+func (t *Tracker) dropIfHeld(n *note) bool {
+	e := t.entries[n.Alert.ID]
+	if e == nil || !e.live() || e.Hold == "" || n.Alert.Restart || n.Alert.Settled {
+		return false
+	}
+
+	if n.Heard == 0 { // they do not know it, so they need not hear of its end
+		e.Sent.Channels = slices.DeleteFunc(slices.Clone(e.Sent.Channels), func(channel string) bool { return slices.Contains(n.Channels, channel) })
+		t.touch(e)
+	}
+	t.dropNote(n)
+	return true
+}
+
+// summaryFor is one channel's message: what it has missed, and what else is still active.
+func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
+	m := Message{Channel: channel, Event: message.EventDigest, Summary: &message.Summary{Back: t.returns(o)}}
+	listed := map[string]bool{}
+	for _, n := range notes {
+		if slices.Contains(n.Channels, channel) {
+			m.ID = DeriveID(m.ID, channel, n.Chain)
+			m.Alerts = append(m.Alerts, t.latest(n))
+			listed[n.Alert.Series()] = true
+		}
+	}
+	missed := len(m.Alerts)
+
+	for _, e := range t.entries {
+		known := e.live() && e.Hold == "" && !e.Sent.Folded && slices.Contains(e.Sent.Channels, channel)
+		criticalThere := len(o.Covers) > 0 && !o.Links && e.Site == o.Site && e.Alert.Level() == model.SeverityCritical
+		if known && !listed[e.Alert.Series()] && (criticalThere || o.includes(e)) {
+			shown := e.Alert
+			shown.Event = e.presentEvent()
+			t.flaps[e.Alert.Series()].mark(&shown)
+			m.Alerts = append(m.Alerts, shown)
+		}
+	}
+	slices.SortFunc(m.Alerts, func(a, b message.Alert) int { return message.CompareInSummary(&a, &b) })
+
+	if len(m.Alerts) == missed && isOrdinary(&m) {
+		m.Event = m.Alerts[0].Event
+		m.Summary = nil
+		for i := range m.Alerts {
+			m.Alerts[i].Event = ""
+		}
+	}
+	return m
+}
+
+// isOrdinary reports whether a summary says no more than a message with one event would.
+func isOrdinary(m *Message) bool {
+	special := func(a message.Alert) bool {
+		return a.Event != m.Alerts[0].Event || a.Missed || a.Restart || a.Occurrences > 1
+	}
+	return !slices.ContainsFunc(m.Alerts, special) && (len(m.Alerts) == 1 || len(m.Summary.Back) == 0)
+}
+
+// latest is a note's alert as a summary shows it.
+func (t *Tracker) latest(n *note) message.Alert {
+	shown := n.Alert
+	if e := t.entries[shown.ID]; e != nil && e.live() && shown.Active {
+		shown.Message = e.Alert.Message
+		shown.Current = e.Alert.Current
+		shown.Affected = e.Alert.Affected
+	}
+	shown.Missed = n.Heard == 0 && message.IsEnd(shown.Event)
+	return shown
+}
+
+// returns lists the root causes that have come back or have settled, links first, then the longest out.
+func (t *Tracker) returns(o *outage) (all []message.Return) {
+	for key, r := range o.Back {
+		if n := t.notes[key]; n != nil && n.Alert.Event == message.EventWithdrawn {
+			continue
+		}
+		switch live := t.liveOccurrence(key); {
+		case (live != nil) == r.Down:
+			all = append(all, r)
+		case live != nil && live.Told() && live.Hold == "" && r.Drops == 0:
+			r.Down = true
+			r.Again = cmp.Or(live.Began, live.Alert.Since)
+			all = append(all, r)
+		}
+	}
+
+	if slices.ContainsFunc(all, func(r message.Return) bool { return r.Link }) {
+		all = slices.DeleteFunc(all, func(r message.Return) bool { return !r.Link }) // its devices are in the lists
+	}
+	slices.SortFunc(all, func(a, b message.Return) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Name, b.Name)) })
+	return all
+}
+
+// liveOccurrence returns the entry of an alert that is active, or nil.
+func (t *Tracker) liveOccurrence(key string) *Entry {
+	for _, e := range t.byKey[key] {
+		if e.Alert.Active && !e.Closed {
+			return e
+		}
+	}
+	return nil
+}
+
+// presentEvent is the event that describes a told alert as it is now.
+func (e *Entry) presentEvent() string {
+	switch {
+	case !e.Alert.Active:
+		return message.EventResolved
+	case e.Closed:
+		return message.EventWithdrawn
+	case e.acknowledged():
+		return message.EventAcknowledged
+	case e.Alert.Unknown:
+		return message.EventUnknown
+	}
+	return message.EventKnown
+}

@@ -1,0 +1,232 @@
+package paging
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// ScanInterval is how often Scan is to be called: the resolution of reminders and escalation.
+const ScanInterval = time.Second
+
+// Tracker holds the entries of one route. It is for one goroutine.
+type Tracker struct {
+	// Ended completes an alert that is no longer open, if it can tell how that ended. It may be nil.
+	Ended func(*message.Alert) bool
+	// ReachesPeople reports whether a channel is mail or a chat, and not a program. It may be nil.
+	ReachesPeople func(channel string) bool
+	// Resolve may be nil if all targets are channels.
+	Resolve Resolver
+	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
+	MayGather func() bool
+	// Unsent hears once of an alert that ends unsent, or whose raising is kept from people. It may be nil.
+	Unsent func(id string, why Grounds)
+
+	policy  *Policy
+	entries map[string]*Entry   // by the alert's ID
+	byKey   map[string][]*Entry // the occurrences of one alert
+	groups  map[string]*group
+	dirty   map[string]bool // the IDs of records to store or delete
+	causes
+	mirrors
+	gathered
+}
+
+// NewTracker makes a tracker that knows no alert.
+func NewTracker(p *Policy) *Tracker {
+	return &Tracker{
+		policy: p, entries: map[string]*Entry{}, byKey: map[string][]*Entry{}, groups: map[string]*group{}, dirty: map[string]bool{},
+		causes: newCauses(), mirrors: newMirrors(), gathered: newGathered(),
+	}
+}
+
+// SetPolicy applies changed settings. The caller then offers the open alerts as adopted.
+func (t *Tracker) SetPolicy(p *Policy) {
+	t.policy = p
+	clear(t.groups) // their keys and times follow from the old settings
+}
+
+// Entry returns the entry of an alert, or nil. The caller must not change it.
+func (t *Tracker) Entry(id string) *Entry { return t.entries[id] }
+
+// Entries lists all entries. The caller must not change them.
+func (t *Tracker) Entries() iter.Seq[*Entry] { return maps.Values(t.entries) }
+
+// Len is the number of entries.
+func (t *Tracker) Len() int { return len(t.entries) }
+
+// Decide returns what is next for an entry, and why. An event waits for its group to be due.
+func (t *Tracker) Decide(e *Entry, now time.Time) Decision { return t.decide(e, t.situation(now)) }
+
+func (t *Tracker) situation(now time.Time) Situation {
+	return Situation{Policy: t.policy, Now: now, OnDuty: t.policy.OnDuty(now), Resolve: t.Resolve}
+}
+
+func (t *Tracker) decide(e *Entry, s Situation) Decision {
+	e.followClock(s.Now)
+	s.Severity = t.severityOf(e)
+	if f := t.flaps[e.Alert.Series()]; f.flapping() {
+		s.Flapping = !f.Acknowledged
+		s.Withheld = f.Acknowledged && len(f.Channels) > 0 && !e.acknowledged()
+	}
+	if n := t.notes[e.Alert.Series()]; n != nil {
+		s.Withheld = n.Withheld && n.Alert.ID == e.Alert.ID
+	}
+	return Decide(e, s)
+}
+
+func (t *Tracker) touch(e *Entry) { t.dirty[e.Alert.ID] = true }
+
+// put indexes an entry that is new or has changed.
+func (t *Tracker) put(e *Entry) {
+	id, key := e.Alert.ID, e.Alert.Key
+	t.entries[id] = e
+	if key != "" && !slices.Contains(t.byKey[key], e) {
+		t.byKey[key] = append(t.byKey[key], e)
+	}
+
+	delete(t.consequences, id)
+	if e.Cause != "" {
+		t.consequences[id] = e
+	}
+}
+
+func (t *Tracker) drop(e *Entry) {
+	delete(t.entries, e.Alert.ID)
+	delete(t.consequences, e.Alert.ID)
+	t.dropKey(e)
+}
+
+func (t *Tracker) dropKey(e *Entry) {
+	key := e.Alert.Key
+	t.byKey[key] = slices.DeleteFunc(t.byKey[key], func(other *Entry) bool { return other == e })
+	if len(t.byKey[key]) == 0 {
+		delete(t.byKey, key)
+	}
+}
+
+// Scan finds what has become due with time: reminders, escalations and the start of the schedule.
+func (t *Tracker) Scan(now time.Time) {
+	s := t.situation(now)
+	t.acceptRegressions(now)
+	t.weigh()
+	for _, e := range t.entries {
+		t.noteDark(e, now)
+		t.review(e, s)
+	}
+	t.forgetDark(now)
+	t.settleFlaps(now)
+}
+
+// review puts an entry into its group if it has something to report, and drops it once it is over.
+func (t *Tracker) review(e *Entry, s Situation) {
+	if !e.holdEnds.IsZero() && s.Now.After(e.holdEnds) {
+		e.Hold = ""
+		e.holdEnds = time.Time{}
+		e.outdate(ReasonSuppressionEnded)
+		t.touch(e)
+	}
+	t.updateHiding(e, s.Now)
+	if !e.Alert.Unknown {
+		e.unknownSince = time.Time{}
+	} else if e.unknownSince.IsZero() {
+		e.unknownSince = s.Now
+	}
+
+	if e.Told() && !e.Finished() {
+		t.noteRecovery(e, s.Now) // before its group is due, so that it gathers from now on
+	}
+
+	if d := t.decide(e, s); d.Event == "" {
+		t.settle(e, d.Reason, s.Now)
+	} else {
+		t.await(e, s.Now)
+	}
+}
+
+// settle updates an entry that has nothing to report now, for the given reason.
+func (t *Tracker) settle(e *Entry, why Reason, now time.Time) {
+	defer t.reportSkip(e)
+
+	seenAsItIs := e.Told() && e.acknowledged()
+	switch {
+	case t.entries[e.Alert.ID] != e:
+		return
+	case e.Closed:
+		t.finish(e, why)
+		t.drop(e)
+		t.noteClosed(e, now)
+	case e.Finished():
+		return
+	case !e.Alert.Active:
+		t.finish(e, why)
+	case e.Phase == PhaseUntold && e.acknowledged():
+		e.Phase = PhaseHandled
+	case seenAsItIs && (e.Sent.Outdated != "" || e.Worsened > e.Sent.Worsened):
+		e.Sent.Outdated = ""
+		e.Sent.Worsened = e.Worsened
+		e.Sent.Severity = max(e.Sent.Severity, e.Alert.Level())
+	default:
+		return
+	}
+	t.touch(e)
+}
+
+// finish ends an entry without a message.
+func (t *Tracker) finish(e *Entry, why Reason) {
+	switch {
+	case e.Finished():
+	case e.Told():
+		e.Phase = PhaseEnded
+		t.noteUnsentEnd(e)
+	default:
+		e.Phase = PhaseSkipped
+		e.Skipped = why
+		e.unreported = true
+	}
+}
+
+// Withdraw ends all that the route has sent, and returns the last messages at once.
+func (t *Tracker) Withdraw(reason string, now time.Time) []Message {
+	t.MayGather = nil
+	for _, e := range t.entries {
+		if !e.Closed {
+			t.vanish(e, reason)
+		}
+	}
+	t.Scan(now)
+
+	for _, g := range t.groups {
+		g.due = now
+	}
+	out, _ := t.Flush(now)
+	return out
+}
+
+// Informed notes that a fallback channel got these alerts, so that it also hears of their end.
+func (t *Tracker) Informed(channel string, alerts []message.Alert) {
+	for i := range alerts {
+		if e := t.entries[alerts[i].ID]; e != nil {
+			e.Sent.entrust(channel)
+			t.touch(e)
+		}
+	}
+}
+
+// Firing lists the alerts that a channel knows as active.
+func (t *Tracker) Firing(channel string) []message.Alert {
+	var alerts []message.Alert
+	for _, e := range t.entries {
+		folded := e.Sent.Folded && t.reachesPeople(channel)
+		if e.live() && !folded && slices.Contains(e.Sent.Channels, channel) {
+			shown := e.Alert
+			shown.Severity = t.severityOf(e).String()
+			shown.Announced = e.Sent.Severities
+			alerts = append(alerts, shown)
+		}
+	}
+	return alerts
+}

@@ -1,0 +1,115 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/transport"
+	"banyan/server/internal/core/auth/contact"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+)
+
+// Each user has a lane of their own at a personal channel, and so their own digests, retries and
+// rate limit. Its recipient is userMark and the name: the queue never stores a user's address.
+const userMark = "@"
+
+const detailOnlyPersonal = "the channel has no recipients of its own, and delivers only to rotas and users"
+
+var personalSetting = model.Setting{
+	Name: contact.SettingPersonal, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+	Description: "Whether it delivers to users' own addresses, for routes that name a rota or a user. It then needs no recipients of its own.",
+}
+
+// newChannel validates the settings of a channel. It opens no connection.
+func newChannel(kind string, get settings) (*channel, error) {
+	c, err := newSharedChannel(kind, get)
+	if !get(contact.SettingPersonal).Bool() {
+		return c, err
+	}
+
+	medium := contact.MediumOf(kind, get(transport.SettingPreset).Text())
+	if medium == "" || get(transport.SettingTemplate).Text() != "" {
+		return nil, invalid.Setting(contact.SettingPersonal, "use the preset twilio, telegram or ntfy, without a template", "this webhook cannot address a user")
+	}
+
+	lacksRecipient := err != nil && get(transport.SettingTo).Text() == ""
+	if lacksRecipient {
+		c, err = newSharedChannel(kind, func(name string) model.Value {
+			if name == transport.SettingTo {
+				return model.String(medium.Example()) // for previews; nothing is sent to it
+			}
+			return get(name)
+		})
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.medium = medium
+	c.onlyPersonal = lacksRecipient
+	return c, nil
+}
+
+// checkPersonal guards where a personal channel connects: that server gets every user's address and pages.
+func checkPersonal(p *controller.Proposal) error {
+	redirects := slices.ContainsFunc(p.Schema.Settings, func(s model.Setting) bool {
+		_, given := p.Given(s.Name)
+		return given && s.Right == model.RightAdminister
+	})
+	if !redirects || !p.After(contact.SettingPersonal).Bool() {
+		return nil
+	}
+
+	if isolation.Root.Contains(p.Path) {
+		return invalid.Setting(contact.SettingPersonal, "", "a tenant's channel cannot deliver to users")
+	}
+	users := access.Entity{Path: controller.UsersPath, Kind: controller.KindFolder}
+	if !p.Rights.Decide(access.Question{Principal: p.By, Entity: users, Need: model.RightAdminister}).Allowed {
+		return model.Errorf(model.KindDenied, "a personal channel needs administer on %s, because it is given users' addresses", controller.UsersPath)
+	}
+	return nil
+}
+
+// to returns the channel for one user's address, which it masks in the receiver's answers.
+func (c *channel) to(address string) *channel {
+	own := *c
+	own.sender = c.sender.(transport.Personal).To(address)
+	own.recipients = nil
+	own.onlyPersonal = false
+	own.secrets = append(slices.Clone(c.secrets), address, strings.ToLower(address), strings.TrimPrefix(address, "+"))
+	return &own
+}
+
+// personal is the part of a lane that only a user's has.
+type personal struct {
+	user    string
+	address string
+	source  *channel        // that the lane's channel was made from
+	decider *access.Decider // that its deliveries were last checked with
+	resting bool            // quiet hours hold it
+}
+
+// followUser gives a user's lane the channel's present settings and the user's present address.
+func (l *lane) followUser() {
+	source, address := l.parent.channel, ""
+	if source != nil {
+		address = source.addressOf(l.user)
+	}
+
+	switch {
+	case source == nil:
+		l.channel, l.unusable = nil, l.parent.unusable
+	case address == "":
+		l.channel, l.unusable = nil, "the user is disabled or removed, or has no address for this channel"
+	case source != l.source || address != l.address:
+		l.channel = source.to(address)
+	}
+	if corrected := l.address != "" && address != l.address; corrected {
+		l.notBefore, l.owedAt = time.Time{}, time.Time{}
+	}
+	l.source, l.address = source, address
+}

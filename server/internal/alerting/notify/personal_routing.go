@@ -1,0 +1,208 @@
+package notify
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/notify/paging"
+	"banyan/server/internal/alerting/oncall"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/tags"
+)
+
+func mayNotView(user string) string { return user + " may not view the alert" }
+
+// recipient returns whom a target of a route stands for. The route may be nil if it was removed.
+func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time) paging.Recipient {
+	to := paging.Recipient{Target: target}
+	if d.channels[target] != nil {
+		return to
+	}
+
+	to.User, to.Problem = d.cfg.OnCall.Who(target, now)
+	if to.User == "" || d.mayView(to.User, a, r.hasTold(to, a.ID)) {
+		return to
+	}
+	if r != nil && d.routeAt(a.Path) == nil { // or the alert about a failing route would keep it failing
+		r.unseenBy = max(r.unseenBy, to.User)
+	}
+	return paging.Recipient{Target: target, Problem: mayNotView(to.User)}
+}
+
+func (r *routed) hasTold(to paging.Recipient, id string) bool {
+	if r == nil || r.tracker == nil {
+		return false
+	}
+	e := r.tracker.Entry(id)
+	return e != nil && slices.Contains(e.Sent.Channels, to.String())
+}
+
+// mayView reports whether a user may view an alert. Of one that closed a while ago, only the paths
+// are known. They decide if the user was admitted to it earlier, or sees all alerts of its definition.
+func (d *dispatcher) mayView(user string, a *Alert, admitted bool) bool {
+	decider, who := d.cfg.Router.Decider(), auth.Principal(user, d.cfg.Name)
+	if whole := cmp.Or(d.open[a.ID], d.closed[a.ID]); whole != nil {
+		return alerts.Visible(decider, who, whole)
+	}
+
+	supposed := &alerts.Alert{}
+	supposed.Path, _ = model.ParsePath(a.Path) // this node wrote all three
+	supposed.Definition, _ = model.ParsePath(a.Definition)
+	supposed.Context, _ = model.ParsePath(a.Key)
+	supposed.Root, _ = d.placeOfAlert(&observed{path: supposed.Path, definition: supposed.Definition})
+	return alerts.Visible(decider, who, supposed) && (admitted || decider.SeesAllAlerts(who, supposed.Definition))
+}
+
+// forgetClosed drops the closed alerts about which nothing more can be sent.
+func (d *dispatcher) forgetClosed() {
+	if len(d.closed) == 0 {
+		return
+	}
+
+	queued := map[string]bool{}
+	for _, l := range d.queue.lanes {
+		for _, w := range l.waiting {
+			if l.user == "" && w.Fallback == "" {
+				continue
+			}
+			for _, id := range w.AlertIDs {
+				queued[id] = true
+			}
+		}
+	}
+	maps.DeleteFunc(d.closed, func(id string, a *alerts.Alert) bool {
+		for _, r := range d.routes {
+			if r.tracker == nil {
+				continue
+			}
+			if _, gathered := r.tracker.Gathering(a.Context.String()); gathered || r.tracker.Entry(id) != nil {
+				return false
+			}
+		}
+		return !queued[id]
+	})
+}
+
+// send queues a notification whose Channel is a paging.Recipient.
+func (d *dispatcher) send(next delivery, now time.Time) {
+	to := paging.RecipientOf(next.Channel)
+	next.Channel = to.Target
+	switch {
+	case to.IsChannel():
+		d.queue.add(next, now)
+	case to.User != "":
+		d.sendToUser(next, to, now)
+	case next.Urgent() || next.Event == eventDigest || next.Fallback != "": // an end that nobody waits for is no failure
+		d.queue.fail(next, to.Problem, now)
+	}
+}
+
+// sendToUser queues a copy for each of a user's addresses.
+func (d *dispatcher) sendToUser(next delivery, to paging.Recipient, now time.Time) {
+	channels := d.cfg.OnCall.Channels(to.User)
+	if len(channels) == 0 {
+		d.queue.fail(next, to.User+" can no longer be reached", now)
+		return
+	}
+
+	hidden := d.hiddenFrom(to.User, &next)
+	d.queue.fail(*next.narrowed(hidden), mayNotView(to.User), now)
+	own := *next.narrowed(func(id string) bool { return !hidden(id) })
+	d.tailor(&own, to.User)
+
+	own.ID = derivedID(own.ID, to.User)
+	own.Recipient = userMark + to.User
+	if path, _ := model.ParsePath(to.Target); path.Parent() == oncall.Folder {
+		own.Rota = to.Target
+	}
+	for _, own.Channel = range channels {
+		d.queue.add(own, now)
+	}
+}
+
+// hiddenFrom tells which alerts of a delivery its user may no longer view.
+func (d *dispatcher) hiddenFrom(user string, of *delivery) func(id string) bool {
+	hidden := map[string]bool{}
+	for i := range of.Alerts {
+		hidden[of.Alerts[i].ID] = !d.mayView(user, &of.Alerts[i], true)
+	}
+	return func(id string) bool { return hidden[id] }
+}
+
+// tailor removes what a notification says of other contexts, unless the user sees them.
+func (d *dispatcher) tailor(own *delivery, user string) {
+	decider, who := d.cfg.Router.Decider(), auth.Principal(user, d.cfg.Name)
+	if decider.Covers(who, model.Everything, model.RightView) {
+		return
+	}
+
+	own.Summary = nil
+	reader := tags.NewReader(d.cfg.Tree, decider, who)
+	for i := range own.Alerts {
+		a, visible := &own.Alerts[i], 0
+		if whole := d.open[a.ID]; whole != nil {
+			visible = whole.AffectedFor(d.cfg.Tree, decider, who)
+		}
+		a.Affected = min(a.Affected, visible)
+
+		path, _ := model.ParsePath(a.Path) // this node wrote it
+		a.Tags = reader.At(path)
+	}
+}
+
+// sendCopy queues the copy for a route's fallback, and has the route send it the end too.
+func (d *dispatcher) sendCopy(copied delivery, now time.Time) {
+	r := d.routeAt(copied.Route)
+	recipients := map[string]string{} // by alert
+	for i := range copied.Alerts {
+		a := &copied.Alerts[i]
+		to := d.recipient(r, copied.Channel, a, now)
+		a.Introduced = !r.hasTold(to, a.ID)
+		recipients[a.ID] = to.String()
+	}
+
+	for _, to := range slices.Compact(slices.Sorted(maps.Values(recipients))) {
+		part := copied.narrowed(func(id string) bool { return recipients[id] == to })
+		part.Channel = to
+		if r != nil && r.tracker != nil {
+			r.tracker.Informed(to, part.Alerts)
+		}
+		d.send(*part, now)
+	}
+}
+
+// targetProblem says why a route cannot use what it names, or is empty. A rota with nobody on call
+// has an alert of its own.
+func (d *dispatcher) targetProblem(target string, now time.Time) string {
+	if d.channels[target] != nil {
+		if c := d.queue.lane(target).channel; c != nil && c.onlyPersonal {
+			return target + ": " + detailOnlyPersonal
+		}
+		return ""
+	}
+
+	path, _ := model.ParsePath(target) // the root if it is none
+	user, problem := d.cfg.OnCall.Who(target, now)
+	if c, there := d.cfg.Tree.Lookup(path); user != "" || there && c.Schema.Kind == oncall.Kind {
+		return ""
+	}
+	return cmp.Or(problem, "there is no channel "+target)
+}
+
+// prospect says what would become of an alert that is sent to a rota or a user at a time.
+func (s *Service) prospect(target string, supposed *alerts.Alert, at time.Time) string {
+	switch user, problem := s.cfg.OnCall.Who(target, at); {
+	case user == "":
+		return problem
+	case !alerts.Visible(s.cfg.Router.Decider(), auth.Principal(user, s.cfg.Name), supposed):
+		return mayNotView(user)
+	case s.cfg.OnCall.Resting(user, at):
+		return "waits for the end of the quiet hours of " + user
+	default:
+		return "notifies " + user
+	}
+}

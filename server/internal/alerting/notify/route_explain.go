@@ -1,0 +1,149 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/notify/explanation"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/tags"
+	"banyan/tree"
+)
+
+var routeTestFunction = model.Function{
+	Name: functionTest, Right: model.RightView, Idempotent: true, Description: "Lists the channels that this route would notify of an alert. It sends nothing.",
+	Parameters: []model.Field{
+		{Name: "path", Type: model.TypeRef, Description: "The context that the alert is about."},
+		{Name: "severity", Type: model.TypeString, Optional: true, Description: "Of the alert, by default warning."},
+		{Name: "definition", Type: model.TypeRef, Optional: true, Description: "The path of its definition. Without it, any definition is assumed."},
+		{Name: settingLabels, Type: model.TypeString, Optional: true, Description: "Its labels, like check=port-down. Without them, any are assumed."},
+		{Name: "at", Type: model.TypeTime, Optional: true, Description: "When it is raised, by default now."},
+	},
+	Results: []model.Field{
+		{Name: "channels", Type: model.TypeTable, Description: "Each channel with its role (first, escalation or fallback), its delay and its state."},
+		{Name: "reason", Type: model.TypeString, Description: "Why none would be notified, or on what it depends."},
+	},
+}
+
+var routeTestColumns = []model.Column{
+	{Name: "channel", Type: model.TypeString}, {Name: "role", Type: model.TypeString}, {Name: "after", Type: model.TypeDuration}, {Name: "state", Type: model.TypeString},
+}
+
+// Call runs a function of a route.
+func (c routes) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	given := controller.ArgumentsOf(arguments)
+	switch function {
+	case functionCheck:
+		return c.service.checkRoute(ctx, at)
+	case explanation.Function.Name:
+		return c.service.standing(ctx, at, given[explanation.ParameterAlert].Text(), by)
+	}
+	return c.service.testRoute(at, given, by)
+}
+
+// testRoute answers which channels the route would notify.
+func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
+	r, err := newRoute(at.Path.String(), at.SettingNamed)
+	if err != nil {
+		return nil, err
+	}
+	if s.inTenant(at.Path) {
+		r.within, _ = isolation.PlaceOf(at.Path)
+	}
+	o := &observed{}
+	subject, inside := given["path"].Ref()
+	definition, defined := given["definition"].Ref()
+	o.path, o.definition = subject.Path, definition.Path
+	if o.severity, err = model.ParseSeverity(cmp.Or(given["severity"].Text(), model.SeverityWarning.String())); err != nil {
+		return nil, err
+	}
+	if o.Alert.Labels, err = tags.ParseLabels(given[settingLabels].Text()); err != nil {
+		return nil, err
+	}
+	decider := s.cfg.Router.Decider()
+	o.Alert.Tags = tags.NewReader(s.cfg.Tree, decider, by).At(o.path)
+	when := cmp.Or(given["at"].Time(), model.TimeOf(s.cfg.Now()))
+
+	reason, matches := r.explain(o, at.SettingNamed(settingEnabled).Bool(), when)
+	if window, covered := alerts.InMaintenance(s.cfg.Tree, decider, by, o.path, when); matches && covered {
+		reason, matches = "the maintenance window "+window.String()+" covers it", false
+	}
+	supposed := &alerts.Alert{Path: o.path, Definition: o.definition}
+	supposed.Root, supposed.Context = s.placeOfAlert(o)
+	if matches && s.sightOf(r, supposed) == sightHidden {
+		reason, matches = "its author may not see that alert", false
+	}
+	if !inside || !defined && !given["definition"].IsNone() {
+		reason, matches = "its node does not see that alert", false
+	}
+	table := &model.Table{Columns: routeTestColumns}
+	add := func(channel, role string, after model.Value) {
+		path, _ := model.ParsePath(channel)
+		state := "missing"
+		if found, there := s.cfg.Tree.Lookup(path); there && controller.Sees(decider, by, &found) {
+			state = cmp.Or(s.prospect(channel, supposed, when.Std().Add(after.Duration())), s.cfg.Variable(path, "state").Text())
+		} else if !decider.Decide(access.Question{Principal: by, Entity: access.Entity{Path: path, Kind: KindWebhook}, Need: model.RightView}).Allowed || there {
+			state = ""
+		}
+		table.Rows = append(table.Rows, []model.Value{model.String(channel), model.String(role), after, model.String(state)})
+	}
+	for i := 0; matches && i < len(r.Channels); i++ {
+		add(r.Channels[i], "first", model.Duration(0))
+	}
+	for i := 0; matches && i < len(r.Steps); i++ {
+		add(r.Steps[i].Channel, "escalation", model.Duration(r.Steps[i].After))
+	}
+	if matches && r.Fallback != "" {
+		add(r.Fallback, "fallback", model.Duration(r.fallbackAfter))
+	}
+	return []model.Argument{{Name: "channels", Value: model.TableValue(table)}, {Name: "reason", Value: model.String(reason)}}, nil
+}
+
+// placeOfAlert returns the root of the node that would own an alert, and a path like the one that the
+// alert would have. Without a definition, it supposes a check at the node that owns the subject.
+func (s *Service) placeOfAlert(o *observed) (root, path model.Path) {
+	for root = cmp.Or(o.definition, o.path); !root.IsRoot(); root = root.Parent() {
+		if folder, _ := root.Child("alerts"); s.cfg.Router.Has(folder) {
+			break
+		}
+	}
+
+	checks, _ := root.Join(model.MustPath("/alerts/checks"))
+	subject, _ := root.Below(o.path)
+	path, _ = cmp.Or(o.definition, checks).Join(subject)
+	path, _ = path.Child(lifecycle.Digest(""))
+	return root, path
+}
+
+// explain reports whether the route would send an alert, and why not or on what condition.
+func (r *route) explain(o *observed, enabled bool, when model.Time) (reason string, matches bool) {
+	anyDefinition := o.definition.IsRoot()
+	switch {
+	case !enabled:
+		return "it is disabled", false
+	case !r.within.Contains(cmp.Or(o.definition, o.path)):
+		return "it takes only the alerts of its tenant", false
+	case o.severity < r.severity:
+		return "it takes only " + r.severity.String() + " and above", false
+	case !selects(r.paths, o.path):
+		return "its paths do not match", false
+	case !r.tags.Matches(o.Alert.Tags):
+		return "its tags do not match", false
+	case !anyDefinition && !selects(r.definitions, o.definition):
+		return "its definitions do not match", false
+	case o.Alert.Labels != nil && !r.labels.Matches(o.Alert.Labels):
+		return "its labels do not match", false
+	case !r.schedule.covers(when.Std()):
+		return "it is off duty then", false
+	case anyDefinition && len(r.definitions) > 0:
+		return "only for some definitions", true
+	case o.Alert.Labels == nil && !r.labels.IsZero():
+		return "only for some labels", true
+	}
+	return "", true
+}

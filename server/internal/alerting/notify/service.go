@@ -1,0 +1,169 @@
+package notify
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"banyan/egress"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/notify/inbound"
+	"banyan/server/internal/alerting/notify/pagerduty"
+	"banyan/server/internal/alerting/oncall"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/tree"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Config is what the module needs.
+type Config struct {
+	controller.Env
+	// Storable reports whether every member of a cluster can read a setting.
+	Storable func(kind, setting string) bool
+	Alerts   alerts.Feed
+	Router   *router.Router
+	OnCall   *oncall.Service
+	// Pulse returns once the alert engine has committed all that it has.
+	Pulse func(ctx context.Context) error
+	// Address is the API listener's HOST:PORT, for links to the console.
+	Address func() string
+	// CheckNames is checks.Service.Names.
+	CheckNames func(below model.Path, sees func(*tree.Context) bool) (names map[string]bool, complete bool)
+}
+
+// Service is the module. The routes and the queue belong to the goroutine of Run.
+type Service struct {
+	cfg            Config
+	wake           chan struct{}
+	wakeHeartbeats chan struct{}
+	requests       chan func(*dispatcher)
+	changed        atomic.Bool
+
+	mu       sync.Mutex // guards contexts
+	contexts map[model.ContextID]tree.Context
+
+	outcomes *prometheus.CounterVec
+	queued   prometheus.Gauge
+}
+
+// New makes the module.
+func New(cfg Config) *Service {
+	cfg.Log = cfg.Log.Named("notify")
+	s := &Service{
+		cfg: cfg, wake: make(chan struct{}, 1), requests: make(chan func(*dispatcher)), contexts: map[model.ContextID]tree.Context{},
+		wakeHeartbeats: make(chan struct{}, 1),
+		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "banyan_notifications_total", Help: "Notifications that were delivered, or that failed for good.",
+		}, []string{"outcome"}),
+		queued: prometheus.NewGauge(prometheus.GaugeOpts{Name: "banyan_notifications_queued", Help: "Notifications that are waiting."}),
+	}
+	s.outcomes.WithLabelValues(outcomeDelivered)
+	s.outcomes.WithLabelValues(outcomeFailed)
+	return s
+}
+
+// Module describes the module to the node.
+func (s *Service) Module() controller.Module {
+	channelsPath, routesPath := model.MustPath("/channels"), model.MustPath("/routes")
+	channel := controller.Kind{Controller: channels{service: s}, Folder: channelsPath, Implied: runas.Implied, Shows: map[string]bool{functionPreview: true, functionDeliveries: true}}
+	return controller.Module{
+		Name: "notify",
+		Kinds: []controller.Declaration{
+			{Schema: pagerduty.Extend(webhookSchema), Kind: channel}, {Schema: emailSchema, Kind: channel}, {Schema: alertmanagerSchema, Kind: channel},
+			{Schema: xmppSchema, Kind: channel},
+			{Schema: heartbeatSchema, Kind: controller.Kind{Controller: heartbeats{service: s}, Folder: channelsPath}},
+			{
+				Schema: routeSchema, Defaults030: map[string]model.Value{settingGather: model.Duration(0)},
+				Kind: controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: runas.Implied, Shows: map[string]bool{functionCheck: true, functionTest: true}},
+			},
+		},
+		Roots:   []controller.Root{{Path: channelsPath, Label: "Channels"}, {Path: routesPath, Label: "Routes"}},
+		Observe: s.observe,
+		Checks:  s.checks,
+		Tasks:   []controller.Task{{Name: "notify", Run: s.Run}, {Name: "heartbeats", Run: s.runHeartbeats}},
+		Metrics: []prometheus.Collector{s.outcomes, s.queued},
+		Routes:  []controller.Route{(&inbound.Receiver{Env: s.cfg.Env, Alerts: s.cfg.Alerts, Router: s.cfg.Router}).Route()},
+	}
+}
+
+// observe keeps the list of own channels and routes.
+func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	touched := false
+	for i := range removed {
+		if _, ours := s.contexts[removed[i].ID]; ours {
+			delete(s.contexts, removed[i].ID)
+			touched = true
+		}
+	}
+	for i := range changed {
+		if c := &changed[i]; isChannel(c.Schema.Kind) || c.Schema.Kind == KindRoute || c.Schema.Kind == KindHeartbeat {
+			s.contexts[c.ID], touched = *c, true
+		}
+	}
+	if touched {
+		s.changed.Store(true)
+		controller.Signal(s.wake)
+		controller.Signal(s.wakeHeartbeats)
+	}
+}
+
+// settingsOf reads the settings of a stored context, including its secrets.
+func (s *Service) settingsOf(ctx context.Context, c *tree.Context) (settings, error) {
+	values := map[string]model.Value{}
+	for i, definition := range c.Schema.Settings {
+		values[definition.Name] = c.Setting(i)
+		if definition.Secret {
+			var err error
+			if values[definition.Name], err = s.cfg.Store.Secret(ctx, c.ID, definition.Name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return func(name string) model.Value { return values[name] }, nil
+}
+
+func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, error) {
+	get, err := s.settingsOf(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	ch, err := newChannel(c.Schema.Kind, get)
+	if err == nil {
+		ch.wording.OwnConsole = s.consoleURL
+		ch.addressOf = func(user string) string { return s.cfg.OnCall.Address(user, ch.medium) }
+	}
+	if path := c.Path; err == nil && s.inTenant(path) {
+		ch.allowed = func() *egress.List { return isolation.Egress(s.cfg.Tree, path) }
+	}
+	return ch, err
+}
+
+// inTenant reports whether a channel or a route belongs to a tenant. One that has just been removed
+// counts as such, since its tenant may have been removed with it.
+func (s *Service) inTenant(path model.Path) bool {
+	if !isolation.Root.Contains(path) {
+		return false
+	}
+	_, inside := isolation.Above(s.cfg.Tree, path)
+	_, there := s.cfg.Tree.Lookup(path)
+	return inside || !there
+}
+
+// inLoop runs f in the goroutine of Run and waits for it.
+func (s *Service) inLoop(ctx context.Context, f func(*dispatcher)) error {
+	done := make(chan struct{})
+	select {
+	case s.requests <- func(d *dispatcher) { f(d); close(done) }:
+		<-done
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,49 @@
+package transport
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/server/internal/alerting/notify/message"
+
+	"github.com/wneessen/go-mail"
+)
+
+// Letter is a mail with one attachment.
+type Letter struct {
+	ID                  string // the same in every attempt
+	Subject, Text       string
+	FileName, MediaType string
+	Content             []byte
+	Recipients          []string // nil means all of the channel's
+}
+
+// Receipt is the outcome of a letter that some recipients have got.
+type Receipt struct {
+	Answer   string
+	Deferred []string // the recipients who may get it in a later attempt
+}
+
+// Mailer is a Sender that can send letters.
+type Mailer interface {
+	Mail(ctx context.Context, letter Letter, now time.Time) (Receipt, error)
+}
+
+// Mail makes one attempt. If only some recipients get the letter, the answer names the others.
+func (e *email) Mail(ctx context.Context, letter Letter, now time.Time) (Receipt, error) {
+	m := e.compose(letter.ID, now, message.OneLine(letter.Subject), letter.Text)
+	if err := m.AttachReader(letter.FileName, bytes.NewReader(letter.Content), mail.WithFileContentType(mail.ContentType(letter.MediaType))); err != nil {
+		return Receipt{}, err
+	}
+	answer, err := e.submit(ctx, m, letter.Recipients)
+	if refused := (*Failure)(nil); errors.As(err, &refused) && refused.Partial {
+		deferred := slices.Sorted(maps.Keys(*refused.Deferred))
+		return Receipt{"SMTP 250" + NotDeliveredTo + strings.Join(deferred, ", ") + " (" + refused.Text + ")", deferred}, nil
+	}
+	return Receipt{Answer: answer}, err
+}

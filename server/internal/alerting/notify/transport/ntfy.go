@@ -1,0 +1,66 @@
+package transport
+
+import (
+	"encoding/json"
+	"path"
+	"strings"
+
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// prepareNtfy finds the topic and the address to post to. ntfy takes JSON only at its root, and
+// shows a body that is posted to a topic as it is (https://docs.ntfy.sh/publish/#publish-as-json).
+func prepareNtfy(w *webhook) error {
+	root, last := path.Split(strings.TrimSuffix(w.url.Path, "/"))
+	switch {
+	case w.to == "":
+		w.to = last
+	case last != w.to || strings.HasSuffix(w.url.Path, "/"): // all of the path is a proxy's prefix
+		root += last
+	}
+	if w.to == "" {
+		return invalid.Setting(SettingTo, "set it, or end the address with the topic", "ntfy needs a topic")
+	}
+
+	// With the slash, another topic that was taken for a prefix gives an error instead of raw JSON.
+	w.url.Path, w.url.RawPath = strings.TrimSuffix(root, "/")+"/", ""
+	if w.template != nil && !w.isJSON {
+		w.url.Path += w.to
+	}
+	return nil
+}
+
+// withNtfyTopic adds the topic to the JSON of a template, unless that names one.
+func withNtfyTopic(body []byte, to string) []byte {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(body, &fields) != nil || fields == nil || fields["topic"] != nil {
+		return body // ntfy refuses what is not an object
+	}
+
+	fields["topic"] = message.Marshal(to)
+	return message.Marshal(fields)
+}
+
+// ntfyPayload stays below the 4,096 bytes from which ntfy turns a message into an attachment.
+func ntfyPayload(n *message.Notification, _, to string) any {
+	priority, tag := 3, "warning"
+	switch level := levelOf(n); {
+	case n.Event == message.EventResolved:
+		priority, tag = 2, "white_check_mark"
+	case n.Event == message.EventUnknown, n.Event == message.EventWithdrawn:
+		tag = "grey_question"
+	case !n.Urgent(), level < model.SeverityWarning:
+		priority, tag = 2, "information_source"
+	case level == model.SeverityCritical:
+		priority, tag = 5, "rotating_light"
+	case level == model.SeverityError:
+		priority = 4
+	}
+	payload := object{"topic": to, "title": n.Title, "message": message.Fit(n, 3500, 3500), "priority": priority, "tags": []string{tag}}
+	if n.Link != "" {
+		payload["click"] = n.Link
+	}
+	return payload
+}

@@ -1,0 +1,81 @@
+// Package transport speaks the protocols of channels: HTTP with the presets of services, SMTP and
+// XMPP. It makes single attempts. It does not queue, retry or word notifications.
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"time"
+
+	"banyan/internal/httpclient"
+	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
+)
+
+// Settings that say where and how a channel sends.
+const (
+	SettingCA           = "ca"
+	SettingURL          = "url"
+	SettingSecretURL    = "secret_url"
+	SettingPreset       = "preset"
+	SettingToken        = "token"
+	SettingTo           = "to"
+	SettingSigningKey   = "signing_key"
+	SettingTemplate     = "template"
+	SettingContentType  = "content_type"
+	SettingHeaders      = "secret_headers"
+	SettingServer       = "server"
+	SettingTLS          = "tls"
+	SettingFrom         = "from"
+	SettingUsername     = "username"
+	SettingRooms        = "rooms"
+	SettingPassword     = "password"
+	SettingOAuthURL     = "oauth_token_url"
+	SettingOAuthClient  = "oauth_client_id"
+	SettingOAuthSecret  = "oauth_client_secret"
+	SettingOAuthRefresh = "oauth_refresh_token"
+	SettingOAuthScope   = "oauth_scope"
+
+	SettingTimeout = "timeout"
+)
+
+// Masked stands in place of a secret.
+const Masked = "(secret)"
+
+// NotDeliveredTo is part of the answer if the server has refused some recipients for good.
+const NotDeliveredTo = ", but not delivered to "
+
+// Settings looks up a setting. Secrets are in the clear.
+type Settings func(name string) model.Value
+
+// Sender speaks one protocol. Notifications that it gets have their title and text.
+type Sender interface {
+	// Body is what would be sent, with secrets masked.
+	Body(n *message.Notification) (string, error)
+	// Send makes one attempt and describes the receiver's answer.
+	Send(ctx context.Context, n *message.Notification) (answer string, err error)
+}
+
+// Several is a Sender whose recipients can be retried one by one, with Notification.Recipients.
+type Several interface{ Recipients() []string }
+
+// Prober is a Sender that can check its connection without sending a message.
+type Prober interface {
+	Probe(ctx context.Context) error
+}
+
+// Failure is an attempt that the receiver refused. Any other error is temporary.
+type Failure struct {
+	Text       string
+	Permanent  bool          // the same message would be refused again
+	RetryAfter time.Duration // what the receiver asked for, or 0
+	Partial    bool          // some recipients have it
+	// Deferred has the reason for each recipient who may get it later, if all others are done with.
+	Deferred *map[string]string
+}
+
+func (f *Failure) Error() string { return f.Text }
+
+func tlsConfig(get Settings) (*tls.Config, error) {
+	return httpclient.TLS{CA: get(SettingCA).Text()}.Config()
+}

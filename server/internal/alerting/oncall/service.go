@@ -1,0 +1,162 @@
+// Package oncall provides rotas, their calendar feeds, and users' access to their own addresses. It
+// says who is on call and how to reach them, from this node's own tree alone. It does not send
+// notifications.
+package oncall
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/oncall/rota"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/auth/contact"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/tree"
+)
+
+// Config is what the module needs.
+type Config struct {
+	controller.Env
+	Router   *router.Router
+	Policies *auth.Policies
+	// Storable reports whether every member of a cluster can read a setting.
+	Storable func(kind, setting string) bool
+}
+
+// Service is the module, and the controller of rotas.
+type Service struct {
+	controller.Passive
+	cfg     Config
+	wake    chan struct{}
+	changed atomic.Bool // a rota, a user or a channel has, since the variables were computed
+
+	rotas cache[*rota.Rota]
+	cards cache[*contact.Card]
+
+	mu       sync.Mutex // guards paths and carriers
+	paths    map[model.ContextID]model.Path
+	carriers map[model.ContextID]carrier
+
+	editing sync.Mutex // held while overrides are read, changed and committed
+
+	publishing sync.Mutex // guards statuses
+	statuses   map[model.ContextID]status
+}
+
+// carrier is an enabled channel that delivers to users' addresses.
+type carrier struct {
+	path   string
+	medium contact.Medium
+}
+
+// New makes the module.
+func New(cfg Config) *Service {
+	return &Service{cfg: cfg, wake: make(chan struct{}, 1), paths: map[model.ContextID]model.Path{}, carriers: map[model.ContextID]carrier{}}
+}
+
+// Module describes the module to the node.
+func (s *Service) Module() controller.Module {
+	kind := controller.Kind{
+		Controller: s, Folder: Folder, Shows: map[string]bool{functionSchedule: true},
+		Implied: func(_ *tree.Context, setting string) bool { return setting == settingOverrides },
+	}
+	return controller.Module{
+		Name:    "oncall",
+		Kinds:   []controller.Declaration{{Schema: schema, Kind: kind}},
+		Roots:   []controller.Root{{Path: Folder, Label: "Rotas"}},
+		Observe: s.observe,
+		Tasks:   []controller.Task{{Name: "rotas", Run: s.run}},
+		Routes:  s.routes(),
+	}
+}
+
+// observe keeps the lists of rotas and of personal channels.
+func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	touched := false
+	for i := range removed {
+		id, parent := removed[i].ID, removed[i].Path.Parent()
+		if _, carried := s.carriers[id]; carried || parent == Folder || parent == controller.UsersPath {
+			delete(s.paths, id)
+			delete(s.carriers, id)
+			s.rotas.entries.Delete(id)
+			s.cards.entries.Delete(id)
+			touched = true
+		}
+	}
+	for i := range changed {
+		switch c := &changed[i]; {
+		case c.Schema.Kind == Kind:
+			s.paths[c.ID] = c.Path
+		case c.Schema.SettingIndex(contact.SettingPersonal) >= 0:
+			s.noteChannel(c)
+		case c.Schema.Kind != controller.KindUser:
+			continue
+		}
+		touched = true
+	}
+
+	if touched {
+		s.changed.Store(true)
+		controller.Signal(s.wake)
+	}
+}
+
+func (s *Service) noteChannel(c *tree.Context) {
+	delete(s.carriers, c.ID)
+	medium := contact.MediumOf(c.Schema.Kind, c.SettingNamed("preset").Text())
+	if medium != "" && c.SettingNamed(contact.SettingPersonal).Bool() && c.SettingNamed("enabled").Bool() {
+		s.carriers[c.ID] = carrier{c.Path.String(), medium}
+	}
+}
+
+// ownRotas returns the rotas of this node.
+func (s *Service) ownRotas() (all []tree.Context) {
+	s.mu.Lock()
+	paths := slices.Collect(maps.Values(s.paths))
+	s.mu.Unlock()
+
+	for _, path := range paths {
+		if c, there := s.cfg.Tree.Lookup(path); there && c.Schema.Kind == Kind {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+func (s *Service) personalChannels() []carrier {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Values(s.carriers))
+}
+
+func (s *Service) rotaAt(c *tree.Context) (*rota.Rota, error) {
+	return s.rotas.get(c, func() (*rota.Rota, error) { return rotaOf(c.SettingNamed) })
+}
+
+// cache holds what was derived from a context, until that changes.
+type cache[T any] struct{ entries sync.Map }
+
+type cached[T any] struct {
+	change uint64
+	value  T
+}
+
+func (c *cache[T]) get(of *tree.Context, derive func() (T, error)) (T, error) {
+	stored, _ := c.entries.Load(of.ID)
+	if entry, known := stored.(cached[T]); known && entry.change == of.Change {
+		return entry.value, nil
+	}
+
+	value, err := derive()
+	if err == nil {
+		c.entries.Store(of.ID, cached[T]{of.Change, value})
+	}
+	return value, err
+}

@@ -1,0 +1,140 @@
+package oncall
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"banyan/internal/invalid"
+	"banyan/internal/schedule"
+	"banyan/model"
+	"banyan/server/internal/alerting/oncall/rota"
+	"banyan/server/internal/core/controller"
+)
+
+const (
+	maxLayers    = 10
+	maxLayerName = 64
+	// baseLayer is the name of the rotation in the settings users, shift, start and hours.
+	baseLayer = "base"
+)
+
+// Check validates a rota. A user whom it already names may be gone, so that it stays editable.
+func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if p.Path.Parent() != Folder {
+		return controller.Misplaced(Kind, Folder)
+	}
+	if _, given := p.Given(settingOverrides); given {
+		return invalid.Setting(settingOverrides, "call add_override or remove_override", "this setting is written by the node")
+	}
+	r, err := rotaOf(p.After)
+	if err != nil {
+		return err
+	}
+
+	known := namedBy(p)
+	for _, l := range r.Layers {
+		setting := settingLayers
+		if l.Name == baseLayer {
+			setting = settingUsers
+		}
+		for _, name := range l.Users {
+			if _, there := userIn(p.Tree, name); !there && !slices.Contains(known, name) {
+				return invalid.Setting(setting, "name users of the rota's own node", "there is no user %.64q", name)
+			}
+		}
+	}
+	return nil
+}
+
+// namedBy returns the users that a rota had before a proposal.
+func namedBy(p *controller.Proposal) (users []string) {
+	if p.At == nil {
+		return nil
+	}
+	if before, err := rotaOf(p.At.SettingNamed); err == nil {
+		for _, l := range before.Layers {
+			users = append(users, l.Users...)
+		}
+	}
+	return users
+}
+
+func rotaOf(get func(string) model.Value) (*rota.Rota, error) {
+	r := &rota.Rota{Overrides: overridesOf(get(settingOverrides))}
+	var err error
+	zone := get(settingTimezone).Text()
+	if r.Zone, err = schedule.ParseZone(zone); err != nil || zone == "Local" { // which other tiers could not show
+		return nil, invalid.Setting(settingTimezone, "write it like Europe/Berlin or UTC", "%.60q is not the name of a time zone", zone)
+	}
+	if r.Holidays, err = rota.ParseHolidays(get(settingHolidays).Text()); err != nil {
+		return nil, invalid.In(settingHolidays, err)
+	}
+
+	base := rota.LayerText{
+		Name: baseLayer, Users: get(settingUsers).Text(), Shift: get(settingShift).Duration().String(),
+		Start: get(settingStart).Text(), Hours: get(settingHours).Text(),
+	}
+	further := cmp.Or(get(settingLayers).Table(), &model.Table{})
+	if base.Users != "" || base.Hours != "" || len(further.Rows) == 0 {
+		l, err := rota.ParseLayer(base)
+		if err != nil {
+			return nil, err
+		}
+		r.Layers = append(r.Layers, l)
+	}
+
+	layers, err := layersOf(further, base)
+	r.Layers = append(r.Layers, layers...)
+	return r, err
+}
+
+// layersOf converts the table of layers. An empty shift or start is that of the base.
+func layersOf(table *model.Table, base rota.LayerText) (layers []rota.Layer, err error) {
+	if len(table.Rows) > maxLayers {
+		return nil, invalid.Setting(settingLayers, "", "%d layers, at most %d are allowed", len(table.Rows), maxLayers)
+	}
+	for _, c := range table.Columns {
+		if !slices.Contains(layerFields, c.Name) || c.Type != model.TypeString {
+			return nil, invalid.Setting(settingLayers, "use text columns from "+strings.Join(layerFields, ", "), "there is no %s column %.40q", c.Type, c.Name)
+		}
+	}
+
+	taken := map[string]bool{baseLayer: true}
+	for i, row := range table.Rows {
+		cell := cellsOf(table, row)
+		name := cmp.Or(cell.Text("name", ""), fmt.Sprint("layer ", i+1))
+		if taken[name] || len(name) > maxLayerName {
+			return nil, invalid.Setting(settingLayers, "", "layer %d needs a name of its own, other than base, of at most %d bytes", i+1, maxLayerName)
+		}
+		taken[name] = true
+
+		l, err := rota.ParseLayer(rota.LayerText{
+			Name: name, Users: cell.Text("users", ""), Shift: cmp.Or(cell.Text("shift", ""), base.Shift),
+			Start: cmp.Or(cell.Text("start", ""), base.Start), End: cell.Text("end", ""),
+			Hours: cell.Text("hours", ""), Holidays: cell.Text("holidays", ""),
+		})
+		if err != nil {
+			wrong := &model.Error{Detail: err.Error()}
+			errors.As(err, &wrong)
+			return nil, invalid.Setting(settingLayers, wrong.Remedy, "layer %d, %s: %s", i+1, wrong.Name, wrong.Detail)
+		}
+		layers = append(layers, l)
+	}
+	return layers, nil
+}
+
+// cellsOf returns the values of a row by the names of their columns.
+func cellsOf(table *model.Table, row []model.Value) controller.Arguments {
+	cells := controller.Arguments{}
+	for i, c := range table.Columns {
+		cells[c.Name] = row[i]
+	}
+	return cells
+}

@@ -1,0 +1,231 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// Limits of the list of problems.
+const (
+	defaultProblems = 100
+	maxProblems     = 10_000
+)
+
+// site is the contexts that one node owns, as they came over one route.
+type site struct {
+	tally
+	via         []string
+	path        model.Path // contains all of them
+	devices     int32
+	unreachable model.Time
+	leftOut     bool // the user does not get the alerts of some of its devices
+
+	inMaintenance int32 // active alerts
+	outside       level // its status without them and the outages that they report
+	worked        bool  // maintenance covers an alert about its contexts, or its being unreachable
+}
+
+type problem struct {
+	context tree.Context
+	role    role
+	level   level
+	state   string
+}
+
+// overview collects the answer to Status.
+type overview struct {
+	total    tally
+	sites    map[string]*site // by route
+	problems []problem
+	planned  subtrees // devices and links whose outages are in maintenance
+	cut      subtrees // what is mounted over those links
+
+	route tree.Route // of the previous context, which is nearly always that of the next
+	site  *site
+}
+
+func (o *overview) siteOf(via []string, path model.Path) *site {
+	key := strings.Join(via, " ")
+	if o.sites[key] == nil {
+		o.sites[key] = &site{via: via, path: path}
+	}
+	return o.sites[key]
+}
+
+func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
+	if o.site == nil || !slices.Equal(o.route, c.Route) {
+		o.route, o.site = c.Route, o.siteOf(c.Route.Names(), c.Path)
+	}
+	at := o.site
+	for !at.path.Contains(c.Path) {
+		at.path = at.path.Parent()
+	}
+	if r == roleDevice {
+		at.devices++
+	}
+	at.unreachable = cmp.Or(at.unreachable, s.Unreachable)
+	at.addContext(c.Path, r, l)
+	o.total.addContext(c.Path, r, l)
+	if s.Unreachable != 0 && o.cut.has(c.Path) {
+		at.worked = true
+	} else if l > at.outside && (s.Unreachable != 0 || !o.isPlanned(c)) { // a device's maintenance does not make its site known
+		at.outside = l
+	}
+	if (r == roleDevice || r == roleLink) && (l == levelDown || l == levelUnknown) && s.Unreachable == 0 {
+		o.problems = append(o.problems, problem{*c, r, l, s.State})
+	}
+}
+
+// notePlanned records the device or link whose outage an alert in maintenance reports, and what is
+// behind it.
+func (o *overview) notePlanned(a *alerts.Alert) {
+	if a.InWindow && a.Variable == devices.VariableState {
+		o.planned[a.Path] = true
+		for _, path := range a.Covers {
+			if o.planned[path] = true; path != a.Path {
+				o.cut[path] = true
+			}
+		}
+	}
+}
+
+// isPlanned reports whether maintenance explains the status of a context that is reachable.
+func (o *overview) isPlanned(c *tree.Context) bool {
+	if c.Schema.Kind == controller.KindMount && len(o.cut) > 0 {
+		point, _ := model.ParsePath(c.SettingNamed(controller.SettingPath).Text())
+		point, _ = c.Path.Parent().Parent().Join(point) // it is a path of the mount's owner
+		return o.cut[point]
+	}
+	return o.planned.has(c.Path)
+}
+
+// subtrees is a set of paths with everything below them.
+type subtrees map[model.Path]bool
+
+func (s subtrees) has(path model.Path) bool {
+	for ; len(s) > 0 && !path.IsRoot(); path = path.Parent() {
+		if s[path] {
+			return true
+		}
+	}
+	return false
+}
+
+// addAlert counts an alert at its owner. subject is the site whose context it is about.
+func (o *overview) addAlert(a *alerts.Alert, subject *site) {
+	at := o.siteOf(a.Via, a.Root)
+	at.addAlert(a, a.Path)
+	o.total.addAlert(a, a.Path)
+	if !a.InWindow {
+		at.outside = max(at.outside, alertLevel(a))
+		return
+	}
+	at.inMaintenance++
+	if !slices.ContainsFunc(a.Covers, func(path model.Path) bool { return o.cut[path] }) { // else the work is at the link's far end
+		cmp.Or(subject, at).worked = true
+	}
+}
+
+func (at *site) message(name string) *apiv1.SiteStatus {
+	m := &apiv1.SiteStatus{
+		Name: name, Path: at.path.String(), Via: at.via, Status: at.level.String(), Stale: at.unreachable.String(),
+		Devices: at.devices, Down: at.down, Unknown: at.unknown, Alerts: at.alerts, InMaintenance: at.inMaintenance, AlertsLeftOut: at.leftOut,
+	}
+	if at.worked && at.outside == levelOK {
+		m.StatusOutsideMaintenance = "maintenance"
+	} else if at.worked || at.inMaintenance > 0 {
+		m.StatusOutsideMaintenance = at.outside.String()
+	}
+	return m
+}
+
+// Status lists the sites, and the devices and links that do not work.
+func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.StatusResponse, error) {
+	path, err := model.ParsePath(cmp.Or(q.GetPath(), "/"))
+	if err != nil {
+		return nil, err
+	}
+	limit := int(cmp.Or(q.GetLimit(), defaultProblems))
+	if limit < 1 || limit > maxProblems {
+		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, maxProblems)
+	}
+	v, o := s.viewOf(auth.CallerOf(ctx).Principal), &overview{sites: map[string]*site{}, planned: subtrees{}, cut: subtrees{}}
+	var active []*alerts.Alert
+	for _, a := range s.cfg.Alerts() {
+		if a.Active && path.Contains(a.Path) && v.seesAlert(a) {
+			active = append(active, a)
+			o.notePlanned(a)
+		}
+	}
+	coverage := s.cfg.Subjects.Coverage(v.decider, v.who)
+	v.survey(path, func(c *tree.Context, summary *tree.Summary, r role, l level) {
+		if controller.Sees(v.decider, v.who, c) {
+			o.add(c, summary, r, l)
+			o.site.leftOut = o.site.leftOut || r == roleDevice && !coverage.Includes(c)
+		}
+	})
+	for _, a := range active {
+		var subject *site
+		if c, there := s.cfg.Tree.Lookup(a.Path); there && a.InWindow {
+			subject = o.sites[strings.Join(c.Route.Names(), " ")]
+		}
+		o.addAlert(a, subject)
+	}
+	if len(o.sites) == 0 && !path.IsRoot() { // a mistyped path must not look healthy
+		return nil, access.NotFound("status", model.Address{Path: path})
+	}
+
+	out := &apiv1.StatusResponse{Node: s.cfg.Name, Status: o.total.level.String(), Down: o.total.down, Unknown: o.total.unknown, Alerts: o.total.alerts}
+	for _, at := range slices.SortedFunc(maps.Values(o.sites), func(a, b *site) int {
+		return cmp.Or(cmp.Compare(min(len(a.via), 1), min(len(b.via), 1)), a.path.Compare(b.path), slices.Compare(a.via, b.via))
+	}) {
+		m := at.message(s.owner(at.via))
+		m.MaintenanceVia = v.maintenanceVia(at)
+		out.Sites = append(out.Sites, m)
+	}
+	slices.SortFunc(o.problems, func(a, b problem) int {
+		return cmp.Or(cmp.Compare(b.level, a.level), a.context.Path.Compare(b.context.Path))
+	})
+	for i := range min(len(o.problems), limit) {
+		out.Problems = append(out.Problems, s.describe(&o.problems[i]))
+	}
+	out.Omitted = int32(len(o.problems) - len(out.Problems))
+	return out, nil
+}
+
+func (s *Service) owner(via []string) string {
+	if len(via) == 0 {
+		return s.cfg.Name
+	}
+	return via[len(via)-1]
+}
+
+func (s *Service) describe(p *problem) *apiv1.StatusProblem {
+	c := &p.context
+	text := func(name string) string {
+		if r, _ := s.cfg.Tree.Read(model.Address{Path: c.Path, Name: name}); !r.Sample.Value.IsNone() {
+			return r.Sample.Value.String()
+		}
+		return ""
+	}
+	since, detail := devices.VariableStateSince, devices.VariableLastError
+	if p.role == roleLink {
+		since, detail = "since", "detail"
+	}
+	return &apiv1.StatusProblem{
+		Path: c.Path.String(), Kind: c.Schema.Kind, Label: c.Label, Node: s.owner(c.Route.Names()),
+		Status: p.level.String(), State: p.state, Since: text(since), Detail: text(detail),
+	}
+}

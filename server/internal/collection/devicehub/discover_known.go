@@ -1,0 +1,102 @@
+package devicehub
+
+import (
+	"cmp"
+	"net"
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// equipment is what a sighting and an existing device are matched by.
+type equipment struct {
+	kind     string
+	identity string     // empty unless the kind is devices.Identified
+	at       netip.Addr // zero for an identified device whose IP address is not known
+}
+
+// knownDevices holds the paths of existing devices, and the root for those that the caller may not view.
+type knownDevices map[equipment]model.Path
+
+func (h *Hub) knownDevices(by access.Principal) knownDevices {
+	var all []tree.Context // equipmentOf reads the tree, which a visit must not
+	h.tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
+		if controller.Own(c) && h.kinds[c.Schema.Kind] {
+			all = append(all, *c)
+		}
+		return true
+	})
+
+	known := knownDevices{}
+	for _, c := range all {
+		for _, e := range h.equipmentOf(&c) {
+			if h.router.Sees(by, &c) {
+				known[e] = c.Path
+			} else if _, there := known[e]; !there {
+				known[e] = model.Root
+			}
+		}
+	}
+	return known
+}
+
+// find returns the device for a sighting.
+func (known knownDevices) find(e equipment) (model.Path, bool) {
+	path, there := known[e]
+	if !there && e.identity != "" {
+		path, there = known[equipment{kind: e.kind, identity: e.identity}]
+	}
+	return path, there
+}
+
+// equipmentOf returns the keys under which an existing device is found.
+func (h *Hub) equipmentOf(c *tree.Context) (keys []equipment) {
+	if setting := h.identitySetting(c.Schema.Kind); setting != "" {
+		// It may have been followed to another address than the one in its settings.
+		bound, _ := h.tree.Read(model.Address{Path: c.Path, Name: "bound_to"})
+		endpoint, _, _ := strings.Cut(bound.Sample.Value.Text(), ",")
+		found, _ := addressIn(model.String(endpoint))
+		configured, _ := addressIn(c.SettingNamed("address"))
+
+		identity := c.SettingNamed(setting).String()
+		return []equipment{{c.Schema.Kind, identity, cmp.Or(configured, found)}, {c.Schema.Kind, identity, cmp.Or(found, configured)}}
+	}
+
+	for _, v := range c.Settings {
+		if at, is := addressIn(v); is {
+			keys = append(keys, equipment{kind: c.Schema.Kind, at: at})
+		}
+	}
+	return keys
+}
+
+// sighted returns the key of a sighting.
+func (h *Hub) sighted(s *devices.Sighting) equipment {
+	e := equipment{kind: s.Kind, at: s.At}
+	if setting := h.identitySetting(s.Kind); setting != "" {
+		e.identity = s.Settings[setting].String()
+	}
+	return e
+}
+
+// addressIn is the IP address in a setting: ADDRESS, ADDRESS:PORT, or a URL with one of them.
+func addressIn(v model.Value) (netip.Addr, bool) {
+	if v.Type() != model.TypeString {
+		return netip.Addr{}, false
+	}
+	text := v.Text()
+	if u, err := url.Parse(text); err == nil && u.Host != "" {
+		text = u.Host
+	}
+	if host, _, err := net.SplitHostPort(text); err == nil {
+		text = host
+	}
+	at, err := netip.ParseAddr(strings.Trim(text, "[]"))
+	return at, err == nil
+}

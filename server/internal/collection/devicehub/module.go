@@ -1,0 +1,53 @@
+package devicehub
+
+import (
+	"context"
+
+	"banyan/devices"
+	"banyan/server/internal/core/controller"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Module registers the folder of devices, and a kind for each driver, with a node.
+func (h *Hub) Module() controller.Module {
+	keeper := &folderController{hub: h, discovery: &h.discovery}
+	m := controller.Module{
+		Name:    "devices",
+		Kinds:   []controller.Declaration{{Schema: DevicesSchema, Kind: controller.Kind{Controller: keeper, Fixed: true, Confidential: true}}},
+		Observe: h.observe,
+		Tasks: []controller.Task{
+			{Name: "devices", Run: h.Run},
+			{Name: "profiles", Run: func(ctx context.Context) error { return h.profiles.Run(ctx, h.ProfilesChanged) }},
+		},
+		Metrics: []prometheus.Collector{&deviceMetrics{h}},
+	}
+	for _, schema := range h.Manager.Schemas() {
+		m.Kinds = append(m.Kinds, controller.Declaration{Schema: *schema, Kind: controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true}})
+	}
+	return m
+}
+
+// IsDevice reports whether a kind is that of a driver.
+func (h *Hub) IsDevice(kind string) bool { return h.kinds[kind] }
+
+// driver returns the driver of a kind, or nil.
+func (h *Hub) driver(kind string) devices.Driver {
+	for _, d := range h.drivers {
+		if d.Kind() == kind {
+			return d
+		}
+	}
+	return nil
+}
+
+// identitySetting returns the setting that identifies the devices of a kind, or "".
+func (h *Hub) identitySetting(kind string) string {
+	if d, is := h.driver(kind).(devices.Identified); is {
+		return d.IdentitySetting()
+	}
+	return ""
+}
+
+// Count returns how many devices the node has.
+func (h *Hub) Count() int { return h.Manager.Stats().Devices }

@@ -1,0 +1,446 @@
+package devicehub
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// contextSink is the sink of a device or of one of its children. All publishers of one context share it.
+type contextSink struct {
+	id              model.ContextID
+	hub             *Hub
+	slots           atomic.Pointer[sinkSlots] // nil before the context is created and after it is removed
+	pendingChildren *pendingChildren          // for a newly discovered child: the batch that creates it
+	clock           deviceClock
+
+	// order is held for writing while all variables are marked, so that marking cannot overwrite a
+	// newer value with an older one.
+	order sync.RWMutex
+}
+
+// sinkSlots holds a context's slots, by variable index.
+type sinkSlots struct {
+	path  model.Path
+	run   tree.SlotRun
+	slots []tree.Slot
+}
+
+var (
+	_ devices.Sink        = (*contextSink)(nil)
+	_ devices.ChildLister = (*contextSink)(nil)
+)
+
+// Sink returns the sink for a new run of a device.
+func (h *Hub) Sink(id model.ContextID) devices.Sink {
+	h.Alarms.Forget(id)
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	sink := &deviceSink{contextSink: h.sinkLocked(id)}
+	if sink.slots.Load() != nil {
+		h.deviceSinks[id] = sink
+	}
+	return sink
+}
+
+func (h *Hub) contextSink(id model.ContextID) *contextSink {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.sinkLocked(id)
+}
+
+// sinkLocked returns a context's sink. The caller holds the hub's mu.
+func (h *Hub) sinkLocked(id model.ContextID) *contextSink {
+	if p := h.sinks[id]; p != nil {
+		return p
+	}
+	p := &contextSink{id: id, hub: h}
+	if c, there := p.context(); there {
+		p.bind(&c)
+		h.sinks[id] = p
+	}
+	return p
+}
+
+// bind adopts the context's current slots.
+func (p *contextSink) bind(c *tree.Context) {
+	if s := p.slots.Load(); s != nil && s.run == c.Slots && s.path == c.Path {
+		return
+	}
+	s := &sinkSlots{path: c.Path, run: c.Slots, slots: make([]tree.Slot, c.Slots.Count)}
+	for i := range s.slots {
+		s.slots[i] = c.Slots.First + tree.Slot(i)
+	}
+	p.slots.Store(s)
+}
+
+// current returns the slots to publish to. It first creates a child that is still pending.
+func (p *contextSink) current() (*sinkSlots, error) {
+	s := p.slots.Load()
+	if s == nil && p.pendingChildren != nil {
+		if err := p.pendingChildren.commit(); err != nil {
+			return nil, err
+		}
+		s = p.slots.Load()
+	}
+	if s == nil {
+		return nil, model.Errorf(model.KindNotFound, "the device was removed")
+	}
+	return s, nil
+}
+
+// Publish publishes one batch.
+func (p *contextSink) Publish(updates []devices.Update) {
+	s, err := p.current()
+	if err != nil || len(updates) == 0 {
+		return
+	}
+	batch := s.batchOf(updates)
+	defer batches.Put(batch)
+	p.order.RLock()
+	defer p.order.RUnlock()
+	p.hub.tree.Publish(batch)
+}
+
+// batchOf returns a batch from the pool.
+func (s *sinkSlots) batchOf(updates []devices.Update) *tree.Batch {
+	batch := batches.Get().(*tree.Batch)
+	batch.Reset()
+	s.add(batch, updates)
+	return batch
+}
+
+func (s *sinkSlots) add(batch *tree.Batch, updates []devices.Update) {
+	for i := range updates {
+		if u := &updates[i]; u.Variable >= 0 && u.Variable < len(s.slots) {
+			batch.Add(s.run.First+tree.Slot(u.Variable), model.Sample{Value: u.Value, Quality: u.Quality, Source: u.Source})
+		}
+	}
+}
+
+var batches = sync.Pool{New: func() any { return &tree.Batch{} }}
+
+// PublishScalars passes the columns straight to the tree. The only work per sample is filling in
+// its source time.
+func (p *contextSink) PublishScalars(first int, source model.Time, bits []uint64) {
+	s, err := p.current()
+	if err != nil || first < 0 || first+len(bits) > len(s.slots) {
+		return
+	}
+	times := sourceTimes.Get().(*[]model.Time)
+	defer sourceTimes.Put(times)
+	if cap(*times) < len(bits) {
+		*times = make([]model.Time, len(bits))
+	}
+	column := (*times)[:len(bits)]
+	for i := range column {
+		column[i] = source
+	}
+	p.order.RLock()
+	defer p.order.RUnlock()
+	p.hub.tree.Publish(&tree.Batch{Slots: s.slots[first : first+len(bits)], Bits: bits, Source: column})
+}
+
+var sourceTimes = sync.Pool{New: func() any { return new([]model.Time) }}
+
+// Schema returns the context's current schema.
+func (p *contextSink) Schema() *model.Schema {
+	c, there := p.context()
+	if !there {
+		return nil
+	}
+	return c.Schema
+}
+
+// context returns the context's current state.
+func (p *contextSink) context() (tree.Context, bool) {
+	for _, path := range p.hub.tree.ByID(p.id) {
+		if c, there := p.hub.tree.Lookup(path); there && controller.Own(&c) && c.ID == p.id {
+			return c, true
+		}
+	}
+	return tree.Context{}, false
+}
+
+// Rebind binds the context to another schema, unless it already has it, and carries over the last
+// values of the variables that remain.
+func (p *contextSink) Rebind(ctx context.Context, schema *model.Schema) error {
+	encoded, err := p.hub.encoded(schema)
+	if err != nil {
+		return model.Errorf(model.KindInvalid, "the device's variables do not form a valid schema: %w", err)
+	}
+	before, there := p.context()
+	if !there || before.Schema.Hash == encoded.Hash {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	p.order.Lock()
+	defer p.order.Unlock()
+	latest := p.hub.tree.Latest([]tree.SlotRun{before.Slots})
+	_, err = p.hub.commits.Do(ctx, store.Commit{
+		Class:   store.ClassSettings,
+		Changes: []store.Change{store.PutSchema{Schema: encoded}, store.Rebind{Target: controller.Target(&before), Schema: encoded.Hash}},
+	})
+	if err != nil {
+		return err
+	}
+	if after, there := p.context(); there && after.Schema.Hash == encoded.Hash {
+		carry(p.hub.tree, &latest, &before, &after)
+	}
+	return nil
+}
+
+// carry republishes the last values of the variables that have the same name and type in both
+// schemas.
+func carry(t *tree.Tree, latest *tree.Run, before, after *tree.Context) {
+	var batch tree.Batch
+	for i, slot := range latest.Slots {
+		v := &before.Schema.Variables[slot-before.Slots.First]
+		to := after.Schema.VariableIndex(v.Name)
+		if to < 0 || after.Schema.Variables[to].Type != v.Type {
+			continue
+		}
+		batch.Slots = append(batch.Slots, after.Slots.First+tree.Slot(to))
+		batch.Bits = append(batch.Bits, latest.Bits[i])
+		batch.Source = append(batch.Source, latest.Source[i])
+		batch.Owner = append(batch.Owner, latest.Owner[i])
+		batch.Quality = append(batch.Quality, latest.Quality[i])
+		value := model.Value{}
+		if latest.Boxed != nil {
+			value = latest.Boxed[i]
+		}
+		batch.Boxed = append(batch.Boxed, value)
+	}
+	if len(batch.Slots) > 0 {
+		t.Publish(&batch)
+	}
+}
+
+// commitTimeout is the timeout for creating a child, so that a stalled disk does not make a device
+// hang.
+const commitTimeout = 10 * time.Second
+
+// Child returns the sink of a context below this one, which is created if necessary.
+func (p *contextSink) Child(segment, label string, schema *model.Schema) (devices.Publisher, error) {
+	return p.SeriesChild(segment, label, schema, "")
+}
+
+// SeriesChild is Child, and stores the labels of a series unless they are empty.
+func (p *contextSink) SeriesChild(segment, label string, schema *model.Schema, labels string) (devices.Publisher, error) {
+	s, err := p.current()
+	if err != nil {
+		return nil, err
+	}
+	label = labelOf(label)
+	path, err := s.path.Child(segment)
+	if err != nil {
+		return nil, err
+	}
+	encoded, err := p.hub.encoded(schema)
+	var settings []store.Setting
+	if labels != "" {
+		settings = []store.Setting{{Name: devices.SettingSeriesLabels, Value: model.String(labels)}}
+	}
+	if err == nil {
+		err = p.hub.checkPart(encoded, settings)
+	}
+	if err == nil {
+		err = p.claimChild(path, label)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c, there := p.hub.tree.Lookup(path)
+	if !there {
+		return p.hub.BroodOf(p.id).add(path, label, encoded, settings)
+	}
+	if !controller.Own(&c) {
+		return nil, model.Errorf(model.KindConflict, "something is mounted at %s", path)
+	}
+	var changes []store.Change
+	if c.Schema.Hash != encoded.Hash {
+		changes = append(changes, store.PutSchema{Schema: encoded}, store.Rebind{Target: controller.Target(&c), Schema: encoded.Hash})
+	}
+	if labels != "" && c.SettingNamed(devices.SettingSeriesLabels).Text() != labels {
+		changes = append(changes, store.Set{Target: controller.Target(&c), Settings: settings})
+	}
+	if c.Label != label {
+		changes = append(changes, store.Move{Target: controller.Target(&c), Label: &label})
+	}
+	if err := p.hub.commitChild(p.id, changes); err != nil {
+		return nil, err
+	}
+	return p.hub.contextSink(c.ID), nil
+}
+
+// commitChild commits changes to a device's children, on condition that their parent still exists.
+func (h *Hub) commitChild(parent model.ContextID, changes []store.Change) error {
+	if len(changes) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), commitTimeout)
+	defer cancel()
+	_, err := h.commits.Do(ctx, store.Commit{
+		Class: store.ClassSettings, Changes: changes, Conditions: []store.Condition{{Target: store.ByID(parent)}},
+	})
+	return err
+}
+
+// encoded returns a schema with its bytes and hash. It caches by pointer, as drivers pass the same
+// one for all children of a kind.
+func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if known := h.schemas[schema]; known != nil {
+		return known, nil
+	}
+	encoded, err := proto.NewSchema(*schema)
+	if err != nil {
+		return nil, err
+	}
+	if shared, there := h.tree.Schema(encoded.Hash); there {
+		encoded = shared // devices of one type share one copy
+	}
+	if len(h.schemas) >= 4096 {
+		clear(h.schemas) // bounds memory if a driver keeps making new schemas
+	}
+	h.schemas[schema] = encoded
+	return encoded, nil
+}
+
+// ReadsPadding keeps the readings that release 0.3.0 took from the senders of a node.
+func (p *contextSink) ReadsPadding() bool { return p.hub.origin == controller.Origin030 }
+
+// StoredChildren lists the contexts directly below this one. A context that is still pending has
+// none.
+func (p *contextSink) StoredChildren() []devices.StoredChild {
+	s := p.slots.Load()
+	if s == nil {
+		return nil
+	}
+	var list []devices.StoredChild
+	for _, c := range controller.DirectlyBelow(p.hub.tree, s.path) {
+		list = append(list, devices.StoredChild{Segment: c.Path.Base(), Label: c.Label, Schema: c.Schema})
+	}
+	return list
+}
+
+// Keep removes the children that are not named.
+func (p *contextSink) Keep(segments []string) {
+	s, err := p.current()
+	if err != nil {
+		return
+	}
+	named := make(map[string]bool, len(segments))
+	for _, segment := range segments {
+		named[segment] = true
+	}
+	p.hub.BroodOf(p.id).keep(named)
+
+	var gone []model.Path
+	p.hub.tree.Walk(s.path, func(at model.Path) bool { return at == s.path }, func(c *tree.Context) bool {
+		if c.Path != s.path && controller.Own(c) && !named[c.Path.Base()] {
+			gone = append(gone, c.Path)
+		}
+		return true
+	})
+	if err := p.remove(slices.DeleteFunc(gone, p.hub.linger)); err != nil {
+		p.hub.log.Warn("cannot remove the contexts that a device no longer has", "path", s.path, "error", err)
+	}
+}
+
+// Fail marks all variables of the device and its descendants. Those that already have the quality
+// are left alone.
+func (p *contextSink) Fail(quality model.Quality, _ model.Time) {
+	s := p.slots.Load()
+	if s == nil {
+		return
+	}
+	var runs []tree.SlotRun
+	var ids []model.ContextID
+	reported := p.hub.reportsFailure(s.path, quality)
+	p.hub.tree.Walk(s.path, nil, func(c *tree.Context) bool {
+		if controller.Own(c) && (!reported || c.Schema.Kind != devices.KindScrapeTarget) {
+			runs, ids = append(runs, failing(c, c.ID == p.id)...), append(ids, c.ID)
+		}
+		return true
+	})
+	for _, id := range ids {
+		below := p.hub.contextSink(id)
+		below.order.Lock()
+		defer below.order.Unlock()
+	}
+	var batch tree.Batch
+	mark(p.hub.tree, runs, quality, &batch)
+	if len(batch.Slots) > 0 {
+		p.hub.tree.Publish(&batch)
+	}
+}
+
+// reportsFailure reports whether a device has published that its scrape failed, which stays true.
+func (h *Hub) reportsFailure(device model.Path, quality model.Quality) bool {
+	path, err := device.Child(devices.SegmentScrapeTarget)
+	if err != nil || quality != model.QualityNoReply && quality.Reason != model.ReasonFailed {
+		return false
+	}
+	up, _ := h.tree.Read(model.Address{Path: path, Name: devices.VariableScrapeUp})
+	return up.Sample.Value.Equal(model.Bool(false))
+}
+
+// failing is the slots that a failure marks. What a device reports about its own polling stays
+// good: marking it until the next report would look like a change of state after every failed poll.
+func failing(c *tree.Context, device bool) []tree.SlotRun {
+	first, last := c.Schema.VariableIndex(devices.VariableState), c.Schema.VariableIndex(devices.VariablePolls)
+	if !device || first < 0 || last < first {
+		return []tree.SlotRun{c.Slots}
+	}
+	return []tree.SlotRun{
+		{First: c.Slots.First, Count: uint32(first)},
+		{First: c.Slots.First + tree.Slot(last+1), Count: c.Slots.Count - uint32(last+1)},
+	}
+}
+
+// mark adds to a batch the samples that give all slots a quality.
+func mark(t *tree.Tree, runs []tree.SlotRun, quality model.Quality, to *tree.Batch) {
+	latest := t.Latest(runs)
+	code := quality.Code()
+	seen := make(map[tree.Slot]bool, len(latest.Slots))
+	for i, slot := range latest.Slots {
+		seen[slot] = true
+		none := latest.Quality[i] & tree.NoValue
+		if latest.Quality[i]&^tree.NoValue == code {
+			continue
+		}
+		to.Slots = append(to.Slots, slot)
+		to.Bits = append(to.Bits, latest.Bits[i])
+		to.Source = append(to.Source, latest.Source[i])
+		to.Quality = append(to.Quality, code|none)
+		value := model.Value{}
+		if latest.Boxed != nil {
+			value = latest.Boxed[i]
+		}
+		to.Boxed = append(to.Boxed, value)
+	}
+	for _, run := range runs {
+		for slot := run.First; slot < run.First+tree.Slot(run.Count); slot++ {
+			if !seen[slot] {
+				to.Slots = append(to.Slots, slot)
+				to.Bits = append(to.Bits, 0)
+				to.Source = append(to.Source, 0)
+				to.Quality = append(to.Quality, code|tree.NoValue)
+				to.Boxed = append(to.Boxed, model.Value{})
+			}
+		}
+	}
+}

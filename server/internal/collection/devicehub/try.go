@@ -1,0 +1,93 @@
+package devicehub
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+)
+
+// FunctionTest is the function of /devices that tries settings before a device is created.
+const FunctionTest = "test"
+
+// Limits of tests.
+const (
+	maxTests    = 4
+	maxTestTime = time.Minute
+)
+
+// testable are the kinds for which one poll tells whether the settings work, and only reads. The
+// others listen, subscribe, or run programs.
+var testable = []string{"dns", "http", "modbus", "ping", "prometheus", "snmp", "sql", "tcp"}
+
+var testFunction = model.Function{
+	Name: FunctionTest, Right: model.RightConfigure,
+	Description: "Polls a device once without creating it, and fails if the poll does. It needs the rights to create that device.",
+	Parameters: []model.Field{
+		{Name: "kind", Type: model.TypeString, Description: "One of " + strings.Join(testable, ", ") + "."},
+		{Name: "hints", Type: model.TypeTable, Secret: true, Description: "The settings, as a table with the columns name and value. Secrets in it are not recorded."},
+	},
+	Results: []model.Field{
+		{Name: "values", Type: model.TypeInt64, Description: "Number of good values that the poll read."},
+		{Name: "took", Type: model.TypeDuration, Description: "How long it took."},
+	},
+}
+
+// test polls a device that the caller could create.
+func (k *folderController) test(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	h, kind := k.hub, devices.Argument(arguments, "kind").Text()
+	if !slices.Contains(testable, kind) || !h.kinds[kind] {
+		return nil, &model.Error{
+			Kind: model.KindUnsupported, Detail: "only these kinds can be tested before they are created: " + strings.Join(testable, ", "),
+			Remedy: "create the device, and call its function " + devices.FunctionPollNow,
+		}
+	}
+	texts, err := hintTexts(devices.Argument(arguments, "hints"), model.Value{})
+	if err != nil {
+		return nil, err
+	}
+	edit, settings := router.Edit{Op: controller.OpCreate, Kind: kind}, devices.Settings{}
+	schema := h.all[kind].Schema
+	for _, name := range sortedKeys(texts) {
+		at := schema.SettingIndex(name)
+		if at < 0 {
+			return nil, model.Errorf(model.KindInvalid, "the kind %s has no setting %.64q", kind, name)
+		}
+		if settings[name], err = model.ParseText(schema.Settings[at].Type, texts[name]); err != nil { // its text may quote a secret
+			return nil, devices.BadSetting(name, "it is not a valid %s", schema.Settings[at].Type)
+		}
+		edit.Settings = append(edit.Settings, model.Argument{Name: name, Value: settings[name]})
+	}
+	if method := strings.ToUpper(texts["method"]); kind == "http" && !slices.Contains([]string{"", "GET", "HEAD", "OPTIONS"}, method) {
+		return nil, &model.Error{
+			Kind: model.KindUnsupported, Detail: "a test sends only GET, HEAD or OPTIONS, because the audit log does not record its settings",
+			Remedy: "create the device, and call its function " + devices.FunctionPollNow,
+		}
+	}
+	// A dry run applies every rule that creating the device would, for each of its settings.
+	if edit.Path, err = controller.DevicesPath.Child("test-" + strconv.FormatInt(time.Now().UnixNano(), 36)); err != nil {
+		return nil, err
+	}
+	if _, err := h.router.Execute(ctx, by, router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}, DryRun: true}); err != nil {
+		return nil, err
+	}
+	defer h.tests.Add(-1)
+	if h.tests.Add(1) > maxTests {
+		return nil, &model.Error{Kind: model.KindExhausted, Detail: "too many tests are running", Remedy: "try again in a moment"}
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxTestTime)
+	defer cancel()
+	began := time.Now()
+	good, err := h.Manager.Try(ctx, kind, settings)
+	if err != nil {
+		return nil, err
+	}
+	return []model.Argument{{Name: "values", Value: model.Int64(int64(good))}, {Name: "took", Value: model.Duration(time.Since(began))}}, nil
+}

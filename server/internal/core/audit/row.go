@@ -1,0 +1,53 @@
+package audit
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+)
+
+// Outcomes of audited requests, as stored in rows. For a failure, the error's kind and detail
+// follow.
+const (
+	OutcomeDone      = "done"
+	OutcomeBegun     = "begun"
+	OutcomeForwarded = "forwarded"
+	OutcomeRefused   = "refused"
+	OutcomeFailed    = "failed"
+	outcomeUnknown   = "unknown"
+	OutcomeQueued    = "queued"
+)
+
+// MostShown is the maximum size in bytes of one value in a row.
+const MostShown = 200
+
+// Text sanitizes text for a row: it replaces control characters and invalid UTF-8, and truncates.
+func Text(text string) string {
+	text = strings.Map(func(c rune) rune {
+		if c == utf8.RuneError || unicode.IsControl(c) {
+			return '?'
+		}
+		return c
+	}, text)
+	return controller.Clip(text, store.MaxAuditText)
+}
+
+// FailedText returns the outcome text for an error. It omits the details of internal errors.
+func FailedText(err error) string {
+	word := OutcomeFailed
+	switch {
+	case controller.Unknown(err):
+		word = outcomeUnknown
+	case model.KindOf(err) == model.KindDenied || model.KindOf(err) == model.KindNotFound:
+		word = OutcomeRefused
+	}
+	text := word + ": " + model.KindOf(err).String()
+	if model.KindOf(err) != model.KindInternal {
+		text += ": " + err.Error()
+	}
+	return text
+}

@@ -1,0 +1,186 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const bindingSpace = "sso"
+
+// Identity is a user whom an identity provider has authenticated.
+type Identity struct {
+	Provider        *tree.Context // as it was when its settings were read
+	Issuer, Subject string        // the permanent identifier
+	Name, Label     string        // preferred values for a new user; the user may control them
+	Roles           []string      // empty means no access
+	Lifetime        time.Duration // of the session
+}
+
+// binding ties a user to an identity. It is a record under the user's ID, so no setting can make one.
+type binding struct {
+	Provider string `json:"provider"`
+	Issuer   string `json:"issuer"`
+	Subject  string `json:"subject"`
+}
+
+// External keeps the users of identity providers. An identity only ever signs in as the user that
+// was created for it: names and mail addresses never select a user.
+type External struct {
+	env      controller.Env
+	sessions *sessions
+
+	mu sync.Mutex // one sign-in at a time finds or creates its user
+}
+
+// bindingOf returns the zero binding for a local user.
+func (e *External) bindingOf(ctx context.Context, user model.ContextID) (b binding, err error) {
+	value, found, err := e.env.Store.Record(ctx, bindingSpace, user.String())
+	if found {
+		err = json.Unmarshal(value, &b)
+	}
+	return b, err
+}
+
+// usersWhere returns the users whose binding is wanted.
+func (e *External) usersWhere(ctx context.Context, wanted func(binding) bool) (users []tree.Context, err error) {
+	ids := map[string]bool{}
+	err = e.env.Store.Records(ctx, bindingSpace, "", func(key string, value []byte) error {
+		var b binding
+		if json.Unmarshal(value, &b) == nil && wanted(b) {
+			ids[key] = true
+		}
+		return nil
+	})
+	for _, user := range controller.DirectlyBelow(e.env.Tree, controller.UsersPath) {
+		if ids[user.ID.String()] {
+			users = append(users, user)
+		}
+	}
+	return users, err
+}
+
+// refusePassword denies a password to a provider's user, because it would give access that the
+// provider cannot revoke.
+func (e *External) refusePassword(ctx context.Context, user *tree.Context) error {
+	if user == nil {
+		return nil
+	}
+	b, err := e.bindingOf(ctx, user.ID)
+	if b.Provider != "" {
+		return &model.Error{Kind: model.KindInvalid, Detail: "the user signs in through " + b.Provider + ", and has no password", Remedy: "add a local user"}
+	}
+	return err
+}
+
+// EndSessions ends the sessions of all users of a provider.
+func (e *External) EndSessions(ctx context.Context, provider string) error {
+	e.mu.Lock() // a sign-in that is under way opens its session first
+	defer e.mu.Unlock()
+	users, err := e.usersWhere(ctx, func(b binding) bool { return b.Provider == provider })
+	ids := map[model.ContextID]bool{}
+	for i := range users {
+		ids[users[i].ID] = true
+	}
+	e.sessions.EndWhere(func(open *Session) bool { return ids[open.User] })
+	return cmp.Or(err, e.sessions.Sync(ctx))
+}
+
+// SignIn gives an identity's user the identity's roles, and opens a session. It creates the user if
+// there is none. Without roles it takes away those that the user had, ends the user's sessions, and
+// refuses.
+func (e *External) SignIn(ctx context.Context, id *Identity, address string) (token string, expires model.Time, err error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if now, there := e.env.Tree.Lookup(id.Provider.Path); !there || now.ID != id.Provider.ID || now.Version != id.Provider.Version {
+		return "", 0, &model.Error{Kind: model.KindConflict, Detail: "the provider's settings changed during the sign-in", Remedy: "sign in again"}
+	}
+	b := binding{Provider: id.Provider.Path.Base(), Issuer: id.Issuer, Subject: id.Subject}
+	found, err := e.usersWhere(ctx, func(other binding) bool { return other == b })
+	if err != nil {
+		return "", 0, err
+	}
+	p := proof{how: "through " + b.Provider, lifetime: id.Lifetime}
+	switch {
+	case len(found) > 0:
+		p.user, p.name, err = found[0].ID, found[0].Path.Base(), e.update(ctx, &found[0], id, address)
+	case len(id.Roles) > 0:
+		p.user, p.name, err = e.create(ctx, b, id, address)
+	}
+	if err != nil {
+		return "", 0, err
+	}
+	if len(id.Roles) == 0 {
+		e.sessions.endOf(p.name)
+		return "", 0, cmp.Or(e.sessions.Sync(ctx), error(&model.Error{
+			Kind: model.KindDenied, Detail: "none of your groups has a role at this node", Remedy: "ask an administrator for access",
+		}))
+	}
+	if _, enabled := EnabledUser(e.env.Tree, p.name); !enabled {
+		return "", 0, model.Errorf(model.KindDenied, "user %s is disabled at this node", p.name)
+	}
+	return e.sessions.begin(ctx, p, address)
+}
+
+func rolesOf(id *Identity) []store.Setting {
+	return []store.Setting{{Name: SettingRoles, Value: model.String(strings.Join(id.Roles, ","))}}
+}
+
+// commit changes a user in the provider's name.
+func (e *External) commit(ctx context.Context, id *Identity, op controller.Op, user model.Path, address string, changes ...store.Change) error {
+	row := store.Audit{
+		Who: audit.Text(id.Provider.Path.String()), From: audit.Text(address), Operation: op.String(), Path: user.String(),
+		What: audit.Text(fmt.Sprintf("roles=%s for subject %s", strings.Join(id.Roles, ","), id.Subject)), Outcome: audit.OutcomeDone,
+	}
+	_, err := e.env.Commits.Do(ctx, store.Commit{
+		Conditions: []store.Condition{{Target: controller.Target(id.Provider), Revision: id.Provider.Version}},
+		Changes:    append(audit.AuditChanges(row), changes...),
+	})
+	return err
+}
+
+func (e *External) update(ctx context.Context, user *tree.Context, id *Identity, address string) error {
+	roles := rolesOf(id)
+	if user.SettingNamed(SettingRoles).Text() == roles[0].Value.Text() {
+		return nil
+	}
+	return e.commit(ctx, id, controller.OpSet, user.Path, address, store.Set{Target: controller.Target(user), Settings: roles})
+}
+
+func (e *External) create(ctx context.Context, b binding, id *Identity, address string) (model.ContextID, string, error) {
+	for _, name := range namesFor(b, id.Name) {
+		path, err := controller.UsersPath.Child(name)
+		if _, taken := e.env.Tree.Lookup(path); err != nil || taken {
+			continue
+		}
+		user, schema := e.env.Commits.NewID(), e.env.Kinds[controller.KindUser].Schema
+		record, _ := json.Marshal(b) // plain fields
+		return user, name, e.commit(ctx, id, controller.OpCreate, path, address,
+			store.PutSchema{Schema: schema},
+			store.Create{ID: user, Path: path, Label: id.Label, Schema: schema.Hash, Settings: rolesOf(id)},
+			store.PutRecord{Space: bindingSpace, Key: user.String(), Value: record})
+	}
+	return model.ContextID{}, "", &model.Error{Kind: model.KindExists, Detail: "no user name is free for you", Remedy: "ask an administrator"}
+}
+
+var notInName = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
+
+// namesFor lists the names that a new user may get, best first.
+func namesFor(b binding, wish string) []string {
+	wish = strings.Trim(notInName.ReplaceAllString(strings.ToLower(wish), "_"), "_.-")
+	wish = cmp.Or(wish[:min(len(wish), 64)], "user")
+	digest := sha256.Sum256([]byte(b.Issuer + " " + b.Subject))
+	return []string{wish, wish + "." + b.Provider, fmt.Sprintf("%s.%x", wish, digest[:4])}
+}

@@ -1,0 +1,145 @@
+package auth
+
+import (
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/auth/contact"
+	"banyan/server/internal/core/controller"
+)
+
+// Setting names of users, roles and tokens.
+const (
+	SettingPassword = "password"
+	SettingRoles    = "roles"
+	SettingEnabled  = "enabled"
+	SettingRules    = "rules"
+	SettingPerson   = "person"
+	settingHash     = "hash"
+	settingExpires  = "expires"
+	settingScoped   = "scoped"
+	settingScope    = "scope"
+	SettingFrom     = "from"
+
+	FunctionCreateToken = "create_token"
+)
+
+var ruleColumns = []model.Column{{Name: "pattern", Type: model.TypeString}, {Name: "right", Type: model.TypeString}}
+
+// relatedColumn is stored only if a rule uses it, because releases up to 0.3.0 refuse it.
+var relatedColumn = model.Column{Name: "related", Type: model.TypeBool}
+
+func rulesSetting(description string) model.Setting {
+	return model.Setting{
+		Name: SettingRules, Type: model.TypeTable, Right: model.RightAdminister, Default: model.TableValue(&model.Table{Columns: ruleColumns}),
+		Description: description + " The first rule whose pattern matches a path decides.",
+	}
+}
+
+var UserSchema = model.Schema{
+	Kind: controller.KindUser, Description: "A user who can log in to this node. The name is the last segment of the path.",
+	Settings: append([]model.Setting{
+		{Name: SettingPassword, Type: model.TypeString, Secret: true, Right: model.RightAdminister,
+			Description: "10 to 256 bytes, stored only as an argon2id hash. If unset, the user cannot log in with a password."},
+		{Name: SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
+			Description: "If false, the user's sessions end, logins are refused and API tokens are suspended."},
+		{Name: SettingRoles, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
+			Description: "Role names, separated by commas. Their rules apply after the user's own, in this order."},
+		userRateSetting(),
+		rulesSetting("The user's access rules: a pattern and a right (none, view, operate, configure, administer)."),
+	}, contact.Settings()...),
+	Functions: []model.Function{{
+		Name: FunctionCreateToken, Right: model.RightAdminister, Local: true,
+		Description: "Creates an API token that acts as this user. The token is shown only once.",
+		Parameters: []model.Field{
+			{Name: "name", Type: model.TypeString, Description: "A label that says what the token is for."},
+			{Name: "lifetime", Type: model.TypeDuration, Optional: true, Description: "How long the token is valid, 1m to 87600h. Default 2160h."},
+			{Name: "scope", Type: model.TypeTable, Optional: true, Description: "Rules (pattern and right) that restrict the token to less than the user may do."},
+			{Name: "from", Type: model.TypeString, Optional: true, Description: "Networks that the token is restricted to, such as 10.1.0.0/16, separated by commas."},
+		},
+		Results: []model.Field{
+			{Name: "token", Type: model.TypeString, Secret: true, Description: "The token, for the header Authorization: Bearer TOKEN."},
+			{Name: "expires", Type: model.TypeTime, Description: "When the token expires."},
+			{Name: "path", Type: model.TypeRef, Description: "The token's context. Remove it to revoke the token."},
+		},
+	}},
+}
+
+var roleSchema = model.Schema{
+	Kind: controller.KindRole, Description: "A set of access rules that users can share. The name is the last segment of the path.",
+	Settings: []model.Setting{rulesSetting("The role's access rules: a pattern and a right.")},
+}
+
+var foreignSchema = model.Schema{
+	Kind: controller.KindForeign, Description: "Restricts a user of another node. The rules never give more than that node was granted.",
+	Settings: []model.Setting{
+		{Name: SettingPerson, Type: model.TypeString, Right: model.RightAdminister, Description: "The user and their node, such as alice@hq."},
+		rulesSetting("The most that the user may do here: a pattern and a right."),
+	},
+}
+
+var tokenSchema = model.Schema{
+	Kind: controller.KindToken, Description: "An API token of the user above it. Remove it to revoke the token.",
+	Settings: []model.Setting{
+		{Name: settingHash, Type: model.TypeBytes, Secret: true, Description: "SHA-256 of the token."},
+		{Name: settingExpires, Type: model.TypeTime, Description: "When the token expires."},
+		{Name: settingScoped, Type: model.TypeBool, Default: model.Bool(false), Description: "Whether scope restricts the token."},
+		{Name: settingScope, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: ruleColumns}),
+			Description: "Access rules of the token. An action must be allowed by both these and the user's rules."},
+		{Name: SettingFrom, Type: model.TypeString, Default: model.String(""), Description: "Networks that the token may be used from. Empty allows any."},
+	},
+	Variables: []model.Variable{
+		{Name: variableUsed, Type: model.TypeTime, Description: "When the token was last used, updated every few seconds."},
+		{Name: VariableUsedFrom, Type: model.TypeString, Description: "The address that the token was last used from."},
+	},
+}
+
+// rulesOf parses a table of rules.
+func rulesOf(v model.Value) ([]access.Rule, error) {
+	table := v.Table()
+	if table == nil {
+		return nil, nil
+	}
+	pattern, right, related, known := -1, -1, -1, 2
+	for i, c := range table.Columns {
+		switch {
+		case c.Name == relatedColumn.Name && c.Type == relatedColumn.Type:
+			related, known = i, 3
+		case c.Type != model.TypeString:
+		case c.Name == "pattern":
+			pattern = i
+		case c.Name == "right":
+			right = i
+		}
+	}
+	if len(table.Rows) > 0 && (pattern < 0 || right < 0 || len(table.Columns) != known) {
+		return nil, model.Errorf(model.KindInvalid, "rules are a table of the columns pattern and right, both strings, and optionally related, a bool")
+	}
+	var rules []access.Rule
+	for i, row := range table.Rows {
+		p, err := model.ParsePattern(row[pattern].Text())
+		if err != nil {
+			return nil, model.Errorf(model.KindInvalid, "rule %d: %w", i+1, err)
+		}
+		r, err := model.ParseRight(row[right].Text())
+		if err != nil {
+			return nil, model.Errorf(model.KindInvalid, "rule %d: %w", i+1, err)
+		}
+		rules = append(rules, access.Rule{Pattern: p, Right: r, Related: related >= 0 && row[related].Bool()})
+	}
+	return rules, nil
+}
+
+// RulesValue encodes rules as the table that users, roles and tokens store.
+func RulesValue(rules []access.Rule) model.Value {
+	table := &model.Table{Columns: ruleColumns}
+	if slices.ContainsFunc(rules, func(r access.Rule) bool { return r.Related }) {
+		table.Columns = append(slices.Clone(ruleColumns), relatedColumn)
+	}
+	for _, r := range rules {
+		row := []model.Value{model.String(r.Pattern.String()), model.String(r.Right.String()), model.Bool(r.Related)}
+		table.Rows = append(table.Rows, row[:len(table.Columns)])
+	}
+	return model.TableValue(table)
+}

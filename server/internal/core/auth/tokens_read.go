@@ -1,0 +1,91 @@
+package auth
+
+import (
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// read loads the tokens in the tree. Tokens are immutable, so each is parsed only once. t.Mu must
+// be held.
+func (t *Tokens) read(ctx context.Context) {
+	byHash, known, unread := map[TokenHash]*apiToken{}, map[model.ContextID]*apiToken{}, map[model.ContextID]error{}
+	t.Stale = false
+	for _, c := range tokenContexts(t.tree) {
+		token := t.known[c.ID]
+		if token == nil {
+			var err error
+			if token, err = t.open(ctx, &c); err != nil {
+				// If it was just removed or the request was cancelled, the next request retries.
+				unread[c.ID] = err
+				t.Stale = t.Stale || !damagedToken(err)
+				if ctx.Err() == nil && model.KindOf(err) != model.KindNotFound {
+					t.log.Error("a token cannot be used", "path", c.Path, "error", err)
+				}
+				continue
+			}
+		}
+		known[c.ID], byHash[token.hash] = token, token
+	}
+	t.byHash, t.known, t.unread = byHash, known, unread
+}
+
+// damagedToken reports whether a token failed to load because of its content. That is permanent,
+// and retrying on every request would delay all the others.
+func damagedToken(err error) bool {
+	switch model.KindOf(err) {
+	case model.KindCorrupt, model.KindInvalid, model.KindUnsupported:
+		return true
+	}
+	return false
+}
+
+// open loads a token. It fails if the restrictions cannot be parsed, so that they are never
+// ignored.
+func (t *Tokens) open(ctx context.Context, c *tree.Context) (*apiToken, error) {
+	value, err := t.store.Secret(ctx, c.ID, settingHash)
+	if err != nil {
+		return nil, err
+	}
+	raw := value.Bytes()
+	if len(raw) != len(TokenHash{}) {
+		return nil, model.Errorf(model.KindCorrupt, "its hash is damaged")
+	}
+	token := &apiToken{
+		hash: TokenHash(raw), ID: c.ID, Path: c.Path, User: c.Path.Parent().Parent().Base(), Expires: c.SettingNamed(settingExpires).Time(),
+	}
+	if c.SettingNamed(settingScoped).Bool() {
+		rules, err := rulesOf(c.SettingNamed(settingScope))
+		if err != nil {
+			return nil, err
+		}
+		if token.Scope, err = access.NewScope("token "+c.Path.Base(), rules); err != nil {
+			return nil, err
+		}
+	}
+	if token.from, err = parseNets(c.SettingNamed(SettingFrom).Text()); err != nil {
+		return nil, err
+	}
+	if last, there := t.tree.Read(model.Address{Path: c.Path, Name: variableUsed}); there {
+		token.used, token.told = last.Sample.Value.Time(), true
+	}
+	if last, there := t.tree.Read(model.Address{Path: c.Path, Name: VariableUsedFrom}); there {
+		token.address = last.Sample.Value.Text()
+	}
+	return token, nil
+}
+
+// tokenContexts returns the token contexts at /users/NAME/tokens/ID.
+func tokenContexts(of *tree.Tree) []tree.Context {
+	var found []tree.Context
+	of.Walk(controller.UsersPath, nil, func(c *tree.Context) bool {
+		if controller.Own(c) && c.Schema.Kind == controller.KindToken && c.Path.Depth() == controller.UsersPath.Depth()+3 {
+			found = append(found, *c)
+		}
+		return true
+	})
+	return found
+}

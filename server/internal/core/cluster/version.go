@@ -1,0 +1,145 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const recordVersion = "version"
+
+// version is the cluster version: the last version of the program that all members ran, with its
+// kinds and their settings. Users can store nothing else, so that any member can take over during
+// a rolling upgrade. The list is derived from the schemas, so a new feature needs no number.
+type version struct {
+	Program string              `json:"program"`
+	Kinds   map[string][]string `json:"kinds"`
+}
+
+func (c *Cluster) ownVersion() *version {
+	v := &version{Program: c.cfg.Version, Kinds: map[string][]string{}}
+	for name, kind := range c.cfg.Kinds {
+		v.Kinds[name] = []string{}
+		for _, s := range kind.Schema.Settings {
+			v.Kinds[name] = append(v.Kinds[name], s.Name)
+		}
+	}
+	return v
+}
+
+// loadVersion fails if the cluster uses a kind that this program lacks. As the leader, it would
+// leave those contexts idle without a word.
+func (c *Cluster) loadVersion(ctx context.Context) error {
+	raw, found, err := c.cfg.Store.Record(ctx, recordSpace, recordVersion)
+	if err != nil || !found {
+		return err
+	}
+	v := &version{}
+	if err := json.Unmarshal(raw, v); err != nil {
+		return model.Errorf(model.KindCorrupt, "the cluster version cannot be read: %w", err)
+	}
+	c.version.Store(v)
+	lacking := map[string]bool{}
+	for name := range v.Kinds {
+		if _, known := c.cfg.Kinds[name]; !known {
+			lacking[name] = true
+		}
+	}
+	if len(lacking) == 0 {
+		return nil
+	}
+	if used := controller.OwnWhere(c.cfg.Tree, func(at *tree.Context) bool { return lacking[at.Schema.Kind] }); len(used) > 0 {
+		return &model.Error{
+			Kind: model.KindUnsupported, Path: used[0].Path,
+			Detail: "this member does not know the kind " + used[0].Schema.Kind + " of cluster version " + v.Program,
+			Remedy: "upgrade this member; to downgrade the cluster, first remove such contexts",
+		}
+	}
+	return nil
+}
+
+// raiseVersion makes this program's version that of the cluster as soon as all members run it.
+func (c *Cluster) raiseVersion(ctx context.Context) error {
+	own := c.ownVersion()
+	wanted, err := json.Marshal(own)
+	if err != nil {
+		return err
+	}
+	stored, _, _ := c.cfg.Store.Record(ctx, recordSpace, recordVersion) // loadVersion has read it
+	for pending := !bytes.Equal(stored, wanted); pending && ctx.Err() == nil; {
+		if c.cfg.Term.AllRunThisVersion(ctx) {
+			put := store.PutRecord{Space: recordSpace, Key: recordVersion, Value: wanted}
+			if _, err := c.cfg.Commits.Do(ctx, store.Commit{Changes: []store.Change{put}}); err == nil {
+				c.version.Store(own)
+				c.cfg.Log.Info("all members run the same version", "version", own.Program)
+				break
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(watchEvery):
+		}
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// Gate refuses a new context or a setting that the cluster version does not have.
+func (c *Cluster) Gate(p *controller.Proposal) error {
+	v := c.version.Load()
+	if v == nil {
+		return nil
+	}
+	if _, declared := c.cfg.Kinds[p.Schema.Kind]; !declared {
+		return nil // a part of a device
+	}
+	refuse := func(name, what string) error {
+		return &model.Error{
+			Kind: model.KindConflict, Name: name,
+			Detail: what + " is newer than the cluster version " + v.Program,
+			Remedy: "upgrade and start all members, or remove those that are gone; see `banyan cluster status`",
+		}
+	}
+	settings, known := v.Kinds[p.Schema.Kind]
+	if !known && p.Op == controller.OpCreate {
+		return refuse("", "the kind "+p.Schema.Kind)
+	}
+	for _, s := range p.Settings {
+		if !s.Value.IsNone() && !slices.Contains(settings, s.Name) {
+			return refuse(s.Name, "this setting")
+		}
+		if hasRelatedRule(s) && !c.Storable(controller.KindExport, related) { // both came with one release
+			return refuse(s.Name, "a rule with related")
+		}
+	}
+	return nil
+}
+
+const related = "related"
+
+func hasRelatedRule(s model.Argument) bool {
+	isRules := s.Name == auth.SettingRules && s.Value.Type() == model.TypeTable
+	return isRules && slices.ContainsFunc(s.Value.Table().Columns, func(c model.Column) bool { return c.Name == related })
+}
+
+// Storable reports whether the cluster version has a setting. Gate does not see the settings that
+// the node adds by itself, so their modules ask.
+func (c *Cluster) Storable(kind, setting string) bool {
+	v := c.version.Load()
+	return v == nil || slices.Contains(v.Kinds[kind], setting)
+}
+
+func (c *Cluster) versionName() string {
+	if v := c.version.Load(); v != nil {
+		return v.Program
+	}
+	return ""
+}

@@ -1,0 +1,33 @@
+package references
+
+import (
+	"regexp"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// Exists reports whether a pattern selects a context.
+func Exists(in controller.View, pattern model.Pattern) (found bool) {
+	in.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {
+		found = pattern.Matches(c.Path)
+		return !found
+	})
+	return found
+}
+
+var pathCondition = regexp.MustCompile(`\bpath\s*(?:==|\.below\()\s*["']([^"']+)["']`)
+
+// Dangling returns a path that a condition compares with, if it has some and no context is at or
+// below any of them.
+func Dangling(in controller.View, condition string) (path string) {
+	for _, match := range pathCondition.FindAllStringSubmatch(condition, -1) {
+		pattern, err := model.ParsePattern(covering.widen(match[1], ""))
+		if err != nil || Exists(in, pattern) {
+			return ""
+		}
+		path = match[1]
+	}
+	return path
+}

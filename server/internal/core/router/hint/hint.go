@@ -1,0 +1,75 @@
+// Package hint suggests how to get access that a node has denied. It does not decide on access.
+package hint
+
+import (
+	"fmt"
+	"strings"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+)
+
+// Denial is one node's refusal.
+type Denial struct {
+	Node, Origin, Text string
+	Code               model.ErrorCode // empty if an older node sent or relayed the denial
+	Subject            string
+	Has, Need          model.Right
+}
+
+// For returns the hint for a user and an address.
+func (h Denial) For(who string, address model.Address) string {
+	if h.Code == "" {
+		h.Code, h.Subject = h.codeFromWording()
+	}
+	switch h.Code {
+	case model.CodeNoEntry:
+		return "check the name: banyan get " + address.Path.String()
+	case model.CodeLocalOnly:
+		return "log in at " + h.Node + " and do it there"
+	case model.CodeNoExport:
+		return fmt.Sprintf("export it at %s: check paths, kinds and hide of this link's export; `banyan exports preview` shows the result", h.Node)
+	case model.CodeExport:
+		return fmt.Sprintf("raise the export's right at %s: banyan set /exports/%s:right %s", h.Node, h.Subject, h.Need)
+	case model.CodeNoUser:
+		return "send the request as a logged-in user"
+	case model.CodeScope:
+		return "use a token whose scope allows it"
+	case model.CodeNoRule:
+		return fmt.Sprintf("give %s a rule for it at %s, or a role that has one: access is denied by default", who, h.Node)
+	case model.CodeRule:
+		if h.Origin != "" {
+			return fmt.Sprintf("change %s at %s, or put one before it: it gives %s on this, and the first matching rule applies", h.Origin, h.Node, h.Has)
+		}
+		return fmt.Sprintf("change the rule at %s that is for %s: a context of kind "+controller.KindForeign+" below /users there", h.Node, who)
+	}
+	return "ask an administrator of " + h.Node
+}
+
+// codeFromWording recognises the denials of versions up to 0.2.0, which send no code.
+func (h Denial) codeFromWording() (code model.ErrorCode, subject string) {
+	says := func(words string) bool { return strings.Contains(h.Text, words) }
+	switch {
+	case says("nothing of that name is there"):
+		return model.CodeNoEntry, ""
+	case says(" only, not over a link"):
+		return model.CodeLocalOnly, ""
+	case says("no export selects it"):
+		return model.CodeNoExport, ""
+	case says(", export "):
+		_, name, _ := strings.Cut(h.Text, ", export ")
+		name, _, _ = strings.Cut(name, ":")
+		return model.CodeExport, name
+	case says("names no person"):
+		return model.CodeNoUser, ""
+	case strings.HasPrefix(h.Origin, "rule "):
+		return model.CodeRule, ""
+	case h.Origin != "" || says(" of token "):
+		return model.CodeScope, ""
+	case says(", no rule matches"):
+		return model.CodeNoRule, ""
+	case says(", rule "):
+		return model.CodeRule, ""
+	}
+	return "", ""
+}

@@ -1,0 +1,157 @@
+package router
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/store"
+)
+
+// pass relays a peer's request, and records it and the owner's response. It continues if the peer
+// disconnects, so that this node learns the outcome.
+func (l *ledger) pass(ctx context.Context, who access.Principal, q *Request) (Response, error) {
+	known, there, err := l.Row(ctx, q.ID)
+	if err != nil {
+		return Response{Fate: model.FatePending}, err
+	}
+	if there && (known.Role != store.RolePassed || known.Link != who.Link) {
+		return Response{}, model.RequestIDReusedError()
+	}
+	if q.Look {
+		h, response := l.sendOnce(ctx, who, q)
+		if there {
+			l.recordRelayed(ctx, known.Ledger, h)
+		}
+		return l.relayResponse(h, response, true)
+	}
+	if err := l.judge(ctx, who, q); err != nil {
+		if err = l.temporaryIfStale(err, &attemptResult{}, q); !isPermanent(err) {
+			return Response{Fate: model.FatePending}, err
+		}
+		l.router.refused(ctx, who, q, err)
+		return Response{}, err
+	}
+	row := l.RowOf(who, q, store.RolePassed, model.FateSent)
+	if there {
+		row.Made, row.Attempts, row.Via = known.Made, known.Attempts, known.Via
+	}
+	row.Attempts++
+	if err := l.room(&row); err != nil && !there {
+		return Response{Fate: model.FatePending}, err
+	}
+	if err := l.Put(ctx, row); err != nil {
+		return Response{Fate: model.FatePending}, err
+	}
+	l.Reached("passed")
+	h, response := l.sendOnce(context.WithoutCancel(ctx), who, q)
+	l.recordRelayed(ctx, row, h)
+	return l.relayResponse(h, response, false)
+}
+
+// recordRelayed records the result of relaying a request.
+func (l *ledger) recordRelayed(ctx context.Context, row store.Ledger, h *attemptResult) {
+	fate := h.fate
+	switch {
+	case fate == model.FateNone && h.err == nil:
+		fate = model.FateDone
+	case fate == model.FateNone && !h.handed:
+		fate = model.FatePending
+	case fate == model.FateNone && isPermanent(h.err) && !h.broken:
+		fate = model.FateFailed
+	case fate == model.FateNone:
+		fate = model.FateSent
+	}
+	now, there, err := l.Row(ctx, row.ID)
+	if err != nil && !fate.Ended() { // do not risk overwriting a final outcome
+		l.log.Warn("the outcome of a relayed request could not be read", "request", IDText(row.ID), "error", err)
+		return
+	}
+	if there && (now.Fate.Ended() && !fate.Ended() || now.Fate == fate) || fate == model.FatePending && h.owner.IsZero() && h.handed {
+		return // nothing new, or the owner could not be asked
+	}
+	row.Fate, row.Since, row.Problem = fate, model.TimeOf(l.now()), nil
+	if fate.Ended() && fate != model.FateDone {
+		row.Problem = problemBytes(h.err)
+	}
+	if len(h.via) > 0 {
+		row.Via = h.via
+	}
+	if err := l.Put(ctx, row); err != nil {
+		l.log.Warn("the outcome of a relayed request could not be stored", "request", IDText(row.ID), "fate", fate, "error", err)
+	}
+}
+
+// relayResponse builds the response to the previous node: the outcome if it is known, otherwise whether
+// the request left this node.
+func (l *ledger) relayResponse(h *attemptResult, r Response, look bool) (Response, error) {
+	r.Fate, r.Owner = h.fate, h.owner
+	switch {
+	case r.Fate != model.FateNone || h.err == nil:
+	case h.broken && look && model.KindOf(h.err) == model.KindUnsupported:
+		r.Old = true
+	case !h.handed && isPermanent(h.err):
+	case !h.handed || look:
+		r.Fate = model.FatePending
+	case !isPermanent(h.err):
+		r.Fate = model.FateSent
+	}
+	return r, h.err
+}
+
+// AccountOf identifies whose rights a request is resent with: the user's, or those of the token
+// that made it. It uses IDs, because a new user may get the name of a removed one.
+func (l *ledger) AccountOf(ctx context.Context, who access.Principal) (string, error) {
+	c, enabled := auth.EnabledUser(l.tree, who.Chain.Person.Name)
+	if !enabled {
+		return "", model.Errorf(model.KindDenied, "denied by %s: there is no user %s", l.router.node, who.Chain.Person.Name)
+	}
+	caller := auth.CallerOf(ctx)
+	return caller.Account(c.ID)
+}
+
+// IsOf reports whether a request belongs to the user who now has this name.
+func (l *ledger) IsOf(row *store.Ledger, name string) bool {
+	user, _, _ := strings.Cut(row.Account, " ")
+	c, enabled := auth.EnabledUser(l.tree, name)
+	return row.Link == "" && row.Person == name && enabled && c.ID.String() == user
+}
+
+// PrincipalOf returns the author of a request, with their current rights.
+func (l *ledger) PrincipalOf(ctx context.Context, row *store.Ledger) (access.Principal, error) {
+	who := auth.Principal(row.Person, l.router.node)
+	c, enabled := auth.EnabledUser(l.tree, row.Person)
+	if !enabled {
+		return who, model.Errorf(model.KindDenied, "denied by %s: the user %s no longer exists or is disabled", l.router.node, row.Person)
+	}
+	user, by, byToken := strings.Cut(row.Account, " ")
+	if c.ID.String() == user && !byToken {
+		return who, nil
+	}
+	if id, err := model.ParseContextID(by); err == nil && c.ID.String() == user {
+		token, err := l.tokens.ByID(ctx, id)
+		if err != nil {
+			return who, model.Errorf(model.KindUnavailable, "cannot read the token that made the request: %w", err) // retried, whatever the cause
+		}
+		if token != nil && token.User == row.Person && !l.tokens.Expired(token.Expires) {
+			who.Scope = token.Scope
+			return who, nil
+		}
+	}
+	return who, model.Errorf(model.KindDenied, "denied by %s: the user or token that made the request no longer exists", l.router.node)
+}
+
+// asError converts any error to a model.Error.
+func asError(err error) *model.Error {
+	var e *model.Error
+	if errors.As(err, &e) {
+		return e
+	}
+	return &model.Error{Kind: model.KindOf(err), Err: err}
+}
+
+func IDText(id store.RequestID) string { return hex.EncodeToString(id[:]) }

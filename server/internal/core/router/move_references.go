@@ -1,0 +1,265 @@
+package router
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/runas"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// commitMove commits a move on this node together with the settings that follow it.
+func (b *batch) commitMove(ctx context.Context) (Response, error) {
+	f := b.follow(ctx)
+	results := references.Results(append(f.notes, b.tagChanges()...))
+	if b.q.DryRun {
+		return Response{Results: results, Mirrored: true}, nil
+	}
+
+	// The move comes last, because it changes the revisions that the other changes expect.
+	for i, change := range b.changes {
+		if move, is := change.(store.Move); is && f.rewritten[b.moved.From] {
+			move.Expected = model.Revision{}
+			b.changes[i] = move
+		}
+	}
+	result, err := b.base.confirm(ctx, b.who, b.q, slices.Concat(f.changes, b.changes), recordedResult(results, nil, false))
+	if err != nil {
+		return Response{}, err
+	}
+
+	b.runDone()
+	return Response{Revision: result.Revision, Results: results, Mirrored: true, Change: result.Change}, nil
+}
+
+// forwardMove has the owner make a move, and then rewrites this node's own references to it.
+func (b *batch) forwardMove(ctx context.Context) (Response, error) {
+	tagChanges := b.tagChanges() // while the context is at its old path
+	response, err := b.base.forwardBatch(ctx, b.who, b.q)
+	if err != nil {
+		return response, err
+	}
+
+	notes, reported := references.Notes(response.Results)
+	if !reported && len(response.Via) > 0 {
+		notes = []references.Note{{
+			Node: response.Via[len(response.Via)-1], Outcome: references.Unknown, Detail: "its release is too old to rewrite references: check its settings",
+		}}
+	}
+
+	response.Results = references.Results(slices.Concat(b.followAfter(ctx), notes, tagChanges))
+	return response, nil
+}
+
+// Follow rewrites this node's references to contexts that other requests have given a new path.
+func (r *Router) Follow(ctx context.Context, who access.Principal, moved *references.Move, rights, dryRun bool) []references.Note {
+	q := &Request{Op: controller.OpApply, DryRun: dryRun, Edits: []Edit{{Op: controller.OpMove, Path: moved.From, To: moved.To, Rights: rights}}}
+	q.Draw()
+	b := newBatch(r, who, q, false)
+	b.moved = moved
+	return b.followAfter(ctx)
+}
+
+// followAfter commits the settings that follow a move which has been made, and returns the report.
+func (b *batch) followAfter(ctx context.Context) []references.Note {
+	f := b.follow(context.WithoutCancel(ctx))
+	if b.q.DryRun {
+		return f.notes
+	}
+
+	if err := b.base.keep(ctx, store.Commit{Changes: f.changes, Conditions: b.q.Relied}); err != nil {
+		f.failed(err)
+	} else {
+		b.runDone()
+	}
+	return f.notes
+}
+
+// follower collects the changes to the node's own settings that a move calls for, and the report.
+type follower struct {
+	*batch
+	changes   []store.Change
+	rewritten map[model.Path]bool
+	notes     []references.Note
+}
+
+func (b *batch) follow(ctx context.Context) *follower {
+	f := &follower{batch: b, rewritten: map[model.Path]bool{}}
+	mounts := controller.MountPoints(b.base.tree)
+	var own []tree.Context
+	b.base.tree.Walk(model.Root, func(path model.Path) bool { return path.IsRoot() || !mounts[path] }, func(c *tree.Context) bool {
+		if controller.Own(c) && (references.Forms[c.Schema.Kind] != nil || slices.ContainsFunc(c.Settings, b.refersToMoved)) {
+			own = append(own, *c)
+		}
+		return true
+	})
+	slices.SortFunc(own, func(x, y tree.Context) int { return x.Path.Compare(y.Path) })
+
+	for i := range own {
+		f.examine(ctx, &own[i])
+	}
+	for i := range own {
+		f.compareRights(&own[i])
+	}
+	return f
+}
+
+func (b *batch) refersToMoved(value model.Value) bool {
+	target, inside := value.Ref()
+	return inside && b.moved.From.Contains(target.Path)
+}
+
+// examine rewrites the settings of one context.
+func (f *follower) examine(ctx context.Context, c *tree.Context) {
+	var texts, refs []model.Argument
+	var pending []references.Note // they hold if the texts are accepted
+	for i, value := range c.Settings {
+		name := c.Schema.Settings[i].Name
+		if f.refersToMoved(value) {
+			refs = append(refs, f.followRef(c, name, value))
+		}
+		form, holdsPaths := references.Forms[c.Schema.Kind][name]
+		if !holdsPaths {
+			continue
+		}
+
+		edit := f.moved.Edit(form, value)
+		f.noteSelection(c, name, &edit)
+		outcome, detail := f.mayRewrite(c, name, form)
+		for _, r := range edit.Replaced {
+			note := references.Note{Setting: name, Outcome: outcome, Before: r.Before, After: r.After, Detail: detail}
+			if outcome == references.Rewritten {
+				pending = append(pending, note)
+			} else {
+				f.note(c, note)
+			}
+		}
+		if len(edit.Replaced) > 0 && outcome == references.Rewritten {
+			texts = append(texts, model.Argument{Name: name, Value: edit.Value})
+		}
+	}
+
+	texts, err := f.validate(ctx, c, texts)
+	for _, note := range pending {
+		if err != nil {
+			note = notRewritten(note, ReasonOf(err))
+		}
+		f.note(c, note)
+	}
+	f.set(ctx, c, slices.Concat(texts, refs))
+}
+
+// followRef returns a reference with its new target. The caller's rights do not matter, since it
+// stands for the context rather than for its path.
+func (f *follower) followRef(c *tree.Context, name string, value model.Value) model.Argument {
+	moved := Relocate(value, f.moved.NewPath)
+	if !f.moved.From.Contains(c.Path) {
+		before, _ := value.Ref()
+		after, _ := moved.Ref()
+		f.note(c, references.Note{Setting: name, Outcome: references.Rewritten, Before: before.String(), After: after.String()})
+	}
+	return model.Argument{Name: name, Value: moved}
+}
+
+// mayRewrite decides whether a setting is rewritten.
+func (f *follower) mayRewrite(c *tree.Context, name string, form references.Form) (outcome references.Outcome, detail string) {
+	entry, _ := Settable(c.Schema, name)
+	switch {
+	case f.base.May(f.who, controller.OpSet, c, name, &entry) != nil:
+		return references.NotRewritten, "you may not change it"
+	case form.Grants && !f.q.Edits[0].Rights:
+		return references.NeedsRights, ""
+	}
+	return references.Rewritten, ""
+}
+
+// validate has a context's controller check new settings. That is left out for a definition, whose
+// controller would make the caller its author, and so lend it the caller's rights.
+func (f *follower) validate(ctx context.Context, c *tree.Context, settings []model.Argument) ([]model.Argument, error) {
+	mustExist := slices.ContainsFunc(settings, func(a model.Argument) bool { return references.Forms[c.Schema.Kind][a.Name].MustExist })
+	if len(settings) == 0 || runas.Has(c.Schema) || mustExist {
+		return settings, nil
+	}
+
+	p, err := f.router.proposeSet(ctx, f.who, c, settings)
+	if err != nil {
+		return nil, err
+	}
+	f.finish(p)
+	return p.Settings, nil
+}
+
+func (f *follower) set(ctx context.Context, c *tree.Context, settings []model.Argument) {
+	if len(settings) == 0 {
+		return
+	}
+
+	edit := Edit{Op: controller.OpSet, Path: c.Path, Settings: settings}
+	request := edit.request(f.q.ID)
+	f.changes = append(f.changes,
+		store.Set{Target: controller.Target(c), Settings: toSettings(settings), Expected: c.Version},
+		f.base.auditRow(ctx, f.who, &request, audit.OutcomeDone))
+	f.rewritten[c.Path] = true
+	f.staged.change(c, settings, nil)
+}
+
+func (f *follower) noteSelection(c *tree.Context, name string, edit *references.Edit) {
+	for _, text := range edit.Unclear {
+		f.note(c, notRewritten(references.Note{Setting: name, Before: text}, "it may be part of another path, or would be too long"))
+	}
+	if c.Schema.Kind == controller.KindUser || c.Schema.Kind == controller.KindRole {
+		return // compareRights is exact, where one rule can override another
+	}
+
+	if edit.Lost != "" {
+		f.note(c, references.Note{Setting: name, Outcome: references.Deselected, Before: edit.Lost, Detail: "it selects the old path, but not the new one"})
+	}
+	if edit.Gained != "" {
+		f.note(c, references.Note{Setting: name, Outcome: references.Selected, After: edit.Gained, Detail: "it selects the new path, but not the old one"})
+	}
+}
+
+// note adds a line to the report, unless the caller may not see what it is about.
+func (f *follower) note(c *tree.Context, n references.Note) {
+	entry, _ := Settable(c.Schema, n.Setting)
+	sees := func(e access.Entity) bool { return f.base.Decide(f.who, e, model.RightView, false).Allowed }
+	if !sees(access.Entity{Path: c.Path, Kind: c.Schema.Kind}) || !sees(entry.Entity(c, n.Setting)) {
+		return
+	}
+
+	n.Node, n.Path = f.base.node, c.Path
+	if moved, moves := f.moved.NewPath(c.Path); moves && !f.q.DryRun {
+		n.Path = moved
+	}
+	f.notes = append(f.notes, n)
+}
+
+// failed corrects the report after the commit of the rewritten settings has failed.
+func (f *follower) failed(err error) {
+	for i, n := range f.notes {
+		if n.Outcome == references.Rewritten {
+			f.notes[i] = notRewritten(n, ReasonOf(err))
+		}
+	}
+}
+
+func notRewritten(n references.Note, reason string) references.Note {
+	n.Outcome, n.Detail = references.NotRewritten, reason
+	return n
+}
+
+// ReasonOf returns what a report says of an error.
+func ReasonOf(err error) string {
+	if known := (*model.Error)(nil); errors.As(err, &known) && known.Kind != model.KindInternal {
+		return cmp.Or(known.Detail, known.Error())
+	}
+	return "an internal error"
+}

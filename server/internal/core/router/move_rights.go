@@ -1,0 +1,61 @@
+package router
+
+import (
+	"reflect"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/runas"
+	"banyan/tree"
+)
+
+// compareRights reports a user whose rights on the moved contexts change, and a rewritten definition
+// whose author cannot follow it to the new path.
+func (f *follower) compareRights(c *tree.Context) {
+	if c.Schema.Kind == controller.KindUser {
+		user := access.Principal{Chain: access.Chain{Person: access.Person{Name: c.Path.Base()}}}
+		if path, before, after := f.changedRight(user); before != after {
+			f.note(c, references.Note{
+				Setting: auth.SettingRules, Outcome: references.RightsChange, Before: before.String(), After: after.String(), Detail: "on " + path.String(),
+			})
+		}
+	}
+
+	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
+	if err != nil || !f.rewritten[c.Path] || author.Principal.Link != "" {
+		return
+	}
+	if path, before, after := f.changedRight(author.Principal); after < before {
+		f.note(c, references.Note{
+			Setting: runas.SettingAuthor, Outcome: references.RightsChange, Before: before.String(), After: after.String(),
+			Detail: "it runs with the rights of " + author.Principal.Chain.Person.Name + " on " + path.String(),
+		})
+	}
+}
+
+// changedRight returns the new path of the first moved context on which a user's right changes,
+// among those that the caller sees. The two rights are equal if there is none.
+func (f *follower) changedRight(user access.Principal) (path model.Path, before, after model.Right) {
+	was, will := f.base.policies.For(f.base.tree, user), f.base.policies.For(f.staged, user)
+	rulesAt := func(d *access.Decider, at model.Path) *access.Restriction {
+		return d.Restrict(user, []access.Mount{{Path: at}})
+	}
+	if reflect.DeepEqual(rulesAt(was, f.moved.From), rulesAt(will, f.moved.To)) {
+		return path, before, after
+	}
+
+	right := func(d *access.Decider, who access.Principal, at model.Path) model.Right {
+		return d.Decide(access.Question{Principal: who, Entity: access.Entity{Path: at}, Need: model.RightView}).Has
+	}
+	for _, old := range f.moved.Contexts {
+		path, _ = f.moved.NewPath(old)
+		before, after = right(was, user, old), right(will, user, path)
+		if before != after && right(f.base.Decider(), f.who, old) >= model.RightView {
+			return path, before, after
+		}
+	}
+	return path, model.RightNone, model.RightNone
+}

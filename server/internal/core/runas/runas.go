@@ -1,0 +1,117 @@
+// Package runas records who wrote a definition, so that the node can evaluate it later with that
+// user's current rights. Without this, the right to configure an alert or a model would be a right
+// to read everything. It makes no decisions itself: package access does.
+package runas
+
+import (
+	"cmp"
+	"encoding/json"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// The names of the settings that hold the author.
+const (
+	SettingAuthor    = "author"
+	SettingPrincipal = "principal"
+)
+
+// Settings are to be added to the schema of a kind that has an author.
+var Settings = []model.Setting{
+	{Name: SettingAuthor, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: the user whose rights apply."},
+	{Name: SettingPrincipal, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: the author's identity."},
+}
+
+// Author is the user with whose rights a definition reads and acts.
+type Author struct {
+	Principal access.Principal
+	account   model.ContextID // of a local user, so that a new user of the same name inherits nothing
+}
+
+// stored is the form of an author in the setting principal.
+type stored struct {
+	Chain   access.Chain    `json:"chain"`
+	Link    string          `json:"link,omitempty"`
+	Scope   string          `json:"scope,omitempty"`
+	Rules   []access.Rule   `json:"rules,omitempty"`
+	Account model.ContextID `json:"account,omitzero"`
+	Author  string          `json:"author,omitempty"`
+	// Confined replaces Link if the author must not get the export's rights. A cluster's leader of an
+	// older release then finds no link, and gives the author no rights at all.
+	Confined string `json:"confined,omitempty"`
+}
+
+func storedOf(t controller.View, who access.Principal) stored {
+	s := stored{Chain: who.Chain, Link: who.Link, Account: accountOf(t, who), Author: who.Author}
+	if who.Scope != nil {
+		s.Scope, s.Rules = who.Scope.Name, who.Scope.Rules()
+	}
+	return s
+}
+
+func (s stored) encode() string {
+	encoded, _ := json.Marshal(s) // names, IDs and valid rules always encode
+	return string(encoded)
+}
+
+// Has reports whether the contexts of a schema have an author.
+func Has(s *model.Schema) bool { return s.SettingIndex(SettingPrincipal) >= 0 }
+
+func accountOf(t controller.View, who access.Principal) model.ContextID {
+	path, err := controller.UsersPath.Child(who.Chain.Person.Name)
+	if err != nil || who.Link != "" {
+		return model.ContextID{}
+	}
+	user, _ := t.Lookup(path)
+	return user.ID
+}
+
+// Implied is a controller.Kind.Implied that keeps the author out of settings files.
+func Implied(_ *tree.Context, setting string) bool {
+	return setting == SettingAuthor || setting == SettingPrincipal
+}
+
+// RefuseGiven rejects a proposal that names its author itself.
+func RefuseGiven(p *controller.Proposal) error {
+	for _, s := range p.Settings {
+		if Implied(nil, s.Name) {
+			return &model.Error{Kind: model.KindInvalid, Name: s.Name, Detail: "this setting is written by the node", Remedy: "leave it out"}
+		}
+	}
+	return nil
+}
+
+// Sign records the proposer as the author.
+func Sign(p *controller.Proposal) error {
+	s := storedOf(p.Tree, p.By)
+	if p.By.Confined {
+		s.Link, s.Confined = "", s.Link
+	}
+	p.Settings = append(p.Settings,
+		model.Argument{Name: SettingAuthor, Value: model.String(p.By.Chain.String())},
+		model.Argument{Name: SettingPrincipal, Value: model.String(s.encode())})
+	return nil
+}
+
+// Parse reads the setting principal.
+func Parse(text string) (*Author, error) {
+	var s stored
+	err := json.Unmarshal([]byte(text), &s)
+	if err != nil {
+		return nil, err
+	}
+	a := &Author{access.Principal{Chain: s.Chain, Link: cmp.Or(s.Link, s.Confined), Author: s.Author, Confined: s.Confined != ""}, s.Account}
+	if s.Scope != "" {
+		a.Principal.Scope, err = access.NewScope(s.Scope, s.Rules)
+	}
+	return a, err
+}
+
+// Present reports whether the author still has an account, and can see what they wrote.
+func (a *Author) Present(t controller.View, d *access.Decider, path model.Path, kind string) bool {
+	question := access.Question{Principal: a.Principal, Entity: access.Entity{Path: path, Kind: kind}, Need: model.RightView}
+	return accountOf(t, a.Principal) == a.account && d.Decide(question).Allowed
+}

@@ -1,0 +1,110 @@
+package correlation
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"banyan/events/processing"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/search"
+)
+
+// KindProcessor is the kind of an event processor.
+const KindProcessor = "processor"
+
+// Settings of a processor, besides when and pattern.
+const (
+	settingParse  = "parse"
+	settingKey    = "match"
+	settingTable  = "table"
+	settingWithin = "contexts"
+	settingLookUp = "resolve"
+	settingDrop   = "drop"
+)
+
+// Variables of a processor.
+const (
+	variableProcessorState = iota
+	variableProcessorDetail
+	variableProcessorApplied
+	variableProcessorUnread
+)
+
+var processorSchema = model.Schema{
+	Kind: KindProcessor, Description: "Parses, enriches or drops this node's events before they are stored. Processors run in the order of their paths, and each sees the changes of earlier ones.",
+	Settings: []model.Setting{
+		{Name: auth.SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Whether the processor is active."},
+		{Name: SettingWhen, Type: model.TypeString, Right: model.RightAdminister, Description: "CEL condition that selects the events, such as path == \"/devices/syslog\"."},
+		{Name: settingParse, Type: model.TypeString, Right: model.RightAdminister,
+			Description: "Format to parse into fields: " + strings.Join(processing.Formats, ", ") + ". Existing fields are not overwritten."},
+		{Name: SettingPattern, Type: model.TypeString, Right: model.RightAdminister,
+			Description: "For regexp, a regular expression whose named groups become fields, such as (?P<user>\\w+). For grok, a pattern such as %{IP:client} %{INT:bytes:int}."},
+		{Name: auth.SettingFrom, Type: model.TypeString, Right: model.RightAdminister, Description: "The field to parse. Empty means the message."},
+		{Name: settingTable, Type: model.TypeTable, Right: model.RightAdminister, Description: "Lookup table: the first column has the keys, and the others become fields. It can be entered as CSV, up to 1 MiB."},
+		{Name: settingKey, Type: model.TypeString, Right: model.RightAdminister, Description: "The value to look up in `table` or `contexts`: source, name, path, or a field name."},
+		{Name: settingWithin, Type: model.TypeString, Right: model.RightAdminister,
+			Description: "Context patterns, separated by commas, such as /devices/**. The context whose address equals the `match` value is added as the field context, and its label as the field label."},
+		{Name: settingLookUp, Type: model.TypeString, Right: model.RightAdminister,
+			Description: "Where to find an IP address: source, or a field name. Its DNS name is added as the field host once it is cached; events do not wait for the lookup."},
+		{Name: search.SettingSource, Type: model.TypeString, Right: model.RightAdminister, Description: "The field whose text becomes the event's source."},
+		{Name: search.SettingSeverity, Type: model.TypeString, Right: model.RightAdminister, Description: "New severity for the event: debug, info, notice, warning, error, critical. Empty leaves it unchanged."},
+		{Name: settingDrop, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether to discard the event instead of storing it."},
+	},
+	Variables: []model.Variable{
+		variableProcessorState:   {Name: "state", Type: model.TypeString, Description: "active, disabled, stopped (too slow) or failed."},
+		variableProcessorDetail:  {Name: "detail", Type: model.TypeString, Description: "Why the processor was stopped or failed."},
+		variableProcessorApplied: {Name: "applied", Type: model.TypeInt64, Description: "Events matched since the processor was changed or the node started."},
+		variableProcessorUnread:  {Name: "unread", Type: model.TypeInt64, Description: "Matched events that failed to parse."},
+	},
+}
+
+// processorOf builds a processor from settings. Contexts are looked up in the tree in.
+func processorOf(in controller.View, setting func(string) model.Value) (p processing.Processor, err error) {
+	p = processing.Processor{
+		When: setting(SettingWhen).Text(), Parse: setting(settingParse).Text(), Pattern: setting(SettingPattern).Text(), From: setting(auth.SettingFrom).Text(),
+		Key: setting(settingKey).Text(), Resolve: setting(settingLookUp).Text(), Source: setting(search.SettingSource).Text(), Drop: setting(settingDrop).Bool(),
+	}
+	if p.When == "" {
+		return p, &model.Error{Kind: model.KindInvalid, Detail: "a processor needs a condition that selects its events", Remedy: `set when, like when='path == "/devices/syslog"'; true is all`}
+	}
+	if v := setting(settingTable); !v.IsNone() {
+		p.Table = v.Table()
+	}
+	if patterns := setting(settingWithin).Text(); patterns != "" {
+		if p.Table != nil {
+			return p, model.Errorf(model.KindInvalid, "a processor looks things up in a table or in contexts, not in both")
+		}
+		if p.Table, err = addressTable(in, patterns); err != nil {
+			return p, err
+		}
+	}
+	if text := setting(search.SettingSeverity).Text(); text != "" {
+		p.Severity, err = model.ParseSeverity(text)
+	}
+	return p, err
+}
+
+// processorControl is the controller of processors.
+type processorControl struct{ controller.Passive }
+
+// Check refuses an invalid processor.
+func (processorControl) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if err := cmp.Or(belowRules(p), checkSight(p)); err != nil {
+		return err
+	}
+	return checkProcessor(p.Tree, p.After)
+}
+
+func checkProcessor(in controller.View, setting func(string) model.Value) error {
+	made, err := processorOf(in, setting)
+	if err == nil {
+		_, err = processing.New(made, nil)
+	}
+	return err
+}

@@ -1,0 +1,205 @@
+package correlation
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/condition"
+	"banyan/events/rules"
+	"banyan/model"
+	"banyan/server/internal/events/eventlog"
+	"banyan/store"
+)
+
+// Values of the setting late: how a rule treats late events, for example after an outage.
+const (
+	LateIgnore = "ignore"
+	lateTell   = "tell"
+)
+
+const (
+	lateQuiet = 2 * time.Second // late events are reviewed once none has arrived for this long
+	latePause = 5 * time.Minute // or after this long, if they keep arriving
+)
+
+// Pauses after a review, as multiples of its duration: before any other review, and before
+// repeating the same one.
+const (
+	lateRest  = 3
+	lateShare = 20
+)
+
+// latePass is one review of late events: it replays a rule over their period, and stores missing or
+// corrected findings. It runs soon after they arrive, and again once their groups have ended.
+type latePass struct {
+	rule   rules.Rule
+	to     model.Log
+	missed rules.Span
+	over   model.Time // findings are final up to this time
+	again  model.Time // when to repeat the review; 0 if there is no need
+	took   time.Duration
+}
+
+// startLate starts the next review that is due. Only one runs at a time.
+func (r *RuleRunner) startLate(ctx context.Context) {
+	if r.passing || len(r.found[model.LogEvent])+len(r.found[model.LogAlert]) > 0 {
+		return
+	}
+	now := model.TimeOf(r.Now())
+	if now < r.rests {
+		return
+	}
+	for id, rule := range r.Rules {
+		missed := r.Engine.Missed(id)
+		if !r.isDue(now, rule, missed) {
+			continue
+		}
+		rule.waits, r.passing = 0, true
+		pass := latePass{rule: rule.rule, to: rule.to, missed: missed, over: r.Engine.Over()}
+		r.passes.Go(func() {
+			began := time.Now()
+			if err := r.pass(ctx, &pass); err != nil {
+				pass.again = 0
+				if kind := model.KindOf(err); kind != model.KindCorrupt && kind != model.KindExhausted { // corruption and exceeded limits are permanent
+					pass.missed = rules.Span{} // leave them pending, to be retried
+				}
+				if ctx.Err() == nil {
+					r.log.Warn("a rule could not be applied to late events", "error", err)
+				}
+			}
+			pass.took = time.Since(began)
+			r.passed <- pass
+		})
+		return
+	}
+}
+
+// isDue reports whether a rule's late events should be reviewed now.
+func (r *RuleRunner) isDue(now model.Time, rule *ruleState, missed rules.Span) bool {
+	if rule.State != RuleActive || missed.First == 0 {
+		rule.waits = 0
+		return false
+	}
+	if rule.late == LateIgnore || rule.rule.Usual > 0 {
+		r.Engine.Settled(rule.rule.ID, missed)
+		return false
+	}
+	if missed == rule.looked && r.Engine.Over() <= rule.again {
+		return false
+	}
+	if rule.waits == 0 {
+		rule.waits = now
+	}
+	return now >= missed.Came+model.Time(lateQuiet) || now >= rule.waits+model.Time(latePause)
+}
+
+// endLate handles a finished review.
+func (r *RuleRunner) endLate(pass latePass) {
+	r.passing, r.rests = false, model.TimeOf(r.Now().Add(lateRest*pass.took))
+	if rule := r.Rules[pass.rule.ID]; rule != nil && pass.again > 0 { // repeat slow reviews less often
+		rule.looked, rule.again = pass.missed, max(pass.again, pass.over+model.Time(lateShare*pass.took))
+		return
+	}
+	r.Engine.Settled(pass.rule.ID, pass.missed)
+}
+
+// pass runs a review and stores its findings. After an error, the next review finds the rest again.
+func (r *RuleRunner) pass(ctx context.Context, p *latePass) error {
+	say, again, err := p.rule.Review(ctx, p.missed, p.over, &RulePast{events: r.logs[model.LogEvent].Kept, Findings: r.logs[p.to].Kept, Rule: &p.rule, placed: newPlaced(r.tree)})
+	if err != nil {
+		return err
+	}
+	p.again = again
+	say = slices.DeleteFunc(say, func(f model.Event) bool {
+		err := f.Validate()
+		if err != nil {
+			r.log.Error("a finding of a rule is invalid and was not stored", "rule", p.rule.ID, "error", err)
+		}
+		return err != nil
+	})
+	_, err = recordAll(ctx, r.logs[p.to], say)
+	return err
+}
+
+// RulePast implements rules.Past on this node's logs.
+type RulePast struct {
+	events, Findings *store.EventLog
+	Rule             *rules.Rule
+	placed           placed
+}
+
+// Events reads the events in a time range, in commit order.
+func (p *RulePast) Events(ctx context.Context, from, until model.Time, each func(*condition.Subject) bool) error {
+	q := store.EventSearch{From: from, Until: until}
+	for {
+		found, err := p.events.Search(ctx, q)
+		if err != nil {
+			return err
+		}
+		for i := range found.Events {
+			if !each(p.placed.subject(&found.Events[i])) {
+				return nil
+			}
+		}
+		if !found.More || len(found.Events) == 0 {
+			return nil
+		}
+		q.After = found.Events[len(found.Events)-1].Place()
+	}
+}
+
+// Told reads the rule's findings since from, page by page.
+func (p *RulePast) Told(ctx context.Context, from model.Time, each func(*model.KeptEvent) bool) error {
+	q := store.EventQuery{
+		After: model.EventKeyAt(from) - 1, Least: p.Rule.Severity, Bytes: eventlog.MostFetched, Wanted: func(e *model.KeptEvent) bool { return e.Context == p.Rule.ID },
+	}
+	for {
+		told, err := p.Findings.Read(ctx, q)
+		if err != nil {
+			return err
+		}
+		for i := range told.Events {
+			if !each(&told.Events[i]) {
+				return nil
+			}
+		}
+		if !told.Full {
+			return nil
+		}
+		q.After = told.Reached
+	}
+}
+
+// FieldProvisional marks a finding that may be wrong, and gives the reason.
+const FieldProvisional = "provisional"
+
+// markProvisional marks a finding about an absent event as provisional if the event might have happened on an
+// unreachable node, or while this node was down.
+func (r *RuleRunner) markProvisional(f *model.Event) {
+	var why []string
+	if away := r.absent(); len(away) > 0 {
+		why = append(why, "missing "+strings.Join(away[:min(len(away), maxMissingNamed)], ", "))
+	}
+	if r.back && r.Away.Touches(f) {
+		why = append(why, "this node was not running from "+r.Away.From.String()+" to "+r.Away.Until.String())
+	}
+	if len(why) > 0 {
+		f.Fields = append(f.Fields, model.Argument{Name: FieldProvisional, Value: model.String(strings.Join(why, "; "))})
+	}
+}
+
+// maxMissingNamed is the maximum number of missing nodes that a finding names.
+const maxMissingNamed = 20
+
+// sameGroup reports whether two findings are about the same group: their fields are equal, apart
+// from metadata.
+func sameGroup(a, b *model.Event) bool {
+	of := func(e *model.Event) []model.Argument {
+		return slices.DeleteFunc(slices.Clone(e.Fields), func(f model.Argument) bool {
+			return f.Name == FieldProvisional || rules.IsAbout(f.Name)
+		})
+	}
+	return slices.EqualFunc(of(a), of(b), sameField)
+}

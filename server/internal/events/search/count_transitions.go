@@ -1,0 +1,102 @@
+package search
+
+import (
+	"context"
+	"maps"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/subjects"
+	"banyan/store"
+)
+
+// A transition is visible with its alert, which a count does not name. Unless the caller sees all
+// alerts of a definition, its transitions are therefore read to be counted. The same goes for the
+// findings of a correlation rule.
+
+// partlySeen returns a test for whether the events of a context with some name are such transitions.
+func (c *Census) partlySeen(sight EventSight) func(model.ContextID, string) bool {
+	type named struct {
+		id   model.ContextID
+		name string
+	}
+	known := map[named]bool{}
+	return func(id model.ContextID, name string) bool {
+		if !subjects.MayHaveSubject(name) || c.Name != "" && c.Name != name {
+			return false
+		}
+		partly, asked := known[named{id, name}]
+		if !asked {
+			all := &model.KeptEvent{Event: model.Event{Context: id, Name: name, Severity: model.SeverityCritical}}
+			one := *all
+			one.Fields = make([]model.Argument, 1) // a finding that names nothing
+			partly = !sight.Knows(all) && (c.maySeeAlerts(id) || sight.Knows(&one))
+			known[named{id, name}] = partly
+		}
+		return partly
+	}
+}
+
+// maySeeAlerts reports whether a context is a definition of a node of which the caller sees something.
+func (c *Census) maySeeAlerts(id model.ContextID) bool {
+	for _, path := range c.Node.Tree.ByID(id) {
+		if s := c.Node.Subjects.Of(path); s != nil && s.Kind == access.KindAlert && c.Below.Contains(path) && c.Reaches(s.Root) {
+			return true
+		}
+	}
+	return false
+}
+
+// scan scans this node's log, and then once more if it has met such transitions.
+func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, do func(*model.KeptEvent, uint64)) error {
+	if !q.Alike {
+		return c.Log.Kept.Scan(ctx, q, do)
+	}
+	partly, wanted, met := c.partlySeen(sight), q.Wanted, false
+	q.Wanted = func(e *model.KeptEvent) bool {
+		if partly(e.Context, e.Name) {
+			met = true
+			return false
+		}
+		return wanted(e)
+	}
+	if err := c.Log.Kept.Scan(ctx, q, do); err != nil || !met {
+		return err
+	}
+
+	test := q.Pushdown.Test
+	q.Alike = false
+	q.Wanted = func(e *model.KeptEvent) bool { return partly(e.Context, e.Name) && wanted(e) }
+	q.Pushdown.Test = func(e *model.KeptEvent) bool {
+		return subjects.MayHaveSubject(e.Name) && (test == nil || test(e))
+	}
+	return c.Log.Kept.Scan(ctx, q, do)
+}
+
+// visibleCounts returns the part of a peer's counts that the caller may see here.
+func (m *Mount) visibleCounts(ctx context.Context, c *Census, counts map[model.EventClass]uint64) (map[model.EventClass]uint64, error) {
+	partly, names := c.partlySeen(m.sight), map[string]bool{}
+	maps.DeleteFunc(counts, func(class model.EventClass, _ uint64) bool {
+		if m.ownerOf(class.Context).IsZero() || class.Severity < c.Least || c.Name != "" && c.Name != class.Name {
+			return true
+		}
+		if partly(class.Context, class.Name) {
+			names[class.Name] = true
+		}
+		return !m.sight.Knows(&model.KeptEvent{Event: model.Event{Context: class.Context, Name: class.Name, Severity: class.Severity}})
+	})
+
+	defer func() { m.onlyName = "" }()
+	for m.onlyName = range names {
+		read, err := m.recount(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		for class, count := range read {
+			if partly(class.Context, class.Name) {
+				counts[class] = count
+			}
+		}
+	}
+	return counts, nil
+}

@@ -1,0 +1,174 @@
+package search
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/condition"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/events/eventlog"
+	"banyan/store"
+)
+
+// Filter selects the events that a user asks for and may see.
+type Filter struct {
+	Node         *Searcher
+	Who          access.Principal
+	Least        model.Severity
+	Below        model.Path
+	Source, Name string
+	Words        store.Words
+	Where        *condition.Condition // nil for none
+	Blind        bool                 // hide the targets of references from the condition
+	Seen         map[model.ContextID]Places
+}
+
+// Places is where a context is within a filter's subtree.
+type Places struct {
+	visible []string
+	all     []model.Path // visible or not
+	kind    string
+}
+
+// ParseFilter parses the part of a filter that does not depend on the caller.
+func ParseFilter(q *apiv1.EventFilter) (f *Filter, err error) {
+	f = &Filter{Source: q.GetSource(), Name: q.GetName()}
+	if q.GetPath() != "" {
+		if f.Below, err = model.ParsePath(q.GetPath()); err != nil {
+			return nil, err
+		}
+	}
+	if q.GetSeverity() != "" {
+		if f.Least, err = model.ParseSeverity(q.GetSeverity()); err != nil {
+			return nil, err
+		}
+	}
+	if f.Where, err = condition.Optional(q.GetWhere()); err != nil {
+		return nil, err
+	}
+	f.Words, err = store.ParseWords(q.GetText())
+	if q.GetAnywhere() {
+		f.Words = f.Words.Anywhere()
+	}
+	return f, err
+}
+
+var _ EventSight = (*Filter)(nil)
+
+// Knows reports whether the caller may see an event.
+func (f *Filter) Knows(e *model.KeptEvent) bool { return f.PathOf(e) != "" }
+
+// Wanted reports whether an event matches and is visible.
+func (f *Filter) Wanted(e *model.KeptEvent) bool { return f.Names(e) && f.PathOf(e) != "" }
+
+// Names reports whether an event has the requested source and name.
+func (f *Filter) Names(e *model.KeptEvent) bool {
+	return (f.Source == "" || f.Source == e.Source) && (f.Name == "" || f.Name == e.Name)
+}
+
+// Holds evaluates the condition on a wanted event, using only what the caller may see. If the
+// event's context is mounted more than once, a match at any path is enough.
+func (f *Filter) Holds(e *model.KeptEvent) bool {
+	shown := func(v model.Value) model.Value { return f.Node.Router.Shown(f.Who, v) }
+	if f.Blind {
+		shown = router.Unreferred
+	}
+	subject := &condition.Subject{KeptEvent: e, Shown: shown}
+	return slices.ContainsFunc(f.pathsOf(e), func(path string) bool {
+		subject.Path = strings.TrimPrefix(path, GoneContext)
+		return f.Where.Holds(subject)
+	})
+}
+
+// Query returns the log query for this filter.
+func (f *Filter) Query() store.EventQuery {
+	q := store.EventQuery{Least: f.Least, Words: f.Words, Wanted: f.Wanted, Bytes: eventlog.MostFetched}
+	q.Pushdown = pushdown(f.Source, f.Name, f.Where, f.Blind)
+	if f.Where != nil {
+		q.Where = f.Holds
+	}
+	return q
+}
+
+// PathOf returns the path of an event that is visible and selected, or "".
+func (f *Filter) PathOf(e *model.KeptEvent) string {
+	if paths := f.pathsOf(e); len(paths) > 0 {
+		return paths[0]
+	}
+	return ""
+}
+
+// pathsOf returns all such paths, since a context can be mounted more than once.
+func (f *Filter) pathsOf(e *model.KeptEvent) (found []string) {
+	places := f.placesOf(e.Context)
+	overLink := f.Who.Link != "" // an export can leave out single events
+	if len(places.all) == 0 || !overLink && !subjects.MayHaveSubject(e.Name) {
+		return places.visible
+	}
+	if overLink && e.Name == eventlog.EventAct {
+		return nil // what users do here is not for other nodes
+	}
+	for _, path := range places.all {
+		if f.Node.Router.Decide(f.Who, f.Node.Subjects.OfEvent(path, places.kind, e), model.RightView, false).Allowed {
+			found = append(found, path.String())
+		}
+	}
+	return found
+}
+
+// countedPath returns the path of a context whose events the caller has counted.
+func (f *Filter) countedPath(id model.ContextID) string {
+	places := f.placesOf(id)
+	if len(places.visible) > 0 {
+		return places.visible[0]
+	}
+	if places.kind != access.KindAlert {
+		return ""
+	}
+	for _, path := range places.all {
+		if len(places.all) == 1 || f.Node.Router.Decider().MayMatchBelow(f.Who, path) {
+			return path.String()
+		}
+	}
+	return ""
+}
+
+// placesOf finds a context. Rights on a removed one can no longer be determined, so only
+// administrators of the log see its events.
+func (f *Filter) placesOf(id model.ContextID) (found Places) {
+	if found, known := f.Seen[id]; known {
+		return found
+	}
+	tree, decider := f.Node.Tree, f.Node.Router.Decider()
+	paths := tree.ByID(id)
+	for _, path := range paths {
+		c, there := tree.Lookup(path)
+		if !there || !f.Below.Contains(path) {
+			continue
+		}
+		if controller.Sees(decider, f.Who, &c) {
+			found.visible = append(found.visible, path.String())
+		}
+		found.all = append(found.all, path)
+		found.kind = c.Schema.Kind
+	}
+	if len(paths) == 0 && f.Below.IsRoot() && !f.Node.Withdrawn(id) {
+		entity := access.Entity{Path: controller.EventsPath, Kind: controller.KindEvents}
+		if decider.Decide(access.Question{Principal: f.Who, Entity: entity, Need: model.RightAdminister}).Allowed {
+			found.visible = []string{GoneContext}
+		}
+	}
+	if f.Seen == nil {
+		f.Seen = map[model.ContextID]Places{}
+	}
+	f.Seen[id] = found
+	return found
+}
+
+// GoneContext is shown instead of the path of a removed context.
+const GoneContext = "-"

@@ -1,0 +1,60 @@
+package search
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"banyan/server/internal/events/eventlog"
+)
+
+// Limits on the bytes of events that searches hold in memory.
+const (
+	maxPerSearch            = 32 << 20  // approximate bytes per search, divided among the nodes asked
+	minShare                = 64 << 10  // minimum bytes per node
+	maxGathered             = 256 << 20 // maximum bytes over all searches
+	MostGatheredForConsumer = 16 << 20  // over the searches of one consumer of an export
+	keptBytes               = 300       // overhead per event, besides its texts and values
+)
+
+// memoryBudget is one search's share of the memory for all searches. It never waits for memory,
+// since a search with an unresponsive peer would then block all others.
+type memoryBudget struct {
+	all      *atomic.Int64 // bytes held by all searches
+	consumer *atomic.Int64 // bytes held by this consumer's searches; nil for a local user
+	own      atomic.Int64
+}
+
+// share returns the response size limit for each of the given number of nodes.
+func (r *memoryBudget) share(nodes int) int {
+	all := maxPerSearch
+	if r.consumer != nil {
+		all = MostGatheredForConsumer / 2 // the rest is for local events and per-event overhead
+	}
+	return min(max(all/max(nodes, 1), minShare), eventlog.MostFetched)
+}
+
+// cut charges an answer's events to the budget, and truncates the answer where they stop fitting.
+// The page ends there, and the next page continues from it. The first event always fits, so every
+// page makes progress.
+func (r *memoryBudget) cut(a *branchAnswer) bool {
+	if r == nil {
+		return false
+	}
+	for i := range a.Events {
+		if fits := r.add(int64(keptBytes + a.Events[i].Size())); !fits && i > 0 {
+			a.Events, a.through = slices.Clone(a.Events[:i]), a.Events[i-1].Place()
+			return true
+		}
+	}
+	return false
+}
+
+// add charges bytes, and reports whether they fit.
+func (r *memoryBudget) add(size int64) bool {
+	r.own.Add(size)
+	fits := r.consumer == nil || r.consumer.Add(size) <= MostGatheredForConsumer
+	return r.all.Add(size) <= maxGathered && fits
+}
+
+// leave releases the search's memory.
+func (r *memoryBudget) leave() { r.add(-r.own.Load()) }

@@ -1,0 +1,30 @@
+package search
+
+import (
+	"slices"
+
+	"banyan/condition"
+	"banyan/model"
+	"banyan/server/internal/core/router"
+	"banyan/store"
+)
+
+// pushdown is what the log can check on columns, without knowing who asks. If blind is set, the
+// condition does not see what fields refer to.
+func pushdown(source, name string, where *condition.Condition, blind bool) store.Pushdown {
+	p := store.Pushdown{Source: source, Name: name, Contains: where.Substrings()}
+	if where == nil || where.NamesPath() { // paths differ from caller to caller, so such a condition is not pushed down
+		return p
+	}
+	p.Message, p.Fields, p.Count, p.Time = where.Reads("message"), where.Reads("fields"), where.Reads("count"), where.Reads("time")
+	p.AnyDigits, p.Exact = where.IgnoresDigits(), blind || !p.Fields
+	p.Test = func(e *model.KeptEvent) bool {
+		// References also depend on the caller, so events that have them are left to EventSight.
+		return !p.Exact && slices.ContainsFunc(e.Fields, refers) || where.Holds(&condition.Subject{KeptEvent: e, Shown: router.Unreferred})
+	}
+	return p
+}
+
+func refers(f model.Argument) bool {
+	return f.Value.Type() == model.TypeRef || f.Value.Type() == model.TypeTable
+}

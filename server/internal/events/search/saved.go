@@ -1,0 +1,80 @@
+package search
+
+import (
+	"context"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/controller"
+)
+
+// KindSearch is the kind of a saved search.
+const KindSearch = "search"
+
+// Settings of a saved search, besides path.
+const (
+	SettingSeverity = "severity"
+	SettingSource   = "source"
+	SettingLog      = "log"
+	settingCalled   = "name"
+	SettingText     = "text"
+	SettingWhere    = "where"
+	SettingSince    = "since"
+	settingAnywhere = "anywhere"
+)
+
+// SearchSchema has the filter fields of a search request, under the same names. It has no sort
+// order, since each request gives that.
+var SearchSchema = model.Schema{
+	Kind: KindSearch, Description: "A saved event search. Anyone who can see it can run it, and gets only the events they may see.",
+	Settings: []model.Setting{
+		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events of contexts at and below this path."},
+		{Name: SettingSeverity, Type: model.TypeString, Right: model.RightConfigure, Description: "Minimum severity: debug, info, notice, warning, error or critical."},
+		{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events from this source, such as a host name or an address."},
+		{Name: settingCalled, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events with this name, such as message, trap or link."},
+		{Name: SettingText, Type: model.TypeString, Right: model.RightConfigure, Description: "Terms that must all occur in the message. link* is a prefix; a term with punctuation and a quoted phrase match as written."},
+		{Name: SettingWhere, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events that meet this CEL condition, such as fields.level < 0.2."},
+		{Name: SettingSince, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "How far back to search, such as 24h. 0s means no limit."},
+		{Name: SettingLog, Type: model.TypeString, Default: model.String(model.LogEvent.String()), Right: model.RightConfigure, Description: "The log to search: event or alert."},
+		{Name: settingAnywhere, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Whether the terms of text may also occur in an event's host or program."},
+	},
+}
+
+// SearchOf builds the request for a saved search, except for its time range.
+func SearchOf(setting func(string) model.Value) *apiv1.SearchRequest {
+	text := func(name string) string { return setting(name).Text() }
+	return &apiv1.SearchRequest{
+		Filter: &apiv1.EventFilter{
+			Path: text(controller.SettingPath), Severity: text(SettingSeverity), Source: text(SettingSource), Name: text(settingCalled), Text: text(SettingText), Where: text(SettingWhere),
+			Anywhere: setting(settingAnywhere).Bool(),
+		},
+		Log: text(SettingLog),
+	}
+}
+
+// CheckSearch validates the settings of a saved search.
+func CheckSearch(setting func(string) model.Value) error {
+	q := SearchOf(setting)
+	if _, err := ParseFilter(q.GetFilter()); err != nil {
+		return err
+	}
+	if since := setting(SettingSince).Duration(); since < 0 {
+		return &model.Error{Kind: model.KindInvalid, Detail: "since is " + since.String() + ", which is in the future", Remedy: "write how long ago, like 24h"}
+	}
+	_, err := model.ParseLog(q.GetLog())
+	return err
+}
+
+// searchControl is the controller of saved searches.
+type searchControl struct{ controller.Passive }
+
+// Check refuses an invalid or misplaced search.
+func (searchControl) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if p.Op == controller.OpCreate && p.Path.Parent() != controller.SearchesPath {
+		return controller.Misplaced(KindSearch, controller.SearchesPath)
+	}
+	return CheckSearch(p.After)
+}

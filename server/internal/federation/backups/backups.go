@@ -1,0 +1,295 @@
+package backups
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/backup"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// Names of the backup settings, variables and functions of /system.
+const (
+	SettingBackupDir    = "backup_dir"
+	SettingBackupEvery  = "backup_every"
+	SettingBackupKeep   = "backup_keep"
+	SettingBackupEvents = "backup_events"
+
+	VariableBackupTime     = "backup_time"
+	VariableBackupState    = "backup_state"
+	variableBackupSize     = "backup_size"
+	VariableBackupDetail   = "backup_detail"
+	VariableRecipient      = "recovery_recipient"
+	variableRestored       = "restored"
+	variableRestoredBackup = "restored_backup"
+
+	FunctionBackup      = "backup"
+	FunctionSetRecovery = "set_recovery"
+)
+
+var BackupSettings = []model.Setting{
+	{Name: SettingBackupDir, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+		Description: "Directory on the host for the node's own backups; empty for none. A different disk from the node's is safer."},
+	{Name: SettingBackupEvery, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(24 * time.Hour),
+		Description: "Interval between backups in backup_dir, at least 1m. 0 makes backups only when the backup function is called."},
+	{Name: SettingBackupKeep, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(7),
+		Description: "Number of backups to keep in backup_dir, from 1 to 1000. The newest are kept."},
+	{Name: SettingBackupEvents, Type: model.TypeBool, Right: model.RightAdminister, Local: true, Default: model.Bool(false),
+		Description: "Include the event and alert logs in the backups in backup_dir. Each backup then holds a full copy of them."},
+}
+
+var BackupVariables = []model.Variable{
+	{Name: VariableBackupTime, Type: model.TypeTime, Description: "Time of the last successful backup."},
+	{Name: VariableBackupState, Type: model.TypeString, Description: "State of the latest backup attempt: none, making, ok or failed."},
+	{Name: variableBackupSize, Type: model.TypeInt64, Unit: "B", Description: "Size of the last successful backup."},
+	{Name: VariableBackupDetail, Type: model.TypeString, Description: "Progress of the running backup, or why the last one failed."},
+	{Name: VariableRecipient, Type: model.TypeString, Description: "Public recovery key that backups are encrypted to. The node never has the private key."},
+	{Name: variableRestored, Type: model.TypeTime, Description: "When this node was restored from a backup; no value if it never was."},
+	{Name: variableRestoredBackup, Type: model.TypeTime, Description: "Creation time of the backup that this node was restored from."},
+}
+
+var BackupFunctions = []model.Function{{
+	Name: FunctionBackup, Right: model.RightAdminister, Local: true, Description: "Makes a backup in backup_dir now.",
+	Results: []model.Field{
+		{Name: "file", Type: model.TypeString, Description: "Path of the backup file."},
+		{Name: "size", Type: model.TypeInt64, Unit: "B"},
+		{Name: "time", Type: model.TypeTime, Description: "Time of the backup. It contains everything confirmed before then."},
+		{Name: "revision", Type: model.TypeString, Description: "Last revision that the backup contains."},
+		{Name: "recipient", Type: model.TypeString, Description: "Public recovery key that the backup is encrypted to."},
+	},
+}, {
+	Name: FunctionSetRecovery, Right: model.RightAdminister, Local: true, Idempotent: true,
+	Description: "Encrypts future backups to a different recovery key. `banyan recovery renew` generates a key and calls this function.",
+	Parameters:  []model.Field{{Name: "recipient", Type: model.TypeString, Description: "The new public recovery key, which begins with age1."}},
+}}
+
+// Backups makes scheduled and requested backups of the node, one at a time.
+type Backups struct {
+	Config Config
+	Log    hclog.Logger
+	turn   chan struct{} // capacity 1: full during a backup
+	Wake   chan struct{} // capacity 1: settings changed
+	began  time.Time     // the node's start; monotonic, so clock changes do not move it
+
+	mu     sync.Mutex // guards all below
+	state  string
+	detail string
+	last   time.Time // time of the latest successful backup
+	size   int64
+	doing  string // progress of the running backup; empty if there is none
+}
+
+// purpose says what a backup is for, and so whether it updates the backup state. With backup_dir
+// set, only backups written there do, so that a download cannot hide their failures.
+type purpose int
+
+const (
+	forDirectory purpose = iota
+	ForDownload
+	ForDownloadWithEvents
+	ForConsumers
+
+	// withHistory is added to the purpose of a download that includes history.
+	withHistory purpose = 1 << 4
+)
+
+// States of the latest backup.
+const (
+	backupNone   = "none"
+	backupMaking = "making"
+	backupOK     = "ok"
+	backupFailed = "failed"
+)
+
+// SetRecovery implements /system:set_recovery. It needs administer on everything, because the key's
+// holder can read every secret in a backup.
+func (b *Backups) SetRecovery(_ context.Context, who access.Principal, g controller.Arguments) ([]model.Argument, error) {
+	everything := []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}
+	if err := b.Config.Policies.Decider().CanGrant(who, everything); err != nil {
+		return nil, err
+	}
+	err := b.setRecipient(g.Text("recipient", ""))
+	b.Config.Changed()
+	return nil, err
+}
+
+func (b *Backups) setRecipient(recipient string) error {
+	if b.Config.Cluster == nil {
+		return backup.SetRecipient(b.Config.Dir, recipient)
+	}
+	if err := backup.CheckRecipient(recipient); err != nil {
+		return err
+	}
+	return b.Config.Cluster.Share(backup.RecipientFile, []byte(recipient+"\n"))
+}
+
+// source describes the node to package backup.
+func (b *Backups) source(recipient string, why purpose) backup.Source {
+	n := b.Config
+	s := backup.Source{
+		Node: n.ID, Name: n.Name, Dir: n.Dir, Config: n.File, Program: n.Version, Recipient: recipient,
+		Copy: n.Store.CopyTo, Now: func() model.Time { return model.TimeOf(n.Now()) },
+		LeftOut: func(name string, why error) { b.Log.Warn("a profile is not in the backup", "file", name, "error", why) },
+	}
+	if why&withHistory != 0 || why == forDirectory && n.HistoryScheduled() {
+		s.History = n.History
+	}
+	if why&^withHistory == ForDownloadWithEvents || why == forDirectory && n.SystemSetting(SettingBackupEvents).Bool() {
+		s.Events = func(ctx context.Context, dir string) error {
+			for _, log := range n.Logs.All {
+				if err := log.Kept.LinkTo(ctx, filepath.Join(dir, log.Of.String()+"s")); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+	}
+	return s
+}
+
+// Make writes a backup to a file, after waiting for any running one.
+func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
+	select {
+	case b.turn <- struct{}{}:
+		defer func() { <-b.turn }()
+	case <-ctx.Done():
+		return backup.Manifest{}, 0, ctx.Err()
+	}
+	m, size, err := b.produce(ctx, file, why)
+	why &^= withHistory
+	counts := why == forDirectory || (why == ForDownload || why == ForDownloadWithEvents) && b.Config.SystemSetting(SettingBackupDir).Text() == ""
+	b.updateState(func() {
+		b.doing = ""
+		switch {
+		case !counts:
+		case err != nil:
+			b.state, b.detail = backupFailed, err.Error()
+		default:
+			b.state, b.detail, b.last, b.size = backupOK, m.AuditProblem, m.Made.Std(), size
+		}
+	})
+	if err != nil {
+		b.Log.Error("a backup failed", "error", err)
+		return m, 0, err
+	}
+	if m.AuditProblem != "" {
+		b.Log.Error("the audit log is damaged, and is backed up as it is", "problem", m.AuditProblem)
+	}
+	b.Log.Info("backup made", "revision", m.Revision, "contexts", m.Contexts, "bytes", size)
+	return m, size, nil
+}
+
+// produce makes a backup, and publishes its progress unless it is for consumers.
+func (b *Backups) produce(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
+	recipient, err := backup.Recipient(b.Config.Dir)
+	if err != nil {
+		return backup.Manifest{}, 0, err
+	}
+	said := b.Config.Now()
+	m, err := backup.Make(ctx, b.source(recipient, why), file, func(p backup.Progress) {
+		if now := b.Config.Now(); why != ForConsumers && now.Sub(said) >= progressEvery {
+			said = now
+			b.updateState(func() { b.doing = progressText(p) })
+		}
+	})
+	if err != nil {
+		return m, 0, err
+	}
+	info, err := os.Stat(file)
+	if err != nil {
+		return m, 0, err
+	}
+	return m, info.Size(), nil
+}
+
+// progressEvery is the minimum interval between progress updates.
+const progressEvery = 250 * time.Millisecond
+
+func progressText(p backup.Progress) string {
+	if p.Total <= 0 {
+		return p.Doing
+	}
+	return p.Doing + " " + model.Int64(100*p.Done/p.Total).String() + " %"
+}
+
+// updateState changes the state under the lock, and publishes it.
+func (b *Backups) updateState(change func()) {
+	b.mu.Lock()
+	change()
+	b.mu.Unlock()
+	b.Config.Changed()
+}
+
+// Values returns the backup variables of /system.
+func (b *Backups) Values() map[string]model.Value {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	none := model.Value{} // an empty value with good quality
+	values := map[string]model.Value{
+		VariableBackupState: model.String(b.state), VariableBackupDetail: model.String(b.detail),
+		VariableBackupTime: none, variableBackupSize: none, variableRestored: none, variableRestoredBackup: none,
+	}
+	if b.doing != "" {
+		values[VariableBackupState], values[VariableBackupDetail] = model.String(backupMaking), model.String(b.doing)
+	}
+	if !b.last.IsZero() {
+		values[VariableBackupTime], values[variableBackupSize] = model.Instant(model.TimeOf(b.last)), model.Int64(b.size)
+	}
+	recipient, _ := backup.Recipient(b.Config.Dir) // a damaged file is reported by the next backup
+	values[VariableRecipient] = model.String(recipient)
+	if restores := b.Config.Store.Restores(); len(restores) > 0 {
+		newest := restores[len(restores)-1]
+		values[variableRestored], values[variableRestoredBackup] = model.Instant(newest.Time), model.Instant(newest.Backup)
+	}
+	return values
+}
+
+// observe wakes the schedule when its settings may have changed.
+func (b *Backups) observe(changed []tree.Context, _ []tree.Tombstone) {
+	for i := range changed {
+		if changed[i].Path == controller.SystemPath {
+			controller.Signal(b.Wake)
+		}
+	}
+}
+
+// CheckBackupSettings validates the backup settings of /system.
+func CheckBackupSettings(p *controller.Proposal) error {
+	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" && !filepath.IsAbs(v.Text()) {
+		return model.Errorf(model.KindInvalid, "%s must be an absolute path", SettingBackupDir)
+	}
+	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" {
+		if at, err := os.Stat(v.Text()); err != nil || !at.IsDir() {
+			return &model.Error{
+				Kind: model.KindInvalid, Detail: SettingBackupDir + ": there is no directory " + v.Text() + " on this node's host, or the node may not see it",
+				Remedy: "create it as the user that the node runs as, and set it again",
+			}
+		}
+	}
+	if v, given := p.Given(SettingBackupEvery); given && !v.IsNone() && v.Duration() != 0 && v.Duration() < time.Minute {
+		return model.Errorf(model.KindInvalid, "%s must be at least 1m, or 0 for never", SettingBackupEvery)
+	}
+	if v, given := p.Given(SettingSendEvery); given && !v.IsNone() && v.Duration() < time.Second {
+		return model.Errorf(model.KindInvalid, "%s must be at least 1s", SettingSendEvery)
+	}
+	if v, given := p.Given(SettingBackupKeep); given && !v.IsNone() && (v.Int64() < 1 || v.Int64() > 1000) {
+		return model.Errorf(model.KindInvalid, "%s must be 1 to 1000", SettingBackupKeep)
+	}
+	return nil
+}
+
+// SettingSendEvery is the minimum interval between backups for consumers.
+const SettingSendEvery = "backup_up_every"
+
+var SendSettings = []model.Setting{{
+	Name: SettingSendEvery, Type: model.TypeDuration, Right: model.RightAdminister, Default: model.Duration(10 * time.Minute),
+	Description: "Minimum interval between backups sent to consumers, at least 1s. A backup is made when settings change, and once a day.",
+}}

@@ -1,0 +1,50 @@
+package backups
+
+import (
+	"context"
+	"net/http"
+
+	"banyan/access"
+	"banyan/backup"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/eventlog"
+)
+
+// Config holds the module's dependencies.
+type Config struct {
+	controller.Env
+	File      []byte // the text of the configuration file
+	Authority *pki.Authority
+	Policies  *auth.Policies
+	Logs      *eventlog.Logs
+	// History copies history.db to a new file, and HistoryScheduled says whether backup_dir gets it.
+	History          func(ctx context.Context, file string) error
+	HistoryScheduled func() bool
+	// Changed is called when the variables that describe backups have changed.
+	Changed func()
+}
+
+// New makes the module, and removes what an interrupted backup left behind.
+func New(cfg Config) *Backups {
+	backup.Tidy(cfg.Dir)
+	return &Backups{
+		Config: cfg, Log: cfg.Log.Named("backup"), turn: make(chan struct{}, 1), Wake: make(chan struct{}, 1), began: cfg.Now(), state: backupNone,
+	}
+}
+
+// Module registers scheduled backups and their download with a node.
+func (b *Backups) Module() controller.Module {
+	return controller.Module{
+		Name:    "backups",
+		Observe: b.observe,
+		Start:   b.addRestoredHosts,
+		Tasks:   []controller.Task{{Name: "backups", Run: b.run}},
+		Routes: []controller.Route{{
+			Pattern: "GET /backup", Handler: http.HandlerFunc(b.serveBackup),
+			Requirement: access.Requirement{Who: access.Entitled, Right: model.RightAdminister, Field: "/system"},
+		}},
+	}
+}

@@ -1,0 +1,190 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/backup"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+)
+
+const (
+	BackupSuffix = ".banyan"
+	// backupStamp ends the name of a backup in backup_dir. Its milliseconds distinguish it from
+	// downloads and from files that users named.
+	backupStamp = "20060102T150405.000Z"
+	// retryBackup is the delay after a failed backup, unless the schedule's interval is shorter.
+	retryBackup = 10 * time.Minute
+)
+
+// run makes the backups that are due, until ctx ends.
+func (b *Backups) run(ctx context.Context) error {
+	if kept := b.Kept(); len(kept) > 0 {
+		newest := kept[len(kept)-1]
+		b.updateState(func() { b.state, b.last, b.size = backupOK, newest.made.Std(), newest.size })
+	}
+	failed := time.Time{}
+	for {
+		wait := time.Duration(1<<63 - 1)
+		if due, scheduled := b.Due(failed); scheduled {
+			if wait = due.Sub(b.Config.Now()); wait <= 0 {
+				failed = time.Time{}
+				if _, err := b.Now(ctx, access.Principal{}, nil); err != nil {
+					failed = b.Config.Now()
+				}
+				if ctx.Err() != nil {
+					return nil
+				}
+				continue
+			}
+		}
+		timer := time.NewTimer(min(wait, time.Hour)) // the clock may be set meanwhile
+		select {
+		case <-b.Wake:
+		case <-timer.C:
+		case <-ctx.Done():
+		}
+		timer.Stop()
+		if ctx.Err() != nil {
+			return nil
+		}
+	}
+}
+
+// Due returns the time of the next backup, and whether there is a schedule.
+func (b *Backups) Due(failed time.Time) (time.Time, bool) {
+	every := b.Config.SystemSetting(SettingBackupEvery).Duration()
+	if b.Config.SystemSetting(SettingBackupDir).Text() == "" || every <= 0 {
+		return time.Time{}, false
+	}
+	last := time.Time{}
+	if kept := b.Kept(); len(kept) > 0 {
+		last = kept[len(kept)-1].made.Std()
+	}
+	due := last.Add(every)
+	if !last.IsZero() && b.RootSince(model.TimeOf(last)) {
+		due = last
+	}
+	if now := b.Config.Now(); last.After(now) {
+		due = b.began.Add(every) // all backups are dated in the future, so their times are useless
+	}
+	if !failed.IsZero() {
+		due = later(due, failed.Add(min(every, retryBackup)))
+	}
+	return due, true
+}
+
+// RootSince reports whether the root CA was rotated after a backup was made; peers refuse a node
+// that is restored with the old one. While the clock is set back before the rotation, it reports
+// false, because every new backup would look outdated too.
+func (b *Backups) RootSince(made model.Time) bool {
+	root := b.Config.Authority
+	succeeded := model.TimeOf(root.Born().Add(time.Second)) // certificates have whole seconds
+	return root.Successions() > 0 && !root.IsProvisional() && made < succeeded && succeeded <= model.TimeOf(b.Config.Now())
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// Now makes a backup in backup_dir. It implements /system:backup.
+func (b *Backups) Now(ctx context.Context, _ access.Principal, _ controller.Arguments) ([]model.Argument, error) {
+	dir := b.Config.SystemSetting(SettingBackupDir).Text()
+	if dir == "" {
+		return nil, &model.Error{
+			Kind: model.KindUnsupported, Detail: "the node has no directory for backups",
+			Remedy: "set " + controller.SystemPath.String() + ":" + SettingBackupDir + ", or take one with `banyan backup --out FILE`",
+		}
+	}
+	backup.Sweep(filepath.Join(dir, b.Config.Name+"-*"+BackupSuffix))
+	name := b.Config.Name + "-" + b.Config.Now().UTC().Format(backupStamp) + BackupSuffix
+	file := filepath.Join(dir, name)
+	m, size, err := b.Make(ctx, file, forDirectory)
+	if err != nil {
+		return nil, err
+	}
+	b.deleteOldest()
+	return []model.Argument{
+		{Name: "file", Value: model.String(file)}, {Name: "size", Value: model.Int64(size)}, {Name: "time", Value: model.Instant(m.Made)},
+		{Name: "revision", Value: model.String(m.Revision.String())}, {Name: "recipient", Value: model.String(m.Recipient)},
+	}, nil
+}
+
+// keptBackup is one of this node's backups in backup_dir.
+type keptBackup struct {
+	File string
+	made model.Time
+	size int64
+}
+
+// Kept lists this node's scheduled backups in backup_dir, the newest last. It ignores other nodes'
+// files, and backups that users put there.
+func (b *Backups) Kept() []keptBackup {
+	dir := b.Config.SystemSetting(SettingBackupDir).Text()
+	if dir == "" {
+		return nil
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil
+	}
+	var kept []keptBackup
+	for _, e := range entries {
+		if !isStamped(e.Name()) || !e.Type().IsRegular() {
+			continue
+		}
+		file := filepath.Join(dir, e.Name())
+		header, err := backup.ReadHeader(file)
+		info, failed := e.Info()
+		if err == nil && failed == nil && header.Node == b.Config.ID {
+			kept = append(kept, keptBackup{file, header.Made, info.Size()})
+		}
+	}
+	now := model.TimeOf(b.Config.Now())
+	slices.SortFunc(kept, func(x, y keptBackup) int {
+		if ahead := x.made > now; ahead != (y.made > now) { // made before the clock was set back, so older than the others
+			if ahead {
+				return -1
+			}
+			return 1
+		}
+		return cmp.Compare(x.made, y.made)
+	})
+	return kept
+}
+
+// isStamped reports whether a file is named as Now names it. The prefix is not checked, since the
+// node may have been renamed.
+func isStamped(file string) bool {
+	name, is := strings.CutSuffix(file, BackupSuffix)
+	at := strings.LastIndexByte(name, '-')
+	if !is || at < 1 {
+		return false
+	}
+	_, err := time.Parse(backupStamp, name[at+1:])
+	return err == nil
+}
+
+// deleteOldest deletes the oldest backups beyond backup_keep.
+func (b *Backups) deleteOldest() {
+	kept := b.Kept()
+	keep := max(1, int(b.Config.SystemSetting(SettingBackupKeep).Int64()))
+	for len(kept) > keep {
+		if err := os.Remove(kept[0].File); err != nil {
+			b.Log.Warn("an old backup cannot be removed", "file", kept[0].File, "error", err)
+			return
+		}
+		b.Log.Info("an old backup is removed", "file", kept[0].File)
+		kept = kept[1:]
+	}
+}

@@ -1,0 +1,25 @@
+package enrolment
+
+import (
+	"context"
+
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/offsite"
+)
+
+// Enrolment makes links: by invitation, by joining, and by recovery.
+type Enrolment struct {
+	*links.Links
+	shelf       *offsite.KeptShelf
+	succeedRoot func(ctx context.Context, who, why string) error
+	recoveries  recoveries
+	hashes      invitedHashes
+}
+
+// New returns the enrolment part of a node's federation module. rotateRoot replaces the node's root
+// CA.
+func New(l *links.Links, shelf *offsite.KeptShelf, rotateRoot func(ctx context.Context, who, why string) error) *Enrolment {
+	e := &Enrolment{Links: l, shelf: shelf, succeedRoot: rotateRoot}
+	e.recoveries.open = make(map[string]*openRecovery)
+	return e
+}

@@ -1,0 +1,243 @@
+package fleet
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"slices"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/tags"
+	"banyan/server/internal/federation/storedprofiles"
+	"banyan/settings"
+	"banyan/tree"
+)
+
+const (
+	kindAssignment = "fleet-assignment"
+
+	settingSites    = "sites"
+	settingTags     = "site_tags"
+	settingFile     = "file"
+	settingProfiles = "profiles"
+	settingSecrets  = "secrets"
+	settingEnforce  = "enforce"
+	settingEnabled  = "enabled"
+	settingRenewed  = "renewed"
+
+	functionStatus    = "status"
+	functionSync      = "sync"
+	functionLeftovers = "leftovers"
+	functionPrune     = "prune"
+
+	maxAssignments = 200
+)
+
+var folder = model.MustPath("/fleet")
+
+func setting(name string, t model.Type, usual model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: t, Default: usual, Right: model.RightConfigure, Secret: name == settingSecrets, Description: description}
+}
+
+var schema = model.Schema{
+	Kind: kindAssignment, Description: "Keeps a settings file and device profiles applied at the sites below this node.",
+	Settings: slices.Concat([]model.Setting{
+		setting(settingSites, model.TypeString, model.Value{}, "Patterns of the paths where sites are mounted, separated by commas, like /regions/*/sites/*."),
+		setting(settingTags, model.TypeString, model.Value{}, "Only sites whose tags match, like env=prod."),
+		setting(settingFile, model.TypeString, model.Value{}, "A settings file, with paths as each site has them."),
+		setting(settingProfiles, model.TypeString, model.Value{}, "Names of device profiles below /profiles, separated by commas."),
+		setting(settingSecrets, model.TypeString, model.Value{}, "YAML with the values of the file's secrets, by name."),
+		setting(settingEnforce, model.TypeBool, model.Bool(false), "Whether changes made at a site are reverted. Otherwise they are shown as drift."),
+		setting(settingEnabled, model.TypeBool, model.Bool(true), "False only shows what would change."),
+		setting(settingRenewed, model.TypeTime, model.Value{}, "Written by the node: when secrets was last set."),
+	}, runas.Settings),
+	Variables: []model.Variable{
+		{Name: "matched", Type: model.TypeInt64, Description: "How many sites it is assigned to."},
+		{Name: "in_sync", Type: model.TypeInt64, Description: "Sites that are reachable and as assigned."},
+		{Name: "pending", Type: model.TypeInt64, Description: "Sites that do not have the current version yet."},
+		{Name: "drifted", Type: model.TypeInt64, Description: "Sites that were changed after they got it."},
+		{Name: "failed", Type: model.TypeInt64, Description: "Sites that refused it, or that it does not fit."},
+		{Name: "problem", Type: model.TypeString, Description: "Why it cannot be applied anywhere; empty if it can."},
+	},
+	Functions: []model.Function{
+		{
+			Name: functionStatus, Right: model.RightConfigure, Idempotent: true, Description: "Lists its sites with their state and differences.",
+			Parameters: []model.Field{offsetField},
+			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail, differences and the number of leftovers."}, nextField},
+		},
+		{
+			Name: functionSync, Right: model.RightConfigure, Idempotent: true, Description: "Applies it again at sites that have drifted or failed.",
+			Parameters: []model.Field{siteField},
+			Results:    []model.Field{{Name: "sites", Type: model.TypeInt64, Description: "At how many sites it will be applied."}},
+		},
+		{
+			Name: functionLeftovers, Right: model.RightConfigure, Idempotent: true, Description: "Lists what it has created at the sites and no longer contains.",
+			Parameters: []model.Field{siteField},
+			Results:    append(slices.Clip(leftoverFields), model.Field{Name: "digest", Type: model.TypeString, Description: "Identifies this list for prune."}),
+		},
+		{
+			Name: functionPrune, Right: model.RightConfigure, Description: "Removes the contexts that leftovers has listed as removable.",
+			Parameters: []model.Field{{Name: "digest", Type: model.TypeString, Description: "From leftovers. If the list has changed, nothing is removed."}, siteField},
+			Results:    leftoverFields,
+		},
+	},
+}
+
+// assignment is the parsed settings of an assignment. It is immutable.
+type assignment struct {
+	id               model.ContextID
+	path             model.Path
+	sites            []model.Pattern
+	tags             tags.Selector
+	enforce, enabled bool
+	author           *runas.Author
+	secrets          map[string]string
+	// files are applied in this order: devices can be created only once their profiles exist.
+	files   []source
+	paths   map[model.Path]bool // of all files
+	version string              // changes with anything that is to be applied
+}
+
+type source struct {
+	name   string
+	text   []byte
+	paths  []model.Path
+	shared bool // other assignments may have the same contexts
+}
+
+func noFiles(string) ([]byte, error) {
+	return nil, errors.New("an assignment cannot refer to other files")
+}
+
+// newAssignment reads the settings, with secrets in the clear, and the profiles that they name.
+func newAssignment(t controller.View, d *access.Decider, path model.Path, get func(string) model.Value, secrets string) (*assignment, error) {
+	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
+	const sitesHint = "write patterns like /sites/* or /regions/*/sites/*"
+	for _, text := range controller.SplitList(get(settingSites).Text()) {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return nil, invalid.Setting(settingSites, sitesHint, "%s", err.Error())
+		}
+		a.sites = append(a.sites, pattern)
+	}
+	if len(a.sites) == 0 {
+		return nil, invalid.Setting(settingSites, sitesHint, "no sites are named")
+	}
+	var err error
+	if a.tags, err = tags.ParseSelector(get(settingTags).Text()); err != nil {
+		return nil, invalid.Setting(settingTags, "", "%s", err.Error())
+	}
+	if a.author, err = runas.Parse(get(runas.SettingPrincipal).Text()); err != nil {
+		return nil, err
+	}
+	if a.secrets, err = settings.ReadSecrets(settingSecrets, []byte(secrets), noFiles); err != nil {
+		return nil, err
+	}
+	if err := a.addProfiles(t, d, controller.SplitList(get(settingProfiles).Text())); err != nil {
+		return nil, err
+	}
+	if text := get(settingFile).Text(); text != "" {
+		file, err := settings.Read(settingFile, []byte(text), noFiles)
+		if err != nil {
+			return nil, err
+		}
+		a.files = append(a.files, source{name: settingFile, text: []byte(text), paths: file.Paths()})
+	}
+	if len(a.files) == 0 {
+		return nil, invalid.Setting(settingFile, "set file, profiles or both", "there is nothing to assign")
+	}
+	sum := sha256.New()
+	a.paths = map[model.Path]bool{}
+	for _, file := range a.files {
+		_, _ = sum.Write(file.text)
+		for _, path := range file.paths {
+			a.paths[path] = true
+		}
+	}
+	a.version = hex.EncodeToString(sum.Sum(nil)[:16]) + get(settingRenewed).String()
+	return a, nil
+}
+
+// addProfiles makes a settings file of the profiles.
+func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	kind := &settings.Kind{Name: storedprofiles.Kind, Creatable: true, Settings: []settings.Setting{{Name: storedprofiles.SettingSource, Type: model.TypeString}}}
+	state, file := &settings.State{Contexts: map[model.Path]*settings.Context{}}, source{name: settingProfiles, shared: true}
+	for _, name := range names {
+		path, err := storedprofiles.Folder.Child(name)
+		c, there := t.Lookup(path)
+		entity := access.Entity{Path: path, Kind: kind.Name, Sort: model.EntrySetting, Name: storedprofiles.SettingSource}
+		if err != nil || !there || c.Schema.Kind != kind.Name || !d.Decide(access.Question{Principal: a.author.Principal, Entity: entity, Need: model.RightView}).Allowed {
+			return invalid.Setting(settingProfiles, "store it with banyan fleet assign --device-profile FILE", "there is no profile %.80q below %s", name, storedprofiles.Folder)
+		}
+		values := map[string]model.Value{storedprofiles.SettingSource: c.SettingNamed(storedprofiles.SettingSource)}
+		state.Contexts[path], file.paths = &settings.Context{Path: path, Kind: kind, Values: values}, append(file.paths, path)
+	}
+	file.text = settings.Write(state, model.Root)
+	a.files = append(a.files, file)
+	return nil
+}
+
+// assignments is the controller of assignments.
+type assignments struct {
+	controller.Passive
+	fleet *Fleet
+}
+
+// Check refuses what could not be applied anywhere, and records the author.
+func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
+	_, renewed := p.Given(settingRenewed)
+	switch {
+	case p.Op == controller.OpRemove:
+		return nil
+	case p.Path.Parent() != folder:
+		return controller.Misplaced(kindAssignment, folder)
+	case p.Op == controller.OpCreate && len(assignmentsIn(p.Tree)) >= maxAssignments:
+		return model.Errorf(model.KindExhausted, "a node has at most %d assignments", maxAssignments)
+	case renewed:
+		return invalid.Setting(settingRenewed, "leave it out", "this setting is written by the node")
+	case p.At != nil && len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled && !p.After(settingEnabled).Bool():
+		return nil // anybody who may configure it can stop it
+	}
+	if err := runas.RefuseGiven(p); err != nil {
+		return err
+	}
+	if err := runas.Sign(p); err != nil {
+		return err
+	}
+	secrets, given := p.Given(settingSecrets)
+	var err error
+	switch {
+	case given && secrets.Text() == "":
+		p.Settings = append(p.Settings, model.Argument{Name: settingRenewed})
+	case given:
+		p.Settings = append(p.Settings, model.Argument{Name: settingRenewed, Value: model.Instant(model.TimeOf(c.fleet.cfg.Now()))})
+	case p.After(settingRenewed).IsNone():
+	case !p.After(runas.SettingAuthor).Equal(p.At.SettingNamed(runas.SettingAuthor)):
+		// Otherwise the new author could have them sent to a host of their choice.
+		return invalid.Setting(settingSecrets, "give them again with this change", "the secrets were set by another user")
+	default:
+		if secrets, err = c.fleet.cfg.Store.Secret(ctx, p.At.ID, settingSecrets); err != nil {
+			return err
+		}
+	}
+	a, err := newAssignment(p.Tree, p.Rights, p.Path, p.After, secrets.Text())
+	if err != nil {
+		return err
+	}
+	return c.fleet.checkFile(p.Tree, a)
+}
+
+// assignmentsIn lists the own assignments by name.
+func assignmentsIn(t controller.View) []tree.Context {
+	all := slices.DeleteFunc(controller.DirectlyBelow(t, folder), func(c tree.Context) bool { return c.Schema.Kind != kindAssignment })
+	slices.SortFunc(all, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
+	return all
+}

@@ -1,0 +1,104 @@
+// Package fleet lists the nodes below this one, and keeps settings files and device profiles applied
+// at the sites they are assigned to. It has no protocol of its own: it compares with the mirrors of
+// the sites, and sends ordinary batches of edits, which each site authorizes by its export.
+package fleet
+
+import (
+	"context"
+	"sync"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/tree"
+)
+
+// Config is what the module needs of a node.
+type Config struct {
+	controller.Env
+	Router *router.Router
+	// Status fills in the worst status at and below each entry.
+	Status func(who access.Principal, entries []*apiv1.Entry)
+}
+
+// Fleet is the module.
+type Fleet struct {
+	cfg         Config
+	wake        chan struct{} // the reconciler
+	describeNow chan struct{} // /system has changed
+
+	mu      sync.Mutex                     // guards the fields below
+	reports map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
+	forced  map[target]bool                // by the function sync
+	passed  controller.Bell
+}
+
+// target is one assignment at one site.
+type target struct {
+	assignment model.ContextID
+	node       model.NodeID
+}
+
+// New makes the module.
+func New(cfg Config) *Fleet {
+	cfg.Log = cfg.Log.Named("fleet")
+	return &Fleet{cfg: cfg, wake: make(chan struct{}, 1), describeNow: make(chan struct{}, 1), forced: map[target]bool{}}
+}
+
+// Module registers the fleet with a node.
+func (f *Fleet) Module() controller.Module {
+	kind := controller.Kind{Controller: assignments{fleet: f}, Implied: implied, Folder: folder, Shows: map[string]bool{functionStatus: true, functionLeftovers: true}}
+	return controller.Module{
+		Name: "fleet", Kinds: []controller.Declaration{{Schema: schema, Kind: kind}},
+		Observe: func(changed []tree.Context, _ []tree.Tombstone) {
+			for i := range changed {
+				switch changed[i].Schema.Kind {
+				case controller.KindNode:
+					controller.Signal(f.describeNow)
+				case kindAssignment:
+					controller.Signal(f.wake)
+				}
+			}
+		},
+		Tasks: []controller.Task{
+			{Name: "fleet assignments", Run: func(ctx context.Context) error { return (&reconciler{Fleet: f}).run(ctx) }},
+			{Name: "fleet description", Run: f.describeSelf},
+		},
+	}
+}
+
+func implied(c *tree.Context, setting string) bool {
+	return runas.Implied(c, setting) || setting == settingRenewed
+}
+
+func (f *Fleet) sees(who access.Principal, c *tree.Context, sort model.EntrySort, name string) bool {
+	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Sort: sort, Name: name}
+	return f.cfg.Router.Decider().Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
+}
+
+// variable returns no value for a variable that the principal may not see.
+func (f *Fleet) variable(who access.Principal, c *tree.Context, name string) model.Sample {
+	if c.Schema == nil || c.Schema.VariableIndex(name) < 0 || !f.sees(who, c, model.EntryVariable, name) {
+		return model.Sample{Quality: model.QualityNotRead}
+	}
+	r, _ := f.cfg.Tree.Read(model.Address{Path: c.Path, Name: name})
+	return r.Sample
+}
+
+// offlineSince is zero while the way to a context's owner is up.
+func (f *Fleet) offlineSince(path model.Path) model.Time {
+	if overlay, stale := f.cfg.Tree.Staleness(path); stale && overlay.Before == 0 {
+		return max(overlay.Since, 1)
+	}
+	return 0
+}
+
+func columns(t model.Type, names ...string) (all []model.Column) {
+	for _, name := range names {
+		all = append(all, model.Column{Name: name, Type: t})
+	}
+	return all
+}

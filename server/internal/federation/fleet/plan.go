@@ -1,0 +1,213 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/settings"
+	"banyan/tree"
+)
+
+// maxDifferences limits the text that status shows for one site.
+const maxDifferences = 32 << 10
+
+// plan is what would make one site match an assignment.
+type plan struct {
+	batches [][]router.Edit // one for each file that differs
+	changes []change
+
+	onlyTakeovers bool // no setting differs, so applying it undoes no change made at the site
+}
+
+// change is one edit, for display.
+type change struct {
+	entity   access.Entity
+	settings []string
+	text     string
+}
+
+// differences is the plan as a unified diff, without the contexts that a principal may not see.
+func (p *plan) differences(d *access.Decider, who access.Principal) string {
+	var out strings.Builder
+	for _, c := range p.changes {
+		hidden := func(name string) bool {
+			e := c.entity
+			if name != "" {
+				e.Sort, e.Name = model.EntrySetting, name
+			}
+			return !d.Decide(access.Question{Principal: who, Entity: e, Need: model.RightView}).Allowed
+		}
+		if out.Len() <= maxDifferences && !hidden("") && !slices.ContainsFunc(c.settings, hidden) {
+			out.WriteString(c.text)
+		}
+	}
+	return controller.Clip(out.String(), maxDifferences)
+}
+
+func kindOf(s *model.Schema, keep func(*model.Setting) bool) *settings.Kind {
+	kind := &settings.Kind{Name: s.Kind, Creatable: s.Kind != controller.KindLink && s.Kind != controller.KindToken}
+	for i := range s.Settings {
+		if d := &s.Settings[i]; keep(d) {
+			kind.Settings = append(kind.Settings, settings.Setting{Name: d.Name, Type: d.Type, Default: d.Default, Secret: d.Secret})
+		}
+	}
+	return kind
+}
+
+// newState describes a node without contexts. A link carries only the kinds that are in use, so
+// those of this node stand in for the others; the site has the last word.
+func (f *Fleet) newState(keep func(*model.Setting) bool) *settings.State {
+	state := &settings.State{Kinds: map[string]*settings.Kind{}, Contexts: map[model.Path]*settings.Context{}}
+	for name, k := range f.cfg.Kinds {
+		state.Kinds[name] = kindOf(k.Schema, keep)
+		state.Kinds[name].Creatable = state.Kinds[name].Creatable && !k.Fixed
+	}
+	return state
+}
+
+func (a *assignment) plan(file *source, state *settings.State, renewSecrets bool) ([]*settings.Edit, error) {
+	read, err := settings.Read(file.name, file.text, noFiles) // a file is planned only once
+	if err != nil {
+		return nil, err
+	}
+	planned, err := read.Plan(state, settings.Options{RenewSecrets: renewSecrets, Secret: func(name string) (string, bool) {
+		value, known := a.secrets[name]
+		return value, known
+	}})
+	if err != nil || planned.Empty() {
+		return nil, err
+	}
+	return planned.Batches[0].Edits, nil
+}
+
+// checkFile plans the file for a node that has only what every node has.
+func (f *Fleet) checkFile(t controller.View, a *assignment) error {
+	file, state := &a.files[len(a.files)-1], f.newState(func(*model.Setting) bool { return true })
+	for _, path := range file.paths {
+		c, there := t.Lookup(path)
+		if !there || !controller.Own(&c) {
+			continue
+		}
+		if k := f.cfg.Kinds[c.Schema.Kind]; path.Parent().IsRoot() && state.Kinds[c.Schema.Kind] != nil || k.Implied != nil && k.Implied(&c, "") {
+			state.Contexts[path] = &settings.Context{Path: path, Kind: state.Kinds[c.Schema.Kind]}
+		}
+	}
+	edits, err := a.plan(file, state, true)
+	for _, e := range edits {
+		kind := e.Kind
+		if present := state.Contexts[e.Path]; present != nil {
+			kind = present.Kind.Name
+		}
+		declared := f.cfg.Kinds[kind].Schema
+		for _, s := range e.Settings {
+			if declared.Settings[declared.SettingIndex(s.Name)].Local {
+				return invalid.Setting(settingFile, "take it out of the file", "%s:%s is a local setting, which only the site itself can change", e.Path, s.Name)
+			}
+		}
+	}
+	return err
+}
+
+func notLocal(d *model.Setting) bool { return !d.Local }
+
+// mirrored returns the contexts that an assignment names at a site, as far as its author sees them,
+// by their paths at the site. It refuses paths that belong to a node further down, which has its own
+// say in what it accepts.
+func (f *Fleet) mirrored(a *assignment, s *site) (map[model.Path]tree.Context, error) {
+	found, d := map[model.Path]tree.Context{}, f.cfg.Router.Decider()
+	for i := range a.files {
+		for _, path := range a.files[i].paths {
+			here, err := s.root.Join(path)
+			if err != nil {
+				return nil, err
+			}
+			for at := here; at != s.root; at = at.Parent() {
+				c, there := f.cfg.Tree.Lookup(at)
+				if there && at == here && controller.Sees(d, a.author.Principal, &c) {
+					found[path] = c
+				}
+				if !there {
+					below, _ := at.Join(controller.SystemPath)
+					c, there = f.cfg.Tree.Lookup(below)
+				}
+				if there && len(c.Route) != s.hops {
+					return nil, fmt.Errorf("%s belongs to another node that is mounted at the site", path)
+				}
+				if there {
+					break
+				}
+			}
+		}
+	}
+	return found, nil
+}
+
+// planSite compares an assignment with the mirror of a site.
+func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Context, renewSecrets bool) (*plan, error) {
+	state := f.newState(notLocal)
+	for path, c := range contexts {
+		state.Contexts[path] = f.describe(a, s, path, &c)
+	}
+	outward := func(path model.Path) (model.Path, bool) {
+		here, err := s.root.Join(path)
+		return here, err == nil
+	}
+	relocated := func(v model.Value) model.Value { return router.Relocate(v, outward) }
+	p := &plan{}
+	for i := range a.files {
+		edits, err := a.plan(&a.files[i], state, renewSecrets)
+		if err != nil {
+			return &plan{}, f.explainPlan(err)
+		}
+		var batch []router.Edit
+		for _, e := range edits {
+			edit := router.Edit{Op: controller.OpCreate, Kind: e.Kind, Label: e.Label, Tags: e.Tags, Settings: router.RelocateAll(e.Settings, relocated), Expected: e.Expected}
+			edit.Path, _ = outward(e.Path)
+			shown := change{entity: access.Entity{Path: edit.Path, Kind: e.Kind}, text: fmt.Sprintf("@@ %s %s @@\n", e.Op, e.Path)}
+			if e.Op == settings.Change {
+				edit.Op, shown.entity.Kind = controller.OpSet, contexts[e.Path].Schema.Kind
+			}
+			for _, line := range e.Lines() {
+				shown.text += string(line.Sign) + line.Text + "\n"
+			}
+			for _, argument := range e.Settings {
+				shown.settings = append(shown.settings, argument.Name)
+			}
+			batch, p.changes = append(batch, edit), append(p.changes, shown)
+		}
+		if batch != nil {
+			p.batches = append(p.batches, batch)
+		}
+	}
+	f.planTakeovers(a, contexts, p)
+	return p, nil
+}
+
+// describe is a mirrored context as a settings file is compared with it. A label that the file does
+// not give stays. Secrets cannot be compared, and count as set.
+func (f *Fleet) describe(a *assignment, s *site, path model.Path, c *tree.Context) *settings.Context {
+	visible := func(d *model.Setting) bool {
+		return notLocal(d) && (d.Secret || f.sees(a.author.Principal, c, model.EntrySetting, d.Name))
+	}
+	out := &settings.Context{
+		Path: path, Kind: kindOf(c.Schema, visible), Label: c.Label, Usual: c.Label, Tags: proto.TagsOf(c.Extra), Revision: c.Version,
+		Values: map[string]model.Value{}, Secrets: map[string]bool{},
+	}
+	implied := f.cfg.Kinds[c.Schema.Kind].Implied
+	for i, v := range c.Settings {
+		if name := c.Schema.Settings[i].Name; implied == nil || !implied(c, name) {
+			out.Values[name] = router.Relocate(v, s.root.Below)
+		}
+	}
+	for _, d := range out.Kind.Settings {
+		out.Secrets[d.Name] = d.Secret
+	}
+	return out
+}

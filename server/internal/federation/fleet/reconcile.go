@@ -1,0 +1,284 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// The states of an assignment at a site.
+const (
+	stateInSync    = "in-sync"
+	statePending   = "pending"
+	stateDrifted   = "drifted"
+	stateFailed    = "failed"
+	stateOffline   = "offline" // in sync when it was last seen
+	stateUnmanaged = "not-managed"
+)
+
+const (
+	// recordSpace holds, for each assignment and site, the version that the site has got. It tells
+	// drift from a version that has not arrived, also after a restart.
+	recordSpace = "fleet"
+
+	passEvery    = 2 * time.Second
+	applyTimeout = time.Minute
+	maxApplying  = 16
+	firstBackoff = 2 * time.Second
+	maxBackoff   = 30 * time.Minute
+	maxDetail    = 2000
+)
+
+// outcome is the state of an assignment at a site after one pass. It is immutable.
+type outcome struct {
+	site          *site
+	state, detail string
+	plan          *plan
+	change        uint64 // of the assignment's context
+	leftovers     []leftover
+}
+
+// progress is what the reconciler remembers of a target.
+type progress struct {
+	// The plan stays valid while its inputs are the same.
+	assignment *assignment
+	contexts   map[model.Path]tree.Context
+	fresh      bool
+	plan       *plan
+	unfit      error
+
+	running   *attempt
+	version   string // of the latest attempt
+	refused   error
+	tries     int // since the site was last in sync; a site that never gets there is not flooded
+	notBefore time.Time
+}
+
+// attempt is a plan on its way to a site. The other fields are valid once done is closed.
+type attempt struct {
+	done    chan struct{}
+	created creations
+	err     error
+}
+
+// reconciler belongs to one goroutine.
+type reconciler struct {
+	*Fleet
+	wait      sync.WaitGroup
+	applying  int
+	loaded    map[model.ContextID]loaded
+	progress  map[target]*progress
+	applied   map[string]string    // the records
+	created   map[string]creations // by the key of the target
+	unsaved   []store.Change       // of created
+	published map[model.ContextID]string
+}
+
+func (t target) key() string { return t.assignment.String() + " " + t.node.String() }
+
+func (r *reconciler) run(ctx context.Context) error {
+	defer r.wait.Wait()
+	r.loaded, r.progress, r.applied, r.published = map[model.ContextID]loaded{}, map[target]*progress{}, map[string]string{}, map[model.ContextID]string{}
+	err := r.cfg.Store.Records(ctx, recordSpace, "", func(key string, value []byte) error {
+		r.applied[key] = string(value)
+		return nil
+	})
+	if err == nil {
+		err = r.loadCreations(ctx)
+	}
+	// A site whose last values are not loaded would look unmanaged.
+	for err == nil && r.cfg.Tree.AwaitLoaded(ctx) == nil && ctx.Err() == nil {
+		var again <-chan time.Time
+		if all := assignmentsIn(r.cfg.Tree); len(all)+len(r.loaded)+len(r.applied)+len(r.created) > 0 {
+			began := time.Now()
+			r.pass(ctx, all)
+			again = time.After(max(passEvery, 10*time.Since(began)))
+		}
+		r.passed.Ring()
+		select {
+		case <-again:
+		case <-r.wake:
+		case <-ctx.Done():
+		}
+	}
+	return err
+}
+
+// claim is a context at a site, which only one assignment may set.
+type claim struct {
+	node model.NodeID
+	path model.Path
+}
+
+// pass looks at every assignment at each of its sites once.
+func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
+	r.mu.Lock()
+	forced := r.forced
+	r.forced = map[target]bool{}
+	r.mu.Unlock()
+	current, reports := map[model.ContextID]loaded{}, map[model.ContextID][]*outcome{}
+	claims, seen, records := map[claim]model.Path{}, map[target]bool{}, map[string]string{}
+	r.collect(records)
+	for i := range all {
+		c := &all[i]
+		a := r.load(ctx, c)
+		if current[c.ID] = a; a.err != nil {
+			continue
+		}
+		for _, s := range r.sitesOf(a.assignment) {
+			t := target{c.ID, s.Node}
+			if seen[t] = true; r.progress[t] == nil {
+				r.progress[t] = &progress{}
+			}
+			if forced[t] { // it is pending again, also if the site is offline now
+				records[t.key()], r.progress[t].tries, r.progress[t].notBefore, r.progress[t].refused = "", 0, time.Time{}, nil
+			}
+			o := r.step(ctx, a.assignment, s, claims, records)
+			o.change = c.Change
+			reports[c.ID] = append(reports[c.ID], o)
+		}
+	}
+	maps.DeleteFunc(r.progress, func(t target, p *progress) bool { return !seen[t] && p.running == nil })
+	alive := map[string]bool{}
+	for id := range current {
+		alive[id.String()] = true
+	}
+	for key := range r.applied {
+		if id, _, _ := strings.Cut(key, " "); !alive[id] {
+			records[key] = ""
+		}
+	}
+	r.findLeftovers(current, reports)
+	r.forgetAssignments(alive)
+	r.record(ctx, records)
+	r.loaded = current
+	r.mu.Lock()
+	r.reports = reports
+	r.mu.Unlock()
+	r.publish(all, reports)
+}
+
+// collect takes note of the attempts that have ended.
+func (r *reconciler) collect(records map[string]string) {
+	for t, p := range r.progress {
+		if p.running == nil {
+			continue
+		}
+		select {
+		case <-p.running.done:
+		default:
+			continue
+		}
+		r.noteCreations(t, p.running.created)
+		if p.refused = p.running.err; p.refused == nil {
+			records[t.key()] = p.version
+		}
+		p.running, p.notBefore = nil, r.cfg.Now().Add(backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(p.tries))
+		r.applying--
+	}
+}
+
+// step compares one site, and starts to apply the assignment if that is due.
+func (r *reconciler) step(ctx context.Context, a *assignment, s *site, claims map[claim]model.Path, records map[string]string) *outcome {
+	t := target{a.id, s.Node}
+	p, o := r.progress[t], &outcome{site: s, plan: &plan{}}
+	say := func(state, detail string) *outcome {
+		o.state, o.detail = state, controller.Clip(detail, maxDetail)
+		return o
+	}
+	managed := r.variable(a.author.Principal, &s.system, variableManaged)
+	if !managed.Value.Bool() {
+		return say(stateUnmanaged, "to opt in, run at the site: banyan set /system:accept_fleet true")
+	}
+	has, changed := records[t.key()]
+	if !changed {
+		has = r.applied[t.key()]
+	}
+	fresh := has != a.version
+	if err := r.replan(a, s, p, fresh, claims); err != nil {
+		return say(stateFailed, err.Error())
+	}
+	offline := r.offlineSince(s.system.Path) != 0 || managed.Quality.Level != model.Good
+	if o.plan = p.plan; p.running == nil && (offline || p.version != a.version) {
+		p.tries, p.notBefore, p.refused = 0, time.Time{}, nil
+	}
+	switch {
+	case p.running != nil:
+		return say(statePending, "it is being applied")
+	case len(p.plan.batches) == 0 && offline:
+		return say(stateOffline, "it was in sync when it was last seen")
+	case len(p.plan.batches) == 0:
+		p.tries, p.refused, records[t.key()] = 0, nil, a.version
+		return say(stateInSync, "")
+	case !fresh && !p.plan.onlyTakeovers && (!a.enforce || !a.enabled || offline):
+		return say(stateDrifted, "it was changed after it was applied")
+	case !a.enabled:
+		return say(statePending, "the assignment is paused")
+	case offline:
+		return say(statePending, "the site is offline")
+	case !r.cfg.Now().Before(p.notBefore) && r.applying < maxApplying:
+		r.start(ctx, a, s, p)
+	}
+	if kind := model.KindOf(p.refused); p.refused != nil && kind != model.KindConflict && kind != model.KindUnavailable && !controller.Unknown(p.refused) {
+		return say(stateFailed, p.refused.Error())
+	} else if p.refused != nil {
+		return say(statePending, "it will be tried again: "+p.refused.Error())
+	}
+	return say(statePending, "it is being applied")
+}
+
+// replan brings p.plan up to date. Of two assignments that set the same context, the first by name
+// wins, or they would undo each other forever.
+func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, claims map[claim]model.Path) error {
+	if own := &a.files[len(a.files)-1]; !own.shared && a.enabled {
+		for _, path := range own.paths {
+			if other, taken := claims[claim{s.Node, path}]; taken {
+				return fmt.Errorf("%s is also set by %s", path, other)
+			}
+		}
+		for _, path := range own.paths {
+			claims[claim{s.Node, path}] = a.path
+		}
+	}
+	contexts, err := r.mirrored(a, s)
+	if err != nil {
+		return err
+	}
+	if p.assignment != a || p.fresh != fresh || !maps.EqualFunc(p.contexts, contexts, func(a, b tree.Context) bool { return a.Change == b.Change }) {
+		p.assignment, p.fresh, p.contexts = a, fresh, contexts
+		p.plan, p.unfit = r.planSite(a, s, contexts, fresh)
+	}
+	return p.unfit
+}
+
+func (r *reconciler) start(ctx context.Context, a *assignment, s *site, p *progress) {
+	running, batches := &attempt{done: make(chan struct{}), created: creations{}}, p.plan.batches
+	p.running, p.version = running, a.version
+	p.tries++
+	r.applying++
+	r.wait.Go(func() {
+		defer controller.Signal(r.wake)
+		defer close(running.done)
+		ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+		defer cancel()
+		for _, edits := range batches {
+			done, err := r.cfg.Router.Execute(ctx, a.author.Principal, router.Request{Op: controller.OpApply, Edits: slices.Clone(edits)})
+			if err != nil {
+				running.err = r.explainRefusal(err)
+				return
+			}
+			r.identify(ctx, s, edits, done.Revision, running.created)
+		}
+	})
+}

@@ -1,0 +1,68 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// record stores the versions that sites have got, where an empty one deletes the record, and what
+// was created there. If that fails, the worst outcome is that after a restart drift is overwritten
+// once, or a context cannot be pruned.
+func (r *reconciler) record(ctx context.Context, records map[string]string) {
+	changes := r.unsaved
+	r.unsaved = nil
+	for key, version := range records {
+		switch {
+		case r.applied[key] == version:
+		case version == "":
+			delete(r.applied, key)
+			changes = append(changes, store.DeleteRecord{Space: recordSpace, Key: key})
+		default:
+			r.applied[key] = version
+			changes = append(changes, store.PutRecord{Space: recordSpace, Key: key, Value: []byte(version)})
+		}
+	}
+	for some := range slices.Chunk(changes, 1000) {
+		if _, err := r.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil && ctx.Err() == nil {
+			r.cfg.Log.Warn("the progress of assignments cannot be stored", "error", err)
+		}
+	}
+}
+
+// publish updates the variables of the assignments, where they changed.
+func (r *reconciler) publish(all []tree.Context, reports map[model.ContextID][]*outcome) {
+	var batch tree.Batch
+	published := map[model.ContextID]string{}
+	for i := range all {
+		c, there := r.cfg.Tree.Lookup(all[i].Path)
+		if !there || c.ID != all[i].ID || len(c.Schema.Variables) != len(schema.Variables) {
+			continue
+		}
+		counts, problem := map[string]int64{}, ""
+		for _, o := range reports[c.ID] {
+			counts[o.state]++
+		}
+		if err := r.loaded[c.ID].err; err != nil {
+			problem = controller.Clip(err.Error(), maxDetail)
+		}
+		values := []model.Value{
+			model.Int64(int64(len(reports[c.ID]))), model.Int64(counts[stateInSync]), model.Int64(counts[statePending]),
+			model.Int64(counts[stateDrifted]), model.Int64(counts[stateFailed]), model.String(problem),
+		}
+		if published[c.ID] = fmt.Sprint(c.Slots, values); published[c.ID] == r.published[c.ID] {
+			continue
+		}
+		for j, v := range values {
+			batch.Add(c.Slots.First+tree.Slot(j), model.Sample{Value: v, Source: model.TimeOf(r.cfg.Now())})
+		}
+	}
+	if r.published = published; len(batch.Slots) > 0 {
+		r.cfg.Tree.Publish(&batch)
+	}
+}

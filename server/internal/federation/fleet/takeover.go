@@ -1,0 +1,54 @@
+package fleet
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/tree"
+)
+
+// planTakeovers saves again the definitions that match the assignment, but whose author has lost
+// the right to them. Otherwise they would stay stopped at every site after that user has left.
+func (f *Fleet) planTakeovers(a *assignment, contexts map[model.Path]tree.Context, p *plan) {
+	var batch []router.Edit
+	for _, path := range slices.SortedFunc(maps.Keys(contexts), model.Path.Compare) {
+		c := contexts[path]
+		entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}
+		if !f.orphaned(&c) || slices.ContainsFunc(p.changes, func(ch change) bool { return ch.entity.Path == c.Path }) {
+			continue
+		}
+
+		edit, implied := router.Edit{Op: controller.OpSet, Path: c.Path, Expected: c.Version}, f.cfg.Kinds[entity.Kind].Implied
+		for i, v := range c.Settings {
+			d := &c.Schema.Settings[i]
+			given := !v.IsNone() && !d.Secret && !d.Local
+			if given && (implied == nil || !implied(&c, d.Name)) {
+				edit.Settings = append(edit.Settings, model.Argument{Name: d.Name, Value: v})
+			}
+		}
+		if len(edit.Settings) > 0 {
+			batch = append(batch, edit)
+			p.changes = append(p.changes, change{entity: entity, text: fmt.Sprintf("@@ change %s @@\n+author: %s\n", path, a.author.Principal.Chain)})
+		}
+	}
+
+	if batch != nil {
+		p.onlyTakeovers = len(p.batches) == 0
+		p.batches = append(p.batches, batch)
+	}
+}
+
+// orphaned reports whether a user of this node has saved a definition, and may no longer configure it.
+func (f *Fleet) orphaned(c *tree.Context) bool {
+	name, _, ours := strings.Cut(c.SettingNamed(runas.SettingAuthor).Text(), "@"+f.cfg.Name+",")
+	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}
+	return ours && !f.cfg.Router.Decide(auth.Principal(name, f.cfg.Name), entity, model.RightConfigure, true).Allowed
+}

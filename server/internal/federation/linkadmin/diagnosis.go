@@ -1,0 +1,296 @@
+package linkadmin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/proto/linkv1"
+	"banyan/proto/modelv1"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/links"
+	"banyan/tree"
+)
+
+const FunctionExplainLink = "explain"
+
+// explainWithin is the timeout for diagnosing a link.
+const explainWithin = 18 * time.Second
+
+var explainLinkFunction = model.Function{
+	Name: FunctionExplainLink, Right: model.RightAdminister, Idempotent: true,
+	Description: "Diagnoses the link step by step: settings, clocks, DNS, connections, proxy, certificates, the other node's report, versions, exports and mounts. " +
+		"It takes at most 20 s and does not disturb the link.",
+	Results: []model.Field{
+		{Name: "ok", Type: model.TypeBool, Description: "True if no problem was found."},
+		{Name: "verdict", Type: model.TypeString, Description: "What is wrong, and what to do."},
+		{Name: "state", Type: model.TypeString, Description: "The state of the link."},
+		{Name: "checks", Type: model.TypeTable, Description: "Each check with its result (ok, skipped, unknown, warning or failed) and what to do."},
+	},
+}
+
+// linkExplainer diagnoses one link. Its findings are in causal order, so the first failure is the
+// root cause.
+type linkExplainer struct {
+	*links.Links
+	c     *tree.Context
+	name  string // of the link
+	peer  string // this node's name for the peer
+	now   time.Time
+	d     peering.Diagnosis
+	found []doctor.Finding
+}
+
+func (e *linkExplainer) say(check string, state doctor.State, remedy, format string, args ...any) {
+	e.found = append(e.found, doctor.Found(check, state, remedy, format, args...))
+}
+
+// explainLink implements a link's explain function.
+func (f *Federation) explainLink(ctx context.Context, at *tree.Context) []model.Argument {
+	ctx, cancel := context.WithTimeout(ctx, explainWithin)
+	defer cancel()
+	e := &linkExplainer{Links: f.Links, c: at, name: at.Path.Base(), peer: at.SettingNamed(links.SettingPeerName).Text(), now: f.Config.Now()}
+	if e.peer == "" {
+		e.peer = "the other node"
+	}
+	if e.settings() {
+		e.examine(ctx)
+	}
+	state := string(e.d.Status.State)
+	if state == "" {
+		state = "not in use"
+	}
+	ok, verdict := e.verdict(state)
+	return []model.Argument{
+		{Name: "ok", Value: model.Bool(ok)}, {Name: "verdict", Value: model.String(verdict)}, {Name: "state", Value: model.String(state)},
+		{Name: "checks", Value: controller.FindingsTable(e.found)},
+	}
+}
+
+// examine runs all checks for a link that is in use.
+func (e *linkExplainer) examine(ctx context.Context) {
+	d, there := e.Hub.Diagnose(ctx, e.name)
+	if !there {
+		e.say("link", doctor.Failed, "check this node's log", "it is not running")
+		return
+	}
+	e.d = d
+	e.rehearsed()
+	e.certificate()
+	switch {
+	case d.Peer != nil:
+		e.say("connection", doctor.OK, "", "connected to %s%s", d.Peer.Address, routeText(d.Status.Route))
+		e.proved(d.Peer)
+	case d.Config.Dials:
+		e.reached()
+	default:
+		e.awaited()
+	}
+	e.answered()
+	e.copied()
+	e.otherEnd()
+	e.granted()
+	e.mounted()
+	e.passing()
+	e.lastProblem()
+}
+
+func routeText(route string) string {
+	if route == "" {
+		return ", which dials"
+	}
+	return ", dialled as " + route
+}
+
+// verdict sums up the problem and the fix in a sentence or two.
+func (e *linkExplainer) verdict(state string) (ok bool, text string) {
+	warnings := 0
+	var warned doctor.Finding
+	for _, f := range e.found {
+		if f.State == doctor.Failed {
+			return false, sentence(f)
+		}
+		if f.State == doctor.Warning {
+			if warnings++; warnings == 1 {
+				warned = f
+			}
+		}
+	}
+	up := e.d.Status.State == peering.StateUp || e.d.Status.State == peering.StateIdle
+	switch {
+	case !up && warnings > 0:
+		return false, "The link is " + state + ". " + sentence(warned)
+	case !up && e.d.Status.Failed != 0:
+		return false, fmt.Sprintf("The link is %s and keeps retrying. The last attempt failed: %s. Run `banyan explain link` at %s as well.", state,
+			strings.TrimSuffix(pki.Printable(e.d.Status.Problem, 600), "."), e.peer)
+	case !up:
+		return false, fmt.Sprintf("The link is %s, and no problem was found on this node. Run `banyan explain link` at %s as well.", state, e.peer)
+	case warnings > 0:
+		return true, "The link is up. " + sentence(warned)
+	}
+	return true, "The link is up, and nothing is wrong."
+}
+
+func sentence(f doctor.Finding) string {
+	text := f.Check + ": " + strings.TrimSuffix(f.Detail, ".") + "."
+	if f.Remedy != "" {
+		text += " What to do: " + strings.TrimSuffix(f.Remedy, ".") + "."
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
+}
+
+// settings checks the link's settings, and returns false if they keep it from running.
+func (e *linkExplainer) settings() bool {
+	invited := e.c.SettingNamed(links.SettingInvitedTill).Time()
+	administrator := "revoking is permanent: remove the link, and invite " + e.peer + " again if it should come back"
+	switch {
+	case e.c.SettingNamed(links.SettingPeer).Text() == "" && invited.Std().Before(e.Config.Reached()):
+		e.say("invitation", doctor.Failed, "remove the link with its export or mount, and create a new invitation with `banyan invite`", "nobody has joined, and the invitation expired at %s", invited)
+		return false
+	case e.c.SettingNamed(links.SettingPeer).Text() == "":
+		e.say("invitation", doctor.Failed, "run `banyan join` with the token on the other node before then; a lost token cannot be shown again, so create a new one", "nobody has joined yet; the invitation is valid until %s", invited)
+		return false
+	case e.c.SettingNamed(links.SettingRevoked).Bool():
+		e.say("settings", doctor.Failed, administrator, "the link was revoked at this node")
+		return false
+	case !e.c.SettingNamed(auth.SettingEnabled).Bool():
+		e.say("settings", doctor.Failed, "banyan set "+e.c.Path.String()+":enabled true", "the link is disabled on this node")
+		return false
+	case e.c.SettingNamed(links.SettingDials).Bool() && len(controller.SplitList(e.c.SettingNamed(links.SettingAddresses).Text())) == 0:
+		e.say("settings", doctor.Failed, "banyan set "+e.c.Path.String()+":addresses HOST:PORT", "this node should dial, but no address is set")
+		return false
+	}
+	dials := e.peer + " dials"
+	if e.c.SettingNamed(links.SettingDials).Bool() {
+		dials = "this node dials " + e.c.SettingNamed(links.SettingAddresses).Text()
+	}
+	e.say("settings", doctor.OK, "", "this node is the %s, %s", e.c.SettingNamed(links.SettingRole).Text(), dials)
+	return true
+}
+
+// copyGone is how long without an attempt before a clone counts as stopped. A running one retries
+// every few seconds.
+const copyGone = 5 * time.Minute
+
+// copied reports a clone of the peer. The link can be up meanwhile, since the connected node stays
+// and the clone is refused.
+func (e *linkExplainer) copied() {
+	r, there := e.Tree.Read(model.Address{Path: e.c.Path, Name: links.VariableClone})
+	what := pki.Printable(strings.TrimPrefix(r.Sample.Value.Text(), "clone: "), 600)
+	switch {
+	case !there || what == "":
+		return
+	case e.now.Sub(r.Received.Std()) > copyGone:
+		e.say("copy", doctor.OK, "", "%s; none has come since", what)
+		return
+	}
+	e.say("copy", doctor.Warning, "stop the copy and delete its directory; to keep the copy instead, stop the other one and run `banyan call "+e.c.Path.String()+":readmit`, which also clears this warning",
+		"%s", what)
+}
+
+func (e *linkExplainer) rehearsed() {
+	if text := e.Rehearsed.Text(e.name); text != "" {
+		e.say("rehearsal", doctor.Failed, "it ends by itself; `banyan rehearse "+e.name+" --end` ends it now", "an outage is rehearsed here: %s", text)
+	}
+}
+
+// certificate checks this node's certificates and clock.
+func (e *linkExplainer) certificate() {
+	if root := e.Config.Authority.Root(); e.now.Before(root.NotBefore) {
+		e.say("own clock", doctor.Warning, setClock, "it says %s, which is before this node's root CA was created, on %s",
+			Instant(e.now), Instant(e.Config.Authority.Born()))
+		return
+	}
+	if leaf := e.Leaf.For(e.now).Leaf; e.now.After(leaf.NotAfter) || e.now.Before(leaf.NotBefore) {
+		e.say("own certificate", doctor.Failed, "check this machine's clock, and check the log for why it was not renewed",
+			"it is valid from %s to %s, but this node's clock says %s", Instant(leaf.NotBefore), Instant(leaf.NotAfter), Instant(e.now))
+	} else {
+		e.say("own certificate", doctor.OK, "", "it is valid until %s", Instant(leaf.NotAfter))
+	}
+	const renew = "`banyan identity rotate` creates a new root CA, which peers accept automatically"
+	if f := doctor.Certificate("own root", e.Config.Authority.Root(), e.now, config.RootDue, renew); f.State != doctor.OK {
+		e.found = append(e.found, f)
+	}
+	for _, f := range doctor.Clock(e.now) {
+		if f.Check = "own clock"; f.State == doctor.Unknown || f.State == doctor.Warning {
+			f.State = doctor.Skipped // it matters only if the clocks differ, which is reported separately
+			f.Remedy = ""
+		}
+		e.found = append(e.found, f)
+	}
+}
+
+func Instant(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// proved reports on the connected peer's certificate.
+func (e *linkExplainer) proved(who *pki.Peer) {
+	e.say("certificate", doctor.OK, "", "%s authenticated as node %s; its certificate is valid until %s", e.peer, who.Node.Short(), Instant(who.NotAfter))
+	if who.Root != nil && !e.now.Before(who.Root.NotBefore) { // a clock that is behind is reported as such
+		if f := doctor.Certificate("root of "+e.peer, who.Root, e.now, config.RootDue, "run `banyan identity rotate` at "+e.peer+": this node accepts its new root CA automatically"); f.State != doctor.OK {
+			e.found = append(e.found, f)
+		}
+	}
+}
+
+// otherEnd reports what the peer says about itself.
+func (e *linkExplainer) otherEnd() {
+	told := e.d.Theirs
+	switch {
+	case e.d.Peer == nil:
+		return
+	case told == nil:
+		e.say("other end", doctor.Unknown, "", "no report from %s: %v", e.peer, e.d.Unsaid)
+		return
+	}
+	when := ""
+	if e.d.Config.Role == pki.RoleProvider {
+		when = fmt.Sprintf(", as reported at %s when it connected", Instant(told.At.Std()))
+	}
+	e.say("versions", doctor.OK, "", "%s speaks protocol %d (banyan %s), this node banyan %s; both use %d%s", e.peer, told.Version, orUnknown(told.Software), orUnknown(e.Config.Version), e.d.Status.Version, when)
+	skew := e.d.Status.Skew
+	if told.Clock != 0 && e.d.Config.Role == pki.RoleConsumer {
+		skew = told.Skew
+	}
+	if f, off := doctor.Skew(e.peer, skew); off {
+		f.Check, f.State = "clocks", doctor.Warning
+		e.found = append(e.found, f)
+	} else {
+		e.say("clocks", doctor.OK, "", "they differ by %s", skew.Abs().Round(time.Millisecond))
+	}
+	if told.Rehearsal != "" {
+		e.say("rehearsal", doctor.Failed, "it ends by itself, or is ended there", "an outage is rehearsed at %s: %s", e.peer, told.Rehearsal)
+	}
+	if told.LastProblem != "" {
+		e.say("its last problem", doctor.OK, "", "%s says: %s, at %s", e.peer, told.LastProblem, Instant(model.Time(told.LastProblemAt).Std()))
+	}
+}
+
+func orUnknown(version string) string {
+	if version == "" {
+		return "of an unknown version"
+	}
+	return version
+}
+
+// Inspect adds the peer's exports and rights to this node's report on a link.
+func (f *Federation) Inspect(link string, told *linkv1.InspectResponse) {
+	told.RootUntil = f.Config.Authority.Root().NotAfter.UnixNano()
+	told.Rehearsal = f.Rehearsed.Text(link)
+	for _, c := range links.ExportsOf(f.Tree, link) {
+		export, _, err := links.ReadExport(c.Path.Base(), c.SettingNamed)
+		shown := &linkv1.InspectedExport{Name: c.Path.Base(), Right: modelv1.Right(export.Right)}
+		if err != nil {
+			shown.Problem = "its settings are invalid" // the real error could reveal hidden settings
+		}
+		told.Exports = append(told.Exports, shown)
+	}
+	slices.SortFunc(told.Exports, func(a, b *linkv1.InspectedExport) int { return strings.Compare(a.Name, b.Name) })
+}

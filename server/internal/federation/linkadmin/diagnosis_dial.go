@@ -1,0 +1,209 @@
+package linkadmin
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+)
+
+const setClock = "set the clock that is wrong, and have chrony, systemd-timesyncd or another NTP client keep it right"
+
+// reached reports each step of dialling each address. If one reaches the peer, failures of the
+// others are only warnings.
+func (e *linkExplainer) reached() {
+	broken := doctor.Failed
+	for i := range e.d.Reach {
+		if r := &e.d.Reach[i]; r.Looked && r.Wrong == nil {
+			broken = doctor.Warning
+		}
+	}
+	for i := range e.d.Reach {
+		r := &e.d.Reach[i]
+		if e.stepsTo(r, broken) && r.Looked {
+			e.whoAnswers(r, broken)
+		}
+	}
+}
+
+// stepsTo reports on DNS, TCP and the proxy, and returns whether a connection was made.
+func (e *linkExplainer) stepsTo(r *peering.Reach, broken doctor.State) bool {
+	path := e.c.Path.String()
+	if r.Unresolved != nil {
+		remedy := "correct the name, with `banyan set " + path + ":addresses`, or add it to this machine's DNS"
+		if r.Proxy != "" {
+			remedy = "correct the name, with `banyan set " + path + ":proxy`"
+		}
+		if strings.Contains(r.Unresolved.Error(), "does not answer") {
+			remedy = "check that this machine's name server works and is reachable (/etc/resolv.conf), or use an IP address"
+		}
+		e.say("name "+r.Name, broken, remedy, "%v", r.Unresolved)
+		return false
+	}
+	if r.Name != "" {
+		e.say("name "+r.Name, doctor.OK, "", "it resolves to %s", strings.Join(r.Answers, ", "))
+	}
+	connected := len(r.Tries) == 0
+	for _, t := range r.Tries {
+		connected = connected || t.Err == nil
+	}
+	moved := "; if " + e.peer + " has moved, run `banyan set " + path + ":addresses HOST:PORT`"
+	for _, t := range r.Tries {
+		state := broken
+		if connected {
+			state = doctor.Warning
+		}
+		switch {
+		case t.Err == nil:
+			e.say("TCP "+t.To, doctor.OK, "", "it is reachable")
+		case r.Proxy != "":
+			e.say("proxy "+r.Proxy, state, "check that the proxy is running and that its address is right: `banyan set "+path+":proxy`", "it cannot be reached at %s: %v", t.To, t.Err)
+		case t.Silent:
+			e.say("TCP "+t.To, state, "a firewall drops the traffic, or no machine has that address: allow TCP port "+portOf(t.To)+" to "+e.peer+moved, "connection timed out")
+		case strings.Contains(t.Err.Error(), "refused"):
+			e.say("TCP "+t.To, state, "check that "+e.peer+" is running, and that its listeners.links has this port"+moved, "the machine is reachable, but nothing listens at the port: %v", t.Err)
+		default:
+			e.say("TCP "+t.To, state, "check this machine's network, and the address"+moved, "%v", t.Err)
+		}
+	}
+	if r.Err != nil {
+		what, remedy := unfold(r.Err)
+		check := "address " + r.Address
+		if r.Proxy != "" {
+			check = "proxy " + r.Proxy
+		}
+		e.say(check, broken, remedy, "%s", what)
+		return false
+	}
+	if connected && r.Proxy != "" {
+		e.say("proxy "+r.Proxy, doctor.OK, "", "it leads to %s", r.Address)
+	}
+	return connected
+}
+
+func portOf(address string) string {
+	_, port, _ := net.SplitHostPort(address)
+	return port
+}
+
+// unfold splits an error into its message and its hint.
+func unfold(err error) (what, remedy string) {
+	var known *model.Error
+	if errors.As(err, &known) {
+		bare := *known
+		bare.Remedy, bare.Op = "", ""
+		return strings.TrimPrefix(bare.Error(), ": "), known.Remedy
+	}
+	return err.Error(), ""
+}
+
+// whoAnswers reports who answers at an address.
+func (e *linkExplainer) whoAnswers(r *peering.Reach, broken doctor.State) {
+	check := "TLS " + r.Address
+	if r.Wrong == nil {
+		e.say(check, doctor.OK, "", "%s answers and authenticates as node %s, valid until %s", e.peer, r.Seen.Peer.Node.Short(), Instant(r.Seen.Peer.NotAfter))
+		return
+	}
+	what, remedy := unfold(r.Wrong)
+	reason, refused := pki.RefusalOf(r.Wrong)
+	switch {
+	case !refused && model.KindOf(r.Wrong) == model.KindTimeout:
+		e.say(check, broken, "check what listens there; a firewall that inspects TLS can also cause this", "the connection is accepted, but the TLS handshake gets no answer")
+	case !refused:
+		e.say(check, broken, remedy, "%s", what)
+	case reason == pki.Plaintext:
+		e.say(check, broken, "set the address of the listener for links of "+e.peer+" (port 7443 unless set otherwise)", "%s", what)
+	case reason == pki.WrongProtocol || reason == pki.WrongClass || reason == pki.NoCertificate:
+		e.say(check, broken, "set the address of the listener for links of "+e.peer+" (port 7443 unless set otherwise; 8443 is for users); a firewall must not inspect this TLS connection",
+			"what listens there is not a node's links listener: %s%s", what, shownBy(r.Seen))
+	case reason == pki.WrongFingerprint || reason == pki.UnknownNode:
+		e.say(check, broken, "check that the address is "+e.peer+"'s; if that node was reinstalled or has a different root CA, renew the trust with `banyan invite --again`", "a node other than %s answers: %s%s", e.peer, what, shownBy(r.Seen))
+	case reason == pki.ExpiredLeaf || reason == pki.NotYetValid:
+		e.dates(check, r, broken)
+	default:
+		e.say(check, broken, remedy, "%s", what)
+	}
+}
+
+// shownBy names the subject and issuer of the certificate that was presented.
+func shownBy(seen pki.Seen) string {
+	if len(seen.Certificates) == 0 {
+		return ""
+	}
+	c := seen.Certificates[0]
+	return fmt.Sprintf(" (its certificate is for %s, signed by %s)", controller.Clip(pki.Printable(c.Subject.String(), 100), 100), controller.Clip(pki.Printable(c.Issuer.String(), 100), 100))
+}
+
+// dates explains why the peer's certificate is not valid now. A running node renews its certificate
+// in time by its own clock, so either its root CA has expired or one of the clocks is wrong.
+func (e *linkExplainer) dates(check string, r *peering.Reach, broken doctor.State) {
+	leaf := r.Seen.Certificates[0]
+	if root := r.Seen.Peer.Root; root != nil && e.now.After(root.NotAfter) {
+		e.say(check, broken, "set the clock of this machine if it is wrong; else run `banyan identity rotate` at "+e.peer+" and, since its old root CA has expired, renew the trust with `banyan invite --again`",
+			"the root CA of %s expired at %s, and this node's clock says %s", e.peer, Instant(root.NotAfter), Instant(e.now))
+		return
+	}
+	apart := e.now.Sub(leaf.NotAfter)
+	if e.now.Before(leaf.NotBefore) {
+		apart = leaf.NotBefore.Sub(e.now)
+	}
+	e.say(check, broken, setClock,
+		"the clocks of this node and %s are apart by more than %s: its certificate is valid from %s to %s, but this node's clock says %s",
+		e.peer, apart.Round(time.Second), Instant(leaf.NotBefore), Instant(leaf.NotAfter), Instant(e.now))
+}
+
+// answered reports a refusal, by the peer or by this node.
+func (e *linkExplainer) answered() {
+	reason, refused := pki.RefusalOf(e.d.Failed)
+	if e.d.Peer != nil || !refused || e.d.Status.State != peering.StateRefused {
+		return
+	}
+	what, remedy := unfold(e.d.Failed)
+	switch reason {
+	case pki.Plaintext, pki.WrongProtocol, pki.WrongClass, pki.NoCertificate, pki.WrongFingerprint:
+		if e.d.Config.Dials {
+			return // already reported for the address
+		}
+	case pki.ExpiredLeaf, pki.NotYetValid:
+		remedy = "set the clock that is wrong, at this node or at " + e.peer + ", and have an NTP client keep it right"
+	}
+	e.say("refusal", doctor.Failed, remedy, "%s", what)
+}
+
+// awaited reports on a peer that should dial this node and is not connected.
+func (e *linkExplainer) awaited() {
+	listens := e.Config.Doors.Address(config.DoorLinks)
+	host, port, _ := net.SplitHostPort(listens)
+	if ip := net.ParseIP(host); ip != nil && ip.IsLoopback() {
+		e.say("listener", doctor.Warning, "if "+e.peer+" is on another machine, set listeners.links in this node's configuration file to an address that it can reach", "this node listens on %s, which only this machine reaches", listens)
+	} else {
+		e.say("listener", doctor.OK, "", "this node listens on %s", listens)
+	}
+	if e.d.Status.State == peering.StateRefused {
+		return // it did connect; the refusal is reported next
+	}
+	since := ""
+	if e.d.Status.Heard != 0 {
+		since = fmt.Sprintf(" since %s", Instant(e.d.Status.Heard.Std()))
+	}
+	e.say("connection", doctor.Failed, "run `banyan explain link` at "+e.peer+", which dials; allow it through any firewalls to TCP port "+port+" of this machine"+
+		"; check its clock, since releases up to 0.3.0 do not identify themselves if that is days off. "+
+		"If this node has moved, redeem a token from `banyan invite --again "+e.name+"` there. If neither node dials, set dials true on one",
+		"%s should dial this node, but has not connected%s", e.peer, since)
+}
+
+// lastProblem reports the most recent problem, even if it is over.
+func (e *linkExplainer) lastProblem() {
+	if e.d.Status.Failed == 0 {
+		return
+	}
+	e.say("last problem", doctor.OK, "", "%s, at %s", pki.Printable(e.d.Status.Problem, 600), Instant(e.d.Status.Failed.Std()))
+}

@@ -1,0 +1,144 @@
+package linkadmin
+
+import (
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/enrolment"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/links/uptake"
+	"banyan/server/internal/federation/offsite"
+	"banyan/server/internal/federation/replication"
+)
+
+var LinksSchema = model.Schema{
+	Kind: controller.KindLinks, Description: "Links to other nodes.",
+	Settings: links.LinksSettings,
+	Functions: slices.Concat(enrolment.InvitationFunctions, enrolment.ProbeFunctions, links.NodeFunctions, []model.Function{
+		uptake.Function,
+		{Name: links.FunctionInvite, Right: model.RightAdminister, Local: true,
+			Description: "Creates a link and a single-use invitation for another node to join it.",
+			Parameters: []model.Field{
+				{Name: "name", Type: model.TypeString, Description: "The link's name."},
+				{Name: "role", Type: model.TypeString, Description: "This node's role: consumer (it sees the other node's tree) or provider."},
+				{Name: "mount", Type: model.TypeString, Optional: true, Description: "For a consumer: where to mount the other node's tree."},
+				{Name: "paths", Type: model.TypeString, Optional: true, Description: "For a provider: path patterns to export, separated by commas; by default /**."},
+				{Name: "right", Type: model.TypeString, Optional: true, Description: "For a provider: the highest right that is granted, by default view."},
+				{Name: links.SettingSecrets, Type: model.TypeBool, Optional: true, Description: "For a provider: lets the consumer write secret settings, such as the passwords of devices. It can never read them."},
+				relatedParameter,
+				{Name: "dials", Type: model.TypeString, Optional: true, Description: "Who opens connections: joiner (the default) or inviter."},
+				{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
+				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
+				links.ProxyParameters[0], links.ProxyParameters[1], links.ProxyParameters[2],
+			},
+			Results: []model.Field{
+				{Name: "token", Type: model.TypeString, Secret: true, Description: "To be pasted at the other node. It is shown once."},
+				{Name: "expires", Type: model.TypeTime, Description: "When the token expires."},
+			}},
+		{Name: links.FunctionJoin, Right: model.RightAdminister, Local: true,
+			Description: "Redeems an invitation of another node.",
+			Parameters: []model.Field{
+				{Name: "token", Type: model.TypeString, Secret: true, Description: "The invitation token."},
+				{Name: "name", Type: model.TypeString, Optional: true, Description: "Name for the link on this node; by default the other node's name."},
+				{Name: "paths", Type: model.TypeString, Optional: true, Description: "As provider: path patterns to export; by default /**."},
+				{Name: "right", Type: model.TypeString, Optional: true, Description: "As provider: the highest right that is granted, by default view."},
+				{Name: links.SettingSecrets, Type: model.TypeBool, Optional: true, Description: "As provider: lets the consumer write secret settings, such as the passwords of devices. It can never read them."},
+				relatedParameter,
+				{Name: "mount", Type: model.TypeString, Optional: true, Description: "As consumer: where to mount the other node's tree."},
+				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the inviter can reach this node, if the inviter dials."},
+				links.ProxyParameters[0], links.ProxyParameters[1], links.ProxyParameters[2],
+			},
+			Results: []model.Field{
+				{Name: "link", Type: model.TypeString, Description: "Name of the link here."},
+				{Name: "peer", Type: model.TypeString, Description: "Name of the other node."},
+			}},
+	}),
+}
+
+var linkSchema = model.Schema{
+	Kind: controller.KindLink, Description: "A link to another node.",
+	Settings: slices.Concat([]model.Setting{
+		{Name: links.SettingPeer, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "ID of the other node; empty while nobody has joined."},
+		{Name: links.SettingPeerName, Type: model.TypeString, Right: model.RightAdminister, Description: "This node's name for the other node."},
+		{Name: links.SettingRole, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "This node's role: consumer or provider."},
+		{Name: links.SettingDials, Type: model.TypeBool, Right: model.RightAdminister, Description: "Whether this node opens the connections."},
+		{Name: links.SettingAddresses, Type: model.TypeString, Right: model.RightAdminister, Description: "Addresses of the other node, as host:port separated by commas, the preferred one first."},
+		links.ProxySettings[0], links.ProxySettings[1], links.ProxySettings[2],
+		{Name: auth.SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Description: "Set to false to disconnect the link until it is enabled again."},
+		{Name: links.SettingRevoked, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Set to true to end the link permanently."},
+		{Name: links.SettingRoots, Type: model.TypeBytes, Right: model.RightAdminister, Local: true, Description: "The other node's pinned root CA certificate, in DER format."},
+		{Name: links.SettingInvitation, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "SHA-256 of the invitation's secret."},
+		{Name: links.SettingInvitedTill, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When the invitation expires."},
+		{Name: links.SettingInvitedBy, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Who made the invitation."},
+		{Name: links.SettingAttempt, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "Identifies the attempt that redeemed the invitation, so that it can be retried."},
+	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings),
+	Variables: slices.Concat([]model.Variable{
+		{Name: links.VariableState, Type: model.TypeString, Description: "One of invited, connecting, starting, up, partial (some mounts or exports are not up), idle (none is in use), stalled, stale, refused, withdrawn, disabled and revoked."},
+		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},
+		{Name: links.VariableLag, Type: model.TypeDuration, Description: "Round-trip time of the latest heartbeat."},
+		{Name: links.VariableSkew, Type: model.TypeDuration, Description: "How far the other node's clock is ahead of this one's, negative for behind."},
+		{Name: controller.VariableDetail, Type: model.TypeString, Description: "Why it is in this state."},
+		{Name: links.VariableAddress, Type: model.TypeString, Description: "Network address of the other end of the connection."},
+		{Name: links.VariableRoute, Type: model.TypeString, Description: "The address and proxy that this node dialled."},
+		{Name: links.VariableProblem, Type: model.TypeString, Description: "The most recent connection error, even if the link has recovered."},
+		{Name: links.VariableProblemAt, Type: model.TypeTime, Description: "When the most recent connection error occurred."},
+	}, []model.Variable{links.DetectionVariable}, links.BytesVariables, offsite.KeepVariables, links.LifeVariables, links.RehearsalVariables),
+	Functions: slices.Concat([]model.Function{{
+		Name: links.FunctionRevoke, Right: model.RightAdminister, Idempotent: true, Description: "Ends the link permanently and closes its connections at once.",
+	}, enrolment.RecoverFunction, links.ReadmitFunction, enrolment.InviteAgainFunction, explainLinkFunction}, links.RehearsalFunctions, []model.Function{purgeFunction}),
+}
+
+var purgeFunction = model.Function{
+	Name: links.FunctionPurge, Right: model.RightAdminister, Local: true,
+	Description: "Has the nodes above delete the history that they have copied of everything that this link no longer exports. Until then they only hide it.",
+	Parameters: []model.Field{
+		{Name: links.ParameterConfirm, Type: model.TypeBool, Optional: true, Description: "Carry it out, which cannot be undone. Without this, it only says what would be deleted."},
+	},
+	Results: []model.Field{
+		{Name: "purged", Type: model.TypeBool, Description: "Whether it was confirmed."},
+		{Name: "summary", Type: model.TypeString, Description: "What is deleted, and where."},
+	},
+}
+
+var ExportSchema = model.Schema{
+	Kind: controller.KindExport, Description: "The part of this node's tree that is shared over links, and the highest right granted on it.",
+	Settings: slices.Concat([]model.Setting{
+		{Name: controller.SettingLinks, Type: model.TypeString, Right: model.RightAdminister, Description: "Names of the links that get this export, separated by commas."},
+		{Name: links.SettingPaths, Type: model.TypeString, Default: model.String("/**"), Right: model.RightAdminister, Description: "Path patterns to export, separated by commas."},
+		{Name: links.SettingRight, Type: model.TypeString, Default: model.String("view"), Right: model.RightAdminister, Description: "The highest right granted: view, operate, configure or administer."},
+		{Name: links.SettingRoot, Type: model.TypeString, Default: model.String("/"), Right: model.RightAdminister, Description: "The path that the other node sees as the root."},
+		{Name: links.SettingKinds, Type: model.TypeString, Right: model.RightAdminister, Description: "Export only contexts of these kinds, separated by commas. Empty means all kinds."},
+		{Name: links.SettingExceptKinds, Type: model.TypeString, Right: model.RightAdminister, Description: "Do not export contexts of these kinds."},
+		{Name: links.SettingSecrets, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether the other node can see that secret settings exist, and write them. It can never read them."},
+		{Name: links.SettingPeople, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether users and roles are exported."},
+	}, links.EntitySettings, links.ConsentSettings()),
+	Functions: []model.Function{links.PreviewFunction},
+}
+
+var mountSchema = model.Schema{
+	Kind: controller.KindMount, Description: "Attaches another node's tree at a path in this one.",
+	Settings: slices.Concat([]model.Setting{
+		{Name: controller.SettingLink, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the link."},
+		{Name: links.SettingExport, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the other node's export. Empty means its only export, or the one created with the link."},
+		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightAdminister, Description: "Where to mount the tree. This node must have no contexts of its own there."},
+		links.PaceSettings[0], links.PaceSettings[1], links.MemorySetting, replication.CopySetting, replication.CopyWhereSetting,
+	}, links.PermitSettings),
+	Variables: []model.Variable{
+		{Name: links.VariableState, Type: model.TypeString, Description: "One of good, stale, withdrawn (no longer exported), refused and loop (this node's own data came back and was rejected)."},
+		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},
+		{Name: links.VariableMounted, Type: model.TypeInt64, Description: "How many contexts are mounted."},
+		{Name: controller.VariableDetail, Type: model.TypeString, Description: "Why it is in this state; for a loop, the route."},
+		{Name: links.VariableAsOf, Type: model.TypeTime, Description: "When the mounted data was last confirmed by the other node."},
+		{Name: links.VariableLagChanges, Type: model.TypeDuration, Description: "How far context and setting changes lag behind the other node."},
+		{Name: links.VariableLagSamples, Type: model.TypeDuration, Description: "How far samples lag behind the other node."},
+		links.WantedVariable,
+		{Name: links.VariableRefused, Type: model.TypeString, Description: "Nodes behind the other node that are rejected, and why."},
+	},
+}
+
+var relatedParameter = model.Field{
+	Name: links.SettingRelated, Type: model.TypeBool, Optional: true,
+	Description: "For a provider: whether the alerts, checks and maintenance windows of the exported devices are exported too. Default true.",
+}

@@ -1,0 +1,129 @@
+package links
+
+import (
+	"math"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// ReachedAt returns the addresses at which other nodes can reach this one, the announced ones first.
+// The others stay, because an announced address may not work yet.
+func (l *Links) ReachedAt() string { return strings.Join(limited(l.Announced(), l.listensAt()), ",") }
+
+// listensAt returns the address of the links listener, or those of a cluster's members. For a wildcard
+// address it returns the API's host names and the machine's own addresses.
+func (l *Links) listensAt() []string {
+	if l.Config.Cluster != nil {
+		return l.Config.Cluster.LinkAddresses()
+	}
+	at := l.Config.Doors.Address(config.DoorLinks)
+	host, port, err := net.SplitHostPort(at)
+	if err != nil || !isWildcard(host) {
+		return []string{at}
+	}
+	var all []string
+	add := func(host string) { all = append(all, net.JoinHostPort(host, port)) }
+	for _, name := range controller.APIHosts(l.Tree) {
+		if ip, err := netip.ParseAddr(name); name != "localhost" && (err != nil || ip.IsGlobalUnicast()) {
+			add(name)
+		}
+	}
+	own, _ := net.InterfaceAddrs() // if this fails, the host names can still be used
+	for _, a := range own {
+		if network, err := netip.ParsePrefix(a.String()); err == nil && network.Addr().IsGlobalUnicast() {
+			add(network.Addr().String())
+		}
+	}
+	if len(all) == 0 {
+		add("localhost")
+	}
+	return all
+}
+
+// distinct joins lists of addresses, and leaves out repetitions.
+func distinct(lists ...[]string) (all []string) {
+	for _, address := range slices.Concat(lists...) {
+		if !slices.Contains(all, address) {
+			all = append(all, address)
+		}
+	}
+	return all
+}
+
+// limited is distinct, up to the number of addresses that a link or an invitation can have.
+func limited(lists ...[]string) []string {
+	all := distinct(lists...)
+	return all[:min(len(all), pki.MaxAddresses)]
+}
+
+// AddAddresses returns the setting that gives a link further addresses of its peer, as from an
+// invitation. reached is the one that is known to work, if any; it goes first if it is new. Where
+// there are too many, the link's own keep half of the places.
+func AddAddresses(c *tree.Context, reached string, offered []string) store.Setting {
+	own := controller.SplitList(c.SettingNamed(SettingAddresses).Text())
+	switch {
+	case slices.Contains(own, reached):
+		offered = nil
+	case reached != "":
+		own = append([]string{reached}, own...)
+	}
+
+	all := distinct(own, offered)
+	if len(all) > pki.MaxAddresses {
+		all = limited(own[:min(len(own), pki.MaxAddresses/2)], offered, own)
+	}
+	return store.Setting{Name: SettingAddresses, Value: model.String(strings.Join(all, ","))}
+}
+
+// AddressesAfterRestore returns the changes that tell a restored node where the peer that stored its
+// backup is now. The peer may have moved since the backup was made.
+func AddressesAfterRestore(t *tree.Tree, r *store.Restore) (changes []store.Change) {
+	for _, c := range controller.DirectlyBelow(t, controller.LinksPath) {
+		withHolder := r.Holder != "" && c.SettingNamed(SettingPeer).Text() == r.Holder
+		if withHolder && c.SettingNamed(SettingDials).Bool() {
+			setting := AddAddresses(&c, "", controller.SplitList(r.HolderAddresses))
+			changes = append(changes, store.Set{Target: store.ByID(c.ID), Settings: []store.Setting{setting}})
+		}
+	}
+	return changes
+}
+
+// isWildcard reports whether a listen host means all of the machine's addresses, which cannot be
+// dialled.
+func isWildcard(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return host == "" || err == nil && ip.IsUnspecified()
+}
+
+func CheckAddresses(text string) error {
+	list := controller.SplitList(text)
+	if len(list) > pki.MaxAddresses {
+		return model.Errorf(model.KindInvalid, "%d addresses, at most %d are allowed", len(list), pki.MaxAddresses)
+	}
+	for _, address := range list {
+		host, port, err := net.SplitHostPort(address)
+		number, _ := strconv.ParseUint(port, 10, 64) // 0 if it is none
+		validHost := err == nil && host != "" && !strings.ContainsAny(host, " /")
+		if !validHost || number == 0 || number > math.MaxUint16 {
+			return notAnAddress(address)
+		}
+		if isWildcard(host) {
+			return model.Errorf(model.KindInvalid, "%s is a wildcard address: write the address at which the other node can reach this machine", address)
+		}
+	}
+	return nil
+}
+
+func notAnAddress(text string) error {
+	return model.Errorf(model.KindInvalid, "%q is not an address: write host:port", strings.ToValidUTF8(text, "?"))
+}

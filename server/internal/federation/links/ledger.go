@@ -1,0 +1,39 @@
+package links
+
+import (
+	"context"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/core/router"
+)
+
+// AnswerLook tells a peer the outcome of an earlier request.
+func (l *Links) AnswerLook(ctx context.Context, link string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error) {
+	return l.served(ctx, link, request, true)
+}
+
+// forwardDurable forwards a durable request, which is retried until a deadline, or asks for its
+// outcome. It can return both a response and an error. The deadline is converted to the peer's
+// clock using the skew from heartbeats.
+func (l *Links) forwardDurable(ctx context.Context, p router.MountPoint, q *router.Request, request *linkv1.ExecuteRequest) (router.Response, error) {
+	status, _ := l.Hub.Status(p.Link)
+	request.Until, request.Owner, request.Attempt = int64(q.Until)+int64(status.Skew), proto.FromPosition(q.Owner), q.Attempt
+	ask := l.Hub.Ask
+	if q.Look {
+		ask = l.Hub.AskFate
+	}
+	answer, err := ask(ctx, p.Link, request)
+	if refusal := l.tooOld(request, err); refusal != nil {
+		return router.Response{}, refusal
+	}
+	if err != nil {
+		sent := !peering.NotSent(err)
+		return router.Response{Handed: sent, Broken: sent}, err
+	}
+	response, err := l.answered(&p, answer)
+	response.Fate, response.Owner, response.Via, response.Handed = model.Fate(answer.GetFate()), proto.ToPosition(answer.GetOwner()), l.viaOf(&p, answer), true
+	return response, err
+}

@@ -1,0 +1,106 @@
+package links
+
+import (
+	"context"
+	"crypto/x509"
+	"time"
+
+	"banyan/doorstep"
+	"banyan/follow"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
+	"banyan/tree"
+)
+
+// Config holds the dependencies of Links.
+type Config struct {
+	controller.Env
+	Options   *config.Config
+	Doors     config.OpenDoors
+	Frames    *doorstep.Frames
+	Authority *pki.Authority
+	Sealer    *pki.Sealer
+	Audit     *audit.Log
+	Authors   *runas.Remote
+	Policies  *auth.Policies
+	Router    *router.Router
+	// Storable reports whether every member of a cluster can read a setting.
+	Storable func(kind, setting string) bool
+	// Quotas is first called when a tenant has a probe.
+	Quotas func() Quotas
+	// PurgedAll reports whether a revoked link has been purged.
+	PurgedAll func(ctx context.Context, link model.ContextID) bool
+}
+
+// Hooks are how the packages that build on links take part in their life cycle. All are required.
+type Hooks struct {
+	// Run works beside the links until ctx ends.
+	Run func(ctx context.Context) error
+	// Reconciled is called after the running links were made to match their contexts.
+	Reconciled func(ctx context.Context, links []tree.Context)
+	// Values returns additional variables of a link.
+	Values func(link *tree.Context) map[string]model.Value
+	// Lost is called when a link has no connection.
+	Lost func(link string)
+	// Provider is called with each new status of a link to a provider, and Mount then for each of
+	// its mounts; feed is nil where the link does not carry the mount.
+	Provider func(link string, status *peering.Status)
+	Mount    func(mount model.ContextID, feed *peering.FeedStatus)
+	// Stopping is called before the mounts are closed.
+	Stopping func()
+}
+
+// New makes the links of a node. Connect must be called before they are used.
+func New(cfg Config) (*Links, error) {
+	leaf, err := cfg.Authority.LinkLeaf(pki.LeafConfig{Lifetime: cfg.Options.Certificates.Link, Clock: cfg.Now, Logger: cfg.Log.Named("pki")})
+	if err != nil {
+		return nil, err
+	}
+	l := &Links{
+		Config: cfg, Self: tree.Hop{Node: cfg.ID, Name: cfg.Name}, Tree: cfg.Tree, Store: cfg.Store, Commits: cfg.Commits, Kinds: cfg.Kinds,
+		Log: cfg.Log.Named("links"), Leaf: leaf, wake: make(chan struct{}, 1), settled: make(chan chan struct{}),
+		Purged: make(chan struct{}, 1),
+		kept:   make(map[model.ContextID][]peering.Row), Running: make(map[model.ContextID]*Mount), Permits: make(map[string]peering.Permitted),
+		PinnedRoots: make(map[model.NodeID][]*x509.Certificate), views: make(map[uint64]*follow.View), reaches: make(map[uint64][]model.Path),
+		Readmitted: make(map[string]time.Time),
+	}
+	l.renewals = &renewals{links: l, byLink: map[string]*renewal{}}
+	l.Rehearsed = &Rehearsals{links: l, Lease: RehearsalLease, running: make(map[string]*injection)}
+	return l, nil
+}
+
+// Connect makes the hub. The caller fills in the handlers for events, enrolment, backups and
+// diagnosis; the rest is set here.
+func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
+	cfg := &l.Config
+	hub.Self, hub.Epoch, hub.Chain, hub.Tree = l.Self, cfg.Store.Epoch(), cfg.Store.ChangeChain(), cfg.Tree
+	hub.Certificate, hub.CertificateFor, hub.Pins, hub.Frames = l.Leaf.Current, l.Leaf.For, l, cfg.Frames
+	hub.Logger, hub.Now, hub.Software = cfg.Log, cfg.Now, cfg.Version
+	hub.Beat, hub.Reconnect, hub.Dial, hub.Lines = cfg.Options.Beat, cfg.Options.Reconnect, l.dialer(), &l.Rehearsed.lines
+	hub.Execute, hub.Look, hub.Explain, hub.Changed = l.Serve, l.AnswerLook, l.ExplainTo, l.publish
+	hub.Meet, hub.Succeed, hub.Twins, hub.Permitted = l.Meet, l.succeed, l.twins, l.Permitted
+	hub.Members, hub.Learned, hub.Stored = l.OwnAddresses, l.storeMembers, l.storedMembers
+	hub.Authors = l.serveAuthors
+	hub.Wished = func() { controller.Signal(l.Interests.wake) }
+	if cfg.Cluster != nil {
+		hub.Confirm = cfg.Cluster.Confirm
+	}
+	for _, r := range cfg.Store.Restores() {
+		hub.Restores = append(hub.Restores, peering.RestoreID(r.ID))
+	}
+	l.hooks, l.Hub = hooks, peering.NewHub(hub)
+	l.Interests, l.traffic = newInterests(l), newDailyTraffic(l.Hub.Carried)
+}
+
+// contextsLeft returns how many more contexts the tree may hold.
+func (l *Links) contextsLeft() int {
+	have, _ := l.Tree.Count()
+	return l.Config.Options.Ceilings.Contexts - have
+}

@@ -1,0 +1,208 @@
+package links
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// publish publishes a link's status as its variables.
+func (l *Links) publish(name string, status peering.Status) {
+	if status.State == peering.StateStale || status.State == peering.StateConnecting {
+		l.hooks.Lost(name)
+	}
+	path, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return
+	}
+	c, there := l.Tree.Lookup(path)
+	if !there || c.Schema.Kind != controller.KindLink {
+		return
+	}
+	state := string(status.State)
+	if c.SettingNamed(SettingRevoked).Bool() { // whatever becomes of the connection that tells the peer
+		state = "revoked"
+	}
+	values := map[string]model.Value{
+		VariableState: model.String(state), VariableSince: model.Instant(status.Since), VariableLag: model.Duration(status.Lag),
+		controller.VariableDetail: model.String(detailOf(&c, &status)), VariableAddress: model.String(status.Address), VariableSkew: model.Duration(status.Skew.Round(time.Millisecond)), VariableRoute: model.String(status.Route),
+	}
+	values[variableRehearsal] = model.String(l.Rehearsed.Text(name))
+	if status.Beat != 0 {
+		values[variableDetection] = model.Duration(2 * status.Beat)
+	}
+	if status.Failed != 0 {
+		values[VariableProblem], values[VariableProblemAt] = model.String(status.Problem), model.Instant(status.Failed)
+	}
+	maps.Copy(values, l.hooks.Values(&c))
+	maps.Copy(values, l.trafficValues(&c))
+	l.PublishValues(&c, values)
+	if RoleOf(&c) != pki.RoleConsumer {
+		return
+	}
+	l.hooks.Provider(name, &status)
+	l.renewals.hear(name, status.Since)
+	feeds := make(map[string]*peering.FeedStatus)
+	for i := range status.Feeds {
+		feeds[status.Feeds[i].Mount] = &status.Feeds[i]
+	}
+	l.Mu.RLock()
+	below := l.below[name]
+	l.Mu.RUnlock()
+	for _, path := range below {
+		m, there := l.Tree.Lookup(path)
+		feed := feeds[path.Base()]
+		if there {
+			l.hooks.Mount(m.ID, feed)
+		}
+		if there && feed != nil {
+			l.publishMount(&m, feed, cutText(name, &status, feed))
+		}
+	}
+}
+
+// detailOf says why a link is in its state. One that waits to be dialled has no error of its own.
+func detailOf(c *tree.Context, status *peering.Status) string {
+	if c.SettingNamed(SettingRevoked).Bool() {
+		return pki.Revoked.String()
+	}
+	waits := status.State == peering.StateConnecting && !c.SettingNamed(SettingDials).Bool()
+	if !waits || status.Detail != "" {
+		return status.Detail
+	}
+	detail := "waiting for " + c.SettingNamed(SettingPeerName).Text() + " to dial"
+	if c.SettingNamed(SettingAddresses).Text() != "" {
+		detail += "; addresses is unused while dials is false"
+	}
+	return detail
+}
+
+// cutText names the link that makes a mount stale, and the reason. It returns "" if the link is up.
+func cutText(name string, link *peering.Status, feed *peering.FeedStatus) string {
+	state, why := link.State, link.Detail
+	if state == peering.StatePartial { // a partial state means that the link's other mounts are up
+		state, why = feed.State, feed.Detail
+	}
+	if state == peering.StateUp {
+		return ""
+	}
+	return "link " + name + " is " + string(state) + controller.Because(why)
+}
+
+func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut string) {
+	path, err := model.ParsePath(c.SettingNamed(controller.SettingPath).Text())
+	if err != nil {
+		return
+	}
+	l.Mu.RLock()
+	if m := l.Running[c.ID]; m != nil {
+		m.store.Confirm(feed.Heard, !feed.Stale)
+	}
+	l.Mu.RUnlock()
+	state, detail, since := "good", "", feed.Since
+	if o, stale := l.Tree.Staleness(path); stale && o.Before == 0 {
+		state, detail, since = "stale", cmp.Or(cut, o.Hop), o.Since
+	}
+	switch {
+	case feed.State == peering.StateWithdrawn, feed.State == peering.StateRefused:
+		state, detail, since = string(feed.State), feed.Detail, feed.Since
+	case feed.Loop != "":
+		state, detail = "loop", "loop: "+feed.Loop
+	}
+	values := map[string]model.Value{
+		VariableState: model.String(state), VariableSince: model.Instant(since),
+		VariableMounted: model.Int64(int64(feed.Contexts)), controller.VariableDetail: model.String(detail), variableWanted: model.String(wantedText(feed.Wanted)),
+		VariableRefused:    model.String(feed.Refused),
+		VariableLagChanges: model.Duration(0), VariableLagSamples: model.Duration(0),
+	}
+	if feed.AsOf != 0 {
+		values[VariableAsOf] = model.Instant(feed.AsOf)
+	}
+	for _, lane := range feed.Lanes {
+		switch lane.Kind {
+		case linkv1.LaneKind_LANE_KIND_CHANGES:
+			values[VariableLagChanges] = model.Duration(lane.Behind)
+		case linkv1.LaneKind_LANE_KIND_SAMPLES:
+			values[VariableLagSamples] = model.Duration(lane.Behind)
+		}
+	}
+	l.PublishValues(c, values)
+}
+
+// spareBatches saves garbage when a thousand links and mounts publish their statistics in turn.
+var spareBatches = sync.Pool{New: func() any { return new(tree.Batch) }}
+
+// PublishValues publishes the changed values of a local context.
+func (l *Links) PublishValues(c *tree.Context, values map[string]model.Value) {
+	now := model.TimeOf(l.Config.Now())
+	batch := spareBatches.Get().(*tree.Batch)
+	defer spareBatches.Put(batch)
+	defer batch.Reset()
+
+	for i := range c.Schema.Variables {
+		name := c.Schema.Variables[i].Name
+		value, given := values[name]
+		if !given {
+			continue
+		}
+		r, there := l.Tree.Read(model.Address{Path: c.Path, Name: name})
+		if there && r.Sample.Value.Equal(value) && r.Sample.Quality == model.QualityGood && name != VariableLag {
+			continue
+		}
+		batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: now})
+	}
+	l.Tree.Publish(batch)
+}
+
+// PublishChanged publishes the status of links whose settings or mounts have changed since the last
+// time, or of all links at first. State changes are published separately, as they happen.
+func (l *Links) PublishChanged(rows []tree.Context, mounts map[string][]tree.Context) {
+	changed := func(c tree.Context) bool { return c.Change > l.published }
+	for i := range rows {
+		c := &rows[i]
+		name := c.Path.Base()
+		if c.Schema.Kind != controller.KindLink || l.published > 0 && !changed(*c) && !slices.ContainsFunc(mounts[name], changed) {
+			continue
+		}
+		if status, there := l.Hub.Status(name); there {
+			l.publish(name, status)
+			continue
+		}
+		if now, there := l.LinkNamed(name); !there || now.Slots != c.Slots {
+			continue // removed since it was listed; its slots may have been reassigned
+		}
+		state, detail := "invited", "nobody has joined yet"
+		if c.SettingNamed(SettingPeer).Text() != "" {
+			state, detail = "incomplete", "the link's settings are invalid; see the log"
+		}
+		l.PublishValues(c, map[string]model.Value{VariableState: model.String(state), controller.VariableDetail: model.String(detail)})
+	}
+}
+
+// Traffic returns the totals of all links.
+func (l *Links) Traffic() peering.Traffic { return l.Hub.Traffic() }
+
+// LinkStates counts links and feeds by state.
+func (l *Links) LinkStates() (links, feeds map[string]int) {
+	links, feeds = make(map[string]int), make(map[string]int)
+	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
+		status, there := l.Hub.Status(c.Path.Base())
+		if !there {
+			continue
+		}
+		links[string(status.State)]++
+		for i := range status.Feeds {
+			feeds[string(status.Feeds[i].State)]++
+		}
+	}
+	return links, feeds
+}

@@ -1,0 +1,124 @@
+package replication
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/events/eventlog"
+	"banyan/store"
+)
+
+// skipped holds ranges that were requested without success, because the provider cannot yet
+// attribute an event or cannot read it. Only each source's newest range is requested, so these
+// would block everything older. They are skipped until no new one has been added for a moment, or
+// nothing else is missing.
+type skipped struct {
+	Ranges []store.Piece
+	since  time.Time // when the last skipped range was added
+	failed bool      // a requested range did not arrive and may still be missing
+}
+
+// current returns the ranges to skip now.
+func (p *skipped) current() []store.Piece {
+	if time.Since(p.since) > ownerPollInterval {
+		p.Ranges = nil
+	}
+	return p.Ranges
+}
+
+// By skips the ranges that caused an error, and reports whether the error was about them rather
+// than the link or this node. Of an empty range it skips the first half, since the second may hold
+// events that did not fit in the response. Of an unreadable range it skips the end, since the
+// provider has already tried every shorter suffix. With too many skipped ranges it returns false,
+// so the caller backs off as for any error.
+func (p *skipped) By(wanted []model.EventRange, err error) bool {
+	gone := errors.Is(err, errOfferGone)
+	if len(wanted) == 0 || len(p.Ranges) >= maxPieces || !gone && model.KindOf(err) != model.KindCorrupt {
+		return false
+	}
+	p.since, p.failed = time.Now(), true
+	for _, m := range wanted {
+		m.Lost = true // the range may be lost, which must be recorded once the provider confirms it
+		if gone {
+			m.Last = m.First + (m.Last-m.First)/2
+			p.Ranges = append(p.Ranges, store.Piece{CountedRange: model.CountedRange{EventRange: m}})
+		} else {
+			p.byEnd(m)
+		}
+	}
+	return true
+}
+
+// byEnd skips the end of an unreadable range. It starts with one number and doubles on each
+// adjacent failure, up to half the range, so that a whole damaged file is soon passed. At least
+// half of the readable events before the damage arrive now, and the rest on the next attempt.
+func (p *skipped) byEnd(m model.EventRange) {
+	half := (m.Last-m.First)/2 + 1
+	for i := range p.Ranges {
+		if r := &p.Ranges[i]; r.EventSource == m.EventSource && r.First == m.Last+1 {
+			r.First -= min(r.Last-r.First+1, half)
+			return
+		}
+	}
+	m.First = m.Last
+	p.Ranges = append(p.Ranges, store.Piece{CountedRange: model.CountedRange{EventRange: m}})
+}
+
+// hides reports whether requested events have failed to arrive. It resets once nothing is missing
+// and nothing is skipped.
+func (p *skipped) hides(missing int) bool {
+	p.failed = p.failed && (missing > 0 || len(p.Ranges) > 0)
+	return p.failed
+}
+
+// unanswered returns the ranges that came back empty although the response had room, as shown by a
+// later range that did not.
+func unanswered(wanted []model.EventRange, came []store.Piece) (empty []model.EventRange) {
+	count := 0
+	for _, m := range wanted {
+		if slices.ContainsFunc(came, func(p store.Piece) bool { return p.EventSource == m.EventSource }) {
+			count = len(empty)
+		} else {
+			empty = append(empty, m)
+		}
+	}
+	return empty[:count]
+}
+
+// pendingWrite is the last response, being written to disk while the next is fetched.
+type pendingWrite struct {
+	pieces []store.Piece
+	done   chan error
+}
+
+// begin starts storing pieces, after the previous write has finished.
+func (k *pendingWrite) begin(ctx context.Context, to *eventlog.Log, pieces []store.Piece) error {
+	if err := k.end(); err != nil {
+		return err
+	}
+	k.pieces, k.done = pieces, make(chan error, 1)
+	go func(done chan<- error) { done <- to.Copy(ctx, pieces) }(k.done)
+	return nil
+}
+
+func (k *pendingWrite) end() (err error) {
+	if k.done != nil {
+		err = <-k.done
+	}
+	*k = pendingWrite{}
+	return err
+}
+
+// nextFetch adapts the request size to how long the last request took.
+func nextFetch(size int, took time.Duration) int {
+	switch {
+	case took < fetchWithin/2:
+		return min(2*size, eventlog.MostFetched)
+	case took > 2*fetchWithin:
+		return max(size/2, minFetch)
+	}
+	return size
+}

@@ -1,0 +1,130 @@
+package replication
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
+	"banyan/store"
+)
+
+// SettingCopyEvents is the minimum severity of a mount's events that are copied here.
+const SettingCopyEvents = "copy_events"
+
+var CopySetting = model.Setting{
+	Name: SettingCopyEvents, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightConfigure,
+	Description: "Minimum severity of the other node's events that are copied here: debug, info, notice, warning, error, critical or none. Earlier events are copied too, if it still has them.",
+}
+
+// SettingCopyWhere is a condition that a mount's events must meet to be copied.
+const SettingCopyWhere = "copy_where"
+
+var CopyWhereSetting = model.Setting{
+	Name: SettingCopyWhere, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+	Description: "An extra condition that copied events must meet, such as name == \"trap\" && fields.level < 0.2. path is relative to the mount. If you change it, events that it excluded before are fetched.",
+}
+
+// CheckCopied validates a mount's copy_events setting.
+func CheckCopied(text string) error {
+	_, _, err := CopiedFrom(model.String(text))
+	return err
+}
+
+// CopiedFrom parses the copy_events setting; on is false for "none".
+func CopiedFrom(v model.Value) (least model.Severity, on bool, err error) {
+	if v.Text() == links.NothingShown {
+		return 0, false, nil
+	}
+	least, err = model.ParseSeverity(v.Text())
+	return least, true, err
+}
+
+// copies runs event replication for each mount that has it enabled.
+type copies struct {
+	links *Replication
+
+	mu      sync.Mutex // guards Running; held while one stops, which may take a while
+	Running map[model.ContextID]*Copying
+	Shown   atomic.Pointer[[]*Copying] // lock-free snapshot of Running
+	sets    atomic.Uint64              // generates owner set numbers; see search.Owners
+
+	linked controller.Bell // rings when a link comes up
+	ups    sync.Map        // since when each link is up, by name
+}
+
+// Hear receives a link's status. When the link comes up, pending retries run at once.
+func (c *copies) Hear(link string, status *peering.Status) {
+	if status.State != peering.StateUp && status.State != peering.StatePartial {
+		c.ups.Delete(link)
+	} else if before, _ := c.ups.Swap(link, status.Since); before != status.Since {
+		c.linked.Ring()
+	}
+}
+
+// all returns the running replications.
+func (c *copies) all() []*Copying {
+	if shown := c.Shown.Load(); shown != nil {
+		return *shown
+	}
+	return nil
+}
+
+// show updates the lock-free snapshot. The caller holds mu.
+func (c *copies) show() {
+	shown := slices.Collect(maps.Values(c.Running))
+	c.Shown.Store(&shown)
+}
+
+// Settle starts and stops replications to match the mounts' settings.
+func (c *copies) Settle(ctx context.Context) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	defer c.show()
+	wanted := map[model.ContextID]bool{}
+	for _, at := range controller.DirectlyBelow(c.links.Tree, controller.MountsPath) {
+		least, on, err := CopiedFrom(at.SettingNamed(SettingCopyEvents))
+		wish := store.Wish{Least: least, Where: at.SettingNamed(SettingCopyWhere).Text()}
+		path, bad := model.ParsePath(at.SettingNamed(controller.SettingPath).Text())
+		link, there := c.links.LinkNamed(at.SettingNamed(controller.SettingLink).Text())
+		if !on || err != nil || bad != nil || !there || at.Schema.Kind != controller.KindMount {
+			continue
+		}
+		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())
+		if err != nil {
+			continue // no node has joined yet
+		}
+		point := router.MountPoint{Path: path, Link: link.Path.Base(), Export: at.SettingNamed(links.SettingExport).Text()}
+		wanted[at.ID] = true
+		wish = c.links.Transitions.wish(ctx, &at, wish)
+		if r := c.Running[at.ID]; r != nil {
+			if r.Point == point && r.peer == peer && r.wish == wish {
+				continue
+			}
+			r.end()
+		}
+		c.Running[at.ID] = c.start(ctx, at.ID, point, peer, wish)
+	}
+	for id, r := range c.Running {
+		if !wanted[id] {
+			r.end()
+			delete(c.Running, id)
+		}
+	}
+}
+
+// Close stops all replications.
+func (c *copies) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id, r := range c.Running {
+		r.end()
+		delete(c.Running, id)
+	}
+}

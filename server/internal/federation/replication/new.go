@@ -1,0 +1,48 @@
+package replication
+
+import (
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/search"
+	"banyan/server/internal/federation/links"
+)
+
+// Replication copies events from providers, and serves events and searches to consumers.
+type Replication struct {
+	*links.Links
+	logs            *eventlog.Logs
+	searcher        *search.Searcher
+	ExportsOfEvents *eventExports
+	Copies          *copies
+	Listed          *listed
+	Transitions     *transitions
+}
+
+// New returns the replication part of a node's federation module.
+func New(l *links.Links, logs *eventlog.Logs, searcher *search.Searcher) *Replication {
+	r := &Replication{Links: l, logs: logs, searcher: searcher}
+	r.ExportsOfEvents = &eventExports{links: r, Known: make(map[model.ContextID]*EventExport)}
+	r.Copies = &copies{links: r, Running: make(map[model.ContextID]*Copying)}
+	r.Listed = &listed{links: r, All: make(map[model.ContextID]time.Time)}
+	r.Transitions = &transitions{links: r, wake: make(chan struct{}, 1), asked: make(map[model.ContextID]bool)}
+	return r
+}
+
+// Search returns the mounts that may have matching, visible events. It skips nodes that the search
+// has already passed through.
+func (l *Replication) Search(s *search.Query) (mounts []*search.Mount) {
+	for _, p := range l.AllMounts() {
+		link, there := l.LinkNamed(p.Link)
+		if !there || !s.Below.Contains(p.Path) && !p.Path.Contains(s.Below) || !s.Reaches(p.Path) {
+			continue
+		}
+		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())
+		if err == nil && !slices.Contains(s.Asked, peer) {
+			mounts = append(mounts, s.Over(l.Hub, p.MountPoint, &p.Owners))
+		}
+	}
+	return mounts
+}

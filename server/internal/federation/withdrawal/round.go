@@ -1,0 +1,247 @@
+package withdrawal
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/server/internal/federation/links"
+	"banyan/tree"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const askedAtOnce = 32 // mounts
+
+// progress is how far the stores have been checked for one mount.
+type progress struct {
+	*links.Mount
+	// The state of the mount at its last round.
+	losses     uint64
+	revocation State
+	notice     peering.Notice
+
+	due        time.Time              // of the next round, if that state stays
+	unanswered map[model.NodeID]Entry // one for each owner that could not be reached
+	failed     bool                   // the provider is not asked again in this round
+}
+
+// Round is one pass through the stores, for the mounts that may have lost something.
+type Round struct {
+	service *Service
+	mounts  map[model.Path]*progress
+	stones  []tree.Tombstone               // below the mounts, when the round began
+	former  map[model.Path]model.ContextID // the latest of them at each path
+	lastAt  map[model.ContextID]model.Path // the path of the latest of them with each ID
+}
+
+// Paths returns the mount points.
+func (r *Round) Paths() []model.Path { return slices.Collect(maps.Keys(r.mounts)) }
+
+// MountOf returns the round's mount that contains a path, or nil.
+func (r *Round) MountOf(path model.Path) *links.Mount {
+	for ; !path.IsRoot(); path = path.Parent() {
+		if p := r.mounts[path]; p != nil {
+			return p.Mount
+		}
+	}
+	return nil
+}
+
+func (s *Service) runRound(ctx context.Context) (err error) {
+	current := map[*links.Mount]*progress{}
+	var probes errgroup.Group
+	probes.SetLimit(askedAtOnce)
+	for _, m := range s.cfg.Links().AllMounts() {
+		p := s.mounts[m]
+		if p == nil {
+			p = &progress{Mount: m}
+		}
+		if current[m] = p; len(p.unanswered) > 0 {
+			probes.Go(func() error { s.probe(ctx, p); return nil })
+		}
+	}
+	_ = probes.Wait() // none fails
+	s.mounts = current
+
+	round, news := &Round{service: s, mounts: map[model.Path]*progress{}}, map[*links.Mount]int{}
+	for m, p := range current {
+		next := progress{Mount: m, losses: m.Losses(), revocation: s.revocationOf(m), notice: m.Notice()}
+		if next.revocation != p.revocation { // this includes a new mount
+			news[m] = 0
+		} else if next.notice != p.notice {
+			news[m] = next.notice.Relays()
+		}
+
+		if _, isNews := news[m]; isNews || next.losses != p.losses || time.Now().After(p.due) {
+			next.due, next.unanswered = time.Now().Add(recheckEvery), map[model.NodeID]Entry{}
+			*p, round.mounts[m.Path] = next, p
+		}
+	}
+	s.passOn(ctx, news)
+	if len(round.mounts) == 0 {
+		return nil
+	}
+
+	round.stones = s.cfg.Tree.Tombstones(func(path model.Path) bool { return round.MountOf(path) != nil })
+	round.former = make(map[model.Path]model.ContextID, len(round.stones))
+	round.lastAt = make(map[model.ContextID]model.Path, len(round.stones))
+	for _, stone := range round.stones {
+		round.former[stone.Path], round.lastAt[stone.ID] = stone.ID, stone.Path
+	}
+	for _, store := range s.stores {
+		err = errors.Join(err, store(ctx, round))
+	}
+	if err != nil {
+		for _, p := range round.mounts {
+			p.due = time.Time{}
+		}
+	}
+	return err
+}
+
+// probe makes a mount due once an owner that could not be reached answers.
+func (s *Service) probe(ctx context.Context, p *progress) {
+	answer, err := s.ask(ctx, p.Mount, slices.Collect(maps.Values(p.unanswered)), 0)
+	if err == nil && slices.ContainsFunc(answer.verdicts, func(v Verdict) bool { return v.State != Undecided }) {
+		p.due = time.Time{}
+	}
+}
+
+// Judge returns a verdict for each item. It is Undecided for those outside the round's mounts.
+func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entry) []Verdict {
+	verdicts := make([]Verdict, len(items))
+	entries := map[*links.Mount][]Entry{}
+	indexes := map[*links.Mount][]int{}
+	for i, item := range items {
+		e := entryOf(item)
+		m := r.MountOf(e.Path)
+		if m == nil {
+			continue
+		}
+		if e.Context.IsZero() {
+			e.Context = r.contextAt(e.Path)
+		}
+
+		isRevoked := r.mounts[m.Path].revocation != Unchanged
+		switch {
+		case isMirrored(r.service.cfg.Tree, &e):
+			verdicts[i].State = Covered
+		case e.Context.IsZero() && e.Withheld == 0 && !isRevoked: // without an ID, a move can look like a withdrawal
+			verdicts[i].State = Unchanged
+		default:
+			entries[m] = append(entries[m], e)
+			indexes[m] = append(indexes[m], i)
+		}
+	}
+
+	var asking errgroup.Group
+	asking.SetLimit(askedAtOnce)
+	for m := range entries {
+		asking.Go(func() error {
+			p := r.mounts[m.Path]
+			for n, v := range r.service.judgeMount(ctx, p, entries[m]) {
+				verdicts[indexes[m][n]] = v
+				if v.Withdrawn() && entries[m][n].Withheld == 0 {
+					p.due = time.Time{} // once more, for what was being stored meanwhile
+				}
+			}
+			return nil
+		})
+	}
+	_ = asking.Wait() // none fails
+	return verdicts
+}
+
+// Locate follows a context that was last seen at a path, through moves of its own and of its site. If
+// the ID is zero or has gone without a trace, it takes whatever is or was below a mount at that path.
+func (r *Round) Locate(path model.Path, id model.ContextID) (model.Path, model.ContextID) {
+	paths := r.service.cfg.Tree.ByID(id)
+	last, hasStone := r.lastAt[id]
+	switch {
+	case slices.Contains(paths, path):
+		return path, id
+	case len(paths) > 0:
+		return paths[0], id
+	case hasStone:
+		return last, id
+	case r.MountOf(path) != nil:
+		return path, cmp.Or(r.contextAt(path), id)
+	}
+	return path, id
+}
+
+// contextAt returns the context that is at a path or was there last, or zero.
+func (r *Round) contextAt(path model.Path) model.ContextID {
+	if c, there := r.service.cfg.Tree.Lookup(path); there {
+		return c.ID
+	}
+	return r.former[path]
+}
+
+// judgeMount asks the provider of one mount.
+func (s *Service) judgeMount(ctx context.Context, p *progress, entries []Entry) []Verdict {
+	verdicts := make([]Verdict, len(entries))
+
+	// The first request is small, since its answer mostly settles all that the provider owns.
+	size, changed := 1, true
+	for next := 0; next < len(entries) && !p.failed; size = maxEntries {
+		var page []Entry
+		var indexes []int
+		for ; next < len(entries) && len(page) < size; next++ {
+			if e := entries[next]; changed || e.Context.Node != p.Peer() || e.Withheld != 0 {
+				page, indexes = append(page, e), append(indexes, next)
+			} else {
+				verdicts[next].State = Unchanged
+			}
+		}
+		if len(page) == 0 {
+			break
+		}
+
+		answer, err := s.ask(ctx, p.Mount, page, 0)
+		if err != nil {
+			p.failed = true
+			p.unanswered = map[model.NodeID]Entry{p.Peer(): {Path: p.Path}}
+			break
+		}
+		changed = answer.exportsChanged
+		for n, v := range answer.verdicts {
+			if v.State == Undecided && len(p.unanswered) < maxEntries {
+				p.unanswered[page[n].Context.Node] = page[n]
+			}
+			if v.State == Unchanged && s.isEventOfMirrored(&page[n]) {
+				v.State = Covered
+			}
+			verdicts[indexes[n]] = v
+		}
+	}
+	return verdicts
+}
+
+// isEventOfMirrored reports whether an entry is an event of a context in the tree. Schemas do not list
+// events, so this is all that shows its return from a provider of an earlier release.
+func (s *Service) isEventOfMirrored(e *Entry) bool {
+	return e.Sort == model.EntryEvent && isMirrored(s.cfg.Tree, &Entry{Path: e.Path, Kind: e.Kind})
+}
+
+// isMirrored reports whether the tree has an entry at its path.
+func isMirrored(t *tree.Tree, e *Entry) bool {
+	c, there := t.Lookup(e.Path)
+	return there && (e.Kind == "" || e.Kind == c.Schema.Kind) && hasName(c.Schema, e)
+}
+
+func hasName(s *model.Schema, e *Entry) bool {
+	switch e.Sort {
+	case model.EntryVariable:
+		return s.VariableIndex(e.Name) >= 0
+	case model.EntrySetting:
+		return s.SettingIndex(e.Name) >= 0
+	}
+	return e.Name == ""
+}

@@ -1,0 +1,175 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/reporting/reports/document"
+)
+
+const (
+	maxAlertEvents = 200_000
+	frequentAlerts = 20
+	eventRaised    = "alert_raised"
+)
+
+// occurrence is an alert that was raised in the period.
+type occurrence struct {
+	definition, subject, node, severity string
+	raised                              time.Time
+	acknowledged                        bool
+	wait                                time.Duration
+}
+
+func eventField(e *apiv1.Event, name string) string {
+	for _, f := range e.GetFields() {
+		if f.GetName() == name {
+			return f.GetValue().GetStringValue()
+		}
+	}
+	return ""
+}
+
+// occurrences searches the event logs of all tiers. It reads on past the period, since an alert
+// from its last minute may be acknowledged the next morning.
+func (r *run) occurrences(ctx context.Context) ([]*occurrence, error) {
+	ctx = auth.WithCaller(ctx, auth.Caller{Principal: r.who})
+	q := &apiv1.SearchRequest{
+		Filter: &apiv1.EventFilter{Where: `name == "` + eventRaised + `" || name == "alert_acknowledged"`},
+		From:   model.TimeOf(r.period.From).String(), Limit: 1000, Timeout: "10s",
+	}
+	raised, waits := map[string]*occurrence{}, map[string]time.Duration{} // by the alert's ID
+	var moreMissing, damaged int64
+	for {
+		page, err := r.cfg.Search(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		r.miss(page.GetMissing()...)
+		moreMissing, damaged = max(moreMissing, int64(page.GetMoreMissing())), damaged+int64(page.GetDamaged())
+		for _, e := range page.GetEvents() {
+			if e.GetName() == eventRaised {
+				if o := r.occurrenceOf(e); o != nil {
+					raised[e.GetSource()] = o
+				}
+			} else if wait, err := time.ParseDuration(eventField(e, "after")); err == nil {
+				waits[e.GetSource()] = cmp.Or(waits[e.GetSource()], wait)
+			}
+		}
+		if len(raised)+len(waits) > maxAlertEvents {
+			return nil, model.Errorf(model.KindExhausted, "there are more than %d alerts and acknowledgements since the period began: choose a shorter one", maxAlertEvents)
+		}
+		if q.After = page.GetCursor(); q.GetAfter() == "" {
+			break
+		}
+	}
+	if moreMissing > 0 {
+		r.doc.Warn("The alerts of %d further nodes are missing, wholly or in part.", moreMissing)
+	}
+	if damaged > 0 {
+		r.doc.Warn("%d events are damaged, and could not be read.", damaged)
+	}
+	for id, o := range raised {
+		o.wait, o.acknowledged = waits[id]
+	}
+	return slices.Collect(maps.Values(raised)), nil
+}
+
+// occurrenceOf returns nil for an alert outside the period or the paths. The event has the owner's
+// paths and belongs to the definition, so the difference between the two is the owner's root.
+func (r *run) occurrenceOf(e *apiv1.Event) *occurrence {
+	at, _ := model.ParseTime(cmp.Or(e.GetTime(), e.GetCommitted()))
+	root, found := strings.CutSuffix(e.GetPath(), eventField(e, "definition"))
+	if !found {
+		root = ""
+	}
+	subject, _ := model.ParsePath(root + eventField(e, "subject"))
+	if !r.covers(subject) || at.Std().Before(r.period.From) || !at.Std().Before(r.period.Until) {
+		return nil
+	}
+	definition, _ := model.ParsePath(e.GetPath())
+	r.used(definition, "", eventRaised, model.EntryEvent)
+	r.used(subject, "", eventField(e, "variable"), model.EntryVariable)
+	return &occurrence{
+		definition: cmp.Or(e.GetPath(), eventField(e, "definition")), node: eventField(e, "owner"), severity: e.GetSeverity(), raised: at.Std(),
+		subject: model.Address{Path: subject, Name: eventField(e, "variable")}.String(),
+	}
+}
+
+var alertColumns = []document.Column{
+	bar("raised", ""), number("critical", ""), number("acknowledged", ""), number("median time to acknowledge", ""), number("90th percentile", ""),
+}
+
+// alertFigures returns the cells under alertColumns.
+func alertFigures(group []*occurrence) []any {
+	var waits []time.Duration
+	var critical int64
+	for _, o := range group {
+		if o.acknowledged {
+			waits = append(waits, o.wait)
+		}
+		if o.severity == model.SeverityCritical.String() {
+			critical++
+		}
+	}
+	slices.Sort(waits)
+	rank := func(share float64) any {
+		if len(waits) == 0 {
+			return nil
+		}
+		return waits[int(math.Ceil(share*float64(len(waits))))-1]
+	}
+	return []any{int64(len(group)), critical, int64(len(waits)), rank(0.5), rank(0.9)}
+}
+
+func (r *run) alerts(ctx context.Context) error {
+	all, err := r.occurrences(ctx)
+	if err != nil {
+		return err
+	}
+	perStep, perNode, perSource := make([][]*occurrence, len(r.steps)), map[[2]string][]*occurrence{}, map[[2]string][]*occurrence{}
+	for _, o := range all {
+		i := sort.Search(len(r.steps), func(i int) bool { return r.steps[i].Until.After(o.raised) })
+		node, source := [2]string{o.node}, [2]string{o.subject, o.definition}
+		perStep[i], perNode[node], perSource[source] = append(perStep[i], o), append(perNode[node], o), append(perSource[source], o)
+	}
+	completeFrom := r.explainRetention()
+	t := r.addTable("Alerts by period", append([]document.Column{words("period")}, alertColumns...)...)
+	for i, group := range perStep {
+		t.Add(r.steps[i].From.Before(completeFrom), append([]any{r.steps[i].Name(r.step)}, alertFigures(group)...)...)
+	}
+	r.ranking("Alerts by node", perNode, len(perNode), words("node"))
+	r.ranking("Most frequent alerts", perSource, frequentAlerts, words("about"), words("definition"))
+	total := alertFigures(all)
+	r.figure("Raised", total[0])
+	r.figure("Per hour", float64(len(all))/r.period.Length().Hours())
+	r.figure("Critical", total[1])
+	r.figure("Acknowledged", total[2])
+	r.figure("Median time to acknowledge", total[3])
+	r.doc.Title = "Alert statistics"
+	r.doc.Notes = append(r.doc.Notes, "Counts the alerts raised in the period, as far as other nodes export them. An acknowledgement counts even if it came after the period.")
+	if !r.decider.Covers(r.who, model.Everything, model.RightView) { // whether or not there are any, which would give them away
+		r.doc.Notes = append(r.doc.Notes, "Made with limited rights: alerts whose definition or subject they hide are not counted.")
+	}
+	return nil
+}
+
+// ranking adds a table of the largest groups.
+func (r *run) ranking(title string, groups map[[2]string][]*occurrence, limit int, keys ...document.Column) {
+	t := r.addTable(title, slices.Concat(keys, alertColumns)...)
+	order := slices.SortedFunc(maps.Keys(groups), func(a, b [2]string) int {
+		return cmp.Or(len(groups[b])-len(groups[a]), slices.Compare(a[:], b[:]))
+	})
+	for _, key := range order[:min(len(order), limit)] {
+		t.Add(false, append([]any{key[0], key[1]}[:len(keys)], alertFigures(groups[key])...)...)
+	}
+}

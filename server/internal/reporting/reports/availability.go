@@ -1,0 +1,123 @@
+package reports
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/reporting/reports/document"
+	"banyan/server/internal/reporting/reports/tally"
+	"banyan/server/internal/timeseries/history/archive"
+)
+
+func share(part, whole time.Duration) any {
+	if whole == 0 {
+		return nil
+	}
+	return document.Percent(float64(part) / float64(whole) * 100)
+}
+
+func (r *run) availability(ctx context.Context) error {
+	all, err := r.seriesOf(ctx, func(s *model.Schema) []string {
+		// Of a removed device, only the variables that have history are known.
+		if r.condition == nil && (isDevice(s) || r.cfg.IsDevice(s.Kind)) && s.VariableIndex(devices.VariableState) >= 0 {
+			return []string{devices.VariableState}
+		}
+		return r.variablesOf(s, archive.Recordable)
+	})
+	if err != nil {
+		return err
+	}
+	windows, err := r.windows()
+	if err != nil {
+		return err
+	}
+	uptimes := make([]observer, len(all))
+	err = inParallel(ctx, len(all), func(ctx context.Context, i int) error {
+		uptimes[i] = observer{Uptime: tally.Uptime{Period: r.period}, of: all[i], condition: r.condition}
+		uptimes[i].Exclude(spansOf(windows, &all[i].Context))
+		return r.observe(ctx, &uptimes[i])
+	})
+	if err != nil {
+		return err
+	}
+	t := r.addTable("Availability", words("path"), words("node"), number("availability", "%"), number("observed", "%"),
+		bar("down", ""), number("unknown", ""), number("outages", ""), number("longest", ""), words("target"))
+	if len(r.maintenance) > 0 {
+		t.Columns = append(t.Columns, number("maintenance", ""))
+	}
+	t.Columns = append(t.Columns, words("from"), words("until"))
+	var up, down, unknown float64 // in seconds: the nanoseconds of many devices overflow
+	var gaps, estimated, skipped []string
+	verdicts := map[string]int64{}
+	for i, s := range all {
+		u, name := &uptimes[i], s.Path.String()
+		if r.condition != nil {
+			name = s.address().String()
+		}
+		observed, verdict := u.Spent(tally.Up)+u.Spent(tally.Down), u.Verdict(r.target)
+		cells := []any{name, s.owner.Name, nil, share(observed, observed+u.Spent(tally.Unknown)), nil, u.Spent(tally.Unknown), nil, nil, verdict}
+		if observed > 0 {
+			cells[2], cells[4], cells[6], cells[7] = share(u.Spent(tally.Up), observed+u.Spent(tally.Unknown)), u.Spent(tally.Down), u.Outages, u.Longest
+		}
+		if len(r.maintenance) > 0 {
+			cells = append(cells, u.Excluded())
+		}
+		t.Add(verdict == "missed" || verdict == "unknown" || u.estimated, append(cells, u.life()...)...)
+		t.Rows[i].Inexact = u.estimated
+		if u.estimated {
+			estimated = append(estimated, name)
+		}
+		if u.skip.until > r.period.From.UnixMilli() && u.skip.from < r.period.Until.UnixMilli() {
+			skipped = append(skipped, name)
+		}
+		if u.Spent(tally.Unknown) > 0 {
+			gaps = append(gaps, name)
+		}
+		up, down, unknown = up+u.Spent(tally.Up).Seconds(), down+u.Spent(tally.Down).Seconds(), unknown+u.Spent(tally.Unknown).Seconds()
+		verdicts[verdict]++
+	}
+	slices.SortStableFunc(t.Rows, func(a, b document.Row) int { return compareCells(a.Cells[2], b.Cells[2], false) })
+	if len(gaps) > 0 {
+		r.doc.Warn("Some of the time was not observed, and does not count as available: %s.", document.Some(gaps))
+	}
+	if len(estimated) > 0 {
+		r.doc.Warn("Estimated from rollups, since samples have expired; outages may be miscounted: %s.", document.Some(estimated))
+	}
+	if len(skipped) > 0 {
+		r.doc.Warn("The first samples are from a clock that was then set forward, and the time that it skipped is left out: %s.", document.Some(skipped))
+	}
+	r.explainGaps(all)
+	if up+down > 0 {
+		r.figure("Availability", document.Text(document.Percent(up/(up+down+unknown)*100))+" %")
+		r.figure("Observed", document.Text(document.Percent((up+down)/(up+down+unknown)*100))+" %")
+	}
+	r.figure(fmt.Sprintf("Met %v %%", r.target), verdicts["met"])
+	r.figure("Missed", verdicts["missed"])
+	r.figure("Unknown", verdicts["unknown"])
+	r.doc.Title = "Availability"
+	r.doc.Notes = []string{"Availability is the time known to be up, as a share of the period without the time a device was disabled. " +
+		"The target is met or missed only if that holds whatever happened during the unknown time."}
+	if slices.ContainsFunc(uptimes, func(u observer) bool { return u.Spent(tally.Absent) > 0 }) {
+		r.doc.Notes = append(r.doc.Notes, "A device counts only from its first recorded state, and until it was removed.")
+	}
+	if len(windows) > 0 {
+		r.doc.Notes = append(r.doc.Notes, "The time in maintenance windows, as they are defined now, is left out too.")
+	}
+	return nil
+}
+
+// life returns the cells that say when the series began and ended, if that cuts the period short.
+func (o *observer) life() []any {
+	cells := make([]any, 2)
+	if o.added != 0 {
+		cells[0] = time.UnixMilli(o.added).In(o.Period.From.Location())
+	}
+	if gone := o.of.removed; !gone.IsZero() && gone.Before(o.Period.Until) {
+		cells[1] = gone
+	}
+	return cells
+}

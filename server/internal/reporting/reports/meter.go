@@ -1,0 +1,154 @@
+package reports
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/reporting/reports/tally"
+	"banyan/server/internal/timeseries/history/archive"
+)
+
+// A meter needs readings around its period: to interpolate at the ends, and to tell what is
+// plausible. It gets those of a week on each side, or of farDays where that has too few.
+const nearDays, farDays, enoughReadings = 7, 400, 6
+
+// usageFeed is a replayer that computes consumption.
+type usageFeed interface {
+	replayer
+	Gap(at time.Time)
+	Usage() []tally.Usage
+}
+
+// meter returns a meter's consumption in each step.
+func (r *run) meter(ctx context.Context, s *series, how metering, changes []tally.Change) ([]tally.Usage, error) {
+	counter := &tally.Meter{Declaration: how.Declaration, Steps: r.steps, Changes: changes}
+	var feed usageFeed = meterFeed{counter, s.Type}
+	if how.Type.IsFlow() {
+		s.summed = how.Type == tally.IntervalEnd || how.Type == tally.IntervalStart
+		feed = &flowFeed{Flow: &tally.Flow{Declaration: how.Declaration, Steps: r.steps}, typ: s.Type, scale: how.scale, sums: s.summed}
+	} else if how.Type != tally.Daily {
+		counter.Rollover = r.rollover
+	}
+
+	if err := r.readMeter(ctx, s, feed); err != nil {
+		return nil, err
+	}
+	if counter.Len() >= tally.MaxReadings {
+		return nil, model.Errorf(model.KindExhausted, "%s falls too often to be a counter: set its meter_type, leave it out, or select a shorter period", s.address())
+	}
+
+	usage := feed.Usage()
+	for i := range usage {
+		usage[i].Doubts |= how.doubts
+	}
+	return usage, nil
+}
+
+// readMeter replays the period and the time around it.
+func (r *run) readMeter(ctx context.Context, s *series, m usageFeed) error {
+	// Whole hours, which rollups adjoin. The extra one has the samples next to the period's ends.
+	from := roundUp(r.period.From.UnixMilli(), archive.Hour) - archive.Hour
+	until := roundUp(r.period.Until.UnixMilli(), archive.Hour) + archive.Hour
+	near := from - from%archive.Day - nearDays*archive.Day
+	if err := r.surround(ctx, s, m, [2]int64{near, from}, [2]int64{near - farDays*archive.Day, near}); err != nil {
+		return err
+	}
+	now := r.cfg.Now().UnixMilli() + 1
+	end, err := r.replay(ctx, s, from, min(until, now), m)
+	if near = roundUp(until, archive.Day) + nearDays*archive.Day; err == nil && end == until {
+		err = r.surround(ctx, s, m, [2]int64{until, min(near, now)}, [2]int64{near, min(near+farDays*archive.Day, now)})
+	}
+	m.Gap(time.UnixMilli(end))
+	return err
+}
+
+// surround gives a meter the rollups of a time next to its period, and of one farther off if need be.
+func (r *run) surround(ctx context.Context, s *series, m replayer, near, far [2]int64) error {
+	parts, err := r.readRollups(ctx, s, near[0], near[1], archive.Hour)
+	var count int64
+	for _, part := range parts {
+		for _, b := range part.buckets {
+			count += min(b.Count, 2)
+		}
+	}
+	if err == nil && count < enoughReadings && !s.silent {
+		var more []rollups
+		if more, err = r.readRollups(ctx, s, far[0], far[1], archive.Day); far[0] < near[0] {
+			parts, more = more, parts
+		}
+		parts = slices.Concat(parts, more)
+	}
+	for i := 0; i < len(parts) && err == nil; i++ {
+		err = m.rollups(parts[i])
+	}
+	return err
+}
+
+// meterFeed is a replayer that gives readings to a meter.
+type meterFeed struct {
+	*tally.Meter
+	typ model.Type
+}
+
+func (m meterFeed) point(p archive.Point, _ int64) error {
+	if p.Good() {
+		m.Reading(time.UnixMilli(p.Time), p.Number(m.typ))
+	} else {
+		m.Gap(time.UnixMilli(p.Time))
+	}
+	return nil
+}
+
+func (m meterFeed) rollups(part rollups) error {
+	meterBuckets(m.Meter, part.buckets)
+	return nil
+}
+
+func meterBuckets(m *tally.Meter, buckets []archive.Bucket) {
+	for i := range buckets {
+		b := &buckets[i]
+		if b.Count > 0 {
+			meterBucket(m, b)
+		}
+		if !b.Holds {
+			m.Gap(time.UnixMilli(b.LastTime))
+		}
+	}
+}
+
+// meterBucket adds the first and last reading of a rollup. An estimated one knows only its last for sure.
+func meterBucket(m *tally.Meter, b *archive.Bucket) {
+	first, last := time.UnixMilli(b.FirstTime), time.UnixMilli(b.ReadTime)
+	if !b.Estimated {
+		m.Reading(first, b.First)
+	}
+	if m.Type != tally.Net {
+		meterFalls(m, b)
+	}
+	if b.Estimated && !b.Holds {
+		m.Rough(last, b.Last)
+	} else {
+		m.Reading(last, b.Last)
+	}
+}
+
+// meterFalls adds the highest and the lowest reading of a rollup, in the order that a reset has them.
+func meterFalls(m *tally.Meter, b *archive.Bucket) {
+	first, last := time.UnixMilli(b.FirstTime), time.UnixMilli(b.ReadTime)
+	third := last.Sub(first) / 3
+	if b.Max > b.Last && (b.Max > b.First || b.Estimated) {
+		m.Rough(first.Add(third), b.Max)
+	}
+	if b.Min < b.First && b.Min < b.Last {
+		m.Rough(last.Add(-third), b.Min)
+	}
+	near := func(amount float64) bool {
+		return math.Abs(b.Increase-amount) <= 1e-9*max(math.Abs(b.Max), math.Abs(b.Min))
+	}
+	if oneReset := b.Max - b.First + b.Last; !near(b.Last-b.First) && (b.Max == b.Last || !near(oneReset)) {
+		m.Doubt()
+	}
+}

@@ -1,0 +1,117 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/reporting/meterscope"
+	"banyan/server/internal/reporting/reports/tally"
+)
+
+const (
+	settingMeterType = "meter_type"
+	settingInterval  = "interval"
+	settingResetTime = "reset_time"
+
+	typeAuto    = "auto"
+	typeNames   = "rising, daily, session, net, interval-end, interval-start or power"
+	maxInterval = 366 * 24 * time.Hour
+)
+
+// The settings that go with meter_type, in a report and in a declaration.
+var (
+	meterInterval  = option(settingInterval, model.Duration(0), "The time between readings, by which missing ones are detected; 0 learns it from them.")
+	meterResetTime = option(settingResetTime, model.String("00:00"), "When a daily meter restarts from 0, in timezone.")
+)
+
+var meterTypeSchema = model.Schema{
+	Kind: meterscope.Kind, Description: "Declares what the readings of meters mean, for all consumption reports.",
+	Settings: []model.Setting{
+		text(settingPaths, paths.Description),
+		text(settingVariables, "The meters, separated by commas; * stands for any text."),
+		option(settingMeterType, model.String(string(tally.Rising)), "A total that is rising, reset daily, reset by session, or net; "+
+			"amounts stamped at the interval-end or interval-start; or power to integrate."),
+		meterInterval, meterResetTime,
+		text(settingTimezone, "The time zone of a daily meter's clock, like Europe/Berlin."),
+	},
+}
+
+// parseDeclaration reads meter_type and its details.
+func parseDeclaration(get settings) (d tally.Declaration, err error) {
+	if name := cmp.Or(get(settingMeterType).Text(), typeAuto); name != typeAuto {
+		if d.Type = tally.Type(name); !slices.Contains(tally.Types, d.Type) {
+			return d, invalid.Setting(settingMeterType, "use "+typeNames, "there is no meter type %.40q", name)
+		}
+	}
+
+	d.Interval = get(settingInterval).Duration()
+	if d.Interval != 0 && (d.Interval < time.Millisecond || d.Interval > maxInterval) {
+		return d, invalid.Setting(settingInterval, "use 1ms to 366d, or 0 to learn it", "%v is out of range", d.Interval)
+	}
+
+	text := cmp.Or(get(settingResetTime).Text(), "00:00")
+	clock, err := time.Parse("15:04", text)
+	if err != nil {
+		return d, invalid.Setting(settingResetTime, "write it like 06:00", "%.40q is not a time of day", text)
+	}
+	d.ResetAt = time.Duration(60*clock.Hour()+clock.Minute()) * time.Minute
+	if d.ResetAt != 0 && d.Type != tally.Daily {
+		return d, invalid.Setting(settingResetTime, "set meter_type=daily", "only a daily meter has one")
+	}
+
+	if d.Type == tally.Daily {
+		d.Zone, err = zoneOf(get)
+	}
+	return d, err
+}
+
+// meterTypes is the controller of the kind meter-type.
+type meterTypes struct{ controller.Passive }
+
+// Check requires the right to configure all that a declaration selects or has selected, since it
+// alters everybody's reports of that.
+func (meterTypes) Check(_ context.Context, p *controller.Proposal) error {
+	if p.At != nil {
+		if err := mayDeclare(p, meterscope.Patterns(p.At)); err != nil || p.Op == controller.OpRemove {
+			return err
+		}
+	}
+	if root, valid := meterscope.Root(p.Path); !valid || !root.IsRoot() {
+		return invalid.Input("choose /reports/NAME or /devices/NAME", "a meter type cannot be at this path")
+	}
+
+	selection := &spec{kind: kindConsumption}
+	if err := selection.parseLists(p.After); err != nil {
+		return err
+	}
+	if err := selection.check(); err != nil {
+		return err
+	}
+
+	d, err := parseDeclaration(p.After)
+	zone := p.After(settingTimezone).Text()
+	switch {
+	case d.Type == tally.Daily && (zone == "" || strings.EqualFold(zone, "Local")): // which differs from tier to tier
+		return invalid.Setting(settingTimezone, "name one like Europe/Berlin or UTC", "a daily meter needs the time zone of its clock")
+	case err != nil:
+		return err
+	case d.Type == tally.Auto:
+		return invalid.Setting(settingMeterType, "use "+typeNames, "a type is needed")
+	}
+	return mayDeclare(p, selection.paths)
+}
+
+func mayDeclare(p *controller.Proposal, patterns []model.Pattern) error {
+	for _, pattern := range patterns {
+		if !p.Rights.Covers(p.By, pattern, model.RightConfigure) {
+			return model.Errorf(model.KindDenied, "it takes the right to configure everything that %s selects", pattern)
+		}
+	}
+	return nil
+}

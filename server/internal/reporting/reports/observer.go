@@ -1,0 +1,169 @@
+package reports
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"banyan/condition"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/reporting/reports/tally"
+	"banyan/server/internal/timeseries/history/archive"
+)
+
+const (
+	// startingTime is for how long a new device may be without a state before that counts as unknown.
+	startingTime = 60_000
+	// probes is at how many values between the extremes of a rollup a condition is tried.
+	probes = 16
+)
+
+// deviceStates leaves out "starting", which is unknown.
+var deviceStates = map[string]tally.State{
+	"ok": tally.Up, "disabled": tally.Disabled,
+	"no-response": tally.Down, "failed": tally.Down, "misconfigured": tally.Down, "suspended": tally.Down,
+}
+
+// observer is a replayer that adds up the states of a series.
+type observer struct {
+	tally.Uptime
+	of        *series
+	condition *condition.OnValue // nil for the state of a device
+
+	begun     bool
+	added     int64 // when its history begins, if that is after the period does
+	starting  bool  // no state has been known since then
+	estimated bool  // rollups did not tell all
+
+	skip     skip
+	findSkip func() (skip, error) // nil once it has been called
+}
+
+func (r *run) observe(ctx context.Context, o *observer) error {
+	s, until := o.of, r.period.Until.UnixMilli()
+	o.findSkip = func() (skip, error) { return r.firstSkip(ctx, s) }
+	end, err := r.replay(ctx, s, r.period.From.UnixMilli(), until, o)
+	if err == nil && !o.begun {
+		var later *archive.Result
+		if later, err = r.fetch(ctx, s, until, r.cfg.Now().UnixMilli()+1, 0, 1); err == nil && len(later.Points) > 0 {
+			o.begin(later.Points[0].Time, later.Points[0].IsGap())
+		}
+	}
+	o.note(end, tally.Unknown)
+	o.Observe(r.period.Until, tally.Unknown)
+	return err
+}
+
+// begin takes the first point. A series that begins during the period did not exist before, unless
+// something says that history is missing.
+func (o *observer) begin(at int64, isGap bool) {
+	if s := o.of; !o.begun && at > o.Period.From.UnixMilli() && !isGap && s.keptFrom == 0 && !s.unrecorded && !s.silent {
+		o.added, o.starting = at, true
+		o.Observe(o.Period.From, tally.Absent)
+	}
+	o.begun = true
+}
+
+// note records that a state began.
+func (o *observer) note(at int64, state tally.State) {
+	if o.starting && state == tally.Unknown && at < o.added+startingTime {
+		return
+	} else if o.starting && at > o.added+startingTime {
+		o.Observe(time.UnixMilli(o.added), tally.Unknown)
+	}
+	if gone := o.of.removed; !gone.IsZero() && at >= gone.UnixMilli() {
+		at, state = gone.UnixMilli(), tally.Absent
+	}
+	o.starting = false
+	o.Observe(time.UnixMilli(at), state)
+}
+
+func (o *observer) point(p archive.Point, since int64) (err error) {
+	if skipped, err := o.skips(p, since); skipped || err != nil {
+		return err
+	}
+
+	state := tally.Unknown
+	if p.Good() && o.condition == nil {
+		state = deviceStates[p.Text]
+	} else if p.Good() {
+		state, err = o.judge(p.Value(o.of.Type))
+	}
+	o.begin(p.Time, p.IsGap())
+	o.note(since, state)
+	return err
+}
+
+func (o *observer) judge(v model.Value) (tally.State, error) {
+	s := o.of
+	holds, err := o.condition.Holds(&condition.Input{Value: v, Path: s.Path, Kind: s.Schema.Kind, Device: isDevice(s.Schema)})
+	if err != nil {
+		return 0, invalid.Setting(settingUp, "compare value with something of its type", "it cannot be evaluated for a %s: %v", s.Type, err)
+	} else if holds {
+		return tally.Up, nil
+	}
+	return tally.Down, nil
+}
+
+// rollups counts a period as up or down if all its values were, and otherwise as unknown. The mean
+// of a boolean tells how long it was true, though not when.
+func (o *observer) rollups(part rollups) error {
+	if len(part.buckets) == 0 {
+		return nil
+	}
+	var previous archive.Bucket
+	if first := part.buckets[0]; first.Time < part.from-part.from%part.step {
+		previous = first
+	}
+	o.begin(part.buckets[0].Begin, part.buckets[0].Gap && part.buckets[0].Count == 0)
+	for _, b := range part.filled() {
+		low, high, at := b.Min, b.Max, max(b.Time, o.added)
+		if b.Count == 0 {
+			low, high = previous.Last, previous.Last
+		} else if previous.Holds && b.Begin > b.Time {
+			low, high = min(low, previous.Last), max(high, previous.Last)
+		}
+		if previous = b; b.Time+part.step <= o.added {
+			continue
+		}
+		spans := [][3]float64{{low, high, float64(b.Held)}}
+		if o.of.Type == model.TypeBool {
+			spans = [][3]float64{{1, 1, b.Area}, {0, 0, float64(b.Held) - b.Area}}
+		}
+		for _, span := range spans {
+			if millis := int64(math.Round(span[2])); millis > 0 {
+				state, err := o.judgeAll(span[0], span[1])
+				if err != nil {
+					return err
+				}
+				o.note(at, state)
+				at, o.estimated = at+millis, o.estimated || low != high || b.Estimated || b.Held < part.step
+			}
+		}
+		o.note(min(at, b.Time+part.step), tally.Unknown)
+	}
+	return nil
+}
+
+// judgeAll returns the state of the numbers from low to high, which is unknown if they differ.
+func (o *observer) judgeAll(low, high float64) (state tally.State, err error) {
+	for i := 0; i <= probes && (i == 0 || low < high); i++ {
+		number := low + (high-low)*float64(i)/probes
+		if i == probes {
+			number = high
+		}
+		v := model.Float64(number)
+		if t := o.of.Type; t == model.TypeTime || t == model.TypeDuration {
+			v = model.Scalar(t, uint64(int64(math.Round(number*1e9))))
+		} else if t != model.TypeFloat64 {
+			v = model.Scalar(t, uint64(int64(math.Round(number))))
+		}
+		next, err := o.judge(v)
+		if err != nil || i > 0 && next != state {
+			return tally.Unknown, err
+		}
+		state = next
+	}
+	return state, nil
+}

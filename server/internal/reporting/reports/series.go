@@ -1,0 +1,148 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/reporting/reports/document"
+	"banyan/server/internal/timeseries/history"
+)
+
+const maxSeries = 10_000
+
+// series is a variable whose past is read.
+type series struct {
+	*subject
+	*model.Variable
+	removed time.Time // when its history ends; zero if it still exists
+
+	// What reading it has shown:
+	silent     bool // its owner did not answer
+	unrecorded bool
+	off        bool // no policy records it
+	keptFrom   int64
+	sameTime   bool // as in archive.Result
+	summed     bool // its readings are amounts
+}
+
+func (s *series) address() model.Address { return model.Address{Path: s.Path, Name: s.Name} }
+
+// seriesOf returns the selected variables, with the removed ones that existed during the period.
+func (r *run) seriesOf(ctx context.Context, entries func(*model.Schema) []string) (all []*series, err error) {
+	warned := len(r.doc.Warnings)
+	subjects, err := r.subjects(entries)
+	if err != nil {
+		return nil, err
+	}
+	for i := range subjects {
+		s := &subjects[i]
+		for _, name := range s.names {
+			all = append(all, &series{subject: s, Variable: &s.Schema.Variables[s.Schema.VariableIndex(name)]})
+		}
+	}
+	removed, partial, err := r.removedSeries(ctx, entries)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range removed {
+		r.usedEntry(s.subject, s.Name)
+	}
+	if len(removed) > 0 {
+		r.doc.Warnings = r.doc.Warnings[:warned] // that nothing matches
+	}
+	if partial {
+		r.doc.Warn("Not all nodes have listed their removed devices, so some may be left out.")
+	}
+	if all = r.withRemoved(all, removed); len(all) > maxSeries {
+		return nil, model.Errorf(model.KindExhausted, "the report has %d variables, and the limit is %d: narrow paths", len(all), maxSeries)
+	}
+	return all, nil
+}
+
+// withRemoved adds removed series in the order of their paths. History is read by address, so one
+// whose address another has taken cannot be.
+func (r *run) withRemoved(all, removed []*series) []*series {
+	type identity struct {
+		model.ContextID
+		name string
+	}
+	seen, taken := map[identity]bool{}, map[model.Address]bool{}
+	for _, s := range all {
+		seen[identity{s.ID, s.Name}], taken[s.address()] = true, true
+	}
+	var hidden []string
+	for _, s := range removed {
+		switch id := (identity{s.ID, s.Name}); {
+		case seen[id] && !s.ID.IsZero(): // it is mounted twice
+		case taken[s.address()]:
+			hidden = append(hidden, s.address().String())
+		default:
+			all, seen[id], taken[s.address()] = append(all, s), true, true
+		}
+	}
+	if len(hidden) > 0 {
+		r.lacksSeries = true
+		r.doc.Warn("Left out is an earlier variable of another kind or type at: %s.", document.Some(hidden))
+	}
+	slices.SortStableFunc(all, func(a, b *series) int { return a.Path.Compare(b.Path) })
+	return all
+}
+
+// removedSeries lists the selected series whose context or variable is gone. partial means that a
+// node did not answer.
+func (r *run) removedSeries(ctx context.Context, entries func(*model.Schema) []string) (found []*series, partial bool, err error) {
+	type place struct {
+		model.Path
+		model.ContextID
+	}
+	var order []place
+	byContext := map[place][]history.Removed{}
+	for _, root := range r.roots() {
+		list, incomplete, err := r.cfg.History.Removed(ctx, r.who, root)
+		if err != nil {
+			return nil, false, err
+		}
+		partial = partial || incomplete
+		for _, gone := range list {
+			if at := (place{gone.Context.Path, gone.Context.ID}); r.covers(at.Path) {
+				if byContext[at] = append(byContext[at], gone); len(byContext[at]) == 1 {
+					order = append(order, at)
+				}
+			}
+		}
+	}
+	for _, at := range order {
+		list := byContext[at]
+		s := &subject{Context: *list[0].Context, owner: r.cfg.History.Owner(list[0].Context)}
+		s.Schema = &model.Schema{Kind: s.Schema.Kind}
+		for _, gone := range list {
+			s.Schema.Variables = append(s.Schema.Variables, *gone.Variable)
+		}
+		s.names = entries(s.Schema)
+		for _, gone := range list {
+			if slices.Contains(s.names, gone.Variable.Name) && gone.Until > r.period.From.UnixMilli() && gone.From < r.period.Until.UnixMilli() {
+				found = append(found, &series{subject: s, Variable: gone.Variable, removed: time.UnixMilli(gone.Until).In(r.at.Location())})
+			}
+		}
+	}
+	return found, partial, nil
+}
+
+// roots returns the fewest paths that have all selected contexts at or below them.
+func (r *run) roots() (roots []model.Path) {
+	for _, pattern := range r.paths {
+		text := pattern.String()
+		if i := strings.IndexByte(text, '*'); i >= 0 {
+			text = text[:max(strings.LastIndexByte(text[:i], '/'), 0)]
+		}
+		root, _ := model.ParsePath(cmp.Or(text, "/")) // the root will do for anything else
+		if !slices.ContainsFunc(roots, func(other model.Path) bool { return other.Contains(root) }) {
+			roots = append(slices.DeleteFunc(roots, root.Contains), root)
+		}
+	}
+	return roots
+}

@@ -1,0 +1,173 @@
+package api
+
+import (
+	"strings"
+	"sync"
+
+	"banyan/access"
+	"banyan/follow"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/subjects"
+	"banyan/tree"
+)
+
+// maxViews limits the views, each of which takes memory for every context in the tree.
+const maxViews = 64
+
+// follows shares views among subscribers with the same path and rights.
+type follows struct {
+	tree *tree.Tree
+
+	Mu    sync.Mutex // guards views and their users
+	Views map[string]*followedView
+}
+
+// followedView is a view with subscribers.
+type followedView struct {
+	*follow.View
+	key   string
+	path  model.Path
+	users int
+}
+
+// enter returns a user's view of a subtree, and creates it if necessary.
+func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path) (*followedView, error) {
+	key, err := followKey(p, who, path)
+	if err != nil {
+		return nil, err
+	}
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	if v := f.Views[key]; v != nil {
+		v.users++
+		return v, nil
+	}
+	if len(f.Views) >= maxViews {
+		return nil, model.Errorf(model.KindExhausted, "%d different subtrees have subscriptions, which is the limit", maxViews)
+	}
+	rules, err := personRules(p, who)
+	if err != nil {
+		return nil, err
+	}
+	policy, err := access.NewPolicy(rules)
+	if err != nil {
+		return nil, err
+	}
+	if f.Views == nil {
+		f.Views = map[string]*followedView{}
+	}
+	selection := personal{key, path, policy, who.Scope, p.Subjects}
+	v := &followedView{View: follow.NewView(f.tree, model.Root, selection), key: key, path: path, users: 1}
+	if !selection.sees(access.EverythingBelow(model.Root)) {
+		sight := subjects.Sight{Tree: f.tree, Sees: selection.sees}
+		v.Mask = func(at model.Address, value model.Value) model.Value { return sight.Setting(p.Subjects, at, value) }
+	}
+	f.Views[key] = v
+	return v, nil
+}
+
+// leave releases a view.
+func (f *follows) leave(v *followedView) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	if v.users--; v.users == 0 && f.Views[v.key] == v {
+		delete(f.Views, v.key)
+	}
+}
+
+// followKey identifies what a user may see below a path. It is equal for users with the same scope
+// and the same rules in the same order.
+func followKey(p *auth.Policies, who access.Principal, path model.Path) (string, error) {
+	rules, err := personRules(p, who)
+	if err != nil {
+		return "", err
+	}
+	var key strings.Builder
+	key.WriteString(path.String())
+	write := func(rules []access.Rule) {
+		for _, r := range rules {
+			// Rights above view make no difference here.
+			sees := "0"
+			if r.Right >= model.RightView {
+				sees = "1"
+			}
+			if r.Related {
+				sees += "+"
+			}
+			key.WriteString("\n" + sees + r.Pattern.String())
+		}
+	}
+	write(rules)
+	if who.Scope != nil {
+		key.WriteString("\nwithin")
+		write(who.Scope.Rules())
+	}
+	return key.String(), nil
+}
+
+func personRules(p *auth.Policies, who access.Principal) ([]access.Rule, error) {
+	user, enabled := auth.EnabledUser(p.Tree, who.Chain.Person.Name)
+	if !enabled {
+		return nil, model.Errorf(model.KindUnauthenticated, "the caller is no longer a user of this node")
+	}
+	return auth.PolicyRules(p, &user)
+}
+
+// personal selects what a user may see below a path.
+type personal struct {
+	key      string
+	path     model.Path
+	policy   *access.Policy
+	scope    *access.Scope
+	subjects access.Subjects
+}
+
+var (
+	_ follow.Naming      = personal{}
+	_ follow.Summarizing = personal{}
+)
+
+// Key identifies the selection.
+func (s personal) Key() string { return s.key }
+
+// Selects reports whether a context is in the view.
+func (s personal) Selects(path model.Path, kind string) bool {
+	return s.path.Contains(path) && s.Names(path, kind)
+}
+
+// Names reports whether a context is visible, even outside the subtree, where a reference may
+// point.
+func (s personal) Names(path model.Path, kind string) bool {
+	e := access.Entity{Path: path, Kind: kind}
+	if s.Varies(kind) {
+		if e.Subject = s.subjects.Of(path); e.Subject == nil {
+			return false // it has just been removed
+		}
+	}
+	return s.sees(e)
+}
+
+func (s personal) sees(e access.Entity) bool {
+	if e.Subject == nil && access.HasSubject(e.Kind) {
+		e.Subject = s.subjects.Of(e.Path)
+	}
+	right, _ := s.policy.MatchEntity(&e)
+	left, _ := s.scope.MatchEntity(&e)
+	return min(right, left) >= model.RightView
+}
+
+// HidesSummaries reports whether some of what a context's summaries are about may be hidden.
+func (s personal) HidesSummaries(path model.Path, kind string) bool {
+	return !s.sees(access.Entity{Path: path, Kind: kind, Sort: model.EntryVariable, Name: access.Summaries(kind)[0]})
+}
+
+// Varies reports whether the subject of a context of this kind decides too.
+func (s personal) Varies(kind string) bool {
+	return access.HasSubject(kind) && kind != access.KindAlert
+}
+
+// Schema returns the schema unchanged: the tree holds no secret values.
+func (s personal) Schema(schema *model.Schema) (*model.Schema, error) { return schema, nil }
+
+func notFollowed(path model.Path) error { return access.NotFound("follow", model.Address{Path: path}) }

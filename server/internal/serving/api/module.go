@@ -1,0 +1,96 @@
+package api
+
+import (
+	"crypto/tls"
+	"maps"
+	"net/http"
+
+	"banyan/doorstep"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/rest"
+	"banyan/server/internal/alerting/status"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/search"
+	"banyan/server/internal/serving/api/dedup"
+	"banyan/server/internal/serving/api/profiling"
+	"banyan/tree"
+)
+
+// Config holds the API's dependencies.
+type Config struct {
+	controller.Env
+	Options   *config.Config
+	Doors     config.OpenDoors
+	Frames    *doorstep.Frames
+	Authority *pki.Authority
+	Health    Health
+	// AdjustTLS may change the listener's TLS configuration before it is used.
+	AdjustTLS func(*tls.Config)
+	Audit     *audit.Log
+	Auth      *auth.Auth
+	Router    *router.Router
+	Logs      *eventlog.Logs
+	Searcher  *search.Searcher
+	History   rest.Historian
+	Peers     Mounted
+	Alerts    rest.Alerts
+	Status    *status.Service
+}
+
+// Health says whether the node can commit; failover.Committer is one.
+type Health interface {
+	Failed() <-chan struct{}
+}
+
+// Mounted is what the API asks about mounted contexts.
+type Mounted interface {
+	// Freshness returns the state of each hop to a mounted path, and when all were last confirmed.
+	Freshness(path model.Path, route tree.Route) ([]peering.HopFreshness, model.Time)
+	// Look requests every sample of some contexts and subtrees until end is called.
+	Look(at, below []model.Path) (end func())
+}
+
+// New makes the module. It serves requests once its task runs.
+func New(cfg Config) *API {
+	a := &API{node: cfg, log: cfg.Log.Named("api"), Router: cfg.Router, counts: newCounts(), methods: maps.Clone(Methods)}
+	a.appender = dedup.New(cfg.Env, cfg.Router)
+	a.Follows.tree = cfg.Tree
+	return a
+}
+
+// Serve adds the routes and services of modules, before the API runs.
+func (a *API) Serve(modules []controller.Module) {
+	a.modules = modules
+	for _, m := range modules {
+		for _, service := range m.Services {
+			maps.Copy(a.methods, service.Methods)
+		}
+	}
+}
+
+// Module registers the API listener with a node.
+func (a *API) Module() controller.Module {
+	return controller.Module{
+		Name:    "api",
+		Tasks:   []controller.Task{{Name: "api", Run: a.serveAPI}},
+		Routes:  profiling.Routes(),
+		Metrics: append(a.counts.collectors(), &listenerMetrics{a}),
+	}
+}
+
+// wrapped puts the middleware of modules around a handler.
+func (a *API) wrapped(handler http.Handler) http.Handler {
+	for _, m := range a.modules {
+		if m.Wrap != nil {
+			handler = m.Wrap(handler)
+		}
+	}
+	return handler
+}

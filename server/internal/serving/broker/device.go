@@ -1,0 +1,213 @@
+package broker
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/mqtt"
+	"banyan/model"
+	"banyan/server/internal/serving/broker/engine"
+	"banyan/server/internal/serving/broker/sessions"
+)
+
+// device is a broker with its settings.
+type device struct {
+	driver  Driver
+	options options
+
+	state   atomic.Pointer[state] // nil before the first attempt to listen
+	settled chan struct{}         // closed after that attempt
+	settle  func()
+}
+
+// state is a running broker, or why there is none.
+type state struct {
+	broker *broker
+	err    error
+}
+
+// broker is one run of a device.
+type broker struct {
+	Node
+	*options
+	path      model.Path
+	addresses string
+	server    *engine.Server
+	gateway   *mqtt.Gateway
+	disk      *disk
+	losses    losses
+}
+
+var (
+	_ devices.Subscriber  = (*device)(nil)
+	_ devices.ChildWriter = (*device)(nil)
+)
+
+func newDevice(driver Driver, o options) *device {
+	d := &device{driver: driver, options: o, settled: make(chan struct{})}
+	d.settle = sync.OnceFunc(func() { close(d.settled) })
+	return d
+}
+
+func (d *device) running(ctx context.Context) (*broker, error) {
+	select {
+	case <-d.settled:
+		s := d.state.Load()
+		return s.broker, s.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// Poll publishes the counters. The state is ok only while the broker listens.
+func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	b, err := d.running(ctx)
+	if err == nil {
+		publish.Publish(b.report())
+	}
+	return err
+}
+
+func (b *broker) report() []devices.Update {
+	s, g := b.server.Counts(), b.gateway.Counts()
+	values := []model.Value{
+		model.String(b.addresses), model.Int64(s.Clients), model.Int64(g.Devices), model.Int64(s.Messages),
+		model.Int64(s.RefusedClients), model.Int64(s.Refused), model.String(strings.ToValidUTF8(s.LastRefusal, "?")),
+		model.Int64(g.Refused), model.String(g.LastRefused), model.Int64(g.LeftOut), model.Int64(s.Dropped), model.Int64(s.Expired),
+		model.Int64(s.Sessions), model.Int64(s.Queued), model.Int64(s.QueuedBytes), model.Int64(s.Retained), model.String(s.Blocked),
+	}
+	now := model.TimeOf(time.Now())
+	updates := make([]devices.Update, len(values))
+	for i, v := range values {
+		updates[i] = devices.Update{Variable: i, Value: v, Source: now}
+	}
+	return updates
+}
+
+// Subscribes marks the device as one whose polls do not refresh its values.
+func (*device) Subscribes() {}
+
+// Stream listens until ctx ends.
+func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
+	b, listeners, err := d.start(ctx, publish)
+	d.state.Store(&state{b, err})
+	d.settle()
+	if err != nil {
+		return err
+	}
+	defer b.disk.release()
+	defer b.recordLosses(context.WithoutCancel(ctx), publish)
+	publish.Publish(b.report())
+	ended := make(chan error, 1)
+	go func() { ended <- b.server.Run(ctx, listeners) }()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for {
+		select {
+		case now := <-ticker.C:
+			b.gateway.Tick(now)
+			b.recordLosses(ctx, publish)
+		case err := <-ended:
+			if ctx.Err() != nil {
+				return nil
+			}
+			err = fmt.Errorf("the broker stopped listening: %w", err)
+			d.state.Store(&state{err: err})
+			return err
+		}
+	}
+}
+
+func (b *broker) recordLosses(ctx context.Context, to devices.EventRecorder) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	if err := b.losses.record(ctx, to); err != nil {
+		b.Log.Warn("MQTT clients missed messages, and the event could not be stored", "broker", b.path, "error", err)
+	}
+}
+
+func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broker, _ []*engine.Listener, err error) {
+	if d.driver.Node == nil {
+		return nil, nil, model.Errorf(model.KindUnsupported, "a broker runs only inside a node")
+	}
+	o := &d.options
+	b := &broker{Node: d.driver.Node(), options: o, path: devices.PathOf(ctx)}
+	if b.disk, err = b.Storage.claim(b.path); err != nil {
+		return nil, nil, err
+	}
+	defer func() {
+		if err != nil {
+			b.disk.release()
+		}
+	}()
+
+	b.server, err = engine.New(ctx, engine.Config{
+		Disk: b.disk, Absent: b.absent,
+		Sessions: sessions.Config{MaxQueued: o.maxQueued, MaxQueuedBytes: int64(o.maxQueuedBytes), MaxExpiry: o.sessionExpiry, Lost: b.losses.add, Cutoff: b.Cutoff},
+		SignIn:   b.signIn, MaxClients: o.maxClients, MaxPacket: o.maxPacket, ReplyTopic: replyTopic, Log: b.Log.Named("broker"),
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	b.gateway = mqtt.NewGateway(mqtt.GatewayConfig{Mapping: o.mapping, Publisher: publish, Send: b.command, MaxDevices: o.maxDevices, Expire: o.expire})
+	if o.hostID != "" { // no will is needed: edge nodes lose their connection when this host goes
+		online := fmt.Appendf(nil, `{"online":true,"timestamp":%d}`, time.Now().UnixMilli())
+		if err := b.server.Publish(ctx, sessions.Message{Topic: "spBv1.0/STATE/" + o.hostID, Payload: online, QoS: 1, Retain: true, Transient: true}); err != nil {
+			return nil, nil, err
+		}
+	}
+	listeners, err := b.listen(ctx, d.driver)
+	return b, listeners, err
+}
+
+func (b *broker) listen(ctx context.Context, driver Driver) (listeners []*engine.Listener, _ error) {
+	var addresses []string
+	for _, p := range b.ports {
+		secure := b.tls
+		if !p.secure {
+			secure = nil
+		}
+		l, err := engine.Listen(ctx, driver.Listen, p.address, secure, p.webSocket)
+		if err != nil {
+			engine.Close(listeners)
+			return nil, fmt.Errorf("%s: %w", p.setting, err)
+		}
+		listeners, addresses = append(listeners, l), append(addresses, p.scheme+"://"+l.Address())
+	}
+	b.addresses = strings.Join(addresses, ", ")
+	return listeners, nil
+}
+
+// command sends a message to a device. One that is not retained expires, so that a device whose
+// connection was already dead does not carry it out hours later.
+func (b *broker) command(topic string, payload []byte, qos byte, retain bool) error {
+	m := sessions.Message{Topic: topic, Payload: payload, QoS: qos, Retain: retain}
+	if !retain {
+		m.Transient, m.Expires = true, time.Now().Add(requestTimeout)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	return b.server.Publish(ctx, m)
+}
+
+// Write is never called: the broker's own variables are read-only.
+func (*device) Write(context.Context, int, model.Value, devices.Publisher) error {
+	return model.Errorf(model.KindUnsupported, "the variable is read-only")
+}
+
+// WriteChild sends a command to a device.
+func (d *device) WriteChild(ctx context.Context, at []string, variable string, value model.Value, _ devices.Publisher) error {
+	b, err := d.running(ctx)
+	if err != nil {
+		return err
+	}
+	return b.gateway.Write(at, variable, value)
+}
+
+// Close does nothing: the listeners ended with the stream.
+func (*device) Close() error { return nil }

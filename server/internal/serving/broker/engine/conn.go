@@ -1,0 +1,202 @@
+package engine
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/doorstep"
+	"banyan/model"
+	"banyan/server/internal/serving/broker/packet"
+	"banyan/server/internal/serving/broker/sessions"
+)
+
+// conn is a client's connection.
+type conn struct {
+	net.Conn // the transport
+	server   *Server
+	socket   *doorstep.Conn // below TLS and WebSocket
+	tls      *tls.Conn      // nil without TLS
+	browser  bool
+	left     chan struct{} // closed when it has given up its session
+
+	// Set at sign-in, under Server.mu.
+	app       Client
+	session   *sessions.Session
+	encoder   packet.Encoder
+	window    int // unacknowledged messages that the client takes
+	keepAlive time.Duration
+	bridge    *bridge // nil for other clients
+
+	// For whichever goroutine reads.
+	will          *sessions.Will // nil once the client has withdrawn it
+	clean         bool           // the client has sent a normal DISCONNECT, or was never accepted
+	aliases       map[uint32]string
+	subscriptions map[string]*Subscription
+	feeds         sync.WaitGroup
+
+	ended atomic.Bool
+	output
+}
+
+var _ sessions.Conn = (*conn)(nil)
+
+func newConn(s *Server, transport, socket net.Conn) *conn {
+	c := &conn{Conn: transport, server: s, left: make(chan struct{})}
+	if secure, ok := socket.(*tls.Conn); ok {
+		c.tls, socket = secure, secure.NetConn()
+	}
+	c.socket = doorstep.ConnOf(socket)
+	return c
+}
+
+// serve runs one connection to its end.
+func (s *Server) serve(running context.Context, c *conn) {
+	ctx, cancel := context.WithCancel(running)
+	stop := context.AfterFunc(running, func() { c.disconnect(packet.Reason{Code: packet.ShuttingDown, Text: "the broker is stopping"}) })
+	err := c.aside(func() error { return c.connect(ctx) })
+	if err == nil {
+		err = c.receive(ctx)
+	}
+	stop()
+
+	var why packet.Reason
+	refused := errors.As(err, &why)
+	c.disconnect(why)
+	cancel()
+	c.feeds.Wait()
+	if c.session != nil {
+		c.leave(running)
+	}
+	c.close(refused)
+}
+
+// aside runs a step in a goroutine of its own. Handling a packet grows a stack to 32 KiB, which
+// 10,000 idle clients must not keep.
+func (c *conn) aside(step func() error) error {
+	result := make(chan error)
+	go func() {
+		err := net.ErrClosed
+		defer func() {
+			if cause := recover(); cause != nil { // it ends one connection instead of the node
+				c.server.cfg.Log.Error("an MQTT connection failed", "client", c.socket.RemoteAddr(), "panic", cause)
+			}
+			result <- err
+		}()
+		err = step()
+	}()
+	return <-result
+}
+
+// locked runs a step under Server.mu.
+func (c *conn) locked(step func()) {
+	c.server.mu.Lock()
+	defer c.server.mu.Unlock()
+	step()
+}
+
+// leave gives up the session. If it is the broker that stops, the next run does that instead,
+// and publishes the will.
+func (c *conn) leave(running context.Context) {
+	s, key := c.server, c.session.Key
+	defer close(c.left)
+	defer c.locked(func() { delete(s.clients, key) })
+	if running.Err() != nil && !c.clean {
+		c.locked(func() { s.stopped = true })
+		return
+	}
+
+	var persistent bool
+	c.locked(func() { persistent = c.session.Persistent() })
+	delayed := c.will != nil && c.will.Delay > 0 && persistent
+	if c.will == nil || delayed {
+		c.app.Disconnected(c.clean, nil)
+	} else {
+		c.reportWill()
+	}
+
+	rights, err := s.cfg.Absent(running, key.Owner)
+	c.locked(func() {
+		if err == nil && persistent { // a certificate may be renewed meanwhile
+			c.session.Rights = rights
+		}
+		if delayed {
+			c.will.Published = c.reportDelayedWill
+		}
+		c.session.Detach(c.will != nil)
+	})
+}
+
+func (c *conn) reportWill() {
+	c.app.Disconnected(false, &Message{Topic: c.will.Message.Topic, Payload: c.will.Message.Payload})
+}
+
+// reportDelayedWill runs under Server.mu, which the application must not be called with.
+func (c *conn) reportDelayedWill() {
+	s, key, done := c.server, c.session.Key, make(chan struct{})
+	s.dying[key] = done
+	s.tasks.Go(func() {
+		defer close(done)
+		c.reportWill()
+		c.locked(func() { delete(s.dying, key) })
+	})
+}
+
+// close waits for the last output. After a refusal it reads on for a moment, or a client that is
+// still writing would fail in that and never see the reason.
+func (c *conn) close(refused bool) {
+	c.locked(func() {
+		for c.flushing {
+			c.progress.wait(&c.server.mu, nil)
+		}
+	})
+	if refused && c.encoder.Version != 0 {
+		c.drain()
+	}
+	_ = c.Close()
+	_ = c.socket.Close()
+	c.timer.Stop()
+}
+
+// drain discards input until the client pauses, or the timer closes the socket.
+func (c *conn) drain() {
+	buffer, _ := inputBuffers.Get().(*inputBuffer)
+	defer inputBuffers.Put(buffer)
+	for {
+		_ = c.SetReadDeadline(time.Now().Add(closeTimeout / 4))
+		if _, err := c.Read(buffer[:]); err != nil {
+			return
+		}
+	}
+}
+
+// note records a refusal for the operator.
+func (c *conn) note(reason string) {
+	who := fmt.Sprint("from ", c.socket.RemoteAddr())
+	if c.session != nil {
+		who = fmt.Sprintf("client %.64q %s", c.session.Key.ClientID, who)
+	}
+	c.server.lastRefusal.Store(fmt.Sprintf("%.500s (%s)", reason, who))
+}
+
+// reasonOf gives an error of the application a code. invalid is the one for bad input.
+func reasonOf(err error, invalid packet.Code) packet.Reason {
+	why := packet.Reason{Code: packet.ImplementationFail, Text: err.Error()}
+	if errors.As(err, &why) {
+		return why
+	}
+	switch model.KindOf(err) {
+	case model.KindUnauthenticated, model.KindDenied, model.KindNotFound:
+		why.Code = packet.NotAuthorized
+	case model.KindExhausted:
+		why.Code = packet.QuotaExceeded
+	case model.KindInvalid:
+		why.Code = invalid
+	}
+	return why
+}

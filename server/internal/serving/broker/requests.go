@@ -1,0 +1,123 @@
+package broker
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"banyan/events/ingest"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/serving/broker/engine"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+const requestTimeout = 30 * time.Second
+
+// reply is the outcome of a set or a call.
+type reply struct {
+	Topic   string         `json:"topic"`
+	OK      bool           `json:"ok"`
+	Results map[string]any `json:"results,omitempty"`
+	Kind    string         `json:"kind,omitempty"`
+	Error   string         `json:"error,omitempty"`
+}
+
+// request carries out a message below banyan/ through the API, as the client's user. It is neither
+// passed on nor retained.
+func (c *client) request(ctx context.Context, m engine.Message) engine.Result {
+	if _, err := c.decider(); err != nil {
+		return engine.Result{Err: err}
+	}
+	ctx, cancel := context.WithTimeout(auth.WithCaller(ctx, c.caller), requestTimeout)
+	defer cancel()
+	section, rest, _ := strings.Cut(strings.TrimPrefix(m.Topic, reserved+"/"), "/")
+	if log, isLog := logs[section]; isLog {
+		return engine.Result{Err: c.record(ctx, log, rest, m.Payload)}
+	}
+	if section != sectionSet && section != sectionCall {
+		return engine.Result{Err: model.Errorf(model.KindInvalid, "below banyan/, clients publish to set/PATH/NAME, call/PATH/FUNCTION, events/PATH and alert-log/PATH")}
+	}
+	results, err := c.command(ctx, section, "/"+rest, m.Payload)
+	outcome := reply{Topic: m.Topic, OK: err == nil, Results: results}
+	if err != nil {
+		outcome.Kind, outcome.Error = model.KindOf(err).String(), err.Error()
+	}
+	encoded, _ := json.Marshal(outcome) // the results were decoded from JSON
+	return engine.Result{Reply: encoded, Err: err}
+}
+
+func (c *client) command(ctx context.Context, section, target string, payload []byte) (map[string]any, error) {
+	if err := c.broker.Auth.Limits.Admit(&c.caller, c.caller.Address); err != nil {
+		return nil, err
+	}
+	at := strings.LastIndexByte(target, '/')
+	path, name := target[:at], target[at+1:]
+	if path == "" || name == "" {
+		return nil, model.Errorf(model.KindInvalid, "the topic must be banyan/%s/PATH/NAME", section)
+	}
+	if section == sectionSet {
+		request, err := decodeSet(payload)
+		if err == nil {
+			request.Address = path + ":" + name
+			_, err = c.broker.API.Set(ctx, request)
+		}
+		return nil, err
+	}
+	var arguments structpb.Struct
+	if len(payload) > 0 && protojson.Unmarshal(payload, &arguments) != nil {
+		return nil, model.Errorf(model.KindInvalid, "the payload must be a JSON object of arguments, or empty")
+	}
+	answer, err := c.broker.API.Call(ctx, &apiv1.CallRequest{Path: path, Function: name, Arguments: arguments.GetFields()})
+	results := map[string]any{}
+	for _, r := range answer.GetResults() {
+		results[r.GetName()] = r.GetValue().AsInterface()
+	}
+	return results, err
+}
+
+// decodeSet reads {"value": JSON}, or else the value as it is typed on the command line.
+func decodeSet(payload []byte) (*apiv1.SetRequest, error) {
+	payload = bytes.TrimRight(payload, "\r\n\x00")
+	if len(payload) == 0 { // it would put a default back, and tools send it to clear a retained message
+		return nil, model.Errorf(model.KindInvalid, `the payload is empty; send the value, or {"value": null} for a setting's default`)
+	}
+	var object structpb.Struct
+	if protojson.Unmarshal(payload, &object) == nil && object.GetFields()["value"] != nil {
+		return &apiv1.SetRequest{Value: object.GetFields()["value"]}, nil
+	}
+	return &apiv1.SetRequest{Text: string(payload)}, nil
+}
+
+// record stores JSON events, or a text as the message of one, and returns when they are on disk.
+func (c *client) record(ctx context.Context, log model.Log, path string, payload []byte) error {
+	text := strings.TrimSpace(strings.TrimRight(strings.TrimPrefix(string(payload), "\uFEFF"), "\x00"))
+	var events []model.Event
+	if strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") && json.Valid([]byte(text)) {
+		var err error
+		if events, err = ingest.Events(text); err != nil {
+			return err
+		}
+	} else if text != "" {
+		e := model.Event{Name: "log", Severity: model.SeverityInfo, Message: strings.ToValidUTF8(text, "\uFFFD")}
+		if e.Message != text {
+			e.Raw = payload
+		}
+		events = append(events, e)
+	}
+	for i := range events {
+		if events[i].Source == "" {
+			events[i].Source = fmt.Sprintf("%.63s", c.id)
+		}
+	}
+	if path != "" {
+		path = "/" + path
+	}
+	return c.broker.API.Record(ctx, log, path, events)
+}

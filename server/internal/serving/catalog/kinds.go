@@ -1,0 +1,96 @@
+package catalog
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/serving/api"
+	"banyan/tree"
+)
+
+// Kinds lists the kinds of the node that owns a path. Links carry only the schemas that are in
+// use, so for another node these are laid over this node's own kinds.
+func (c *Catalog) Kinds(ctx context.Context, q *apiv1.KindsRequest) (*apiv1.KindsResponse, error) {
+	path, err := pathOrRoot(q.GetPath())
+	if err != nil {
+		return nil, err
+	}
+	schemas := c.ownersSchemas(auth.CallerOf(ctx).Principal, path)
+	for name, kind := range c.cfg.Kinds {
+		if schemas[name] == nil {
+			schemas[name] = kind.Schema
+		}
+	}
+	out := &apiv1.KindsResponse{}
+	for _, name := range slices.Sorted(maps.Keys(schemas)) {
+		out.Kinds = append(out.Kinds, c.describe(schemas[name]))
+	}
+	c.forTenant(auth.CallerOf(ctx).Principal, path, out.Kinds)
+	return out, nil
+}
+
+// ownersSchemas returns, by kind, the schemas of the visible contexts that have the same remote
+// owner as the path. Parts of devices are left out.
+func (c *Catalog) ownersSchemas(who access.Principal, path model.Path) map[string]*model.Schema {
+	schemas, decider := map[string]*model.Schema{}, c.cfg.Router.Decider()
+	point, mounted := c.cfg.Router.Forward.MountPoint(path)
+	if !mounted {
+		return schemas
+	}
+	owner, known := c.ownerOf(who, path, point)
+	if !known {
+		return schemas
+	}
+	c.cfg.Tree.Walk(point, func(at model.Path) bool { return decider.MayMatchBelow(who, at) }, func(at *tree.Context) bool {
+		if kind := at.Schema.Kind; at.ID.Node == owner && schemas[kind] == nil {
+			if _, own := c.cfg.Kinds[kind]; (own || c.isDevice(at.Schema)) && controller.Sees(decider, who, at) {
+				schemas[kind] = at.Schema
+			}
+		}
+		return true
+	})
+	return schemas
+}
+
+// ownerOf finds the node behind a mounted path, which need not exist: that of the nearest visible
+// context above it, or of the nearest node whose root it lies below.
+func (c *Catalog) ownerOf(who access.Principal, path, point model.Path) (model.NodeID, bool) {
+	for at := path; point.Contains(at) && !at.IsRoot(); at = at.Parent() {
+		system, _ := at.Join(controller.SystemPath) // too long a path gives the root, which is no context
+		for _, candidate := range []model.Path{at, system} {
+			if found, err := c.cfg.Router.Look(who, "list kinds", model.Address{Path: candidate}); err == nil {
+				return found.ID.Node, true
+			}
+		}
+	}
+	return model.NodeID{}, false
+}
+
+func (c *Catalog) describe(schema *model.Schema) *apiv1.KindInfo {
+	kind, own := c.cfg.Kinds[schema.Kind]
+	if !own { // a driver that only the owner has
+		kind = controller.Kind{Schema: schema, Folder: controller.DevicesPath, Movable: true}
+	}
+	info := &apiv1.KindInfo{
+		Name: schema.Kind, Description: schema.Description, Creatable: api.Creatable(&kind), Device: c.isDevice(schema), Movable: kind.Movable,
+	}
+	if !kind.Folder.IsRoot() {
+		info.Folder = kind.Folder.String()
+	}
+	for i := range schema.Settings {
+		info.Settings = append(info.Settings, api.DeclaredSetting(&schema.Settings[i]))
+	}
+	// Secrets that an export hides stay on the list: sending one gets a refusal that says what to do.
+	for i, setting := range kind.Schema.Settings {
+		if setting.Secret && schema.SettingIndex(setting.Name) < 0 {
+			info.Settings = append(info.Settings, api.DeclaredSetting(&kind.Schema.Settings[i]))
+		}
+	}
+	return info
+}

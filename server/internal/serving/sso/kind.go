@@ -1,0 +1,194 @@
+package sso
+
+import (
+	"context"
+	"crypto/x509"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// folder is below /system, where nothing can be changed over a link.
+var folder = model.MustPath("/system/sso")
+
+const (
+	kindOIDC = "oidc"
+
+	settingIssuer      = "issuer"
+	settingClientID    = "client_id"
+	settingSecret      = "client_secret"
+	settingRedirect    = "redirect_url"
+	settingGroups      = "groups"
+	settingGroupsClaim = "groups_claim"
+	settingNameClaim   = "name_claim"
+	settingScopes      = "scopes"
+	settingLifetime    = "session_lifetime"
+	settingCA          = "ca"
+	settingEnabled     = "enabled"
+)
+
+var groupColumns = []model.Column{{Name: "group", Type: model.TypeString}, {Name: "role", Type: model.TypeString}}
+
+func setting(name string, initial model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: initial.Type(), Default: initial, Right: model.RightAdminister, Local: true, Description: description}
+}
+
+var schema = model.Schema{
+	Kind: kindOIDC, Description: "An OpenID Connect provider through which users sign in. Its label is shown on the sign-in page.",
+	Settings: []model.Setting{
+		setting(settingIssuer, model.String(""), "The provider's issuer URL, such as https://id.example.org/realms/staff."),
+		setting(settingClientID, model.String(""), "The ID of the client that is registered for this node."),
+		{Name: settingSecret, Type: model.TypeString, Secret: true, Right: model.RightAdminister, Local: true,
+			Description: "The client's secret. A public client has none."},
+		setting(settingRedirect, model.String(""), "The console's address. Register exactly this as the client's redirect URI."),
+		setting(settingGroups, model.TableValue(&model.Table{Columns: groupColumns}),
+			"Which group gets which role. Users get the roles of all their groups, in this order. Without one they cannot sign in."),
+		setting(settingGroupsClaim, model.String("groups"), "The claim that lists the groups. Dots select a nested one, as in realm_access.roles."),
+		setting(settingNameClaim, model.String("preferred_username"), "The claim that names a new user. Without it, email or sub is used."),
+		setting(settingScopes, model.String("profile email"), "Scopes to request besides openid. Some providers send groups only with the scope groups."),
+		setting(settingLifetime, model.Duration(12*time.Hour), "How long a session lasts, 1m to 168h. Groups are read again at the next sign-in."),
+		setting(settingCA, model.String(""), "PEM certificates to trust for the provider. If empty, the system's are used."),
+		setting(settingEnabled, model.Bool(true), "False refuses sign-ins and ends the sessions of the provider's users."),
+	},
+	Functions: []model.Function{{
+		Name: "test", Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Fetches the provider's configuration, or says why that fails.",
+		Results:     []model.Field{{Name: "authorization_endpoint", Type: model.TypeString, Description: "Where users are sent to sign in."}},
+	}},
+}
+
+var everything = []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightAdminister}}
+
+// Check allows changes to full administrators only: whoever chooses the provider can become any of
+// its users, with any role.
+func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpCreate && p.Path.Parent() != folder {
+		return model.Errorf(model.KindInvalid, "a provider is directly below %s", folder)
+	}
+	if p.By.Link != "" || p.Rights.CanGrant(p.By, everything) != nil {
+		return model.Errorf(model.KindDenied, "changing an identity provider takes administer on /**")
+	}
+	if p.Op == controller.OpRemove || p.At != nil && revokes(p) {
+		name, later := p.Path.Base(), context.WithoutCancel(ctx)
+		p.Done = func() {
+			if err := s.cfg.Auth.External.EndSessions(later, name); err != nil {
+				s.log.Error("sessions of a provider's users were not all ended", "provider", name, "error", err)
+			}
+		}
+	}
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	return checkSettings(p)
+}
+
+// revokes reports whether a change may take access away from someone who is signed in.
+func revokes(p *controller.Proposal) bool {
+	changed := func(name string) bool { return p.After(name).Text() != p.At.SettingNamed(name).Text() }
+	before, _ := mappingsOf(p.At.SettingNamed(settingGroups))
+	after, _ := mappingsOf(p.After(settingGroups))
+	return !p.After(settingEnabled).Bool() || changed(settingIssuer) || changed(settingClientID) || changed(settingGroupsClaim) ||
+		slices.ContainsFunc(before, func(m mapping) bool { return !slices.Contains(after, m) })
+}
+
+func checkSettings(p *controller.Proposal) error {
+	for _, name := range []string{settingIssuer, settingRedirect} {
+		u, err := url.Parse(p.After(name).Text())
+		if err != nil || !protected(u) || u.User != nil || strings.ContainsAny(p.After(name).Text(), "?# ") {
+			return invalid.Setting(name, "", "expected an https:// URL without a query or fragment; http:// is for loopback addresses only")
+		}
+	}
+	if strings.Contains(p.After(settingIssuer).Text(), "/.well-known/") {
+		return invalid.Setting(settingIssuer, "", "leave out /.well-known/openid-configuration")
+	}
+	for _, name := range []string{settingClientID, settingGroupsClaim} {
+		if p.After(name).Text() == "" {
+			return invalid.Setting(name, "", "it must not be empty")
+		}
+	}
+	for _, name := range []string{settingClientID, settingSecret} {
+		if text := p.After(name).Text(); text != strings.TrimSpace(text) {
+			return invalid.Setting(name, "", "it begins or ends with a space or a line break")
+		}
+	}
+	if d := p.After(settingLifetime).Duration(); d < time.Minute || d > auth.SessionLifetime {
+		return invalid.Setting(settingLifetime, "", "a session lasts 1m to 168h, not %s", d)
+	}
+	if pem := p.After(settingCA).Text(); pem != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(pem)) {
+		return invalid.Setting(settingCA, "", "it holds no PEM certificate")
+	}
+	mappings, err := mappingsOf(p.After(settingGroups))
+	if _, given := p.Given(settingGroups); given { // a role that was removed later must not block other changes
+		for i, m := range mappings {
+			if !hasRole(p.Tree, m.role) {
+				return invalid.Setting(settingGroups, "", "row %d: there is no role %q below %s", i+1, m.role, controller.RolesPath)
+			}
+		}
+	}
+	return err
+}
+
+// protected reports whether nobody on the network can read what is sent to a URL.
+func protected(u *url.URL) bool {
+	address, _ := netip.ParseAddr(u.Hostname())
+	return u.Scheme == "https" && u.Hostname() != "" || u.Scheme == "http" && (address.IsLoopback() || u.Hostname() == "localhost")
+}
+
+type mapping struct{ group, role string }
+
+func mappingsOf(v model.Value) (mappings []mapping, err error) {
+	table := v.Table()
+	if table == nil || len(table.Rows) == 0 {
+		return nil, nil
+	}
+	column := func(name string) int {
+		return slices.IndexFunc(table.Columns, func(c model.Column) bool { return c.Name == name && c.Type == model.TypeString })
+	}
+	group, role := column("group"), column("role")
+	if group < 0 || role < 0 || len(table.Columns) != 2 {
+		return nil, invalid.Setting(settingGroups, "", "expected a table with the text columns group and role")
+	}
+	for i, row := range table.Rows {
+		m := mapping{strings.TrimSpace(row[group].Text()), strings.TrimSpace(row[role].Text())}
+		if m.group == "" {
+			return nil, invalid.Setting(settingGroups, "", "row %d has no group", i+1)
+		}
+		mappings = append(mappings, m)
+	}
+	return mappings, nil
+}
+
+func hasRole(view controller.View, name string) bool {
+	path, err := controller.RolesPath.Child(name)
+	role, there := view.Lookup(path)
+	return err == nil && there && controller.Own(&role) && role.Schema.Kind == controller.KindRole
+}
+
+// rolesFor returns the existing roles that a provider maps some groups to, in the mapping's order.
+func rolesFor(view controller.View, provider *tree.Context, groups []string) (roles []string) {
+	mappings, _ := mappingsOf(provider.SettingNamed(settingGroups)) // checked when it was set
+	for _, m := range mappings {
+		if slices.Contains(groups, m.group) && hasRole(view, m.role) && !slices.Contains(roles, m.role) {
+			roles = append(roles, m.role)
+		}
+	}
+	return roles
+}
+
+// Call runs test, the only function.
+func (s *SSO) Call(ctx context.Context, at *tree.Context, _ string, _ []model.Argument, _ access.Principal) ([]model.Argument, error) {
+	c, err := s.discover(ctx, at)
+	if err != nil {
+		return nil, model.Errorf(model.KindUnavailable, "the provider's configuration cannot be read: %.300s", err.Error())
+	}
+	return []model.Argument{{Name: "authorization_endpoint", Value: model.String(c.oauth.Endpoint.AuthURL)}}, nil
+}

@@ -1,0 +1,153 @@
+package archive
+
+import (
+	"bytes"
+	"context"
+	"database/sql"
+	"errors"
+	"maps"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
+
+// Addition is new points of a series that is not recorded from the tree: a copy, or a received one.
+type Addition struct {
+	Key    *Key
+	Points []Point
+	// Through is the time until which the last value is known to hold; 0 leaves it as it is. Reads
+	// show a gap from then on.
+	Through int64
+	// Corrections name the points that Insert lets replace stored ones.
+	Corrections []codec.Correction
+	// Units are those of its points, where Insert is to record others than the series had.
+	Units []codec.UnitRange
+}
+
+// Append adds points to the buffers, and waits while those are half full: the rest is for the
+// recorder. A crash loses the additions since the last flush, never one before another that it keeps.
+func (a *Archive) Append(ctx context.Context, additions []Addition) error {
+	if err := a.cfg.Writable(); err != nil {
+		return err
+	}
+	var variables []*model.Variable // of copies, for their units
+	for i, add := range additions {
+		if add.Key.IsCopy() && len(add.Points) > 0 {
+			variables = append(append(variables, make([]*model.Variable, i-len(variables))...), disk.VariableOf(a.cfg.Tree, *add.Key))
+		}
+	}
+	for a.mu.Lock(); a.buffered >= a.settings.Load().bufferLimit()/2; a.mu.Lock() {
+		failure := a.status.WriteErr
+		a.mu.Unlock()
+		signal(a.crowded)
+		if failure != nil || !sleep(ctx, 10*time.Millisecond) {
+			return errors.Join(model.Errorf(model.KindUnavailable, "history cannot be written fast enough"), failure)
+		}
+	}
+	defer a.mu.Unlock()
+	for i := range additions {
+		add := additions[i].widened()
+		s := a.inMemory(*add.Key)
+		if s == nil {
+			s = &series{}
+		}
+		if s.key.unpack() != *add.Key {
+			a.rekey(s, *add.Key)
+		}
+		if i < len(variables) && variables[i] != nil {
+			s.setUnit(variables[i].Unit)
+		}
+		for _, p := range add.Points {
+			a.buffer(s, p)
+		}
+		if add.Through != 0 {
+			a.buffer(s, Point{Time: add.Through, Code: codec.MarkThrough})
+		}
+	}
+	if a.isCrowded() {
+		signal(a.crowded)
+	}
+	return nil
+}
+
+// Sync returns when everything that was appended before is on disk. Concurrent calls share an fsync.
+func (a *Archive) Sync(ctx context.Context) error { return a.journal(ctx, false) }
+
+// Tail returns the end of a series, even if its samples were deleted.
+func (a *Archive) Tail(ctx context.Context, key Key) (tail Tail, err error) {
+	err = a.withViews(ctx, []Key{key}, func(views []disk.View) error {
+		err := views[0].Load(ctx, nil, math.MaxInt64)
+		tail = views[0].Tail()
+		return err
+	})
+	return tail, err
+}
+
+// forgetCursorsAfter bounds the cursors of removed variables and sinks.
+const forgetCursorsAfter = 400 * 24 * time.Hour
+
+// Cursors returns for each series the time of the last point that a sink has accepted.
+func (a *Archive) Cursors(ctx context.Context, sink string) (map[Identity]int64, error) {
+	cursors := map[Identity]int64{}
+	return cursors, a.withReader(ctx, func(db *disk.DB) error {
+		if db == nil {
+			return nil
+		}
+		var identity []byte
+		var at int64
+		return disk.EachRow(ctx, db.SQL, "SELECT identity, time FROM cursors WHERE sink = ?", []any{sink}, []any{&identity, &at}, func() error {
+			if len(identity) == len(Identity{}) {
+				cursors[Identity(identity)] = at
+			}
+			return nil
+		})
+	})
+}
+
+// SaveCursors stores the cursors that have changed.
+func (a *Archive) SaveCursors(ctx context.Context, sink string, changed map[Identity]int64) error {
+	const cursorsPerStatement = 10
+	a.shipCursors(sink, changed)
+	identities := slices.SortedFunc(maps.Keys(changed), func(a, b Identity) int { return bytes.Compare(a[:], b[:]) })
+	return a.withDisk(ctx, true, func() error {
+		return a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
+			// Several jobs of a large site must save all their cursors within the time that a stop has.
+			tx.KeepsRows = true
+			for some := range slices.Chunk(identities, cursorsPerStatement) {
+				values := make([]any, 0, 3*len(some))
+				for i := range some {
+					values = append(values, sink, some[i][:], changed[some[i]])
+				}
+				statement := "INSERT INTO cursors (sink, identity, time) VALUES (?, ?, ?)" + strings.Repeat(", (?, ?, ?)", len(some)-1) +
+					" ON CONFLICT DO UPDATE SET time = excluded.time"
+				if _, err := tx.ExecContext(ctx, statement, values...); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	})
+}
+
+// CopyTo writes a consistent copy of everything recorded so far to a new file, while recording goes
+// on. It writes none if there is no history.
+func (a *Archive) CopyTo(ctx context.Context, file string) error {
+	if err := a.journal(ctx, true); err != nil {
+		return err
+	}
+	if _, err := os.Stat(a.cfg.File); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	reader, err := sql.Open("sqlite3", disk.DataSource(a.cfg.File))
+	if err != nil {
+		return err
+	}
+	_, err = reader.ExecContext(ctx, "VACUUM INTO ?", file)
+	return errors.Join(err, reader.Close())
+}

@@ -1,0 +1,109 @@
+package archive
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/devices"
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
+
+const (
+	// promptSeconds is how soon after a reading another one for its time suggests a coarse clock
+	// rather than a correction. It is measured by arrival, so a backlog counts as live readings do.
+	promptSeconds = 10
+	// A series is in Bursts after burstReplacements such replacements, until there was none for burstMemory.
+	burstReplacements = 3
+	burstMemory       = Hour
+	// maxBursts is how many series are counted at a time. Others are once those have calmed down.
+	maxBursts = 10_000
+)
+
+// arrival is when the last reading that may correct another came, and which time it had. It has only
+// remainders of both, to keep a series small. A rare false match adds one to a count, and no more.
+type arrival struct {
+	second, time uint16
+}
+
+// next notes a reading, and reports whether it promptly follows another with the same time.
+func (a *arrival) next(readingTime, now int64) (prompt bool) {
+	const prime = 65521 // so that round times do not share a remainder
+	before := *a
+	*a = arrival{second: uint16(now / 1000), time: uint16(readingTime % prime)}
+	return a.time == before.time && a.second-before.second <= promptSeconds
+}
+
+// replacements counts the readings of a series that were replaced promptly.
+type replacements struct {
+	replaced int
+	last     int64
+}
+
+// noteBurst adds to the count of a series. mu is held.
+func (a *Archive) noteBurst(key Key, replaced int) {
+	b, known := a.bursts[key]
+	if replaced == 0 || !known && len(a.bursts) >= maxBursts {
+		return
+	}
+	if a.bursts == nil {
+		a.bursts = map[Key]replacements{}
+	}
+
+	now := a.now()
+	if now-b.last > burstMemory {
+		b.replaced = 0
+	}
+	a.bursts[key] = replacements{replaced: b.replaced + replaced, last: now}
+}
+
+// Bursts returns the series whose senders keep replacing their own readings within seconds, by address.
+// It forgets those that have calmed down, or whose rule has settled the matter.
+func (a *Archive) Bursts() (keys []Key) {
+	a.mu.Lock()
+	counted := maps.Clone(a.bursts)
+	a.mu.Unlock()
+
+	var over []Key
+	settings, now := a.settings.Load(), a.now()
+	for key, b := range counted {
+		switch rule := settings.RuleOf(key); {
+		case rule.KeepsSameTime, rule.ExpectsCorrections, !rule.Record, now-b.last > burstMemory:
+			over = append(over, key)
+		case b.replaced >= burstReplacements:
+			keys = append(keys, key)
+		}
+	}
+
+	a.mu.Lock()
+	for _, key := range over {
+		delete(a.bursts, key)
+	}
+	a.mu.Unlock()
+
+	slices.SortFunc(keys, func(a, b Key) int { return cmp.Or(a.Path.Compare(b.Path), strings.Compare(a.Name, b.Name)) })
+	return keys
+}
+
+// doubtfulSameTime returns Result.SameTime for ordered points. Readings that share a time are stored a
+// millisecond apart, as release 0.3.0 stored them too.
+func (a *Archive) doubtfulSameTime(key Key, points []Point) int64 {
+	isMetric := key.Via == disk.ViaReceiver || key.Kind == devices.KindScraped || key.Kind == devices.KindScrapeTarget
+	if isMetric { // a second value for a time has always been rejected
+		return 0
+	}
+
+	for i := 1; i < len(points); i++ {
+		first, second := &points[i-1], &points[i]
+		adjacent := second.Time == first.Time+1 && first.Good() && second.Good()
+		if !adjacent || first.SameAs(*second) {
+			continue
+		}
+		if a.settings.Load().RuleOf(key).DoubtsSameTime {
+			return first.Time
+		}
+		break
+	}
+	return 0
+}

@@ -1,0 +1,198 @@
+// Package cadence works out what follows from the interval at which a series is expected to have
+// readings: which silences are only the wait for the next one, and where one is missing. It does no
+// I/O. All times are Unix milliseconds.
+package cadence
+
+import (
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/tree"
+)
+
+// Mode is what a reader wants. The numbers are sent over links.
+type Mode uint32
+
+// The modes.
+const (
+	Verbatim Mode = iota // the points as they are stored
+	Held                 // a reading holds until the next is due
+	Counted              // for a sum: missing readings are listed, and no other silence matters
+)
+
+// The values of Question.Interval that are no intervals.
+const (
+	Learn = 0
+	None  = -1
+)
+
+// Neighbours is how many points on each side of a range Apply needs.
+const Neighbours = 4 * learnFrom
+
+// UsualAge is for how long a sender that has lost, say, every other reading is not taken to have
+// become slower.
+const UsualAge = 7 * codec.Day
+
+const minute = 60_000
+
+// Hole is the time from a missing reading until the next one that exists.
+type Hole struct{ From, Until int64 }
+
+// MaxHoles is how many holes of a series are told apart.
+const MaxHoles = 16
+
+// Bounded returns at most MaxHoles, of which the last covers all the rest.
+func Bounded(holes []Hole) []Hole {
+	for i := MaxHoles; i < len(holes); i++ {
+		last := &holes[MaxHoles-1]
+		*last = Hole{min(last.From, holes[i].From), max(last.Until, holes[i].Until)}
+	}
+	return holes[:min(len(holes), MaxHoles)]
+}
+
+// Question is about the time from From until just before Until.
+type Question struct {
+	Mode             Mode
+	Interval         int64 // as it is declared
+	From, Until, Now int64
+	// Usual is the interval that was learnt UsualAge before, or 0.
+	Usual int64
+	// Transient is set for a series that is meant to begin and end, like a container's metric.
+	Transient bool
+}
+
+func reasonOf(p codec.Point) model.Reason {
+	return model.QualityFromCode(p.Code &^ tree.NoValue).Reason
+}
+
+// IsWait reports whether a point says no more than that no reading has come.
+func IsWait(p codec.Point) bool {
+	switch {
+	case p.Good():
+		return false
+	case p.IsGap():
+		return p.Code == codec.GapNoData || p.Code == codec.GapStopped
+	}
+	return p.Silent() || reasonOf(p) == model.ReasonNotRead
+}
+
+func isExpiry(p codec.Point) bool {
+	return p.Code == codec.GapNoData || p.Code == model.QualityStale.Code()
+}
+
+func isRestart(p codec.Point) bool {
+	return p.Code == codec.GapStopped || !p.IsGap() && reasonOf(p) == model.ReasonNotRead
+}
+
+// ExpiresByDefault reports whether a point ends a reading after one of the times that apply where
+// nobody has said how long it is valid. Any other is the user's choice, and outranks what is learnt.
+func ExpiresByDefault(reading, end codec.Point) bool {
+	const noticedWithin = 15_000 // by a driver
+	return isExpiry(end) && slices.ContainsFunc([]int64{5 * minute, 15 * minute}, func(hold int64) bool {
+		over := end.Time - reading.Time - hold
+		return over >= -noticedWithin && over <= noticedWithin
+	})
+}
+
+// stretch is the time from one reading to the next.
+type stretch struct {
+	rhythm
+	reading codec.Point
+	waits   []codec.Point // that follow it
+	end     int64         // of the first other point; 0 if there is none
+	closed  bool          // that is a reading
+}
+
+// Apply returns points as the mode has them. They include the Neighbours of the range.
+func (q *Question) Apply(points []codec.Point) (out []codec.Point, holes []Hole) {
+	readings := readingsIn(points)
+	done, shortest := 0, q.shortest(points, readings)
+	for n, i := range readings {
+		s := stretchAt(points[i:])
+		prompt := n > 0 && s.closed && !shortest.isLate(s.end-s.reading.Time)
+		if len(s.waits) == 0 && (prompt || q.Mode != Counted) { // most are, and learning is slow
+			continue
+		}
+		if s.rhythm = q.rhythmAt(points, readings, n); s.interval == 0 {
+			continue
+		}
+		if n == 0 && q.beginsLate(&s) {
+			holes = append(holes, Hole{q.From, s.reading.Time})
+		}
+		hole, lacks := q.holeIn(&s)
+		if lacks {
+			holes = append(holes, hole)
+		}
+
+		if len(s.waits) > 0 && !q.Transient {
+			out = append(append(out, points[done:i+1]...), q.waitsOf(&s, lacks)...)
+			done = i + 1 + len(s.waits)
+		}
+	}
+	if done == 0 {
+		return points, Bounded(holes)
+	}
+	return append(out, points[done:]...), Bounded(holes)
+}
+
+func stretchAt(points []codec.Point) stretch {
+	s := stretch{reading: points[0], waits: points[1:]}
+	if n := slices.IndexFunc(s.waits, func(p codec.Point) bool { return !IsWait(p) }); n >= 0 {
+		s.end = s.waits[n].Time
+		s.closed = !s.waits[n].IsGap()
+		s.waits = s.waits[:n]
+	}
+	return s
+}
+
+// beginsLate reports whether a sum has only the later part of its range. That is not held against a
+// device that is polled often and has just been added.
+func (q *Question) beginsLate(first *stretch) bool {
+	logged := first.interval >= minute || q.Interval != Learn
+	lacks := first.reading.Time < q.Until && first.reading.Time-first.interval-first.jitter >= q.From
+	return q.Mode == Counted && !q.Transient && (logged && lacks)
+}
+
+// holeIn returns the hole of a stretch, if a reading was due within the range.
+func (q *Question) holeIn(s *stretch) (_ Hole, lacks bool) {
+	if q.Mode != Counted || q.Transient && !s.closed {
+		return Hole{}, false
+	}
+
+	hole := Hole{s.reading.Time + s.interval, s.end}
+	overdue := s.end - s.interval/2 // a reading that was due before then is missing
+	if s.end == 0 {
+		hole.Until = q.Until
+		overdue = q.Now - max(s.interval/2, minute)
+	}
+	due := hole.From + codec.RoundUp(max(0, q.From-s.jitter-hole.From), s.interval)
+	hole.From = min(hole.From, q.Until-1)
+	return hole, due < overdue && due-s.jitter < q.Until
+}
+
+// waitsOf returns what is left of the waits of a stretch.
+func (q *Question) waitsOf(s *stretch, lacks bool) []codec.Point {
+	first, due := s.waits[0], s.reading.Time+s.interval
+	onTime := s.closed && !s.isLate(s.end-s.reading.Time)
+	extends := q.Interval != Learn || ExpiresByDefault(s.reading, first)
+	harmless := extends || isRestart(first) || isExpiry(first) && !onTime
+
+	switch {
+	case extends && onTime:
+		return nil
+	case q.Mode == Counted && harmless && !lacks:
+		return nil
+	case !extends, first.Time >= due:
+		return s.waits
+	case due > q.Now: // the live value is stale, and history must not show it as good
+		return s.waits
+	case s.end != 0 && s.end <= due:
+		return nil
+	}
+
+	// The reading holds for one interval.
+	left := slices.Clone(s.waits[codec.FirstFrom(s.waits, due+1)-1:])
+	left[0].Time = due
+	return left
+}

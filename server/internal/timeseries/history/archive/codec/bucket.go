@@ -1,0 +1,39 @@
+package codec
+
+import (
+	"math"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/rollup"
+)
+
+type (
+	// Bucket summarises a period.
+	Bucket = rollup.Bucket
+	// Periods divides time into steps.
+	Periods = rollup.Periods
+)
+
+const EndOfTime = rollup.EndOfTime
+
+func BucketOf(p Point, t model.Type) Bucket {
+	b := Bucket{Time: p.Time, Begin: p.Time, LastTime: p.Time}
+	if v := p.Number(t); p.Usable() && !math.IsNaN(v) && !math.IsInf(v, 0) {
+		b.Count, b.Min, b.Max, b.Sum, b.First, b.Last = 1, v, v, v, v, v
+		b.FirstTime, b.ReadTime, b.Holds = p.Time, p.Time, true
+		b.Estimated = !p.Good()
+	} else {
+		b.Gap = p.Code != GapNoData // the end of an import is no fault
+	}
+	return b
+}
+
+func BucketsOf(points []Point, t model.Type) []Bucket {
+	buckets := make([]Bucket, len(points))
+	for i, p := range points {
+		buckets[i] = BucketOf(p, t)
+	}
+	return buckets
+}
+
+func RoundUp(n, unit int64) int64 { return (n + unit - 1) / unit * unit }

@@ -1,0 +1,117 @@
+package archive
+
+import (
+	"context"
+	"slices"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/fill"
+)
+
+// WasReplaced reports whether a sample has been stored, and corrected since.
+func (a *Archive) WasReplaced(ctx context.Context, key Key, p Point) (replaced bool, err error) {
+	err = a.withViews(ctx, []Key{key}, func(views []disk.View) error {
+		if err := views[0].Load(ctx, nil, p.Time); err != nil {
+			return err
+		}
+		found, err := views[0].Corrections(ctx, p.Time, p.Time+1)
+		replaced = len(found) > 0 && found[0].Replaced(p, key.Type)
+		return err
+	})
+	return replaced, err
+}
+
+// InsertCopied is Insert for points that were read from the owner, and so replace what the copy has at
+// their times. They have the variable's present unit.
+func (a *Archive) InsertCopied(ctx context.Context, additions []Addition) error {
+	if len(additions) == 0 {
+		return nil
+	}
+	additions = slices.Clone(additions)
+	for i := range additions {
+		if err := a.prepareCopied(ctx, &additions[i]); err != nil {
+			return err
+		}
+	}
+	return a.Insert(ctx, additions)
+}
+
+func (a *Archive) prepareCopied(ctx context.Context, add *Addition) error {
+	return a.withDisk(ctx, true, func() error {
+		v, err := a.view(ctx, *add.Key)
+		if err != nil {
+			return err
+		}
+		f, err := a.fillingFor(ctx, &v, add.Points)
+		units := a.relabeler(&v, f.Stored)
+		f.Stored = units.Comparable()
+
+		add.Points = slices.Clone(add.Points)
+		add.Corrections = differences(&f, add.Points)
+		add.Units = units.Store(add.Points, add.Corrections)
+		return err
+	})
+}
+
+// differences returns a correction for each stored sample that some ordered points contradict.
+func differences(f *fill.Filling, points []Point) []codec.Correction {
+	readings := make([]fill.Reading, len(points))
+	for i, p := range points {
+		readings[i] = fill.Reading{Point: p, Claim: fill.Claim{Corrects: !p.Silent()}}
+	}
+
+	f.Imported = true
+	f.Stored = slices.DeleteFunc(f.Stored, Point.Silent) // replacing those corrects nothing
+	f.Place(readings)
+	_, corrections := f.Corrections()
+	return corrections
+}
+
+// preferLeader makes what the present leader has inserted replace a sample from before its term. It
+// has taken a correction for a new reading if the former leader failed before the first was copied.
+func (a *Archive) preferLeader(ctx context.Context, add *Addition) error {
+	known := a.Replica().Runs()
+	if len(known) < 2 || len(add.Corrections) > 0 {
+		return nil
+	}
+	points := codec.InOrder(slices.Clone(add.Points))
+	if points = points[:codec.FirstFrom(points, known[len(known)-1].Start)]; len(points) == 0 {
+		return nil
+	}
+
+	return a.withDisk(ctx, true, func() error {
+		v, err := a.view(ctx, *add.Key)
+		if err != nil {
+			return err
+		}
+		f, err := a.fillingFor(ctx, &v, points)
+		add.Corrections = differences(&f, points)
+		for i := range add.Corrections {
+			add.Corrections[i].Stamp = 1 // any correction that a leader has made wins
+		}
+		return err
+	})
+}
+
+// followCorrections reads the newest point of a series again if it may have been replaced, since
+// reads take it from memory. The disk lock is held.
+func (a *Archive) followCorrections(ctx context.Context, key Key, corrections []codec.Correction) error {
+	if len(corrections) == 0 {
+		return nil
+	}
+	v, err := a.view(ctx, key)
+	at := v.Newest.Time
+	if err != nil || !slices.ContainsFunc(corrections, func(c codec.Correction) bool { return c.Time == at }) {
+		return err
+	}
+
+	return v.Scan(ctx, at, at+1, func(p Point) bool {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if s := a.inMemory(key); s != nil && s.last.Time == p.Time {
+			s.last = p
+		}
+		return true
+	})
+}

@@ -1,0 +1,40 @@
+package archive
+
+import (
+	"context"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
+
+// Delete removes the points of a series from one time until just before another, and returns how
+// many samples those were. A gap with the reason "deleted" takes their place, and lasts until the
+// next point. A rollup whose samples have expired is emptied if it overlaps the range.
+func (a *Archive) Delete(ctx context.Context, key Key, from, until int64) (deleted int, err error) {
+	return a.deleteEverywhere(ctx, key, from, until)
+}
+
+func (a *Archive) deleteRange(ctx context.Context, key Key, from, until int64) (deleted int, err error) {
+	if from, until = max(from, 1), min(until, codec.EndOfTime); from >= until {
+		return 0, model.Errorf(model.KindInvalid, "the range to delete must end after it begins")
+	}
+	err = a.withDisk(ctx, true, func() error {
+		if err := a.storeBuffers(ctx, key); err != nil {
+			return err
+		}
+		var gap Point
+		err := a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) (err error) {
+			deleted, gap, err = tx.DeleteRange(ctx, key, from, until)
+			return err
+		})
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if s := a.inMemory(key); err == nil && gap.Time != 0 && s != nil && len(s.buffer) == 0 && s.last.Time >= from && s.last.Time < until {
+			s.last = gap // so that the next sample is recorded even if it is the same
+		}
+		return err
+	})
+	a.noteChanged(key)
+	return deleted, err
+}

@@ -1,0 +1,117 @@
+package disk
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/rollup"
+)
+
+// Coarse is the rollups of the time for which a series has no samples any more.
+type Coarse struct {
+	Days, Hours                  []byte // as EncodeRollups writes them; nil if there are none
+	Expired, HoursFrom, KeptFrom int64
+}
+
+// CoarseOf returns what cannot be computed from the samples of a numeric series.
+func (d *DB) CoarseOf(ctx context.Context, s Series) (c Coarse, err error) {
+	if s.Expired == 0 {
+		return c, nil
+	}
+	r, err := ReachOf(ctx, d.SQL, s)
+	c = Coarse{Expired: s.Expired, HoursFrom: r.HoursFrom, KeptFrom: r.KeptFrom}
+	for _, l := range r.Parts(s.Expired + 1) {
+		var rows []Bucket
+		err = errors.Join(err, l.Scan(ctx, d, s.ID, 0, l.Until, func(b Bucket) bool { rows = append(rows, b); return true }))
+		if len(rows) > 0 && l.Step == Day {
+			c.Days = codec.EncodeRollups(rows)
+		} else if len(rows) > 0 {
+			c.Hours = codec.EncodeRollups(rows)
+		}
+	}
+	return c, err
+}
+
+// Adopt takes over rollups where they tell more than those of the series.
+func (tx *Tx) Adopt(ctx context.Context, key Key, c Coarse) (err error) {
+	var rows [2][]Bucket
+	for i, data := range [][]byte{c.Days, c.Hours} {
+		if len(data) > 0 && err == nil {
+			rows[i], err = codec.DecodeRollups(data, math.MaxInt)
+		}
+	}
+	if err != nil || len(rows[0])+len(rows[1]) == 0 {
+		return err
+	}
+	return tx.adopt(ctx, key, c, rows[0], rows[1])
+}
+
+func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Bucket) error {
+	clear(tx.DB.cache)
+	s, err := tx.DB.FindSeries(ctx, tx, key)
+	if err != nil || s.ID == 0 {
+		return err
+	}
+	if err := tx.RollUp(ctx, &s, key.Type, max(codec.RoundUp(c.Expired+1, Hour), c.HoursFrom)-1, 0); err != nil {
+		return err
+	}
+	r, err := ReachOf(ctx, tx, s)
+	if err != nil {
+		return err
+	}
+	if c.HoursFrom > r.HoursFrom {
+		// Own hours give way to their days only if those have more samples.
+		lacking := CountOf(daily)
+		for _, l := range r.Parts(c.HoursFrom) {
+			err = l.replace(ctx, tx, s.ID, 0, l.Until-1, func(own []Bucket) []Bucket {
+				lacking -= CountOf(between(own, c.KeptFrom-c.KeptFrom%Day, l.Until))
+				return own
+			})
+			if err != nil {
+				return err
+			}
+		}
+		if lacking <= 0 {
+			daily = nil
+		} else {
+			r.HoursFrom = c.HoursFrom
+			if err := tx.shortenHours(ctx, &s, key.Type, c.HoursFrom-1); err != nil {
+				return err
+			}
+			if err := tx.noteReach(ctx, s.ID, reach{c.HoursFrom, max(r.KeptFrom, c.KeptFrom)}); err != nil {
+				return err
+			}
+		}
+	}
+	for _, b := range between(hourly, 0, r.HoursFrom) {
+		daily = rollup.Fold(daily, b, Day)
+	}
+	daily = slices.DeleteFunc(daily, func(b Bucket) bool { return b.LastTime < r.KeptFrom })
+	for _, l := range r.Parts(s.rolled + 1) {
+		theirs := between(hourly, l.from, l.Until)
+		if l.Step == Day {
+			theirs = daily
+		}
+		if len(theirs) > 0 && err == nil {
+			err = l.replace(ctx, tx, s.ID, theirs[0].Time, theirs[len(theirs)-1].Time, func(own []Bucket) []Bucket {
+				all, taken := rollup.Union(own, theirs)
+				s.Expired = max(s.Expired, min(taken, c.Expired))
+				return all
+			})
+		}
+	}
+	if err == nil {
+		_, err = tx.ExecContext(ctx, "UPDATE series SET expired = max(expired, ?) WHERE id = ?", s.Expired, s.ID)
+	}
+	return err
+}
+
+func CountOf(buckets []Bucket) (samples int64) {
+	for i := range buckets {
+		samples += buckets[i].Count
+	}
+	return samples
+}

@@ -1,0 +1,267 @@
+package disk
+
+import (
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	_ "embed"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/tree"
+
+	"github.com/klauspost/compress/zstd"
+	_ "github.com/mattn/go-sqlite3" // the driver
+)
+
+var (
+	//go:embed schema.sql
+	Schema1 string
+	//go:embed schema2.sql
+	Schema2 string
+	//go:embed schema3.sql
+	schema3 string
+	//go:embed extension.sql
+	extension string
+	// migrations[n] leads from version n to the next.
+	migrations = []string{Schema1, Schema2, schema3}
+	// layout is the comments and indentation of a script, which SQLite would store with the schema.
+	layout = regexp.MustCompile(`(\s|--.*)+`)
+)
+
+// maxUnpacked bounds a decompressed block or journal row.
+const maxUnpacked = 256 << 20
+
+// DB is a connection to history.db, and is used by one goroutine at a time. Only read is safe
+// for concurrent use.
+type DB struct {
+	// SQL is one connection, so that a query can run while the rows of another are open, and sees the
+	// current transaction.
+	SQL      *sql.Conn
+	pool     *sql.DB
+	file     string
+	tree     *tree.Tree
+	cache    map[Key]Series
+	version  int64            // state.edits when a reader filled its cache
+	common   map[int64][]byte // see blocks.go
+	unpacker *zstd.Decoder
+
+	// Reused by reads: an unpacked and a decoded block, a decoded buffer, and an answer.
+	unpacked             []byte
+	block, Points, Found []Point
+
+	// Only the writer has these.
+	packer  *zstd.Encoder
+	offered map[[sha256.Size]byte][]byte
+	readers readers
+	log     writeAheadLog
+	// Expected is as in View.
+	Expected func(Key) int64
+}
+
+func DataSource(file string) string {
+	options := url.Values{"_synchronous": {"FULL"}, "_busy_timeout": {"5000"}, "_cache_size": {"-1024"}, "_stmt_cache_size": {"32"}}
+	// This keeps the index of the write-ahead log on the heap, and other processes out. As a mapped
+	// file it is written back all the time, which is more than the flushes of an idle node.
+	options.Set("vfs", "unix-excl")
+	name := url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: options.Encode()}
+	return name.String()
+}
+
+func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
+	// SQLite would create the file readable by everybody.
+	created, err := os.OpenFile(file, os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := created.Close(); err != nil {
+		return nil, err
+	}
+	d, err := connect(ctx, file, t, "")
+	if err != nil {
+		return nil, err
+	}
+	d.offered, d.readers.turns = map[[sha256.Size]byte][]byte{}, make(chan struct{}, maxReaders)
+	if d.packer, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
+		zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithAllLitEntropyCompression(true)); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	if err := d.prepare(ctx); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	return d, nil
+}
+
+func connect(ctx context.Context, file string, t *tree.Tree, options string) (d *DB, err error) {
+	d = &DB{file: file, tree: t, cache: map[Key]Series{}, common: map[int64][]byte{}}
+	if d.unpacker, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpacked)); err != nil {
+		return nil, err
+	}
+	if d.pool, err = sql.Open("sqlite3", DataSource(file)+options); err != nil {
+		return nil, err
+	}
+	if d.SQL, err = d.pool.Conn(ctx); err != nil {
+		return nil, errors.Join(err, d.pool.Close())
+	}
+	return d, nil
+}
+
+func (d *DB) prepare(ctx context.Context) error {
+	// The first two take effect only in a new file, and only before the third. A block has 0.2 to 3 KB:
+	// with pages of 4 KB, nearly half of the file would be empty.
+	const pragmas = `PRAGMA page_size = 1024; PRAGMA auto_vacuum = incremental; PRAGMA journal_mode = WAL;
+		PRAGMA wal_autocheckpoint = 1000; PRAGMA journal_size_limit = 1048576;
+		PRAGMA temp_store = MEMORY; PRAGMA trusted_schema = 0; PRAGMA secure_delete = FAST`
+	if _, err := d.SQL.ExecContext(ctx, pragmas); err != nil {
+		return err
+	}
+	const look = "SELECT user_version, EXISTS (SELECT 1 FROM pragma_table_info('series') WHERE name = 'corrected') FROM pragma_user_version"
+	var version int
+	var extended bool
+	switch err := d.SQL.QueryRowContext(ctx, look).Scan(&version, &extended); {
+	case err != nil:
+		return err
+	case version < 0 || version > mixedVersion:
+		return model.Errorf(model.KindUnsupported, "it was written by a later version (schema %d)", version)
+	case extended:
+		return nil
+	}
+	return d.Write(ctx, func(ctx context.Context, tx *Tx) error {
+		script := strings.Join(migrations[min(version, len(migrations)):], "\n") + extension
+		if _, err := tx.ExecContext(ctx, layout.ReplaceAllString(script, " ")); err != nil {
+			return err
+		}
+		return tx.joinRetyped(ctx)
+	})
+}
+
+func (d *DB) Close() error {
+	err := d.readers.close()
+	d.unpacker.Close()
+	_ = d.SQL.Close() // it only returns the connection to the pool
+	return errors.Join(err, d.pool.Close())
+}
+
+// Tx is a transaction.
+type Tx struct {
+	*sql.Tx
+	DB *DB
+	// KeepsRows promises that no row of series changes, so that readers need not forget those they have.
+	KeepsRows bool
+}
+
+// Write runs a transaction. It is not cancelled: transactions are short, and the driver would start
+// a goroutine for each statement.
+func (d *DB) Write(ctx context.Context, change func(context.Context, *Tx) error) error {
+	ctx = context.WithoutCancel(ctx)
+	tx, err := d.SQL.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	w := &Tx{Tx: tx, DB: d}
+	if err = change(ctx, w); err == nil && !w.KeepsRows {
+		_, err = tx.ExecContext(ctx, "UPDATE state SET edits = edits + 1")
+	}
+	if err == nil && !w.KeepsRows {
+		_, err = tx.ExecContext(ctx, "DELETE FROM common WHERE users = 0") // only now, since blocks are deleted and then opened
+	}
+	if err != nil {
+		_ = tx.Rollback() // SQLite has done so already after an I/O error
+		return err
+	}
+	if err = tx.Commit(); err == nil {
+		d.restartLog(ctx)
+	}
+	return err
+}
+
+func (d *DB) Pack(data []byte) []byte { return d.packer.EncodeAll(data, nil) }
+
+func (d *DB) Unpack(packed []byte) ([]byte, error) { return d.unpackTo(nil, packed) }
+
+func (d *DB) unpackTo(to, packed []byte) ([]byte, error) {
+	data, err := d.unpacker.DecodeAll(packed, to)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", codec.ErrDamaged, err)
+	}
+	return data, nil
+}
+
+type querier interface {
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
+}
+
+// ErrEnough ends eachRow without an error.
+var ErrEnough = errors.New("enough rows")
+
+// EachRow scans each row of a query into the same variables and calls visit.
+func EachRow(ctx context.Context, q querier, query string, args, into []any, visit func() error) error {
+	rows, err := q.QueryContext(context.WithoutCancel(ctx), query, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		err := errors.Join(ctx.Err(), rows.Scan(into...))
+		if err == nil {
+			err = visit()
+		}
+		if errors.Is(err, ErrEnough) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+// level is how rows of one resolution are kept in blocks.
+type level[T codec.Row] struct {
+	number int
+	span   int64 // of a block at most, so that retention does not wait for a slow series to fill it
+	encode func([]T) []byte
+	decode func([]byte) ([]T, error)
+	common func([]T) int // how many of the first encoded bytes depend on the times alone
+}
+
+const (
+	LevelSamples = 0
+	LevelRollups = 1
+	LevelDays    = 2
+	BlockRows    = 512
+)
+
+// Scan visits the rows before until in order, beginning with the block that has the last row before
+// from. It ends when visit returns false.
+func (l level[T]) Scan(ctx context.Context, d *DB, series, from, until int64, visit func(T) bool) error {
+	const query = `SELECT data FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?4 AND first >= coalesce(
+		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?3), 0) ORDER BY first`
+	var packed []byte
+	return EachRow(ctx, d.SQL, query, []any{series, l.number, from, until}, []any{&packed}, func() error {
+		rows, err := l.open(d, packed)
+		if err != nil {
+			return err
+		}
+		for _, r := range rows {
+			if r.At() >= until || !visit(r) {
+				return ErrEnough
+			}
+		}
+		return nil
+	})
+}
+
+func (tx *Tx) AddRow(ctx context.Context, row []byte) error {
+	if len(row) == 0 {
+		return nil
+	}
+	_, err := tx.ExecContext(ctx, "INSERT INTO journal (format, data) VALUES (1, ?)", tx.DB.Pack(row))
+	return err
+}

@@ -1,0 +1,112 @@
+package disk
+
+import (
+	"context"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/rollup"
+)
+
+// DeleteRange returns the gap that it has stored, which has no time if there was nothing to delete.
+func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (deleted int, gap Point, err error) {
+	clear(tx.DB.cache)
+	s, err := tx.DB.FindSeries(ctx, tx, key)
+	if err != nil || s.ID == 0 {
+		return 0, gap, err
+	}
+	r, err := ReachOf(ctx, tx, s)
+	if err != nil {
+		return 0, gap, err
+	}
+	var first int64
+	if err := tx.QueryRowContext(ctx, "SELECT coalesce(min(first), 0) FROM blocks WHERE series = ? AND level = 0", s.ID).Scan(&first); err != nil {
+		return 0, gap, err
+	}
+	// Those that have a rollup are counted there.
+	found, complete := false, codec.RoundUp(s.Expired+min(s.Expired, 1), Hour)
+	var parts []part
+	if codec.Numeric(key.Type) {
+		parts = r.Parts(s.rolled + 1)
+	} else {
+		complete = 0
+	}
+	err = tx.EachPoint(ctx, &s, key.Type, from, until, func(p Point) {
+		if found = found || p.Code != codec.GapDeleted; !p.IsGap() && (p.Time >= complete || p.Time > s.rolled) {
+			deleted++
+		}
+	})
+	for i := 0; i < len(parts) && err == nil; i++ {
+		l := parts[i]
+		err = l.replace(ctx, tx, s.ID, from-from%l.Step, min(until, l.Until)-1, func(rows []Bucket) []Bucket {
+			for _, b := range rows {
+				if first = min(first, b.Begin); b.Time < complete && (b.Count > 0 || b.Holds) && b.LastTime >= from && b.Begin < until {
+					deleted, found = deleted+int(b.Count), true
+				}
+			}
+			return rows
+		})
+	}
+	if err != nil || !found {
+		return 0, gap, err
+	}
+	gap = Point{Time: max(from, first), Code: codec.GapDeleted}
+	if err := tx.deletePoints(ctx, s, key.Type, gap, until); err != nil {
+		return 0, gap, err
+	}
+	for i := 0; i < len(parts) && err == nil; i++ {
+		err = tx.deleteRollups(ctx, s, key.Type, parts[i], gap, until)
+	}
+	if err == nil {
+		err = tx.forgetCorrections(ctx, &s, from, until)
+	}
+	if err == nil {
+		err = tx.Revise(ctx, key, gap.Time, until, true)
+	}
+	return deleted, gap, err
+}
+
+// deletePoints replaces the points from a gap until just before a time with that gap.
+func (tx *Tx) deletePoints(ctx context.Context, s Series, t model.Type, gap Point, until int64) error {
+	const inner = "DELETE FROM blocks WHERE series = ?1 AND level = 0 AND first >= ?2 AND first < ?3 AND last < ?3"
+	if _, err := tx.ExecContext(ctx, inner, s.ID, gap.Time, until); err != nil {
+		return err
+	}
+	err := s.samples(t).replace(ctx, tx, s.ID, gap.Time, until-1, func(points []Point) []Point {
+		return slices.Replace(points, codec.FirstFrom(points, gap.Time), codec.FirstFrom(points, until), gap)
+	})
+	if err == nil && s.Last < until {
+		_, err = tx.ExecContext(ctx, "UPDATE series SET last = ?, open = 0 WHERE id = ?", gap.Time, s.ID)
+	}
+	return err
+}
+
+// deleteRollups makes the rollups of a part follow deletePoints.
+func (tx *Tx) deleteRollups(ctx context.Context, s Series, t model.Type, l part, gap Point, until int64) error {
+	periods := Periods{Step: l.Step}
+	if gap.Time >= l.Until || until <= l.from {
+		return nil
+	}
+	from, end := periods.Start(max(gap.Time, l.from)), min(periods.End(until-1), l.Until)
+	var left []Bucket // of the points that are left in those periods
+	if err := tx.EachPoint(ctx, &s, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
+		return err
+	}
+	return l.replace(ctx, tx, s.ID, from, end-1, func(rows []Bucket) []Bucket {
+		for _, b := range between(rows, from, min(end, s.Expired+1)) {
+			switch {
+			case b.Begin >= gap.Time && b.LastTime < until: // wholly deleted
+				continue
+			case b.LastTime < gap.Time:
+				one := codec.BucketOf(gap, t)
+				b.Add(&one)
+			case b.Begin < until || b.Time <= gap.Time:
+				b.Erase(gap.Time, until)
+			}
+			i := codec.FirstFrom(left, b.Time)
+			left = slices.Replace(left, i, i+len(between(left, b.Time, b.Time+1)), b)
+		}
+		return slices.Replace(rows, codec.FirstFrom(rows, from), codec.FirstFrom(rows, end), left...)
+	})
+}

@@ -1,0 +1,64 @@
+package disk
+
+import (
+	"context"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+)
+
+// DropPoints removes the stored points at some ordered times.
+func (tx *Tx) DropPoints(ctx context.Context, key Key, times []int64) error {
+	if len(times) == 0 {
+		return nil
+	}
+	clear(tx.DB.cache)
+	s, err := tx.DB.FindSeries(ctx, tx, key)
+	if err != nil || s.ID == 0 {
+		return err
+	}
+	marks := make([]Point, len(times))
+	for i, at := range times {
+		marks[i].Time = at
+	}
+	return tx.exchange(ctx, s, key.Type, marks, nil)
+}
+
+// exchange removes the stored points at the times of some, and stores others as they are. Both lists
+// are in order.
+func (tx *Tx) exchange(ctx context.Context, s Series, t model.Type, out, in []Point) error {
+	samples, touched := s.samples(t), codec.InOrder(slices.Concat(out, in))
+	var removed []Point
+	err := samples.rewrite(ctx, tx, s, touched, func(old, here []Point) []Point {
+		old = slices.DeleteFunc(old, func(p Point) bool {
+			found := len(between(here, p.Time, p.Time+1)) > 0
+			if found {
+				removed = append(removed, p)
+			}
+			return found
+		})
+		return codec.InOrder(append(old, between(in, here[0].Time, here[len(here)-1].Time+1)...))
+	})
+	if err == nil {
+		err = tx.amend(ctx, s, t, between(in, 0, s.rolled+1), between(removed, 0, s.rolled+1))
+	}
+	if err != nil || touched[len(touched)-1].Time < s.Last {
+		return err
+	}
+
+	var last Point
+	var packed []byte
+	const newest = "SELECT data FROM blocks WHERE series = ? AND level = 0 ORDER BY first DESC LIMIT 1"
+	err = EachRow(ctx, tx, newest, []any{s.ID}, []any{&packed}, func() error {
+		points, err := samples.open(tx.DB, packed)
+		if len(points) > 0 {
+			last = points[len(points)-1]
+		}
+		return err
+	})
+	if err == nil {
+		_, err = tx.ExecContext(ctx, "UPDATE series SET last = ?, open = ? WHERE id = ?", last.Time, last.Time != 0 && !last.IsGap(), s.ID)
+	}
+	return err
+}

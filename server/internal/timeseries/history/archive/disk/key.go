@@ -1,0 +1,176 @@
+package disk
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	"errors"
+	"slices"
+	"strings"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/tree"
+)
+
+// KindReceived is the kind of contexts whose samples are pushed to the node with their own times.
+// They are appended by their receiver, and the recorder leaves them alone.
+const KindReceived = "metrics.series"
+
+const ViaReceiver = "received"
+
+// Key names a series. A series follows its context when that is moved, and passes to the next
+// context at the same path when it is removed. The kind is part of the key because exports select
+// by kind: a context of another kind must not inherit the past.
+type Key struct {
+	model.Address
+	Kind    string
+	Type    model.Type
+	Context model.ContextID
+	// Via is empty for a series that is recorded from the tree. For a copy it is the ID of the peer
+	// that sent it, so that no peer can claim what another has sent.
+	Via string
+}
+
+// KeyOf returns the key of a variable, or of its copy if it is mounted.
+func KeyOf(c *tree.Context, v *model.Variable) Key {
+	k := Key{Address: model.Address{Path: c.Path, Name: v.Name}, Kind: c.Schema.Kind, Type: v.Type, Context: c.ID}
+	if len(c.Route) > 0 {
+		k.Via = c.Route[0].Node.String()
+	} else if k.Kind == KindReceived {
+		k.Via = ViaReceiver
+	}
+	return k
+}
+
+// IsCopy reports whether another node owns the series.
+func (k Key) IsCopy() bool { return k.Via != "" && k.Via != ViaReceiver }
+
+// Slot is the key of the series in memory, where a new context continues the one that it replaces.
+func (k Key) Slot() Key {
+	if k.Via == "" {
+		k.Context = model.ContextID{}
+	}
+	return k
+}
+
+func (k Key) Place() string { return k.Address.String() + " " + k.Kind + " " + k.Type.String() }
+
+func (k Key) placeOfAnyType() string { return k.Address.String() + " " + k.Kind }
+
+func (k Key) Text() string {
+	if k.Context.IsZero() {
+		return k.Place()
+	}
+	return strings.TrimSpace(k.Place() + " " + k.Context.String() + " " + k.Via)
+}
+
+// Identity is the same for all keys of a series, wherever its context is moved.
+type Identity [16]byte
+
+// Identity returns the identity of the series.
+func (k Key) Identity() Identity {
+	if !k.Context.IsZero() {
+		k.Path = model.Root
+	}
+	sum := sha256.Sum256([]byte(k.Text()))
+	return Identity(sum[:len(Identity{})])
+}
+
+func ParseKey(text string) (k Key, err error) {
+	parts := strings.Split(text, " ")
+	if len(parts) < 3 || len(parts) > 5 {
+		return k, codec.ErrDamaged
+	}
+	if k.Address, err = model.ParseAddress(parts[0]); err != nil {
+		return k, err
+	}
+	if len(parts) > 3 {
+		if k.Context, err = model.ParseContextID(parts[3]); err != nil {
+			return k, err
+		}
+	}
+	k.Kind, k.Via = parts[1], strings.Join(parts[min(4, len(parts)):], "")
+	k.Type, err = model.ParseType(parts[2])
+	return k, err
+}
+
+// Moved reports whether the context of a key is now at another path.
+func Moved(t *tree.Tree, k Key) bool {
+	paths := t.ByID(k.Context)
+	return len(paths) > 0 && !slices.Contains(paths, k.Path)
+}
+
+// Series is a row of the table series. Its ID is 0 if there is none.
+type Series struct {
+	ID, Last, Expired, rolled, Through int64
+	open, corrected                    bool
+	blockType                          model.Type // 0 for that of the key
+	key, units                         string
+}
+
+const (
+	seriesColumns = "id, last, expired, rolled, through, open, key, coalesce(units, ''), corrected, block_type"
+	SelectSeries  = "SELECT " + seriesColumns + " FROM series WHERE "
+)
+
+func (s *Series) Columns() []any {
+	return []any{&s.ID, &s.Last, &s.Expired, &s.rolled, &s.Through, &s.open, &s.key, &s.units, &s.corrected, &s.blockType}
+}
+
+// FindSeries returns the series of a context, or else the one that a removed context left at its path.
+// It may have had the other type of numbers.
+func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, err error) {
+	byIdentity := func(k Key) error {
+		identity := k.Identity()
+		return q.QueryRowContext(context.WithoutCancel(ctx), SelectSeries+"identity = ?", identity[:]).Scan(found.Columns()...)
+	}
+	if err = byIdentity(key); !errors.Is(err, sql.ErrNoRows) {
+		return found, err
+	}
+	if other, ok := key.Retyped(); ok {
+		if err = byIdentity(other); !errors.Is(err, sql.ErrNoRows) {
+			found.blockType = cmp.Or(found.blockType, other.Type)
+			return found, err
+		}
+	}
+	if key.IsCopy() || Moved(d.tree, key) {
+		return Series{}, nil
+	}
+
+	var s Series
+	err = EachRow(ctx, q, SelectSeries+"key >= ?1 AND key < ?1 || '!' ORDER BY last", []any{key.placeOfAnyType()}, s.Columns(), func() error {
+		switch other, err := ParseKey(s.key); {
+		case err != nil || other.Via != key.Via || Moved(d.tree, other):
+		case other.Type == key.Type:
+			found = s
+		case other.Type == codec.OtherType(key.Type):
+			found = s
+			found.blockType = cmp.Or(s.blockType, other.Type)
+		}
+		return nil
+	})
+	return found, err
+}
+
+// maxCached bounds the rows of series that are held for reads.
+const maxCached = 20_000
+
+// cachedSeries is findSeries outside a transaction. Whatever changes a row clears the writer's cache,
+// and state.edits tells readers.
+func (d *DB) cachedSeries(ctx context.Context, key Key) (Series, error) {
+	if s, cached := d.cache[key]; cached {
+		return s, nil
+	}
+	s, err := d.FindSeries(ctx, d.SQL, key)
+	if len(d.cache) >= maxCached {
+		clear(d.cache)
+	}
+	// Which row a context inherits depends on the tree as well.
+	if err == nil && (s.key == key.Text() || s == Series{}) {
+		s.key = ""
+		d.cache[key] = s
+	}
+	return s, err
+}

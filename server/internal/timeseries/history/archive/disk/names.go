@@ -1,0 +1,16 @@
+package disk
+
+import "banyan/server/internal/timeseries/history/archive/codec"
+
+// What blocks hold, and the periods of rollups.
+type (
+	Point   = codec.Point
+	Bucket  = codec.Bucket
+	Periods = codec.Periods
+)
+
+// The lengths of stored rollups, in milliseconds.
+const (
+	Hour = codec.Hour
+	Day  = codec.Day
+)

@@ -1,0 +1,158 @@
+package disk
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+)
+
+// A variable that changes between int64 and float64 keeps its row and its blocks. The row remembers
+// the type that they had, and a block in the other one begins with otherTypeMark.
+const (
+	otherTypeMark = 0 // the encoding begins with the number of points, and no block is empty
+	// mixedVersion is the schema version of a file with such a series, which 0.3.0 would misread.
+	mixedVersion = 4
+)
+
+// Retyped returns the key that the same series has with the other type of numbers, if there is one.
+func (k Key) Retyped() (Key, bool) {
+	k.Type = codec.OtherType(k.Type)
+	return k, k.Type != model.TypeNone
+}
+
+func (tx *Tx) noteMixed(ctx context.Context) error {
+	_, err := tx.ExecContext(ctx, fmt.Sprint("PRAGMA user_version = ", mixedVersion))
+	return err
+}
+
+// samples returns the level of the series' samples, as values of a type.
+func (s *Series) samples(t model.Type) level[Point] {
+	stored := cmp.Or(s.blockType, t)
+	return level[Point]{
+		number: LevelSamples,
+		span:   7 * Day,
+		encode: func(points []Point) []byte {
+			written, points := codec.Widen(t, points)
+			if written != stored {
+				return append([]byte{otherTypeMark}, codec.EncodePoints(written, points)...)
+			}
+			return codec.EncodePoints(written, points)
+		},
+		decode: func(data []byte) ([]Point, error) { return decodeSamples(nil, data, stored, t) },
+		common: func(points []Point) int {
+			return len(codec.AppendTimes(binary.AppendUvarint(nil, uint64(len(points))), points))
+		},
+	}
+}
+
+// decodeSamples reads a block into the memory of an earlier result.
+func decodeSamples(into []Point, data []byte, stored, wanted model.Type) ([]Point, error) {
+	if other := codec.OtherType(stored); other != model.TypeNone && len(data) > 1 && data[0] == otherTypeMark {
+		stored, data = other, data[1:]
+	}
+	points, err := codec.DecodePointsTo(into, stored, data, BlockRows)
+	return codec.Retype(points, stored, wanted), err
+}
+
+// joinRetyped makes one series of the two that releases up to 0.3.0 have for a variable whose type
+// was changed.
+func (tx *Tx) joinRetyped(ctx context.Context) error {
+	const pairs = `SELECT iif(a.last > b.last, a.key, b.key) FROM series a
+		JOIN series b ON b.key = replace(a.key, ' int64 ', ' float64 ') WHERE instr(a.key, ' int64 ')`
+	var newer []Key
+	var text string
+	err := EachRow(ctx, tx, pairs, nil, []any{&text}, func() error {
+		if key, err := ParseKey(text); err == nil {
+			newer = append(newer, key)
+		}
+		return nil
+	})
+
+	for i := 0; i < len(newer) && err == nil; i++ {
+		if err = tx.joinOlder(ctx, newer[i]); errors.Is(err, codec.ErrDamaged) {
+			err = nil // they stay apart, and the file opens
+		}
+	}
+	return err
+}
+
+func (tx *Tx) joinOlder(ctx context.Context, key Key) error {
+	former, _ := key.Retyped()
+	old, err := tx.DB.FindSeries(ctx, tx, former)
+	newer, failure := tx.DB.FindSeries(ctx, tx, key)
+	if err = cmp.Or(err, failure); err != nil {
+		return err
+	}
+	old.blockType = former.Type
+	spans, err := tx.joinedUnits(ctx, [2]View{{Series: old, DB: tx.DB, Typ: key.Type}, {Series: newer, DB: tx.DB, Typ: key.Type}})
+	if err != nil {
+		return err
+	}
+
+	for from := int64(1); from != 0; {
+		var page Result
+		v := View{Series: old, DB: tx.DB, Typ: key.Type}
+		if err := v.Points(ctx, Range{From: from, Until: math.MaxInt64, Limit: 64 * BlockRows}, &page); err != nil {
+			return err
+		}
+		if _, err := tx.Merge(ctx, key, page.Points, 0); err != nil {
+			return err
+		}
+		from = page.Next
+	}
+
+	coarse, err := tx.DB.CoarseOf(ctx, old)
+	if err == nil {
+		err = tx.Adopt(ctx, key, coarse)
+	}
+	joined, failure := tx.DB.FindSeries(ctx, tx, key)
+	if err = cmp.Or(err, failure); err != nil {
+		return err
+	}
+
+	if err := tx.putUnits(ctx, joined, spans); err != nil {
+		return err
+	}
+	return tx.DropSeries(ctx, old.ID)
+}
+
+// joinedUnits returns the units of two series together. Imports can make their samples alternate, so
+// where they overlap each one counts. At equal times the second series wins.
+func (tx *Tx) joinedUnits(ctx context.Context, both [2]View) (_ []UnitSince, err error) {
+	var marks []UnitSince
+	var from int64
+	for i := range both {
+		v := &both[i]
+		if v.Spans = withUnits(v.units, nil); len(v.Spans) == 0 {
+			v.Spans = []UnitSince{{}}
+		}
+
+		// The first unit of an imported series has no time.
+		const oldest = "SELECT coalesce(min(first), 0) FROM blocks WHERE series = ? AND (level = 0 OR ?)"
+		var first int64
+		if err := tx.QueryRowContext(ctx, oldest, v.ID, v.Expired > 0 && v.Spans[0].Time == 0).Scan(&first); err != nil {
+			return nil, err
+		}
+		v.Spans[0].Time = min(first, cmp.Or(v.Spans[0].Time, first))
+		from = max(from, v.Spans[0].Time)
+		marks = append(marks, v.Spans...)
+	}
+
+	for i := 0; i < len(both) && err == nil; i++ {
+		v := &both[i]
+		err = v.Scan(ctx, from, math.MaxInt64, func(p Point) bool {
+			if !p.HasValue() {
+				return true
+			}
+			marks = append(marks, UnitSince{p.Time, v.Spans[unitAt(v.Spans, p.Time)].Unit})
+			return p.Time <= both[1-i].Last
+		})
+	}
+	return withUnits("", lasting(SortUnits(marks))), err
+}

@@ -1,0 +1,243 @@
+package disk
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/rollup"
+)
+
+var (
+	rollups = level[Bucket]{LevelRollups, 21 * Day, codec.EncodeRollupBlock, DecodeRollupBlock, codec.RollupTimesSize}
+	days    = level[Bucket]{LevelDays, 64 * Day, codec.EncodeRollupBlock, DecodeRollupBlock, codec.RollupTimesSize}
+)
+
+const (
+	// denseBelow is the mean distance of samples, in milliseconds, below which rollups are stored
+	// whenever a block is full. Those of a sparser series would take about as much space as its
+	// samples, so they are computed when they are read, and stored only when the samples are deleted.
+	denseBelow = 4 * 60_000
+	// maxRollUpBlocks bounds how long a merge takes that finds many samples without rollups.
+	maxRollUpBlocks = 2048
+	// maxUnrolled trades the samples that a read rolls up itself against the pages that storing rollups rewrites.
+	maxUnrolled = 4 * BlockRows
+	// tailRows is how many new rollups gather in a block of their own before they join the older ones.
+	tailRows = 24
+)
+
+func fillsDenseBlock(points []Point) bool {
+	n := len(points)
+	return n >= BlockRows && points[n-1].Time-points[0].Time < int64(n)*denseBelow
+}
+
+// leavesRollupsBehind reports whether dense points that begin a block make about maxUnrolled samples
+// without rollups. Such blocks may never fill; see roomBelow.
+func leavesRollupsBehind(s *Series, points []Point) bool {
+	if roomBelow(len(points)) == BlockRows || points[0].Time <= s.Last {
+		return false
+	}
+
+	last := points[len(points)-1].Time
+	distance := (last - s.Last) / int64(len(points))
+	return distance < denseBelow && last-s.rolled >= maxUnrolled*distance
+}
+
+// reach is a row of the table of that name.
+type reach struct{ HoursFrom, KeptFrom int64 }
+
+func ReachOf(ctx context.Context, q querier, s Series) (r reach, err error) {
+	if s.Expired == 0 {
+		return r, nil
+	}
+	err = q.QueryRowContext(context.WithoutCancel(ctx), "SELECT hours_from, kept_from FROM reach WHERE series = ?", s.ID).Scan(&r.HoursFrom, &r.KeptFrom)
+	if errors.Is(err, sql.ErrNoRows) {
+		err = nil
+	}
+	return r, err
+}
+
+// part is the time that one level of rollups covers.
+type part struct {
+	level[Bucket]
+	Step, from, Until int64
+}
+
+// Parts returns the levels of rollups that cover the time before until, the oldest first.
+func (r reach) Parts(until int64) []part {
+	if r.HoursFrom == 0 {
+		return []part{{rollups, Hour, 0, until}}
+	}
+	return []part{{days, Day, 0, r.HoursFrom}, {rollups, Hour, r.HoursFrom, until}}
+}
+
+// EachPoint visits the stored points from one time until just before another. It skips a damaged
+// block, because it must remain possible to delete that.
+func (tx *Tx) EachPoint(ctx context.Context, s *Series, t model.Type, from, until int64, visit func(Point)) error {
+	const query = `SELECT data FROM blocks WHERE series = ?1 AND level = 0 AND last >= ?2 AND first < ?3 AND first >= coalesce(
+		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = 0 AND first <= ?2), 0) ORDER BY first`
+	var packed []byte
+	return EachRow(ctx, tx, query, []any{s.ID, from, until}, []any{&packed}, func() error {
+		if points, err := s.samples(t).open(tx.DB, packed); err == nil {
+			for _, p := range between(points, from, until) {
+				visit(p)
+			}
+		}
+		return nil
+	})
+}
+
+// RollUp makes the rollups of a series cover its samples up to a time, or as far as a number of
+// blocks reach; 0 is no limit.
+func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64, limit int) error {
+	if s.rolled >= through || !codec.Numeric(t) {
+		return nil
+	}
+	if limit > 0 {
+		const end = "SELECT min(?4, coalesce((SELECT last FROM blocks WHERE series = ?1 AND level = 0 AND first > ?2 ORDER BY first LIMIT 1 OFFSET ?3), ?4))"
+		if err := tx.QueryRowContext(ctx, end, s.ID, s.rolled, limit, through).Scan(&through); err != nil {
+			return err
+		}
+	}
+	var buckets []Bucket
+	err := tx.EachPoint(ctx, s, t, s.rolled+1, through+1, func(p Point) { buckets = rollup.Fold(buckets, codec.BucketOf(p, t), Hour) })
+	if err == nil && len(buckets) > 0 {
+		err = tx.appendRollups(ctx, s, buckets)
+	}
+	if err != nil {
+		return err
+	}
+	s.rolled = through
+	_, err = tx.ExecContext(ctx, "UPDATE series SET rolled = ? WHERE id = ?", through, s.ID)
+	return err
+}
+
+// appendRollups stores the rollups of the samples after s.rolled. A block has three weeks, and is too
+// large to rewrite for each hour. So the last block is kept short, and is merged into the one before
+// when it has tailRows.
+func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) error {
+	const newest = "SELECT first, count FROM blocks WHERE series = ? AND level = ? ORDER BY first DESC LIMIT 1"
+	var first, count int64
+	if err := tx.QueryRowContext(ctx, newest, s.ID, LevelRollups).Scan(&first, &count); err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return err
+	}
+	from, merging := buckets[0].Time, count >= tailRows
+	if merging {
+		from = min(from, first-1)
+	}
+
+	var tail []Bucket
+	err := rollups.replace(ctx, tx, s.ID, from, codec.EndOfTime, func(old []Bucket) []Bucket {
+		// Later ones were made by release 0.2.0.
+		all := append(rollup.Fold(old[:codec.FirstFrom(old, s.rolled+1)], buckets[0], Hour), buckets[1:]...)
+		if merging {
+			tail = all[len(all)-1:] // its hour is not over
+		}
+		return all[:len(all)-len(tail)]
+	})
+	if err != nil {
+		return err
+	}
+	return rollups.put(ctx, tx, s.ID, tail)
+}
+
+// amend brings the rollups up to date with points that were added to the samples or removed from
+// them. Both lists are in order.
+func (tx *Tx) amend(ctx context.Context, s Series, t model.Type, added, removed []Point) error {
+	if len(added)+len(removed) == 0 || !codec.Numeric(t) {
+		return nil
+	}
+	r, err := ReachOf(ctx, tx, s)
+	changed := codec.InOrder(slices.Concat(added, removed))
+	for _, l := range r.Parts(s.rolled + 1) {
+		// Changes that are far apart are handled apart, to spare reading the samples between them.
+		for run := between(changed, l.from, l.Until); len(run) > 0 && err == nil; {
+			n := 1
+			for n < len(run) && run[n].Time-run[n-1].Time < 6*l.Step {
+				n++
+			}
+			span, periods := l, Periods{Step: l.Step}
+			span.from, span.Until = periods.Start(run[0].Time), min(periods.End(run[n-1].Time), l.Until)
+			err = tx.amendPart(ctx, s, t, span, r.KeptFrom, between(added, span.from, span.Until), between(removed, span.from, span.Until))
+			run = run[n:]
+		}
+	}
+	return err
+}
+
+// between returns the rows from one time until just before another.
+func between[T codec.Row](rows []T, from, until int64) []T {
+	return rows[codec.FirstFrom(rows, from):codec.FirstFrom(rows, max(from, until))]
+}
+
+// amendPart computes the changed periods of a part again from their samples. A rollup that has lost
+// some of its samples absorbs the change instead.
+func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, keptFrom int64, added, removed []Point) error {
+	var before, after []Bucket // of the stored samples without the change, and with it
+	toAdd, toRemove := added, removed
+	err := tx.EachPoint(ctx, &s, t, l.from, l.Until, func(p Point) {
+		for ; len(toRemove) > 0 && toRemove[0].Time <= p.Time; toRemove = toRemove[1:] {
+			before = rollup.Fold(before, codec.BucketOf(toRemove[0], t), l.Step)
+		}
+		if after = rollup.Fold(after, codec.BucketOf(p, t), l.Step); len(toAdd) > 0 && toAdd[0].Time == p.Time {
+			toAdd = toAdd[1:]
+		} else {
+			before = rollup.Fold(before, codec.BucketOf(p, t), l.Step)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for _, p := range toRemove {
+		before = rollup.Fold(before, codec.BucketOf(p, t), l.Step)
+	}
+	return l.replace(ctx, tx, s.ID, l.from, l.Until-1, func(rows []Bucket) []Bucket {
+		for start := l.from; start < l.Until; start += l.Step {
+			end := start + l.Step
+			late, gone := between(added, start, end), between(removed, start, end)
+			if len(late)+len(gone) == 0 {
+				continue
+			}
+			i, old, exact := codec.FirstFrom(rows, start), between(rows, start, end), between(after, start, end)
+			if start <= s.Expired && len(old) > 0 && !isOf(&old[0], between(before, start, end)) {
+				var replaced int64
+				for _, p := range gone {
+					if !p.Usable() { // a corrected sample is in the sum already
+						replaced = p.Time
+					}
+				}
+				old[0].Absorb(codec.BucketsOf(late, t), replaced)
+				continue
+			}
+			if start < keptFrom && start <= s.Expired && len(exact) > 0 {
+				exact[0].Estimated = true // there may have been other samples
+			}
+			rows = slices.Replace(rows, i, i+len(old), exact...)
+		}
+		return rows
+	})
+}
+
+// isOf reports whether a stored rollup has just the points of the bucket in a list of at most one.
+func isOf(b *Bucket, list []Bucket) bool {
+	if len(list) == 0 || b.Estimated {
+		return false
+	}
+	other := &list[0]
+	return b.Count == other.Count && b.Begin == other.Begin && b.LastTime == other.LastTime && b.Held == other.Held && b.Gap == other.Gap
+}
+
+// DecodeRollupBlock reads a stored block of either encoding.
+func DecodeRollupBlock(data []byte) ([]Bucket, error) {
+	if len(data) > 0 && data[0] == codec.RollupsMark {
+		return codec.DecodeRollups(data, BlockRows)
+	}
+	buckets, err := codec.DecodeBuckets(data, BlockRows)
+	for i := range buckets {
+		buckets[i].Estimate()
+	}
+	return buckets, err
+}

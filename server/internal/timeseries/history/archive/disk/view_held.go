@@ -1,0 +1,211 @@
+package disk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/server/internal/timeseries/history/archive/cadence"
+	"banyan/server/internal/timeseries/history/archive/codec"
+)
+
+// heldPage is how many points scanHeld has in memory.
+const heldPage = 16 * BlockRows
+
+// hasCadence reports whether a mode can change a series. Prometheus's rules say how long a scraped or
+// received sample holds.
+func (v *View) hasCadence(mode cadence.Mode) bool {
+	switch {
+	case mode == cadence.Verbatim, v.Expected == nil, !codec.Numeric(v.Typ):
+		return false
+	case v.Asked.Kind == KindReceived:
+		return mode == cadence.Counted
+	}
+	return v.Asked.Kind != devices.KindScraped && v.Asked.Kind != devices.KindScrapeTarget
+}
+
+// mayBeWaiting reports whether cadence.Held can change a point. The one before it may be unknown.
+func (v *View) mayBeWaiting(before, p Point) bool {
+	if !cadence.IsWait(p) || cadence.IsWait(before) {
+		return false
+	}
+	return before.Time == 0 || cadence.ExpiresByDefault(before, p) || v.Expected(v.Asked) > 0
+}
+
+// ApplyCadence changes the result of Points as the range asks.
+func (v *View) ApplyCadence(ctx context.Context, r Range, now int64, result *Result) error {
+	if len(result.Points) == 0 || !v.hasCadence(r.Cadence) {
+		return nil
+	}
+	needed := r.Cadence == cadence.Counted || v.mayBeWaiting(Point{}, result.Points[0])
+	for i := 1; i < len(result.Points) && !needed; i++ {
+		needed = !result.Points[i].Good() && v.mayBeWaiting(result.Points[i-1], result.Points[i])
+	}
+	if !needed {
+		return nil
+	}
+
+	end := cmp.Or(result.Next, r.Until)
+	points, err := v.withNeighbours(ctx, result.Points, end)
+	if err != nil {
+		return err
+	}
+	q := cadence.Question{
+		Mode: r.Cadence, Interval: v.Expected(v.Asked), From: max(r.From, result.SamplesFrom), Until: end, Now: now,
+		Transient: v.Asked.Kind == KindReceived,
+	}
+	q.Usual = v.usualInterval(ctx, &q, points)
+	points, result.Holes = q.Apply(points)
+
+	first, last := codec.FirstFrom(points, r.From), codec.FirstFrom(points, end)
+	if first == last && result.Next != 0 { // a page that others follow must have a point
+		r.Limit = len(result.Points) + 1
+		result.Points, result.Next = nil, 0
+		if err := v.Points(ctx, r, result); err != nil {
+			return err
+		}
+		return v.ApplyCadence(ctx, r, now, result)
+	}
+	result.Points = points[max(0, first-1):last]
+	return nil
+}
+
+// usualInterval returns Question.Usual. It costs another block, which only a sum of few points is worth.
+func (v *View) usualInterval(ctx context.Context, q *cadence.Question, points []Point) int64 {
+	dense := points[len(points)-1].Time-points[0].Time < int64(len(points))*time.Minute.Milliseconds()
+	if q.Mode != cadence.Counted || q.Interval != cadence.Learn || dense {
+		return 0
+	}
+
+	var earlier []Point
+	_ = v.Scan(ctx, max(1, q.From-cadence.UsualAge), q.From, func(p Point) bool { // the range does not depend on that block
+		earlier = append(earlier, p)
+		return len(earlier) < cadence.Neighbours
+	})
+	return cadence.IntervalOf(earlier)
+}
+
+// withNeighbours adds to the points of a page those before it, and those from its end on.
+func (v *View) withNeighbours(ctx context.Context, page []Point, end int64) (points []Point, err error) {
+	from, err := v.lookBack(ctx, page[0].Time)
+	if err != nil {
+		return nil, err
+	}
+	err = v.Scan(ctx, from, page[0].Time, func(p Point) bool {
+		points = append(points, p)
+		return true
+	})
+	points = slices.Concat(points[max(0, len(points)-cadence.Neighbours):], page)
+
+	if enough := len(points) + cadence.Neighbours; err == nil && v.Tail().Time >= end {
+		err = v.Scan(ctx, end, math.MaxInt64, func(p Point) bool {
+			if p.Time >= end {
+				points = append(points, p)
+			}
+			return len(points) < enough
+		})
+	}
+	if errors.Is(err, codec.ErrDamaged) { // it is outside the range
+		err = nil
+	}
+	return points, err
+}
+
+// lookBack returns a time from which there are cadence.Neighbours points before another, or else 1.
+func (v *View) lookBack(ctx context.Context, before int64) (from int64, err error) {
+	if n := codec.FirstFrom(v.Buffered, before); n >= cadence.Neighbours {
+		return v.Buffered[n-cadence.Neighbours].Time, nil
+	}
+	if from = 1; v.ID == 0 {
+		return from, nil
+	}
+
+	const blocks = "SELECT first, count FROM blocks WHERE series = ?1 AND level = 0 AND first < ?2 AND last < ?2 ORDER BY first DESC"
+	var first, count, total int64
+	err = EachRow(ctx, v.DB.SQL, blocks, []any{v.ID, before}, []any{&first, &count}, func() error {
+		if total += count; total < cadence.Neighbours {
+			return nil
+		}
+		from = first + 1
+		return ErrEnough
+	})
+	return from, err
+}
+
+// scanHeld is Scan for cadence.Held, and visits all points.
+func (v *View) scanHeld(ctx context.Context, from, until, now int64, visit func(Point) bool) error {
+	if !v.hasCadence(cadence.Held) {
+		return v.Scan(ctx, from, until, visit)
+	}
+
+	// Most series never wait, and need no pages.
+	var last Point
+	var next int64
+	err := v.Scan(ctx, from, until, func(p Point) bool {
+		if !p.Good() && v.mayBeWaiting(last, p) {
+			next = max(p.Time, from)
+			return false
+		}
+		last = p
+		return visit(p)
+	})
+
+	for next != 0 && err == nil {
+		var page Result
+		r := Range{From: next, Until: until, Limit: heldPage, Cadence: cadence.Held}
+		if err = v.Points(ctx, r, &page); err == nil {
+			err = v.ApplyCadence(ctx, r, now, &page)
+		}
+		for _, p := range page.Points[codec.FirstFrom(page.Points, last.Time+1):] {
+			visit(p)
+			last = p
+		}
+		next = page.Next
+	}
+	return err
+}
+
+// storeHolds makes the stored points up to a time those of cadence.Held, before they give way to
+// rollups. It reads the series' row anew.
+func (tx *Tx) storeHolds(ctx context.Context, s *Series, through int64) error {
+	key, err := ParseKey(s.key)
+	v := View{Series: *s, DB: tx.DB, Asked: key, Typ: key.Type, Expected: tx.DB.Expected}
+	if err != nil || s.rolled >= through || !v.hasCadence(cadence.Held) {
+		return err
+	}
+
+	// The range ends with a reading, because a wait can be moved up to the next one.
+	var waits, held []Point
+	until := int64(math.MaxInt64)
+	err = v.Scan(ctx, s.rolled+1, until, func(p Point) bool {
+		if cadence.IsWait(p) && p.Time > s.rolled {
+			waits = append(waits, p)
+		} else if p.Time > through {
+			until = p.Time
+		}
+		return p.Time < until
+	})
+	if err == nil && len(waits) > 0 {
+		err = v.scanHeld(ctx, waits[0].Time, until, time.Now().UnixMilli(), func(p Point) bool {
+			if cadence.IsWait(p) && p.Time >= waits[0].Time {
+				held = append(held, p)
+			}
+			return true
+		})
+	}
+	if errors.Is(err, codec.ErrDamaged) || err == nil && slices.Equal(waits, held) {
+		return nil
+	}
+
+	if err == nil {
+		err = tx.exchange(ctx, *s, key.Type, waits, held)
+	}
+	if err != nil {
+		return err
+	}
+	return tx.QueryRowContext(ctx, SelectSeries+"id = ?", s.ID).Scan(s.Columns()...)
+}

@@ -1,0 +1,112 @@
+package fill
+
+import (
+	"maps"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+)
+
+// Claim is what a reading means for a sample that has its time. With the zero value, both are kept.
+type Claim struct {
+	Corrects bool
+	// Yields is set besides if the stored sample is to stay, as when the message has no usable value.
+	Yields bool
+	// Redelivered is set if its message may have been taken before, and corrected since.
+	Redelivered bool
+	// Prompt is set if the reading before it had the same time, and came only seconds earlier.
+	Prompt bool
+	// Source is its exact time. Readings within one millisecond are distinct if that differs.
+	Source model.Time
+	// Nth counts the variable's earlier readings with this time in the same message, and Of the
+	// message's records with it.
+	Nth, Of int32
+}
+
+// correct lets a reading replace the sample that it stands for, if there is one, which makes it a
+// repeat. It returns false if the reading is to be dropped.
+func (f *Filling) correct(r *Reading) bool {
+	if !r.Corrects || r.IsGap() {
+		return true
+	}
+	if stored, clash := f.taken[r.Time]; clash && r.Yields {
+		measured := r.Good()
+		r.Point = stored
+		return measured
+	}
+	at, found := f.target(r)
+	if f.sources[r.Time] = r.Source; !found {
+		return true
+	}
+
+	r.Time = at
+	old, last := f.taken[at], f.lastCorrection(at)
+	switch {
+	case old.SameAs(r.Point):
+	case r.Redelivered && last.Replaced(r.Point, f.Type):
+		r.Point = old
+	default:
+		if f.corrected == nil {
+			f.corrected = map[int64]codec.Correction{}
+		}
+		f.corrected[at] = last.Next(old, r.Point, f.Type, f.Now)
+		f.taken[at] = r.Point
+		if r.Prompt {
+			f.PromptlyReplaced++
+		}
+	}
+	return true
+}
+
+// target returns the time of the sample that a reading stands for. Distinct readings of one time are
+// stored a millisecond apart, so a neighbour at that distance leaves it open which one is meant.
+func (f *Filling) target(r *Reading) (at int64, found bool) {
+	_, clash := f.taken[r.Time]
+	_, follows := f.taken[r.Time-1]
+	_, followed := f.taken[r.Time+1]
+	source, placed := f.sources[r.Time]
+
+	switch {
+	case !clash:
+		return 0, false
+	case f.Imported: // of two rows with one time the first counts
+		return r.Time, !placed
+	case follows, placed && source != r.Source:
+		return 0, false
+	case !followed:
+		return r.Time, r.Nth == 0
+	}
+	return r.Time + int64(r.Nth), r.Nth < r.Of && f.storedTogether(r.Time) == int(r.Of)
+}
+
+// storedTogether counts the stored samples that follow each other by a millisecond from a time on.
+func (f *Filling) storedTogether(at int64) (n int) {
+	for _, p := range f.Stored[codec.FirstFrom(f.Stored, at):] {
+		if p.Time != at+int64(n) || p.IsGap() || p.Silent() {
+			break
+		}
+		n++
+	}
+	return n
+}
+
+func (f *Filling) lastCorrection(at int64) codec.Correction {
+	if c, made := f.corrected[at]; made {
+		return c
+	}
+	if i := codec.FirstFrom(f.Earlier, at); i < len(f.Earlier) && f.Earlier[i].Time == at {
+		return f.Earlier[i]
+	}
+	return codec.Correction{}
+}
+
+// Corrections returns those that Place has made, in order, and their samples. Each holds for as long
+// as the one that it replaces.
+func (f *Filling) Corrections() (points []codec.Point, corrections []codec.Correction) {
+	for _, at := range slices.Sorted(maps.Keys(f.corrected)) {
+		points = append(points, f.taken[at])
+		corrections = append(corrections, f.corrected[at])
+	}
+	return points, corrections
+}

@@ -1,0 +1,166 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/journal"
+)
+
+const (
+	// aliveEvery is how often a node without new samples notes that it still records.
+	aliveEvery = time.Minute
+	// rowBytes ends a row of the journal. The recorder waits while one is built.
+	rowBytes = 512 << 10
+)
+
+// flush calls journal unless the archive is idle, and then opens no file.
+func (a *Archive) flush(ctx context.Context, final bool) error {
+	a.mu.Lock()
+	idle := len(a.dirty) == 0 && a.status.Series == 0 && !a.rewrite
+	a.mu.Unlock()
+	if idle {
+		return nil
+	}
+	if err := a.cfg.Writable(); err != nil {
+		return err
+	}
+	return a.journal(ctx, final)
+}
+
+// journal appends what is new in the buffers to the journal. With nothing new, it notes now and
+// then, or if it is final, that the node still records.
+//
+// If a.rewrite is set it makes a checkpoint: it replaces the journal with all that is in memory.
+func (a *Archive) journal(ctx context.Context, final bool) error {
+	a.mu.Lock()
+	create := len(a.dirty) > 0
+	a.mu.Unlock()
+	return a.withDisk(ctx, create, func() error {
+		if a.db == nil {
+			return nil
+		}
+		a.mu.Lock()
+		list, checkpoint, alive := a.dirty, a.rewrite, a.now()
+		if a.dirty, a.rewrite = nil, false; checkpoint {
+			list = a.beginCheckpoint(list)
+		}
+		revisions := a.behind.takeRevisions()
+		a.mu.Unlock()
+		if len(list)+len(revisions) == 0 && !checkpoint && !final && time.Since(a.flushed) < aliveEvery {
+			return nil
+		}
+		if checkpoint {
+			slices.SortFunc(list, byNumber)
+		}
+		err := a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
+			tx.KeepsRows = true
+			_, err := tx.ExecContext(ctx, "UPDATE state SET alive = ?", alive)
+			if err == nil && checkpoint {
+				_, err = tx.ExecContext(ctx, "DELETE FROM journal")
+			}
+			for more := len(list) > 0; more && err == nil; more = len(list) > 0 {
+				var row []byte
+				row, list = a.nextRow(list, checkpoint)
+				err = tx.AddRow(ctx, row)
+			}
+			for i := 0; i < len(revisions) && err == nil; i++ {
+				err = tx.AddRevision(ctx, revisions[i])
+			}
+			return err
+		})
+		if err != nil {
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			a.behind.revisions = append(revisions, a.behind.revisions...)
+			a.rewrite = true // the series no longer know what the journal lacks
+			return err
+		}
+		a.flushed = time.Now()
+		return nil
+	})
+}
+
+// byNumber keeps the variables of a context together. The disk lock is held.
+func byNumber(a, b *series) int { return cmp.Compare(a.number, b.number) }
+
+// beginCheckpoint lists the series that the journal needs, and drops the beats that none of them
+// does. mu and the disk lock are held.
+func (a *Archive) beginCheckpoint(dirty []*series) []*series {
+	for _, s := range dirty {
+		a.number(s)
+	}
+	for _, p := range a.pulses {
+		p.needed = 0
+	}
+	list := make([]*series, 0, len(a.series))
+	for _, s := range a.series {
+		// After a failed flush, a series may be dirty without being in the list.
+		if s.dirty = false; s.number != 0 || len(s.buffer) > 0 || s.through != 0 {
+			list = append(list, s)
+		}
+		if p := s.pulse; p != nil {
+			p.needed = min(cmp.Or(p.needed, math.MaxInt64), cmp.Or(s.runsFrom, math.MaxInt64))
+		}
+	}
+	maps.DeleteFunc(a.pulses, func(_ uint64, p *pulse) bool { return p.needed == 0 })
+	a.beating = slices.Collect(maps.Values(a.pulses))
+	for _, p := range a.beating {
+		if first, _ := slices.BinarySearch(p.times, p.needed); first > 0 {
+			p.times = append([]int64(nil), p.times[first:]...)
+		}
+		p.journaled, p.dirty = 0, true
+	}
+	return list
+}
+
+func (a *Archive) number(s *series) {
+	if s.number == 0 {
+		a.numbered++
+		s.number = a.numbered
+	}
+}
+
+// nextRow encodes the first series of a list, and returns the others. The last row also has the new
+// beats, which are then all that any of the rows refers to.
+func (a *Archive) nextRow(list []*series, checkpoint bool) ([]byte, []*series) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	row := journal.Row{Data: make([]byte, 0, min(rowBytes, 32*len(list)))}
+	var context Key
+	var contextText string
+	for ; len(list) > 0 && len(row.Data) < rowBytes; list = list[1:] {
+		s := list[0]
+		if a.number(s); checkpoint {
+			s.journaled, s.named = 0, false // if it is dirty again, it is in a.dirty too
+		} else {
+			s.dirty = false
+		}
+		part := journal.Part{Number: s.number, Data: s.buffer[s.journaled:], Repeats: s.snapshot().Repeats, Through: s.through, Placed: s.placed()}
+		if !s.named {
+			k := s.key.unpack()
+			if k.Name, k.Type = "v", model.TypeBool; k != context {
+				context, contextText = k, k.Text()
+			}
+			if part.Name = (journal.Name{Context: contextText, Variable: s.key.unpack().Name, Type: s.key.Type}); s.pulse != nil {
+				part.Name.Pulse = s.pulse.id
+			}
+		}
+		row.Add(&part)
+		s.journaled, s.named = int32(len(s.buffer)), true
+	}
+	if len(list) == 0 {
+		for _, p := range a.beating {
+			row.AddBeats(p.id, p.times[p.journaled:])
+			p.journaled, p.dirty = len(p.times), false
+		}
+		a.beating = nil
+	}
+	return row.Data, list
+}

@@ -1,0 +1,114 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/plan"
+)
+
+// Of the series with the same retentions, a forecast measures the first ones, those that write most
+// often, and one in surveyStride of the rest.
+const surveyAll, surveyStride = 1000, 32
+
+// survey measures how fast the series grow.
+type survey struct {
+	settings *Settings
+	now      int64
+	busy     map[int64]bool
+	loads    []plan.Load
+	members  []int // of each load
+	fixed    int64 // bytes that do not grow with time
+}
+
+// Forecast measures how far back each level reaches, and predicts how far it will. It reads the list
+// of all series, which can take seconds.
+func (a *Archive) Forecast(ctx context.Context) (f plan.Forecast, err error) {
+	if a.filling.Load() {
+		return f, errors.New("the first compaction is running") // a forecast would count too few series
+	}
+	f.Time = a.cfg.Now()
+	s := &survey{settings: a.settings.Load(), now: a.now(), busy: map[int64]bool{}}
+	err = a.withReader(ctx, func(db *disk.DB) error {
+		if db == nil {
+			return nil
+		}
+		const oldest = `SELECT coalesce((SELECT first FROM blocks WHERE level = ? AND count > 0 ORDER BY last LIMIT 1), 0),
+			(SELECT coalesce(sum(length(data)), 0) FROM journal)`
+		for level := range f.Age {
+			var first int64
+			if err := db.SQL.QueryRowContext(context.WithoutCancel(ctx), oldest, level).Scan(&first, &s.fixed); err != nil {
+				return err
+			}
+			if f.Age[level] = f.Age[max(0, level-1)]; first != 0 {
+				f.Known, f.Age[level] = true, max(f.Age[level], time.Duration(s.now-first)*time.Millisecond)
+			}
+		}
+		const busy = "SELECT series FROM (SELECT series FROM blocks ORDER BY rowid DESC LIMIT 20000) GROUP BY series HAVING count(*) >= 4"
+		var id int64
+		return disk.EachRow(ctx, db.SQL, busy, nil, []any{&id}, func() error { s.busy[id] = true; return nil })
+	})
+	for after := int64(0); f.Known && err == nil && after >= 0; {
+		err = a.withReader(ctx, func(db *disk.DB) (err error) {
+			after, err = s.next(ctx, db, after)
+			return err
+		})
+	}
+	f.Predict(targetOf(a.Budget())-s.fixed, s.loads)
+	return f, err
+}
+
+// next surveys some series after an ID, and returns the last ID, or -1 at the end.
+func (s *survey) next(ctx context.Context, db *disk.DB, after int64) (id int64, err error) {
+	type chosen struct {
+		id, weight int64
+		load       int
+		numeric    bool
+	}
+	var all []chosen
+	var text string
+	id = -1
+	err = disk.EachRow(ctx, db.SQL, "SELECT id, key FROM series WHERE id > ? ORDER BY id LIMIT 512", []any{after}, []any{&id, &text}, func() error {
+		key, err := disk.ParseKey(text)
+		if err != nil {
+			return err
+		}
+		s.fixed += int64(2*len(text)) + 3*plan.BlockOverhead // the key is in an index too
+		c := chosen{id, 1, s.loadOf(s.settings.RuleOf(key)), Numeric(key.Type)}
+		if s.members[c.load]++; s.members[c.load] > surveyAll && !s.busy[id] {
+			// By a hash, because devices repeat their variables at fixed distances.
+			if c.weight = surveyStride; uint64(id)*0x9e3779b97f4a7c15>>32%surveyStride != 0 {
+				return nil
+			}
+		}
+		all = append(all, c)
+		return nil
+	})
+	const newest = `SELECT count(*), coalesce(sum(max(count, 1)), 0), coalesce(sum(bytes), 0), coalesce(min(first), 0), coalesce(max(last), 0)
+		FROM (SELECT count, first, last, length(data) + coalesce((SELECT length(data) / max(users, 1) FROM common WHERE id = blocks.common), 0) AS bytes
+		FROM blocks WHERE series = ? AND level = ? ORDER BY first DESC LIMIT 4)`
+	for _, c := range all {
+		var levels [2]plan.Blocks
+		for level := 0; level < len(levels) && err == nil; level++ {
+			b := &levels[level]
+			err = db.SQL.QueryRowContext(context.WithoutCancel(ctx), newest, c.id, level).Scan(&b.Blocks, &b.Rows, &b.Bytes, &b.First, &b.Last)
+		}
+		for level, rate := range plan.Rate(levels[disk.LevelSamples], levels[disk.LevelRollups], c.numeric, s.now) {
+			s.loads[c.load].BytesPerDay[level] += rate * float64(c.weight)
+		}
+	}
+	return id, err
+}
+
+func (s *survey) loadOf(rule *Rule) int {
+	retention := [plan.Levels]time.Duration{rule.Retention, rule.RollupRetention, rule.RollupRetention}
+	for i := range s.loads {
+		if s.loads[i].Retention == retention {
+			return i
+		}
+	}
+	s.loads, s.members = append(s.loads, plan.Load{Retention: retention}), append(s.members, 0)
+	return len(s.loads) - 1
+}

@@ -1,0 +1,88 @@
+package archive
+
+import (
+	"hash/maphash"
+	"unique"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
+
+// packedKey is a Key in 40 bytes instead of 128. The zero value is the zero Key.
+type packedKey struct {
+	Path   model.Path
+	number uint64             // of the context
+	rest   unique.Handle[Key] // without those two, so that the same variable of all devices shares it
+
+	// Each sample needs these parts of the rest.
+	Type     model.Type
+	received bool
+	scraped  bool
+}
+
+func pack(key Key) packedKey {
+	p := packedKey{Path: key.Path, number: key.Context.Number, Type: key.Type, received: key.Via == disk.ViaReceiver}
+	p.scraped = key.Kind == devices.KindScraped
+	key.Path, key.Context.Number = model.Root, 0
+	p.rest = unique.Make(key)
+	return p
+}
+
+func (p *packedKey) unpack() (key Key) {
+	if p.rest != (unique.Handle[Key]{}) {
+		key = p.rest.Value()
+	}
+	key.Path, key.Context.Number = p.Path, p.number
+	return key
+}
+
+// slot is a hash of a key, long enough never to collide. With whole keys of 128 bytes, the map of
+// the reference site would take 145 MB.
+type slot [2]uint64
+
+var slotSeeds = [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
+
+func slotOf(key Key) slot {
+	return slot{maphash.Comparable(slotSeeds[0], key), maphash.Comparable(slotSeeds[1], key)}
+}
+
+// inMemory returns the series of a key that has a buffer or is being recorded, or nil. mu is held.
+func (a *Archive) inMemory(key Key) *series {
+	s := a.series[slotOf(key.Slot())]
+	if s != nil && s.key.unpack().Context != key.Context && disk.Moved(a.cfg.Tree, s.key.unpack()) {
+		return nil
+	}
+	return s
+}
+
+// slot is where a series is in Archive.series.
+func (s *series) slot() slot {
+	if s.displaced {
+		return slotOf(s.key.unpack())
+	}
+	return slotOf(s.key.unpack().Slot())
+}
+
+// rekey gives a series in memory another key, or its first. mu is held.
+func (a *Archive) rekey(s *series, key Key) {
+	if a.series[s.slot()] == s {
+		delete(a.series, s.slot())
+	}
+	if s.key, s.named = pack(key), false; s.number != 0 {
+		a.markDirty(s)
+	}
+	a.enter(s)
+}
+
+// enter adds a series to those in memory. One that is in the way keeps its buffer until the next
+// compaction. mu is held.
+func (a *Archive) enter(s *series) {
+	s.displaced = false
+	if other := a.series[s.slot()]; other != nil {
+		other.displaced = true
+		a.series[other.slot()] = other
+	}
+	a.series[s.slot()] = s
+	a.noteUnbound(s)
+}

@@ -1,0 +1,95 @@
+package archive
+
+import (
+	"context"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/fill"
+)
+
+// planned is how late readings of a series are to be stored, and what will become of them.
+type planned struct {
+	Imported
+	filled, corrected Addition
+	promptlyReplaced  int
+}
+
+// plan is fit, and reserves the times.
+func (a *Archive) plan(ctx context.Context, key Key, readings []fill.Reading, imported bool) (planned, error) {
+	p, err := a.fit(ctx, key, readings, imported)
+	if err == nil {
+		a.fenceOff(p.filled)
+	}
+	return p, err
+}
+
+// fit works out how readings fit into their series, without any effect.
+func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imported bool) (p planned, err error) {
+	p.filled.Key, p.corrected.Key = &key, &key
+	if len(readings) == 0 {
+		return p, nil
+	}
+	times := make([]Point, len(readings))
+	for i := range readings {
+		times[i].Time = readings[i].Time
+	}
+	times = codec.InOrder(times)
+
+	var f fill.Filling
+	var units *disk.Relabeler
+	err = a.withDisk(ctx, false, func() error {
+		v, err := a.view(ctx, key)
+		if err != nil {
+			return err
+		}
+		f, err = a.fillingFor(ctx, &v, times)
+		units = a.relabeler(&v, f.Stored)
+		return err
+	})
+	if err != nil {
+		return p, err
+	}
+
+	f.Imported, f.Stored = imported, units.Comparable()
+	p.filled.Points, p.filled.Through = f.Fill(f.Place(readings))
+	p.corrected.Points, p.corrected.Corrections = f.Corrections()
+	p.filled.Units = units.Store(p.filled.Points, nil)
+	p.corrected.Units = units.Store(p.corrected.Points, p.corrected.Corrections)
+	p.Imported = Imported{Added: f.Fresh, Conflicting: f.Conflicting, Replaced: len(p.corrected.Points)}
+	p.promptlyReplaced = f.PromptlyReplaced
+	return p, nil
+}
+
+// fillingFor reads what a series has around some ordered times. The disk lock is held.
+func (a *Archive) fillingFor(ctx context.Context, v *disk.View, times []Point) (f fill.Filling, err error) {
+	f.Type, f.Now = v.Typ, a.now()
+	if f.Stored, err = around(ctx, v, times); err == nil && len(f.Stored) > 0 {
+		f.Earlier, err = v.Corrections(ctx, times[0].Time, f.Stored[len(f.Stored)-1].Time+1)
+	}
+	return f, err
+}
+
+// carryOut stores what was planned.
+func (a *Archive) carryOut(ctx context.Context, plans []planned) (done Imported, err error) {
+	var additions []Addition
+	for _, p := range plans {
+		if additions = append(additions, p.filled); p.Replaced > 0 {
+			additions = append(additions, p.corrected)
+		}
+		done.Conflicting += p.Conflicting
+		done.Replaced += p.Replaced
+	}
+
+	if done.Added, err = a.insertEverywhere(ctx, additions); err != nil {
+		return done, err
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.status.Corrected += int64(done.Replaced)
+	for i := range plans {
+		a.noteBurst(*plans[i].filled.Key, plans[i].promptlyReplaced)
+	}
+	return done, nil
+}

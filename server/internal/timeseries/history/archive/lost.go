@@ -1,0 +1,109 @@
+package archive
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/runs"
+	"banyan/tree"
+)
+
+// Loss is a start at which a node that had run before found no history. It is stored in node.db.
+type Loss struct {
+	From  int64 `json:"from"`
+	Until int64 `json:"until"`
+	// Epoch is the ordinal of that start. Contexts that were created since have lost nothing.
+	Epoch uint64 `json:"epoch"`
+	// Member says that only a leader of a cluster found none, so that another member may have it.
+	Member bool `json:"member,omitempty"`
+}
+
+// SetLosses names the times, oldest first, that reads show as GapLost where a series has nothing else.
+func (a *Archive) SetLosses(losses []Loss) { a.losses.Store(&losses) }
+
+// Found reports whether another member of the cluster has turned out to have the history.
+func (a *Archive) Found(l Loss) bool {
+	if !l.Member {
+		return false
+	}
+	known := a.Replica().Runs()
+	return len(known) > 0 && known[0].Start < l.Until
+}
+
+// RecordsBefore reports whether a context from before an epoch has a variable that gets a history.
+func (a *Archive) RecordsBefore(epoch uint64) (found bool) {
+	settings := a.settings.Load()
+	a.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
+		for i := 0; i < len(c.Schema.Variables) && !found && len(c.Route) == 0 && c.ID.Epoch.Ordinal < epoch; i++ {
+			found = c.Schema.Kind == KindReceived || settings.wants(KeyOf(c, &c.Schema.Variables[i]))
+		}
+		return !found
+	})
+	return found
+}
+
+// markLost marks the time of the latest loss. Like holes it is not stored in series, so that imports
+// and late readings fill it as they fill any empty time.
+func (a *Archive) markLost(key Key, r Range, result *Result) {
+	losses := a.losses.Load()
+	if losses == nil || key.IsCopy() || !result.Recording && len(result.Points)+len(result.Buckets) == 0 || result.Next == r.From {
+		return
+	}
+	var loss Loss
+	for _, l := range *losses {
+		if !a.Found(l) {
+			loss = l
+		}
+	}
+	if key.Context.Epoch.Ordinal >= loss.Epoch || r.From >= loss.Until || len(runs.Between(a.Replica().Holes(), 0, 2)) > 0 {
+		return // such a hole says that another member has yet to tell what it has
+	}
+	until := min(loss.Until, cmp.Or(result.Next, r.Until))
+	if result.Step == 0 {
+		result.Points = lostPoints(result.Points, max(loss.From, result.SamplesFrom), until, r.From)
+	} else {
+		result.Buckets = lostBuckets(result.Buckets, Periods{Step: result.Step, Zone: r.Zone}, max(loss.From, result.KeptFrom, r.From), until)
+	}
+}
+
+// lostPoints marks the time from one until another in which there is no data. Only the first point
+// may precede the range, which begins at asked.
+func lostPoints(points []Point, from, until, asked int64) []Point {
+	if from >= until {
+		return points
+	}
+	i := sort.Search(len(points), func(i int) bool { return points[i].Time > from })
+	for n := i; n < len(points) && points[n].Time < until; n++ {
+		if points[n].Code == GapNoData {
+			points[n].Code = GapLost
+		}
+	}
+	switch gap := (Point{Time: from, Code: GapLost}); {
+	case i > 0 && points[i-1].Code != GapNoData, i < len(points) && points[i].Time < asked:
+	case i > 0 && (from < asked || points[i-1].Time == from):
+		points[i-1] = gap
+	default:
+		points = slices.Insert(points, i, gap)
+	}
+	return points
+}
+
+// lostBuckets is lostPoints for rollups, from a time within the range.
+func lostBuckets(buckets []Bucket, periods Periods, from, until int64) []Bucket {
+	if from >= until {
+		return buckets
+	}
+	start := periods.Start(from)
+	i := sort.Search(len(buckets), func(i int) bool { return buckets[i].Time >= start })
+	held := i > 0 && buckets[i-1].Holds
+	if !held && (i == len(buckets) || buckets[i].Time > start) {
+		buckets = slices.Insert(buckets, i, Bucket{Time: start, Begin: from, LastTime: from})
+	}
+	for ; i < len(buckets) && buckets[i].Time < until; i++ {
+		b := &buckets[i]
+		b.Gap, held = b.Gap || !held && b.Begin > max(from, b.Time) || !b.Holds && b.LastTime < until, b.Holds
+	}
+	return buckets
+}

@@ -1,0 +1,143 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+
+	"banyan/server/internal/timeseries/history/archive/cadence"
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
+
+// Read returns a part of a series, what is not on disk yet included.
+func (a *Archive) Read(ctx context.Context, key Key, r Range) (Result, error) {
+	results, err := a.ReadMany(ctx, []Key{key}, []Range{r}, 0)
+	if err != nil {
+		return Result{}, err
+	}
+	return results[0], nil
+}
+
+// ReadMany reads a range of each of several series. A limit other than 0 bounds the cost of all
+// points together: a series for which nothing is left has its From as Next.
+//
+// Reads run beside each other and beside the writer.
+func (a *Archive) ReadMany(ctx context.Context, keys []Key, ranges []Range, limit int) ([]Result, error) {
+	results, left := make([]Result, len(keys)), limit
+	for done := 0; done < len(keys); {
+		if limit > 0 && left <= 0 {
+			results[done].Next = ranges[done].From
+			done++
+			continue
+		}
+		err := a.withViews(ctx, keys[done:min(len(keys), done+batchSeries)], func(views []disk.View) error {
+			if db := views[0].DB; db != nil {
+				if err := db.Prefetch(ctx, views); err != nil {
+					return err
+				}
+			}
+
+			for i := 0; i < len(views) && (limit == 0 || left > 0); i, done = i+1, done+1 {
+				r, result := ranges[done], &results[done]
+				if limit > 0 && (r.Limit == 0 || r.Limit > left) {
+					r.Limit = left
+				}
+				if err := cmp.Or(ctx.Err(), a.read(ctx, &views[i], r, result)); err != nil {
+					return err
+				}
+				for i := range result.Points {
+					left -= result.Points[i].Cost()
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return results, nil
+}
+
+func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Result) error {
+	key, now, from, scratch := v.Asked, a.now(), r.From, v.DB
+	if r.Step != 0 || r.Cadence == cadence.Counted {
+		from = 0 // periods begin earlier, rollups may end earlier, and intervals are learnt from earlier points
+	}
+	if scratch == nil {
+		scratch = &disk.DB{}
+	}
+	err := v.Load(ctx, scratch.Points[:0], from)
+	if err != nil {
+		return err
+	}
+	if tail := v.Tail(); tail.Open && tail.Through != 0 {
+		if end := max(tail.Through, tail.Time+1); key.IsCopy() {
+			v.Buffered = append(v.Buffered, Point{Time: end, Code: GapNotCopied})
+		} else if end <= now {
+			v.Buffered = append(v.Buffered, Point{Time: end, Code: GapNoData})
+		}
+	}
+	if cap(v.Buffered) <= 4*disk.BlockRows {
+		scratch.Points = v.Buffered
+	}
+	a.describe(v, r, result)
+	if result.Recording = v.Recording; r.Step != 0 {
+		err = v.Buckets(ctx, r, now, result)
+	} else if _, err = v.Reach(ctx, now, result); err == nil {
+		result.Points = scratch.Found[:0]
+		if err = a.visiblePoints(ctx, v, r, result); len(result.Points) <= 2*disk.BlockRows {
+			scratch.Found, result.Points = result.Points, append([]Point(nil), result.Points...)
+		} else {
+			scratch.Found = nil
+		}
+		err = cmp.Or(err, v.ApplyCadence(ctx, r, now, result))
+		v.Conversion.Points(result.Points)
+		result.SameTime = a.doubtfulSameTime(key, result.Points)
+	}
+	if err == nil {
+		result.Corrected, err = v.CountCorrections(ctx, r.From, cmp.Or(result.Next, r.Until))
+	}
+	a.markHoles(key, r, result)
+	a.markLost(key, r, result)
+	return err
+}
+
+// describe adds what depends on the variable as it is now.
+func (a *Archive) describe(v *disk.View, r Range, result *Result) {
+	key := v.Asked
+	if n := len(v.Spans); v.Bound {
+		result.Unit = v.Unit
+	} else if variable := disk.VariableOf(a.cfg.Tree, key); variable != nil {
+		result.Unit, result.Unrecorded = variable.Unit, v.Full && key.Via == "" && a.settings.Load().wants(key)
+	} else if n > 0 {
+		result.Unit = v.Spans[n-1].Unit
+	}
+	if r.AnyUnit {
+		result.Units = v.Spans
+	} else {
+		v.Conversion = a.conversionOf(v, result.Unit)
+	}
+}
+
+// view looks a series up. The disk lock is held.
+func (a *Archive) view(ctx context.Context, key Key) (v disk.View, err error) {
+	a.mu.Lock()
+	a.look(&v, a.db, key)
+	a.mu.Unlock()
+	err = v.Load(ctx, nil, 0)
+	return v, err
+}
+
+// look begins a view with what is in memory, and reports whether that is being stored. mu is held.
+func (a *Archive) look(v *disk.View, db *disk.DB, key Key) (storing bool) {
+	*v = disk.View{DB: db, Asked: key, Typ: key.Type, Recording: key.Via == disk.ViaReceiver, Full: a.status.Full, Expected: a.expected}
+	if other := a.retyped(key); other != nil {
+		v.Retyped, storing = other.snapshot(), other.storing
+	}
+	s := a.inMemory(key)
+	if s == nil {
+		return storing
+	}
+	v.Memory, v.Newest, v.Unit, v.Bound = s.snapshot(), s.last, s.unit, s.bindings > 0
+	v.Recording = v.Recording || v.Bound
+	return storing || s.storing
+}

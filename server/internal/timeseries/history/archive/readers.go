@@ -1,0 +1,45 @@
+package archive
+
+import (
+	"context"
+	"errors"
+
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
+
+// withReader runs queries that need not agree with the buffers. db is nil if there is no file.
+func (a *Archive) withReader(ctx context.Context, work func(db *disk.DB) error) error {
+	if db := a.opened.Load(); db != nil {
+		return db.Read(ctx, work)
+	}
+	return a.withDisk(ctx, false, func() error { return work(a.db) })
+}
+
+// errStoring means that a buffer may or may not be in the blocks that a reader sees.
+var errStoring = errors.New("a buffer is being stored")
+
+// withViews calls work with the views of some series, before anything is decoded. It waits for the
+// writer only if that is storing one of these very series.
+func (a *Archive) withViews(ctx context.Context, keys []Key, work func([]disk.View) error) error {
+	take := func(db *disk.DB, before uint64, locked bool) error {
+		views := make([]disk.View, len(keys))
+		a.mu.Lock()
+		for i, key := range keys {
+			if storing := a.look(&views[i], db, key); !locked && (storing || a.stored != before) {
+				a.mu.Unlock()
+				return errStoring
+			}
+		}
+		a.mu.Unlock()
+		return work(views)
+	}
+	for db, tries := a.opened.Load(), 0; db != nil && tries < 2; tries++ {
+		a.mu.Lock()
+		before := a.stored
+		a.mu.Unlock()
+		if err := db.Read(ctx, func(db *disk.DB) error { return take(db, before, false) }); !errors.Is(err, errStoring) {
+			return err
+		}
+	}
+	return a.withDisk(ctx, false, func() error { return take(a.db, 0, true) })
+}

@@ -1,0 +1,209 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/journal"
+)
+
+// recoverFrom puts the journal of the previous run back into memory. It stores nothing: at some
+// tenths of a millisecond for each series, that would take minutes on a large node.
+//
+// Unless the series continue, it ends each with a gap at the last moment at which that run is known
+// to have recorded. It can be interrupted and repeated.
+func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) error {
+	var alive int64
+	var packed []byte
+	var replay journal.Replay
+	if err := a.mergeOldJournal(ctx, db); err != nil {
+		return err
+	}
+	if err := db.SQL.QueryRowContext(ctx, "SELECT alive FROM state").Scan(&alive); err != nil {
+		return err
+	}
+	err := disk.EachRow(ctx, db.SQL, "SELECT data FROM journal ORDER BY id", nil, []any{&packed}, func() error {
+		row, err := db.Unpack(packed)
+		if err == nil {
+			err = replay.Apply(row)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	parts, locator := replay.Series(), disk.Locator{Tree: a.cfg.Tree}
+	found := make([]*series, 0, len(parts))
+	for _, p := range parts {
+		if a.numbered = p.Number; p.Name.Context == "" || len(p.Data) == 0 && p.Through == 0 && !p.Placed {
+			continue
+		}
+		s, err := restore(p, &locator)
+		if err != nil {
+			return err
+		}
+		found = append(found, s)
+	}
+	var open []openEnd
+	var text string
+	var last Point
+	var sampled bool
+	const ends = "SELECT key, last, open FROM series WHERE open OR last >= ?"
+	err = disk.EachRow(ctx, db.SQL, ends, []any{a.now()}, []any{&text, &last.Time, &sampled}, func() error {
+		if last.Code = 0; !sampled {
+			last.Code = GapStopped
+		}
+		key, err := locator.Parse(text)
+		if err == nil && key.Via == "" { // an appended series ends by itself
+			open = append(open, openEnd{key, last})
+		}
+		return err
+	})
+	if err == nil {
+		a.install(found, replay.Pulses, open, alive, continues)
+	}
+	return err
+}
+
+// openEnd is a stored series whose newest point is a sample, or is ahead of the clock.
+type openEnd struct {
+	key  Key
+	last Point // without its value
+}
+
+// restore makes a series of what the journal has. Its pulse has only an ID so far.
+func restore(p *journal.Part, l *disk.Locator) (*series, error) {
+	key, err := l.Context(p.Name.Context)
+	key.Name, key.Type = p.Name.Variable, p.Name.Type
+	s := &series{key: pack(key), number: p.Number, named: !l.Moved, buffer: p.Data, journaled: int32(len(p.Data)), through: p.Through, reserved: p.Placed}
+	if p.Name.Pulse != 0 {
+		s.pulse = &pulse{id: p.Name.Pulse}
+	}
+	if s.pulse != nil && len(p.Data) > 0 {
+		s.runsFrom = 1
+	}
+	if p.Repeats != 0 {
+		s.buffer = codec.AppendLoose(s.buffer, key.Type, Point{Time: p.Repeats, Code: codec.MarkRepeat})
+	}
+	if key.Via == "" {
+		s.last = codec.NewestLoose(key.Type, s.buffer)
+	}
+	return s, err
+}
+
+// install adds recovered series to those in memory, and reserves the places that they had.
+func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []openEnd, alive int64, continues bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	early := a.series // what was taken before the file could be opened
+	a.series = make(map[slot]*series, max(len(found), len(open)))
+	for id, times := range pulses {
+		a.pulses[id] = &pulse{id: id, times: times, journaled: len(times)}
+	}
+	for _, s := range found {
+		if a.buffered += len(s.buffer); s.pulse != nil {
+			s.pulse = a.pulseOf(s.pulse.id)
+		}
+		a.enter(s)
+	}
+	for _, end := range open {
+		s := a.inMemory(end.key)
+		if s == nil {
+			s = &series{key: pack(end.key)}
+			a.enter(s)
+			found = append(found, s)
+		}
+		if end.last.Time > s.last.Time {
+			s.last = end.last
+		}
+	}
+	now, newest := a.now(), int64(0)
+	a.behind.start(now, alive, a.cfg.SetBackFrom().UnixMilli())
+	for _, s := range found {
+		sampled := s.last.Time != 0 && !s.last.IsGap()
+		if sampled && !continues {
+			s.last = Point{Time: max(alive, s.last.Time+1), Code: GapStopped}
+			a.buffer(s, s.last)
+		}
+		// Points from a clock that was ahead hide whether the series was open when the node stopped.
+		if alive > 0 && s.last.Time-alive > maxAhead && !continues {
+			a.buffer(s, Point{Time: alive + 1, Code: GapStopped})
+		}
+		if s.last.Time >= now && s.last.Time-now < maxAhead { // the restart took less time than it was ahead
+			s.fence, s.ahead = s.last.Time, s.last.Time+1
+		}
+		if s.last.Time-now >= maxAhead {
+			newest = max(newest, s.last.Time)
+		}
+		if s.last, s.reserved = (Point{}), s.reserved || sampled; s.reserved {
+			a.reserved++
+		}
+	}
+	a.behind.closeAll()
+	if newest != 0 {
+		a.behind.ends = append(a.behind.ends, newest)
+	}
+	for _, s := range early {
+		if old := a.inMemory(s.key.unpack()); old != nil && !s.displaced && early[old.slot()] != old {
+			s.buffer, s.journaled, s.number = append(old.buffer, s.buffer...), old.journaled, old.number
+			s.pulse, s.runsFrom, s.through = old.pulse, old.runsFrom, max(s.through, old.through)
+			s.fence, s.ahead = max(s.fence, old.fence), max(s.ahead, old.ahead)
+			if s.reserved = old.reserved && s.bindings == 0; old.reserved && !s.reserved {
+				a.reserved--
+			}
+			delete(a.series, old.slot())
+			*old = series{key: old.key} // it may still be in a.dirty
+			a.markDirty(s)
+		}
+		a.enter(s)
+	}
+	a.recovered = true
+}
+
+// mergeOldJournal stores the rows that 0.2.0 and earlier have left.
+func (a *Archive) mergeOldJournal(ctx context.Context, db *disk.DB) error {
+	buffers, names := map[string][]byte{}, map[string]string{}
+	var packed []byte
+	err := disk.EachRow(ctx, db.SQL, "SELECT data FROM journal WHERE format = 0 ORDER BY id", nil, []any{&packed}, func() error {
+		entry, err := db.Unpack(packed)
+		if err == nil {
+			err = codec.DecodeEntry(entry, names, buffers)
+		}
+		return err
+	})
+	for keys := range slices.Chunk(slices.Sorted(maps.Keys(buffers)), batchSeries) {
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			break
+		}
+		err = a.write(ctx, db, func(ctx context.Context, tx *disk.Tx) error {
+			for _, text := range keys {
+				if err := a.mergeOldBuffer(ctx, tx, text, buffers[text]); err != nil {
+					return fmt.Errorf("recover %s: %w", text, err)
+				}
+			}
+			return nil
+		})
+	}
+	if err != nil || len(buffers) == 0 {
+		return err
+	}
+	_, err = db.SQL.ExecContext(ctx, "DELETE FROM journal WHERE format = 0")
+	return err
+}
+
+func (a *Archive) mergeOldBuffer(ctx context.Context, tx *disk.Tx, text string, buffer []byte) error {
+	key, err := disk.ParseKey(text)
+	if err != nil {
+		return err
+	}
+	points, through, err := codec.DecodeLoose(key.Type, buffer)
+	if err != nil {
+		return err
+	}
+	return a.mergeBuffer(ctx, tx, key, points, through)
+}

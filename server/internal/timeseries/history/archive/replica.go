@@ -1,0 +1,107 @@
+package archive
+
+import (
+	"context"
+	"math"
+	"sync"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/ship"
+)
+
+// Role is what an archive is in a cluster.
+type Role = ship.Role
+
+// replica is made on first use.
+type replica struct {
+	once sync.Once
+	log  *ship.Log
+}
+
+// Replica returns the archive's part in the copying between the members of a cluster.
+func (a *Archive) Replica() *ship.Log {
+	a.replica.once.Do(func() {
+		a.replica.log = ship.New(ship.Config{Role: a.cfg.Role, File: member{a}, Series: member{a}, Now: a.now, Budget: a.Budget, Writable: a.cfg.Writable})
+	})
+	return a.replica.log
+}
+
+// openReplica reports whether the series continue, so that recovery must store no gaps.
+func (a *Archive) openReplica(ctx context.Context, db *disk.DB) (continues bool, err error) {
+	return a.Replica().Open(ctx, a.recorder.started, func(change func(context.Context, ship.SQL) error) error {
+		return db.Write(ctx, func(ctx context.Context, tx *disk.Tx) error { return change(ctx, tx) })
+	})
+}
+
+// writeWithFrame runs a transaction that also stores a leader's pending frame.
+func (a *Archive) writeWithFrame(ctx context.Context, db *disk.DB, change func(context.Context, *disk.Tx) error) error {
+	store, done := a.Replica().Cut()
+	err := db.Write(ctx, func(ctx context.Context, tx *disk.Tx) error {
+		if err := store(ctx, tx); err != nil {
+			return err
+		}
+		return change(ctx, tx)
+	})
+	done(err)
+	return err
+}
+
+// shipPoint adds a recorded or appended point to a leader's next frame.
+func (a *Archive) shipPoint(s *series, p Point) {
+	switch {
+	case a.cfg.Role != ship.Leader:
+	case p.Code == codec.MarkThrough:
+		a.Replica().Add(ship.Part{Key: s.key.unpack().Text(), Through: p.Time})
+	default:
+		a.Replica().Add(ship.Part{Key: s.key.unpack().Text(), Points: []ship.Point{ship.Point(p)}})
+	}
+}
+
+// shipInsert does so for additions that are about to be inserted. Call done when they have been.
+func (a *Archive) shipInsert(additions []Addition) (done func()) {
+	if a.cfg.Role != ship.Leader {
+		return func() {}
+	}
+	done = a.Replica().Inserting()
+	for i := range additions {
+		add := additions[i].widened()
+		a.Replica().Add(ship.Part{
+			Key: add.Key.Text(), Points: convert[ship.Point](add.Points), Through: add.Through, Inserted: true, Corrections: add.Corrections, Units: add.Units,
+		})
+	}
+	return done
+}
+
+func (a *Archive) shipCursors(sink string, changed map[Identity]int64) {
+	if a.cfg.Role == ship.Leader {
+		cursors := make([]ship.Cursor, 0, len(changed))
+		for identity, at := range changed {
+			cursors = append(cursors, ship.Cursor{Sink: sink, Identity: identity[:], Time: at})
+		}
+		a.Replica().AddCursors(cursors)
+	}
+}
+
+// deleteEverywhere deletes a range here, and lets the other members of a cluster follow.
+func (a *Archive) deleteEverywhere(ctx context.Context, key Key, from, until int64) (deleted int, err error) {
+	err = a.Replica().Delete(ctx, ship.Deletion{Key: key.Text(), From: max(from, 1), Until: until}, func() (err error) {
+		deleted, err = a.deleteRange(ctx, key, from, until)
+		return err
+	})
+	return deleted, err
+}
+
+// shipForget makes the other members delete all that they have below a path.
+func (a *Archive) shipForget(ctx context.Context, below model.Path) error {
+	return a.Replica().Delete(ctx, ship.Deletion{Below: below.String(), From: 1, Until: math.MaxInt64}, func() error { return nil })
+}
+
+func convert[To, From Point | ship.Point](points []From) []To {
+	converted := make([]To, len(points))
+	for i, p := range points {
+		converted[i] = To(p)
+	}
+	return converted
+}

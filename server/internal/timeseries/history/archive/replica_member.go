@@ -1,0 +1,277 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/ship"
+)
+
+// member is an archive as package ship uses it. Its methods are those of ship.File and ship.Series.
+type member struct{ *Archive }
+
+// Write is as in ship.File.
+func (m member) Write(ctx context.Context, change func(context.Context, ship.SQL) error) error {
+	return m.withDisk(ctx, true, func() error {
+		return m.write(ctx, m.db, func(ctx context.Context, tx *disk.Tx) error { return change(ctx, tx) })
+	})
+}
+
+// Read is as in ship.File.
+func (m member) Read(ctx context.Context, work func(ship.SQL) error) error {
+	return m.withReader(ctx, func(db *disk.DB) error { return work(db.SQL) })
+}
+
+// Identity is as in ship.Series.
+func (member) Identity(text string) [16]byte {
+	key, _ := disk.ParseKey(text) // a damaged key has no points to send
+	return key.Identity()
+}
+
+// locate parses a key, and gives it the path that its context has now.
+func (m member) locate(text string) (Key, error) {
+	key, err := disk.ParseKey(text)
+	return m.followed(key), err
+}
+
+func (a *Archive) followed(key Key) Key {
+	if paths := a.cfg.Tree.ByID(key.Context); key.Via == "" && len(paths) > 0 && !slices.Contains(paths, key.Path) {
+		key.Path = paths[0]
+	}
+	return key
+}
+
+// FollowMoves does for a follower what the recorder does when contexts have been moved.
+func (a *Archive) FollowMoves() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, s := range slices.Collect(maps.Values(a.series)) {
+		if key := a.followed(s.key.unpack()); key != s.key.unpack() {
+			a.rekey(s, key)
+		}
+	}
+}
+
+// Store is as in ship.Series. A leader inserts everything, since it lies behind the end of its series.
+func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err error) {
+	for len(parts) > 0 && err == nil {
+		var appended, inserted []Addition
+		for kind := parts[0].Inserted; len(parts) > 0 && parts[0].Inserted == kind; parts = parts[1:] {
+			key, err := m.locate(parts[0].Key)
+			add := Addition{Key: &key, Points: convert[Point](parts[0].Points), Through: parts[0].Through, Corrections: parts[0].Corrections, Units: parts[0].Units}
+			if err == nil && kind && current {
+				err = m.preferLeader(ctx, &add)
+			}
+			if err == nil && !kind && !current && add.Through != 0 {
+				var tail Tail
+				if tail, err = m.Tail(ctx, key); tail.Through >= add.Through {
+					add.Through = 0
+				}
+			}
+			switch {
+			case err != nil:
+				return err
+			case kind:
+				inserted = append(inserted, add)
+				continue
+			case m.cfg.Role == ship.Leader:
+				points := slices.DeleteFunc(add.Points, func(p Point) bool { return p.Code == codec.MarkUnit })
+				inserted, add.Points = append(inserted, Addition{Key: &key, Points: points}), nil
+			}
+			if len(add.Points) > 0 || add.Through != 0 {
+				appended = append(appended, add)
+			}
+		}
+		if _, err = m.insertCounted(ctx, inserted); err == nil && len(appended) > 0 {
+			err = m.Append(ctx, appended)
+		}
+	}
+	return err
+}
+
+// Covers is as in ship.Series. The context may have been moved or replaced meanwhile.
+func (member) Covers(d *ship.Deletion, text string) bool {
+	if d.Below != "" {
+		return strings.HasPrefix(text, d.Below+"/")
+	}
+	deleted, err := disk.ParseKey(d.Key)
+	key, failure := disk.ParseKey(text)
+	if other, ok := key.Retyped(); ok && other.Type == deleted.Type {
+		key = other
+	}
+	return err == nil && failure == nil && key.Via == deleted.Via && (key.Identity() == deleted.Identity() || key.Place() == deleted.Place())
+}
+
+// Delete is as in ship.Series. A series of a forgotten subtree leaves no trace, unless it goes on.
+func (m member) Delete(ctx context.Context, d *ship.Deletion) (err error) {
+	if d.IsErasure() {
+		return m.followErasure(ctx, d)
+	}
+	keys := []string{d.Key}
+	if d.Below != "" {
+		keys, err = m.Keys(ctx, d.Below+"/", d.Below+"0") // '0' follows '/'
+	}
+	for i := 0; i < len(keys) && err == nil; i++ {
+		key, damage := disk.ParseKey(keys[i])
+		s := disk.Series{Last: d.Until}
+		if damage == nil && d.Below != "" {
+			err = m.rewrite(ctx, []Key{key}, func(ctx context.Context, tx *disk.Tx) (err error) {
+				if s, err = tx.DB.FindSeries(ctx, tx, key); err != nil || s.ID == 0 || s.Last >= d.Until {
+					return err
+				}
+				return tx.DropSeries(ctx, s.ID)
+			})
+		}
+		if damage == nil && err == nil && s.Last >= d.Until {
+			_, err = m.deleteRange(ctx, key, d.From, d.Until)
+		}
+	}
+	return err
+}
+
+// rewrite runs a transaction on series whose buffers have been stored.
+func (m member) rewrite(ctx context.Context, keys []Key, change func(context.Context, *disk.Tx) error) error {
+	return m.withDisk(ctx, true, func() error {
+		if err := m.storeBuffers(ctx, keys...); err != nil {
+			return err
+		}
+		return m.write(ctx, m.db, change)
+	})
+}
+
+// Keys is as in ship.Series.
+func (m member) Keys(ctx context.Context, from, until string) (keys []string, err error) {
+	m.mu.Lock()
+	inMemory := slices.Collect(maps.Values(m.series))
+	m.mu.Unlock()
+	for some := range slices.Chunk(inMemory, 4096) {
+		m.mu.Lock()
+		for _, s := range some {
+			if text := s.key.unpack().Text(); text >= from && text < until {
+				keys = append(keys, text)
+			}
+		}
+		m.mu.Unlock()
+	}
+	err = m.withReader(ctx, func(db *disk.DB) error { // only now: a series leaves memory when it has a row
+		var text string
+		return disk.EachRow(ctx, db.SQL, "SELECT key FROM series WHERE key >= ? AND key < ?", []any{from, until}, []any{&text}, func() error {
+			keys = append(keys, text)
+			return nil
+		})
+	})
+	slices.Sort(keys)
+	return slices.Compact(keys), err
+}
+
+// Scan is as in ship.Series.
+func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, limit int) (next int64, err error) {
+	key, err := disk.ParseKey(part.Key)
+	var v disk.View
+	if err == nil {
+		err = m.withViews(ctx, []Key{key}, func(views []disk.View) error {
+			v = views[0]
+			if err := v.Load(ctx, nil, from); err != nil {
+				return err
+			}
+			v.Newest, part.Through = Point{}, v.Through
+			for _, span := range v.Spans {
+				part.Units = codec.AppendText(binary.AppendUvarint(part.Units, uint64(span.Time)), span.Unit)
+			}
+			var points []Point
+			err := v.Scan(ctx, from, until, func(p Point) bool {
+				if limit <= 0 && len(points) > 0 {
+					next = p.Time
+				} else if p.Time >= from {
+					points, limit = append(points, p), limit-p.Cost()
+				}
+				return next == 0
+			})
+			add := (&Addition{Key: &key, Points: points}).widened()
+			if part.Key, part.Points = add.Key.Text(), convert[ship.Point](add.Points); err == nil {
+				part.Corrections, err = v.Corrections(ctx, from, cmp.Or(next, until))
+			}
+			return err
+		})
+	}
+	if err == nil && next == 0 && v.Expired > 0 && part.From <= v.Expired {
+		var c Coarse
+		c, err = m.storedRollups(ctx, key)
+		part.Days, part.Hours, part.Expired, part.HoursFrom, part.KeptFrom = c.Days, c.Hours, v.Expired, c.HoursFrom, c.KeptFrom
+	}
+	if errors.Is(err, codec.ErrDamaged) {
+		m.cfg.Log.Error("a damaged block of history cannot be copied to another member", "variable", key.Address)
+		return 0, nil
+	}
+	return next, err
+}
+
+// Merge is as in ship.Series.
+func (m member) Merge(ctx context.Context, parts []ship.Swept, covered int64) (err error) {
+	keys := make([]Key, len(parts))
+	for i := range keys {
+		if keys[i], err = m.locate(parts[i].Key); err != nil {
+			return err
+		}
+	}
+	err = m.rewrite(ctx, keys, func(ctx context.Context, tx *disk.Tx) (err error) {
+		for i := 0; i < len(parts) && err == nil; i++ {
+			// The merge takes a damaged block out of the table.
+			for err = m.mergeSwept(ctx, tx, keys[i], &parts[i], covered); errors.Is(err, codec.ErrDamaged); err = m.mergeSwept(ctx, tx, keys[i], &parts[i], covered) {
+				m.cfg.Log.Error("a damaged block of history was dropped", "variable", keys[i].Address)
+			}
+		}
+		return err
+	})
+	for i := 0; i < len(parts) && err == nil; i++ {
+		p := &parts[i]
+		err = m.adoptRollups(ctx, keys[i], Coarse{Days: p.Days, Hours: p.Hours, Expired: p.Expired, HoursFrom: p.HoursFrom, KeptFrom: p.KeptFrom})
+		if m.noteChanged(keys[i]); err == nil && len(p.Corrections) > 0 {
+			err = m.withDisk(ctx, true, func() error { return m.followCorrections(ctx, keys[i], p.Corrections) })
+		}
+	}
+	return err
+}
+
+func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship.Swept, covered int64) error {
+	before, err := tx.DB.FindSeries(ctx, tx, key)
+	fresh, through := part.Points, part.Through
+	if n := len(fresh); err == nil && n > 0 && fresh[0].Time <= before.Last {
+		var own []ship.Point
+		var void []int64
+		err = tx.EachPoint(ctx, &before, key.Type, fresh[0].Time-Hour, fresh[n-1].Time+1, func(p Point) { own = append(own, ship.Point(p)) })
+		isGap := func(p ship.Point) bool { return Point(p).IsGap() }
+		isRemoved := func(p ship.Point) bool {
+			return p.Time > max(part.Points[0].Time, part.Expired) && p.Time < covered && !isGap(p) && Point(p).Silent()
+		}
+		if fresh, void = ship.Reconcile(own, fresh, GapStopped, isGap, isRemoved); err == nil && len(void) > 0 {
+			err = tx.DropPoints(ctx, key, void)
+		}
+	}
+	if through <= before.Through {
+		through = 0
+	}
+	if err != nil {
+		return err
+	}
+	added, err := tx.Merge(ctx, key, convert[Point](fresh), through)
+	if err == nil {
+		err = tx.Correct(ctx, key, convert[Point](part.Points), part.Corrections)
+	}
+	if identity := key.Identity(); err == nil && (part.Units != nil || part.Expired != 0) {
+		// The list of units only grows, so the longer one is the newer. Rollups bring their own expiry.
+		const update = "UPDATE series SET units = iif(coalesce(length(units), 0) < length(?1), ?1, units), expired = iif(?2, expired, max(expired, ?3)) WHERE identity = ?4"
+		_, err = tx.ExecContext(ctx, update, part.Units, Numeric(key.Type) || len(fresh) == 0, part.Expired, identity[:])
+	}
+	if err == nil && added > 0 && m.cfg.Role == ship.Leader && !key.IsCopy() {
+		err = tx.Revise(ctx, key, fresh[0].Time, fresh[len(fresh)-1].Time+1, false)
+	}
+	return err
+}

@@ -1,0 +1,94 @@
+package archive
+
+import (
+	"context"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/plan"
+)
+
+// rollupBytes is about what an hourly rollup of a moving value takes on disk.
+const rollupBytes = 12
+
+// checkRoom refuses an import for which the budget would delete what a policy asks to keep. The
+// forecast cannot warn of that in time. The whole import is some times as large as the addition.
+func (a *Archive) checkRoom(ctx context.Context, add Addition, times float64) error {
+	var need [plan.Levels]int64
+	need[plan.Samples] = int64(times * float64(len(EncodePoints(add.Key.Type, add.Points))))
+	for i, p := range add.Points {
+		if Numeric(add.Key.Type) && (i == 0 || p.Time/Hour != add.Points[i-1].Time/Hour) {
+			need[plan.Hours] += int64(times * rollupBytes)
+		}
+	}
+	budget := a.Budget()
+	return a.withDisk(ctx, true, func() error {
+		u, err := disk.UsageOf(ctx, a.db.SQL)
+		excess := u.Used + need[plan.Samples] + need[plan.Hours] - targetOf(budget)
+		if err != nil || excess <= 0 {
+			return err
+		}
+		if err := u.Age(ctx, a.db.SQL, a.now()); err != nil {
+			return err
+		}
+		u.Levels[plan.Hours].Bytes += need[plan.Hours]
+		u.Levels[plan.Samples].Empty = false
+		level := plan.Next(targetOf(budget), u.Levels)
+		victim, retention, err := a.firstBreach(ctx, add, level, need[level], excess)
+		if err != nil || retention == 0 {
+			return err
+		}
+		what := "a history policy keeps"
+		if victim == *add.Key { // the names of others may be hidden from the user
+			what += " this variable"
+		} else {
+			what += " another variable"
+		}
+		return &model.Error{
+			Kind: model.KindExhausted, Remedy: "raise max_bytes of /history/storage, free disk space, or shorten that retention",
+			Detail: "the import does not fit in the disk budget: " + what + " for " + retention.String() + ", and that would be cut",
+		}
+	})
+}
+
+// firstBreach goes through what would give way on a level to free some bytes, the addition's own
+// included. It returns the first series that would lose data within its retention, if any.
+func (a *Archive) firstBreach(ctx context.Context, add Addition, level int, own, excess int64) (victim Key, retention time.Duration, err error) {
+	settings, now := a.settings.Load(), a.now()
+	gives := func(key Key, until, bytes int64) (enough bool) {
+		kept := settings.RuleOf(key).Retention
+		if level != plan.Samples {
+			kept = settings.RuleOf(key).RollupRetention
+		}
+		if excess -= bytes; until > now-kept.Milliseconds() && kept > 0 {
+			victim, retention = key, kept
+		}
+		return excess <= 0 || retention > 0
+	}
+	newest := add.Points[len(add.Points)-1].Time
+	var text string
+	var last, bytes int64
+	const oldest = `SELECT key, blocks.last, length(data) FROM blocks CROSS JOIN series ON series.id = blocks.series
+		WHERE level = ? AND count > 0 ORDER BY blocks.last`
+	err = disk.EachRow(ctx, a.db.SQL, oldest, []any{level}, []any{&text, &last, &bytes}, func() error {
+		if own > 0 && newest <= last {
+			if gives(*add.Key, newest, own) {
+				return disk.ErrEnough
+			}
+			own = 0
+		}
+		key, err := disk.ParseKey(text)
+		if err == nil && gives(key, last, bytes+plan.BlockOverhead) {
+			return disk.ErrEnough
+		}
+		return err
+	})
+	if err == nil && own > 0 && excess > 0 && retention == 0 {
+		gives(*add.Key, newest, own)
+	}
+	return victim, retention, err
+}
+
+// Reaches reports whether variables at a path may be recorded.
+func (a *Archive) Reaches(path model.Path) bool { return a.settings.Load().Reaches(path) }

@@ -1,0 +1,213 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/plan"
+	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// A port of the reference site has 48 variables, as the SNMP driver publishes them. If it is busy, 8
+// counters move, and so do their rates and two utilizations, which have all the digits of a float.
+const (
+	portCounters, portRates = 8, 10
+	portNumbers             = 18 // that do not change, or are not supported
+	portTexts               = 3
+	portStatics             = 9 // read every staticPolls polls
+	staticPolls             = 10
+	switchPorts             = 48
+	siteSwitches            = 200
+	siteBudget              = 50_000_000_000
+)
+
+func portSchema() *model.Schema {
+	schema := &model.Schema{Kind: "port"}
+	for _, part := range []struct {
+		n int
+		t model.Type
+	}{
+		{portCounters, model.TypeInt64}, {portRates, model.TypeFloat64}, {portNumbers, model.TypeInt64}, {portTexts, model.TypeString},
+		{4, model.TypeInt64}, {portStatics - 4, model.TypeString},
+	} {
+		for range part.n {
+			schema.Variables = append(schema.Variables, model.Variable{Name: fmt.Sprint("variable_", len(schema.Variables)), Type: part.t})
+		}
+	}
+	return schema
+}
+
+// sitePort is a port whose traffic follows the time of day, with noise.
+type sitePort struct {
+	tree.Context
+	speeds, octets [2]float64 // in and out; bytes a second on average, and in all
+	counts         [portCounters]int64
+	polled         time.Time
+}
+
+func (p *sitePort) poll(batch *tree.Batch, rng *rand.Rand, now time.Time, statics bool) {
+	passed := min(now.Sub(p.polled).Seconds(), 86_400*30)
+	for i, speed := range p.speeds {
+		p.octets[i] += speed * passed * (1 - 0.5*math.Cos(float64(now.Unix())*2*math.Pi/86_400) + 0.2*(rng.Float64()-0.5))
+	}
+	var rates [portRates]float64
+	for i := range p.counts {
+		count := int64(p.octets[i%2] * [...]float64{1, 0.97 / 700, 0.02 / 700, 0.01 / 700}[i/2])
+		rates[i], p.counts[i] = float64(count-p.counts[i])/passed, count
+	}
+	rates[8], rates[9], p.polled = rates[0]*8/1e9*100, rates[1]*8/1e9*100, now
+	for i, v := range p.Schema.Variables {
+		sample := model.Sample{Value: model.Int64(int64(i % 3 * 1500)), Source: model.TimeOf(now)}
+		switch {
+		case i < portCounters:
+			sample.Value = model.Int64(p.counts[i])
+		case i < portCounters+portRates:
+			sample.Value = model.Float64(rates[i-portCounters])
+		case i >= len(p.Schema.Variables)-portStatics && !statics:
+			continue
+		case v.Type == model.TypeString:
+			sample.Value = model.String(p.Path.String()[9:])
+		}
+		batch.Add(p.Slots.First+tree.Slot(i), sample)
+	}
+}
+
+// site is a running archive of switches, in virtual time.
+type site struct {
+	*Archive
+	t     *testing.T
+	rng   *rand.Rand
+	ports []sitePort
+	began time.Time
+	every time.Duration
+	polls int
+}
+
+func startSite(t *testing.T, switches int, every time.Duration) *site {
+	s := &site{t: t, rng: rand.New(rand.NewPCG(1, 2)), ports: make([]sitePort, switches*switchPorts), began: time.Now(), every: every}
+	live, rule := tree.New(tree.Config{FirstChange: 1}), &Rule{Record: true}
+	s.Archive = New(Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger(), Writable: func() error { return nil }},
+		&Settings{MaxBytes: siteBudget, MaxSeries: 1e6, MaxRate: 1e6, RuleOf: func(Key) *Rule { return rule }, Reaches: func(model.Path) bool { return true }})
+
+	schema := portSchema()
+	for i := range s.ports {
+		path := model.MustPath(fmt.Sprintf("/devices/access-%03d/interfaces/Gi1-0-%d", i/switchPorts, i%switchPorts))
+		live.Apply([]tree.Put{{ID: contextID(uint64(i + 1)), Path: path, Schema: schema}}, nil)
+		if s.ports[i].Context, _ = live.Lookup(path); i%2 == 0 {
+			s.ports[i].speeds = [2]float64{1e4 * math.Pow(1000, s.rng.Float64()), 1e4 * math.Pow(1000, s.rng.Float64())}
+		}
+	}
+
+	var running sync.WaitGroup
+	running.Go(func() { _ = s.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+	return s
+}
+
+// pollFor polls the switches in turn. Each poll takes up to a fifth of a second longer.
+func (s *site) pollFor(lasts time.Duration) {
+	var batch tree.Batch
+	switches := len(s.ports) / switchPorts
+	for range lasts / s.every {
+		for n := range switches {
+			due := s.began.Add(time.Duration(s.polls*switches+n) * s.every / time.Duration(switches))
+			time.Sleep(time.Until(due) + time.Duration(s.rng.Int64N(200e6)))
+			batch.Reset()
+			for i := range switchPorts {
+				s.ports[n*switchPorts+i].poll(&batch, s.rng, time.Now(), s.polls%staticPolls == 0)
+			}
+			s.cfg.Tree.Publish(&batch)
+		}
+		s.polls++
+	}
+
+	synctest.Wait()
+	if status := s.Status(); status.Gaps > 0 || status.WriteErr != nil || status.Series != len(s.ports)*len(s.ports[0].Schema.Variables) {
+		s.t.Fatalf("not everything was recorded: %+v", status)
+	}
+}
+
+// The first days have costs that do not recur. A block of rollups is then begun every three weeks.
+const settlingDays, growthDays = 3, 21
+
+// TestGrowthOfASite records BANYAN_SITE_SWITCHES switches for 24 days of virtual time, and
+// calculates what half of a 100 GB disk holds of the reference site.
+func TestGrowthOfASite(t *testing.T) {
+	switches, _ := strconv.Atoi(os.Getenv("BANYAN_SITE_SWITCHES"))
+	if switches <= 0 {
+		t.Skip("make bench ONLY=P15 runs it")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		s := startSite(t, switches, time.Minute)
+		var sizes [2][2]float64 // of samples and hourly rollups, before and after the days that count
+		for day := range settlingDays + growthDays {
+			s.pollFor(24 * time.Hour)
+			time.Sleep(time.Second)
+			if day == settlingDays-1 {
+				sizes[0] = s.storedSizes(t)
+			}
+		}
+		sizes[1] = s.storedSizes(t)
+
+		scale := siteSwitches / float64(switches) / growthDays
+		samples, hours := scale*(sizes[1][0]-sizes[0][0]), scale*(sizes[1][1]-sizes[0][1])
+		reach := plan.Reach(targetOf(siteBudget), []plan.Load{{BytesPerDay: [plan.Levels]float64{samples, hours, hours / 24}}})
+		fmt.Printf("growth: %.0f %.0f %.1f %.1f\n", samples, hours, reach[plan.Samples].Hours()/24, reach[plan.Hours].Hours()/24)
+	})
+}
+
+// storedSizes stores and rolls up everything, and divides the pages in use between samples and rollups.
+func (a *Archive) storedSizes(t *testing.T) (sizes [2]float64) {
+	err := a.withDisk(t.Context(), true, func() error {
+		var keys []Key
+		a.mu.Lock()
+		for _, s := range a.series {
+			keys = append(keys, s.key.unpack())
+		}
+		a.mu.Unlock()
+		slices.SortFunc(keys, func(a, b Key) int { return a.Path.Compare(b.Path) })
+		if err := a.storeBuffers(t.Context(), keys...); err != nil {
+			return err
+		}
+		return a.db.Write(t.Context(), func(ctx context.Context, tx *disk.Tx) error {
+			for _, key := range keys {
+				s, err := tx.DB.FindSeries(ctx, tx, key)
+				if err == nil {
+					err = tx.RollUp(ctx, &s, key.Type, s.Last, 0)
+				}
+				if err != nil {
+					return err
+				}
+			}
+			// A row takes about 60 bytes beside its data, with its indexes.
+			const level = `SELECT sum(length(data) + 60) + (SELECT total(length(data) + 20) FROM common WHERE id IN (SELECT common FROM blocks WHERE level = ?1))
+				FROM blocks WHERE level = ?1`
+			var other float64
+			u, err := disk.UsageOf(ctx, tx)
+			err = errors.Join(err, tx.QueryRowContext(ctx, level, 0).Scan(&sizes[0]), tx.QueryRowContext(ctx, level, 1).Scan(&sizes[1]),
+				tx.QueryRowContext(ctx, "SELECT (SELECT total(length(data)) FROM journal) + (SELECT total(2 * length(key) + 90) FROM series)").Scan(&other))
+			slack := (float64(u.Used) - other) / (sizes[0] + sizes[1])
+			sizes[0], sizes[1] = slack*sizes[0], slack*sizes[1]
+			return err
+		})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sizes
+}

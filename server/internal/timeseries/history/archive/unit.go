@@ -1,0 +1,32 @@
+package archive
+
+import "banyan/server/internal/timeseries/history/archive/disk"
+
+// setUnit makes the next value of a series note its unit, if that is new. mu is held.
+func (s *series) setUnit(unit string) {
+	if !s.hasUnit || s.unit != unit {
+		s.unit, s.hasUnit, s.unitDue = unit, true, true
+	}
+}
+
+func (s *Settings) declared(key Key) []Declaration {
+	if s.UnitsOf == nil || key.IsCopy() { // a copy gets converted values from the owner
+		return nil
+	}
+	return s.UnitsOf(key)
+}
+
+func (a *Archive) conversionOf(v *disk.View, present string) disk.Conversion {
+	return disk.NewConversion(v.Typ, v.Spans, a.settings.Load().declared(v.Asked), present)
+}
+
+// relabeler is for late values of a series, around which some points are stored.
+func (a *Archive) relabeler(v *disk.View, stored []Point) *disk.Relabeler {
+	r := &disk.Relabeler{View: v, Declared: a.settings.Load().declared(v.Asked), Stored: stored}
+	if variable := disk.VariableOf(a.cfg.Tree, v.Asked); variable != nil {
+		r.Present = variable.Unit
+	} else if n := len(v.Spans); n > 0 {
+		r.Present = v.Spans[n-1].Unit
+	}
+	return r
+}

@@ -1,0 +1,316 @@
+package archive
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/journal"
+)
+
+const (
+	compactEvery = 15 * time.Minute
+	// With more than manySeries in memory, expiry comes after compactManyEvery. Compaction does so with
+	// more than fewSeries, because each one rewrites the last block of a series.
+	manySeries       = 20_000
+	compactManyEvery = time.Hour
+	// With more than fewSeries it leaves out the buffers below worthStoring, but none for longer than storeWithin.
+	fewSeries    = 1000
+	worthStoring = 256
+	storeWithin  = 8 * Hour
+	// A transaction takes at most so many series, and ends after so many bytes of buffers. Flushes wait
+	// for it, and it must fit in the headroom of the budget.
+	batchSeries = 128
+	batchBytes  = 512 << 10
+	// restFactor keeps compaction to a quarter of one CPU.
+	restFactor = 3
+)
+
+// maintain flushes, compacts and deletes until ctx ends.
+func (a *Archive) maintain(ctx context.Context) {
+	ticker := time.NewTicker(a.cfg.FlushEvery)
+	defer ticker.Stop()
+	compacted, expired, swept := time.Now(), time.Now(), a.settings.Load()
+	if swept.UnitsOf != nil { // the node may have stopped before it told copies of a declared unit
+		swept = nil
+	}
+	// The first round comes early on a large node too, so that frequent restarts do not prevent expiry.
+	for crowded, first := a.crowded, true; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		case <-crowded:
+		}
+		a.mu.Lock()
+		settings := a.settings.Load()
+		reconfigured := settings != swept
+		expire := reconfigured || isDue(expired, first || len(a.series) <= manySeries)
+		withExpiry := expire && (first || len(a.series) <= fewSeries)
+		due := reconfigured || withExpiry || isDue(compacted, false)
+		compact := due || a.isCrowded() || a.status.WriteErr != nil
+		a.mu.Unlock()
+
+		err := a.flush(ctx, false)
+		stop := a.keepFlushing(ctx, ticker)
+		if err == nil {
+			err = a.uncover(ctx, 0)
+		}
+		if err == nil && compact {
+			err = a.compact(ctx)
+			compacted = time.Now()
+		}
+		if expire {
+			// Also after an error: deleting may be what makes room.
+			err = errors.Join(err, a.expire(ctx, settings))
+			expired, swept, first = time.Now(), settings, false
+		}
+		a.copyLongLog(ctx)
+		err = errors.Join(err, stop(), a.scrub(ctx))
+		a.report(ctx, err)
+		if crowded = a.crowded; err != nil {
+			crowded = nil // retry by the clock only
+		}
+	}
+}
+
+func isDue(last time.Time, often bool) bool {
+	since := time.Since(last)
+	return since >= compactManyEvery || often && since >= compactEvery
+}
+
+// keepFlushing flushes beside work that can take minutes, until stop is called.
+func (a *Archive) keepFlushing(ctx context.Context, ticker *time.Ticker) (stop func() error) {
+	var flushing sync.WaitGroup
+	var err error
+	done := make(chan struct{})
+	flushing.Go(func() {
+		for {
+			select {
+			case <-done:
+				return
+			case <-ticker.C:
+				err = a.flush(ctx, false)
+			}
+		}
+	})
+	return func() error {
+		close(done)
+		flushing.Wait()
+		return err
+	}
+}
+
+// compact moves the buffers that are worth it into blocks, and then makes a checkpoint of the rest.
+func (a *Archive) compact(ctx context.Context) error {
+	var list []*series
+	none := false
+	defer a.filling.Store(false)
+	err := a.withDisk(ctx, false, func() error {
+		if none = a.db == nil; !none {
+			list = a.chooseBuffers()
+			a.filling.Store(a.stored == 0 && len(list) > fewSeries)
+			slices.SortFunc(list, byNumber)
+		}
+		return nil
+	})
+	if err != nil || none {
+		return err
+	}
+	for len(list) > 0 {
+		var took time.Duration
+		err := a.withDisk(ctx, true, func() error {
+			began := time.Now()
+			n, err := a.compactSome(ctx, list)
+			list, took = list[n:], time.Since(began)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		a.copyLongLog(ctx)
+
+		a.mu.Lock()
+		if a.buffered >= a.settings.Load().bufferLimit()*2/5 { // appenders will have to wait soon
+			took = 0
+		}
+		a.mu.Unlock()
+		if !sleep(ctx, min(restFactor*took, time.Second)) {
+			return ctx.Err()
+		}
+	}
+	a.mu.Lock()
+	a.rewrite = true
+	a.mu.Unlock()
+	return a.journal(ctx, false)
+}
+
+// chooseBuffers lists the series to compact. Storing one costs about the same whatever it holds.
+func (a *Archive) chooseBuffers() (chosen []*series) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now, left := a.now(), 0
+	if now-a.recorder.started >= reserveFor {
+		a.unreserve(func(*series) bool { return true })
+	}
+	a.pruneUnbound()
+	var others []*series
+	for _, s := range a.series {
+		first, _ := binary.Uvarint(s.buffer)
+		// Each context has its own hour of the day, so that they do not all come at once.
+		phase := int64(s.key.number%(storeWithin/Hour)) * Hour
+		switch {
+		case len(s.buffer) == 0 && s.through == 0 && s.placed():
+		case len(a.series) <= fewSeries, len(s.buffer) >= worthStoring, (now+phase)/storeWithin != (int64(first)+phase)/storeWithin,
+			!s.placed() && (s.last.IsGap() || s.changed <= a.changes.compacted), // it has ended
+			s.rule != nil && s.rule.Retention > 0 && now-int64(first) > s.rule.Retention.Milliseconds():
+			chosen = append(chosen, s)
+		default:
+			others, left = append(others, s), left+len(s.buffer)
+		}
+	}
+	if a.changes.compacted = a.changes.advance(now); left > a.settings.Load().bufferLimit()/4 {
+		return append(chosen, others...)
+	}
+	return chosen
+}
+
+// storeBuffers moves the buffers of some series into blocks, and out of the journal. The disk lock
+// is held, and a.db is open.
+func (a *Archive) storeBuffers(ctx context.Context, keys ...Key) error {
+	var list []*series
+	a.mu.Lock()
+	for _, key := range keys {
+		for _, s := range []*series{a.inMemory(key), a.retyped(key)} {
+			if s != nil && (len(s.buffer) > 0 || s.through != 0) {
+				list = append(list, s)
+			}
+		}
+	}
+	a.mu.Unlock()
+	for len(list) > 0 {
+		n, err := a.compactSome(ctx, list)
+		if err != nil {
+			return err
+		}
+		list = list[n:]
+	}
+	return nil
+}
+
+// compactSome compacts the first series of a list, and returns how many. The same transaction notes
+// in the journal that their buffers are empty, so a point is never in both. The disk lock is held.
+func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err error) {
+	var groups [][]takenBuffer
+	var cleared journal.Row
+	a.mu.Lock()
+	for size := 0; n < min(len(list), batchSeries) && size < batchBytes; n++ {
+		var group []takenBuffer
+		for _, s := range a.storedWith(list[n]) {
+			if s.storing {
+				continue
+			}
+			a.endRun(s)
+			group = append(group, takenBuffer{s, s.key.unpack(), s.snapshot()})
+			size += len(s.buffer)
+			if s.storing = true; s.number != 0 {
+				cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.placed()})
+			}
+		}
+		groups = append(groups, group)
+	}
+	a.mu.Unlock()
+
+	err = a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
+		if err := a.mergeBuffers(ctx, tx, groups); err != nil {
+			return err
+		}
+		return tx.AddRow(ctx, cleared.Data)
+	})
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, b := range slices.Concat(groups...) {
+		if b.of.storing = false; err == nil {
+			a.cut(b.of, b.Snapshot)
+		}
+	}
+	if a.stored++; err != nil {
+		return 0, err
+	}
+	return n, nil
+}
+
+// takenBuffer is a buffer that a transaction stores.
+type takenBuffer struct {
+	of  *series
+	key Key
+	disk.Snapshot
+}
+
+// mergeBuffers stores buffers, which are grouped as by storedWith.
+func (a *Archive) mergeBuffers(ctx context.Context, tx *disk.Tx, groups [][]takenBuffer) error {
+	var points []Point
+	for _, group := range groups {
+		var marks []UnitSince
+		var key Key
+		var through int64
+		for _, b := range group {
+			decoded, units, err := b.Decode(points[:0], b.key.Type, 0)
+			key, through = b.key, max(through, b.Through)
+			if points = decoded; err == nil {
+				err = a.mergeBuffer(ctx, tx, key, points, through)
+			}
+			if err != nil {
+				return err
+			}
+			marks = append(marks, units...)
+		}
+
+		if len(group) > 1 {
+			disk.SortUnits(marks)
+		}
+		if err := tx.AddUnits(ctx, key, marks); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cut removes what was stored from the beginning of a buffer. mu is held.
+func (a *Archive) cut(s *series, stored disk.Snapshot) {
+	n := len(stored.Buffer)
+	s.buffer, s.journaled, s.base = append([]byte(nil), s.buffer[n:]...), 0, max(0, s.base-int32(n))
+	if a.buffered -= n; s.through == stored.Through {
+		s.through = 0
+	}
+	if len(s.buffer) == 0 {
+		s.runsFrom = 0
+		a.dropIfUnused(s)
+	}
+}
+
+// dropIfUnused lets a series leave memory if nothing keeps it there. mu is held.
+func (a *Archive) dropIfUnused(s *series) {
+	if !s.placed() && len(s.buffer) == 0 && s.through == 0 && a.series[s.slot()] == s {
+		delete(a.series, s.slot())
+		a.changes.depart(s)
+	}
+}
+
+// mergeBuffer merges the points of a buffer. A damaged block must not stop all recording: merge has
+// taken it out of the table by the time it notices, so the next attempt gets further.
+func (a *Archive) mergeBuffer(ctx context.Context, tx *disk.Tx, key Key, points []Point, through int64) error {
+	for len(points) > 0 || through != 0 {
+		if _, err := tx.Merge(ctx, key, points, through); !errors.Is(err, codec.ErrDamaged) {
+			return err
+		}
+		a.cfg.Log.Error("a damaged block of history was dropped", "variable", key.Address)
+	}
+	return nil
+}

@@ -1,0 +1,222 @@
+package history
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/transfer"
+	"banyan/tree"
+)
+
+// Limits of one answer, which keep it within one message of a link. Beyond them, it says that
+// all series may have changed.
+const (
+	maxChanged      = 50_000
+	maxChangedBytes = 2 << 20
+)
+
+// ownChanges answers for this node's own series, without regard to rights.
+func (h *History) ownChanges(ctx context.Context, q transfer.ChangesQuery) (*transfer.Changes, error) {
+	out := &transfer.Changes{Scope: model.Root, Epoch: h.cfg.Started.UnixMicro()}
+	if err := h.ownRevisions(ctx, q, out); err != nil {
+		return nil, err
+	}
+	if q.Epoch != out.Epoch {
+		q.Position = 0
+	}
+	// Listing holds up the recorder, so it takes a third of the time at most, however often it is asked for.
+	select {
+	case h.listing <- struct{}{}:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	defer func(began time.Time) { time.AfterFunc(2*time.Since(began), func() { <-h.listing }) }(time.Now())
+	keys, position, all := h.archive.Changed(q.Position)
+	if out.Position, out.All = position, all || q.Epoch != out.Epoch; out.All {
+		return out, nil
+	}
+	type entry struct {
+		schema *model.Schema // nil if the context is gone
+		change transfer.Change
+	}
+	entries := map[model.Path]*entry{}
+	for _, key := range keys {
+		if key.IsCopy() {
+			continue
+		}
+		e := entries[key.Path]
+		if e == nil {
+			e = &entry{}
+			if c, there := h.contextOf(key); there {
+				e.schema, e.change = c.Schema, transfer.ChangeOf(&c)
+				out.Contexts = append(out.Contexts, e.change) // which shares its bits
+			}
+			entries[key.Path] = e
+		}
+		if e.schema != nil {
+			if i := e.schema.VariableIndex(key.Name); i >= 0 {
+				e.change.Set(i)
+			}
+		}
+	}
+	return out, nil
+}
+
+// contextOf finds the own context that has a series now.
+func (h *History) contextOf(key archive.Key) (tree.Context, bool) {
+	if paths := h.cfg.Tree.ByID(key.Context); len(paths) > 0 {
+		key.Path = paths[0]
+	}
+	c, there := h.cfg.Tree.Lookup(key.Path)
+	return c, there && controller.Own(&c) && c.Schema.Kind == key.Kind
+}
+
+func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out *transfer.Changes) error {
+	last, err := h.archive.LastRevision(ctx)
+	if out.Revision = max(1, last); err != nil || q.Revision == 0 {
+		return err
+	}
+	// Numbers follow the clock, and the member of a cluster that answered before may have been ahead.
+	if q.Epoch != 0 && q.Epoch != out.Epoch || q.Revision > max(last, h.cfg.Now().UnixMicro()) {
+		q.Revision = min(q.Revision, out.Epoch)
+	}
+	list, err := h.archive.Revisions(ctx, q.Revision, transfer.MaxRevisions)
+	out.Revision, out.More = q.Revision, len(list) == transfer.MaxRevisions
+	for _, r := range list {
+		out.Revision = r.Number
+		if c, there := h.contextOf(r.Key); there && !r.Key.IsCopy() {
+			at := model.Address{Path: c.Path, Name: r.Key.Name}
+			out.Revisions = append(out.Revisions, transfer.Revision{
+				At: at, Number: r.Number, From: max(1, r.From), Until: min(r.Until, maxTime), Deleted: r.Deleted || r.Corrected, Corrected: r.Corrected,
+			})
+		}
+	}
+	return err
+}
+
+// serveChanges answers a consumer with what it may see, of this node's history or of a provider's.
+func (h *History) serveChanges(ctx context.Context, who access.Principal, root model.Path, wire *linkv1.HistoryChangesRequest) (*linkv1.HistoryResponse, error) {
+	at, err := pathBelow(root, wire.GetPath())
+	if err != nil {
+		return nil, err
+	}
+	c, err := h.cfg.Router.Look(who, "history", model.Address{Path: at})
+	if err != nil {
+		return nil, err
+	}
+	q := transfer.ChangesQuery{At: at, Epoch: wire.GetEpoch(), Position: wire.GetPosition(), Revision: wire.GetRevision()}
+	var found *transfer.Changes
+	if controller.Own(&c) {
+		found, err = h.ownChanges(ctx, q)
+	} else {
+		point, _ := h.cfg.Links().PointOf(at) // without one, the owner is down
+		found, err = h.askChanges(ctx, who, point, q)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &linkv1.HistoryResponse{Changes: h.encodeChanges(who, root, found)}, nil
+}
+
+// encodeChanges leaves out what lies outside an export's root, or is hidden from its consumer.
+func (h *History) encodeChanges(who access.Principal, root model.Path, found *transfer.Changes) *linkv1.HistoryChanges {
+	scope, within := root.Below(found.Scope)
+	if !within {
+		scope = model.Root
+	}
+	wire := &linkv1.HistoryChanges{
+		Scope: scope.String(), Epoch: found.Epoch, Position: found.Position, All: found.All, Revision: found.Revision, More: found.More,
+	}
+	for _, r := range found.Revisions {
+		if _, _, hidden := h.variable(who, "history", r.At); hidden == nil && root.Contains(r.At.Path) {
+			wire.Revisions = append(wire.Revisions, &linkv1.HistoryRevision{
+				Address: addressBelow(root, r.At), Number: r.Number, From: r.From, Until: r.Until, Deleted: r.Deleted, Corrected: r.Corrected,
+			})
+		}
+	}
+	size := 0
+	for _, change := range found.Contexts {
+		below, within := root.Below(change.Path)
+		c, hidden := h.cfg.Router.Look(who, "history", model.Address{Path: change.Path})
+		if !within || hidden != nil {
+			continue
+		}
+		seen, some := transfer.ChangeOf(&c), false
+		for i := range c.Schema.Variables {
+			if change.Has(c.Schema, i) && h.cfg.Router.Decide(who, entity(&c, c.Schema.Variables[i].Name), model.RightView, false).Allowed {
+				seen.Set(i)
+				some = true
+			}
+		}
+		if !some {
+			continue
+		}
+		if size += len(below.String()) + len(seen.Variables) + 16; size > maxChangedBytes || len(wire.Contexts) == maxChanged {
+			wire.All, wire.Contexts = true, nil
+			break
+		}
+		wire.Contexts = append(wire.Contexts, &linkv1.HistoryChange{Path: below.String(), Schema: seen.Schema, Variables: seen.Variables})
+	}
+	return wire
+}
+
+// askChanges asks over a mount. The error is of the kind unsupported if a node on the way is too old.
+func (h *History) askChanges(ctx context.Context, who access.Principal, point router.MountPoint, q transfer.ChangesQuery) (*transfer.Changes, error) {
+	below, _ := point.Path.Below(q.At)
+	// To a provider that does not know the field, this is a valid request for no series.
+	answer, err := h.exchange(ctx, who, point, &linkv1.HistoryRequest{
+		Limit:   1,
+		Changes: &linkv1.HistoryChangesRequest{Path: below.String(), Epoch: q.Epoch, Position: q.Position, Revision: q.Revision},
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.GetChanges() == nil:
+		return nil, model.Errorf(model.KindUnsupported, "the provider does not list changes of history")
+	}
+	return decodeChanges(point.Path, q, answer.GetChanges())
+}
+
+// decodeChanges refuses an answer that does not cover what was asked for, or that would have the
+// caller ask the same again.
+func decodeChanges(mount model.Path, q transfer.ChangesQuery, wire *linkv1.HistoryChanges) (*transfer.Changes, error) {
+	scope, err := pathBelow(mount, wire.GetScope())
+	out := &transfer.Changes{Scope: scope, Epoch: wire.GetEpoch(), Position: wire.GetPosition(), All: wire.GetAll(), Revision: wire.GetRevision(), More: wire.GetMore()}
+	if err != nil || !scope.Contains(q.At) || out.Revision < 1 || out.Revision > maxTime*1000 || out.More && out.Revision == q.Revision {
+		return nil, errBadAnswer
+	}
+	// A path that is too long below the mount is not in this node's tree.
+	for _, c := range wire.GetContexts() {
+		if path, err := pathBelow(mount, c.GetPath()); err == nil {
+			out.Contexts = append(out.Contexts, transfer.Change{Path: path, Schema: c.GetSchema(), Variables: c.GetVariables()})
+		}
+	}
+	for _, r := range wire.GetRevisions() {
+		if at, err := addressFrom(mount, r.GetAddress()); err == nil {
+			out.Revisions = append(out.Revisions, transfer.Revision{
+				At: at, Number: r.GetNumber(), From: r.GetFrom(), Until: r.GetUntil(), Deleted: r.GetDeleted(), Corrected: r.GetCorrected(),
+			})
+		}
+	}
+	if slices.ContainsFunc(out.Revisions, func(r transfer.Revision) bool {
+		return r.Number < 1 || r.Number > out.Revision || r.From < 1 || r.Until > maxTime
+	}) {
+		return nil, errBadAnswer
+	}
+	return out, nil
+}
+
+func pathBelow(root model.Path, text string) (model.Path, error) {
+	path, err := model.ParsePath(text)
+	if err != nil {
+		return path, err
+	}
+	return root.Join(path)
+}

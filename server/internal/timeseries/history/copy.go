@@ -1,0 +1,91 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/transfer"
+	"banyan/tree"
+)
+
+const kindCopy = "history-copy"
+
+var copySchema = model.Schema{
+	Kind: kindCopy, Description: "Copies the history of mounted variables to this node, so that it can be read while their owners are down.",
+	Settings: append(jobSettings(30*24*time.Hour),
+		setting("retention", model.Duration(0), "How long copied samples are stored; 0 for as long as they fit."),
+		setting("rollup_retention", model.Duration(0), "How long their hourly rollups are stored; 0 for as long as they fit.")),
+	Variables: jobVariables,
+	Functions: []model.Function{{
+		Name: "resync", Right: model.RightConfigure, Idempotent: true,
+		Description: "Copies the backfill period again, to fetch values that were imported at the sites after the first copy.",
+	}},
+}
+
+// copyRule is a history-copy. The first by name that matches a variable copies it.
+type copyRule struct {
+	jobOptions
+	archive.Rule
+	id model.ContextID
+}
+
+func copyRuleOf(setting func(string) model.Value) (r copyRule, err error) {
+	r.Retention, r.RollupRetention = setting("retention").Duration(), setting("rollup_retention").Duration()
+	if r.jobOptions, err = jobOptionsOf(setting); err == nil && (r.Retention < 0 || r.RollupRetention < 0) {
+		err = model.Errorf(model.KindInvalid, "retention and rollup_retention must not be negative")
+	}
+	return r, err
+}
+
+// copyRules are in the order of their names.
+type copyRules []copyRule
+
+// of returns nil for a variable that is not copied.
+func (rules copyRules) of(at model.Address) *copyRule {
+	for i := range rules {
+		if rules[i].matches(at) {
+			return &rules[i]
+		}
+	}
+	return nil
+}
+
+type copies struct {
+	controller.Passive
+	history *History
+}
+
+func (copies) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	_, err := copyRuleOf(p.After)
+	return cmp.Or(checkPlace(p), err)
+}
+
+// Call runs resync, the only function.
+func (c copies) Call(_ context.Context, at *tree.Context, _ string, _ []model.Argument, _ access.Principal) ([]model.Argument, error) {
+	c.history.resync.Store(at.ID, true)
+	controller.Signal(c.history.jobsChanged)
+	return nil, nil
+}
+
+// claims is the variables for which a history-copy is the first that matches.
+type claims struct {
+	*History
+	id model.ContextID
+}
+
+var _ transfer.Claims = claims{}
+
+func (c claims) Has(key archive.Key) bool {
+	rule := c.copies.Load().of(key.Address)
+	return rule != nil && rule.id == c.id
+}
+
+func (c claims) Version() any { return c.copies.Load() }

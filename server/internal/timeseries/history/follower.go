@@ -1,0 +1,107 @@
+package history
+
+import (
+	"context"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/ship"
+	"banyan/tree"
+)
+
+// A follower rests refreshRest times as long as it took to read the contexts, up to longestRefreshRest.
+const (
+	refreshRest        = 10
+	longestRefreshRest = 5 * time.Second
+)
+
+// Follower is the archive of a member of a cluster while it does not lead. It records nothing. Its
+// tree has the stored contexts, so that it applies the leader's budget and retention, and tells a
+// moved context from a replaced one as the leader does.
+type Follower struct {
+	env     controller.Env
+	archive *archive.Archive
+
+	mu       sync.Mutex // guards the fields below
+	revision model.Revision
+	rested   time.Time
+	contexts map[model.Path]tree.Put
+}
+
+// NewFollower makes a Follower from Dir, Now, Log and Store. Refresh must succeed before its archive runs.
+func NewFollower(env controller.Env) *Follower {
+	env.Tree = tree.New(tree.Config{Now: env.Now})
+	return &Follower{env: env, archive: archive.New(archive.Config{
+		File: filepath.Join(env.Dir, "history.db"), Tree: env.Tree, Now: env.Now, Log: env.Log.Named("history"), Role: ship.Follower,
+		Writable: (&History{cfg: Config{Env: env}}).writable, Cutoff: env.Cutoff,
+	}, followerSettings(nil))}
+}
+
+// Archive returns the storage.
+func (f *Follower) Archive() *archive.Archive { return f.archive }
+
+func followerSettings(configured map[model.ContextID]tree.Context) *archive.Settings {
+	settings, _ := settingsOf(configured, controller.OriginNew) // the origin matters only to a member that takes readings
+	settings.Reaches = func(model.Path) bool { return false }
+	return settings
+}
+
+// Refresh reads the stored contexts again if they have changed.
+func (f *Follower) Refresh(ctx context.Context) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.contexts != nil && f.env.Store.Revision() == f.revision || !backoff.Sleep(ctx, time.Until(f.rested)) {
+		return ctx.Err()
+	}
+	began, revision := time.Now(), f.env.Store.Revision()
+	own, err := f.env.Store.Own(ctx)
+	if err != nil {
+		return err
+	}
+	if len(own) == 0 {
+		return model.Errorf(model.KindUnavailable, "this member has yet to copy the node's settings")
+	}
+	f.apply(own)
+	f.revision, f.rested = revision, time.Now().Add(min(refreshRest*time.Since(began), longestRefreshRest))
+	return nil
+}
+
+func (f *Follower) apply(own []tree.Put) {
+	contexts, configured := make(map[model.Path]tree.Put, len(own)), map[model.ContextID]tree.Context{}
+	var puts []tree.Put
+	var removals []tree.Removal
+	reconfigure := false
+	for _, put := range own {
+		put.Number = 0
+		if contexts[put.Path] = put; put.Path.Parent() == folder {
+			configured[put.ID] = tree.Context{ID: put.ID, Path: put.Path, Schema: put.Schema, Settings: put.Settings}
+		}
+		if old, known := f.contexts[put.Path]; !known || old.ID != put.ID || old.Version != put.Version {
+			puts, reconfigure = append(puts, put), reconfigure || put.Path.Parent() == folder
+		}
+	}
+	for path, old := range f.contexts {
+		if contexts[path].ID != old.ID {
+			removals, reconfigure = append(removals, tree.Removal{Path: path}), reconfigure || path.Parent() == folder
+		}
+	}
+	if f.env.Tree.Apply(puts, removals); len(puts) > 0 && len(removals) > 0 {
+		f.archive.FollowMoves()
+	}
+	if f.contexts = contexts; reconfigure {
+		f.archive.Configure(followerSettings(configured))
+	}
+}
+
+// roleOf returns what the archive of a node is in its cluster.
+func roleOf(env *controller.Env) archive.Role {
+	if env.Cluster != nil {
+		return ship.Leader
+	}
+	return ship.Single
+}

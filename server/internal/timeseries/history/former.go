@@ -1,0 +1,267 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const (
+	// spaceFormer has a record for each removed context that had a label or tags, own or inherited,
+	// by its path. Records are in backups and on all members of a cluster.
+	spaceFormer = "history-removed"
+	// maxFormer bounds them. Those that were removed first give way.
+	maxFormer       = 50_000
+	formerPerCommit = 200
+)
+
+// formerContext is what a context was called when it was removed.
+type formerContext struct {
+	ID      string           `json:"id"`
+	Label   string           `json:"label,omitempty"`
+	Tags    model.Tags       `json:"tags,omitempty"`
+	Above   []formerAncestor `json:"above,omitempty"` // outermost first
+	Removed int64            `json:"removed"`
+	// Of a scraped series.
+	Metric string `json:"metric,omitempty"`
+	Labels string `json:"labels,omitempty"`
+}
+
+// formerAncestor is a context from which a removed one inherited tags. They are not merged, because a
+// user gets only the tags of contexts that the user may see.
+type formerAncestor struct {
+	Path string     `json:"path"`
+	Kind string     `json:"kind"`
+	Tags model.Tags `json:"tags"`
+}
+
+// appendTo ignores what no context above a path can have been.
+func (a formerAncestor) appendTo(above []*tree.Context, root, below model.Path) []*tree.Context {
+	at, err := addressFrom(root, a.Path)
+	if err != nil || at.Path == below || !at.Path.Contains(below) || len(a.Kind) > maxUnitBytes || a.Tags.Check() != nil {
+		return above
+	}
+	return append(above, &tree.Context{Path: at.Path, Schema: &model.Schema{Kind: a.Kind}, Extra: proto.TagsExtra(a.Tags.Encode())})
+}
+
+// formerContexts keeps the labels and tags of removed contexts, whose history outlives them.
+type formerContexts struct {
+	present map[model.ContextID]described  // only observe uses these two
+	byPath  map[model.Path]model.ContextID // of those that are present
+	changed chan struct{}
+
+	mu      sync.Mutex               // guards the fields below
+	known   map[string]formerContext // by path
+	unsaved map[string]bool
+	loaded  bool
+}
+
+type described struct {
+	path           model.Path
+	kind, label    string
+	tags           model.Tags
+	metric, labels string
+}
+
+// above returns the contexts from which a path inherits tags.
+func (f *formerContexts) above(path model.Path) (found []formerAncestor) {
+	for path = path.Parent(); !path.IsRoot(); path = path.Parent() {
+		if d := f.present[f.byPath[path]]; len(d.tags) > 0 {
+			found = append(found, formerAncestor{path.String(), d.kind, d.tags})
+		}
+	}
+	slices.Reverse(found)
+	return found
+}
+
+func (f *formerContexts) forget(id model.ContextID) {
+	if path := f.present[id].path; f.byPath[path] == id {
+		delete(f.byPath, path)
+	}
+	delete(f.present, id)
+}
+
+// noteFormer follows the labels and tags of own contexts, because a tombstone has neither.
+func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
+	f := &h.former
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	moved := map[model.ContextID]bool{}
+	for i := 0; i < len(changed) && len(removed) > 0; i++ {
+		moved[changed[i].ID] = true
+	}
+	for _, gone := range removed {
+		if moved[gone.ID] || !hasPast(gone.Kind) || !h.archive.Reaches(gone.Path) {
+			continue
+		}
+		if was, above := f.present[gone.ID], f.above(gone.Path); was.label != "" || len(was.tags)+len(above) > 0 {
+			path := gone.Path.String()
+			f.known[path], f.unsaved[path] = formerContext{gone.ID.String(), was.label, was.tags, above, h.cfg.Now().UnixMilli(), was.metric, was.labels}, true
+			controller.Signal(f.changed)
+		}
+	}
+	for _, gone := range removed { // only now: a device and its parts go together
+		f.forget(gone.ID)
+	}
+	for i := range changed {
+		c := &changed[i]
+		if f.forget(c.ID); !hasPast(c.Schema.Kind) {
+			continue
+		}
+		if tags := proto.TagsOf(c.Extra); len(tags) > 0 || c.Label != "" && len(c.Schema.Variables) > 0 {
+			f.present[c.ID], f.byPath[c.Path] = described{c.Path, c.Schema.Kind, c.Label, tags, MetricName(c.Schema), seriesText(c)}, c.ID
+		}
+	}
+}
+
+// loadFormer reads the records once. The lock is held.
+func (h *History) loadFormer(ctx context.Context) error {
+	f := &h.former
+	if f.loaded {
+		return nil
+	}
+	err := h.cfg.Store.Records(ctx, spaceFormer, "", func(path string, value []byte) error {
+		var c formerContext
+		if !f.unsaved[path] && json.Unmarshal(value, &c) == nil {
+			f.known[path] = c
+		}
+		return nil
+	})
+	f.loaded = err == nil
+	return err
+}
+
+// describeRemoved gives own removed series the label and the tags that their contexts had.
+func (h *History) describeRemoved(ctx context.Context, list []Removed) error {
+	if len(list) == 0 {
+		return nil
+	}
+	h.former.mu.Lock()
+	defer h.former.mu.Unlock()
+	err := h.loadFormer(ctx)
+	for i := range list {
+		r := &list[i]
+		if i > 0 && r.Context == list[i-1].Context {
+			r.Above = list[i-1].Above
+		} else if was, has := h.former.known[r.Context.Path.String()]; has && was.ID == r.Context.ID.String() {
+			describe(r.Context, was.Label, was.Tags)
+			describeSeries(r.Context, was.Metric, was.Labels)
+			for _, a := range was.Above {
+				r.Above = a.appendTo(r.Above, model.Root, r.Context.Path)
+			}
+		}
+	}
+	return err
+}
+
+func describe(c *tree.Context, label string, tags model.Tags) {
+	c.Label, c.Extra = label, proto.TagsExtra(tags.Encode())
+}
+
+// addDescriptions adds labels and tags to a page of removed series, once for each context. It ends the
+// page early if they are large.
+func (h *History) addDescriptions(who access.Principal, root model.Path, page *linkv1.RemovedResponse, found []Removed) {
+	const maxBytes = 256 << 10
+	size := 0
+	for i, wire := range page.GetSeries() {
+		if size > maxBytes {
+			page.Series, page.More = page.GetSeries()[:i], true
+			return
+		}
+		if c := found[i].Context; i == 0 || c != found[i-1].Context {
+			wire.Label, wire.Tags, size = c.Label, proto.TagsOf(c.Extra).Encode(), size+len(c.Label)+len(c.Extra)
+			wire.Metric, wire.MetricLabels = MetricName(c.Schema), seriesText(c)
+			size += len(wire.GetMetric()) + len(wire.GetMetricLabels())
+			for _, a := range found[i].Above {
+				if root.Contains(a.Path) && h.cfg.Router.Decide(who, access.Entity{Path: a.Path, Kind: a.Schema.Kind}, model.RightView, false).Allowed {
+					path := addressBelow(root, model.Address{Path: a.Path})
+					wire.Above = append(wire.Above, &linkv1.RemovedAncestor{Path: path, Kind: a.Schema.Kind, Tags: proto.TagsOf(a.Extra).Encode()})
+					size += len(path) + len(a.Schema.Kind) + len(a.Extra)
+				}
+			}
+		}
+	}
+}
+
+// takeDescription ignores a label and tags that no context can have.
+func takeDescription(r *Removed, root model.Path, wire *linkv1.RemovedSeries) {
+	if len(wire.GetAbove()) > 0 {
+		r.Above = nil // each page repeats them
+	}
+	for _, a := range wire.GetAbove() {
+		if tags, err := model.ParseTags(a.GetTags()); err == nil {
+			r.Above = formerAncestor{a.GetPath(), a.GetKind(), tags}.appendTo(r.Above, root, r.Context.Path)
+		}
+	}
+	describeSeries(r.Context, wire.GetMetric(), wire.GetMetricLabels())
+	tags, err := model.ParseTags(wire.GetTags())
+	if label := wire.GetLabel(); err == nil && (label != "" || len(tags) > 0) && len(label) <= store.MaxLabelBytes && tags.Check() == nil {
+		describe(r.Context, label, tags)
+	}
+}
+
+// runFormer stores what noteFormer has noted. An observer cannot commit.
+func (h *History) runFormer(ctx context.Context) error {
+	for {
+		select {
+		case <-h.former.changed:
+		case <-ctx.Done():
+			return nil
+		}
+		changes, err := h.unsavedFormer(ctx)
+		for err != nil || len(changes) > 0 {
+			n := min(len(changes), formerPerCommit)
+			if err == nil {
+				_, err = h.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes[:n]})
+			}
+			if err == nil {
+				changes = changes[n:]
+				continue
+			}
+			h.cfg.Log.Debug("the labels of removed contexts cannot be stored yet", "error", err)
+			if !backoff.Sleep(ctx, time.Minute) {
+				return nil
+			}
+			var more []store.Change
+			more, err = h.unsavedFormer(ctx)
+			changes = append(changes, more...)
+		}
+	}
+}
+
+// unsavedFormer returns the changes that bring the records up to date.
+func (h *History) unsavedFormer(ctx context.Context) (changes []store.Change, err error) {
+	f := &h.former
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := h.loadFormer(ctx); err != nil {
+		return nil, err
+	}
+	if surplus := len(f.known) - maxFormer; surplus > 0 {
+		paths := slices.SortedFunc(maps.Keys(f.known), func(a, b string) int { return cmp.Compare(f.known[a].Removed, f.known[b].Removed) })
+		for _, path := range paths[:surplus] {
+			delete(f.known, path)
+			delete(f.unsaved, path)
+			changes = append(changes, store.DeleteRecord{Space: spaceFormer, Key: path})
+		}
+	}
+	for path := range f.unsaved {
+		value, _ := json.Marshal(f.known[path]) // it has only texts and a number
+		changes = append(changes, store.PutRecord{Space: spaceFormer, Key: path, Value: value})
+	}
+	clear(f.unsaved)
+	return changes, nil
+}

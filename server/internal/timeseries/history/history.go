@@ -1,0 +1,213 @@
+// Package history decides what a node records, and serves past values to users and to consumers
+// under the same rights as live values. It copies the history of mounted variables on request, and
+// sends history to remote stores. It does not store history: package archive does.
+package history
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/withdrawal"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/plan"
+	"banyan/server/internal/timeseries/history/recent"
+	"banyan/server/internal/timeseries/history/transfer"
+	"banyan/tree"
+
+	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// Config is what the module is made of.
+type Config struct {
+	controller.Env
+	Router *router.Router
+	Audit  *audit.Log
+	// Links is first called when the node runs.
+	Links func() *links.Links
+	// Labels is called for each request of a remote write.
+	Labels func() Labeler
+	// Aggregate answers the aggregations of consumers.
+	Aggregate Aggregator
+	// Withdrawal answers consumers that ask what they have to hide or delete.
+	Withdrawal *withdrawal.Service
+}
+
+// Labeler gives a variable the labels that it has in queries.
+type Labeler = func(*tree.Context, *model.Variable) labels.Labels
+
+// History is the module.
+type History struct {
+	cfg     Config
+	archive *archive.Archive
+	serving sync.Map // for each link by name, a channel with an element for each request being served
+	removed removedLists
+	orphans orphanCache
+	owners  ownerRecords
+	places  copyPlaces
+	handed  handovers
+	former  formerContexts
+	origin  origin // only startOrigin and then runOrigin use it
+
+	withheld        *withdrawal.Holds // copies that are hidden; see spaceWithheld
+	holdsAfterSweep int               // only FollowWithdrawals uses it
+
+	configured  map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
+	copies      atomic.Pointer[copyRules]
+	jobsChanged chan struct{}
+	sitesMoved  chan struct{} // a mount has changed
+	resync      sync.Map      // the IDs of copies that are to be read again
+	hurry       sync.Map      // by the ID of a copy: it takes a channel, makes a round at once, and closes it
+	missing     sync.Map      // by the ID of a copy: the names of the owners that did not answer its last round
+	outbound    *transfer.Node
+	recent      *recent.Copy
+	listing     chan struct{} // has an element while changed series are listed, and for a rest afterwards
+
+	forecast      atomic.Pointer[plan.Forecast]
+	limitsChanged chan struct{}
+}
+
+// New makes the module.
+func New(cfg Config) *History {
+	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
+	h.limitsChanged, h.withheld = make(chan struct{}, 1), withdrawal.NewHolds(spaceWithheld)
+	h.former = formerContexts{
+		present: map[model.ContextID]described{}, byPath: map[model.Path]model.ContextID{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
+	}
+	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
+	h.handed.set(map[model.ContextID]lineage{})
+	h.forecast.Store(&plan.Forecast{})
+	settings, rules := settingsOf(nil, cfg.Origin)
+	h.copies.Store(&rules)
+	h.archive = archive.New(archive.Config{
+		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
+		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump, SetBackFrom: cfg.ClockSetBackFrom,
+	}, settings)
+	h.listing = make(chan struct{}, 1)
+	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{
+		Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Budget: h.recentBudget, File: filepath.Join(cfg.Dir, "history.recent"), Writable: h.writable,
+		Cutoff: cfg.Cutoff,
+	})
+	return h
+}
+
+// Archive returns the storage, for modules that append series of their own or back it up.
+func (h *History) Archive() *archive.Archive { return h.archive }
+
+// InBackups reports whether scheduled backups include history.
+func (h *History) InBackups() bool {
+	c, there := h.cfg.Tree.Lookup(storagePath)
+	return there && controller.Own(&c) && c.Schema.Kind == kindStorage && c.SettingNamed("backup").Bool()
+}
+
+// Module registers history with a node.
+func (h *History) Module() controller.Module {
+	return controller.Module{
+		Name: "history",
+		Kinds: []controller.Declaration{
+			{Schema: policySchemaFor(h.cfg.Origin), Kind: controller.Kind{Controller: policies{}, Folder: folder}},
+			{Schema: unitSchema, Kind: controller.Kind{Controller: unitController{}, Folder: folder}},
+			{Schema: storageSchema, Kind: controller.Kind{Controller: storage{}}},
+			{Schema: copySchema, Kind: controller.Kind{Controller: copies{history: h}, Folder: folder}},
+			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWrites{}, Folder: folder}},
+		},
+		Observe: h.observe,
+		Start: func(ctx context.Context) error {
+			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx), h.withheld.Load(ctx, h.cfg.Store))
+		},
+		Tasks: []controller.Task{
+			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
+			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
+			{Name: "history-origin", Run: h.runOrigin}, {Name: "history-moves", Run: h.runMoves},
+		},
+		Metrics: append(h.metrics(), h.storageMetrics()...),
+		Checks:  h.checks,
+		Services: []controller.Service{{
+			Name: apiv1connect.HistoryServiceName,
+			Methods: access.Methods{
+				apiv1connect.HistoryServiceHistoryProcedure:       {Who: access.Entitled, Right: model.RightView, Field: "address"},
+				apiv1connect.HistoryServiceDeleteHistoryProcedure: {Who: access.Entitled, Right: model.RightConfigure, Field: "address"},
+				apiv1connect.HistoryServiceImportHistoryProcedure: {Who: access.Entitled, Right: model.RightConfigure, Field: "address"},
+			},
+			Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
+				return apiv1connect.NewHistoryServiceHandler(h, options...)
+			},
+		}},
+	}
+}
+
+func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
+	h.noteFormer(changed, removed)
+	h.markDescribed(removed)
+	h.noteMounts(changed, removed)
+	reconfigure := false
+	for _, gone := range removed {
+		if _, was := h.configured[gone.ID]; was {
+			delete(h.configured, gone.ID)
+			reconfigure = true
+		}
+	}
+	for i := range changed {
+		if c := &changed[i]; c.Path.Parent() == folder && slices.Contains([]string{kindPolicy, kindUnit, kindStorage, kindCopy, kindRemoteWrite}, c.Schema.Kind) {
+			h.configured[c.ID], reconfigure = *c, true
+		} else if _, was := h.configured[c.ID]; was { // moved away
+			delete(h.configured, c.ID)
+			reconfigure = true
+		}
+	}
+	if reconfigure {
+		settings, rules := settingsOf(h.configured, h.cfg.Origin)
+		h.archive.Configure(settings)
+		h.copies.Store(&rules)
+		h.orphans.stale.Store(true)
+		controller.Signal(h.jobsChanged)
+		controller.Signal(h.limitsChanged)
+	}
+	h.archive.TreeChanged()
+}
+
+// writable makes history give up before events do, which leave their own reserve to alerts and settings.
+func (h *History) writable() error {
+	if free, size, reserve := eventlog.DiskRoom(h.cfg.Dir); size > 0 && free < reserve*3/2 {
+		return model.Errorf(model.KindExhausted, "the disk is nearly full, and its last %d MB are reserved for events, alerts and settings", reserve*3/2/1e6)
+	}
+	return nil
+}
+
+func (h *History) metrics() []prometheus.Collector {
+	opts := func(name, help string) prometheus.Opts {
+		return prometheus.Opts{Namespace: "banyan", Subsystem: "history", Name: name, Help: help}
+	}
+	status := h.archive.Status
+	return []prometheus.Collector{
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts("series", "Variables being recorded.")),
+			func() float64 { return float64(status().Series) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts("bytes", "Size of history.db with its write-ahead log.")),
+			func() float64 { return float64(status().Bytes) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("samples_total", "Samples recorded.")),
+			func() float64 { return float64(status().Samples) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("corrections_total", "Samples replaced by a correction.")),
+			func() float64 { return float64(status().Corrected) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("gaps_total", "Gaps caused by overload or by the disk.")),
+			func() float64 { return float64(status().Gaps) }),
+	}
+}
+
+func (h *History) checks(_ context.Context, by access.Principal) (found []doctor.Finding) {
+	return slices.Concat(h.storageChecks(), h.burstChecks(by), h.jobChecks(by), h.handoverChecks(by))
+}

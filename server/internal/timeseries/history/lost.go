@@ -1,0 +1,102 @@
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/store"
+)
+
+// The record of an origin. It is in node.db, so that it outlives history.db, and is in every backup.
+const spaceOrigin, keyOrigin = "history", "origin"
+
+// origin is what a node knows of its history without history.db.
+type origin struct {
+	// Since is the node's first start, or 1 if an earlier release has recorded before that.
+	Since  int64          `json:"since"`
+	Losses []archive.Loss `json:"losses,omitempty"`
+
+	known, unsaved bool
+}
+
+// startOrigin notices a missing history.db before anything creates it. A full disk does not keep the
+// node from starting: runOrigin tries again.
+func (h *History) startOrigin(ctx context.Context) error {
+	stored, found, err := h.cfg.Store.Record(ctx, spaceOrigin, keyOrigin)
+	if err != nil {
+		return err
+	}
+	h.origin.known = found && json.Unmarshal(stored, &h.origin) == nil
+	h.archive.SetLosses(h.origin.Losses)
+	if h.cfg.Cluster == nil {
+		info, err := os.Stat(filepath.Join(h.cfg.Dir, "history.db"))
+		h.noteStart(os.IsNotExist(err) || err == nil && info.Size() == 0, h.cfg.Now().UnixMilli())
+		h.saveOrigin(ctx)
+	}
+	return nil
+}
+
+// runOrigin does so for the leader of a cluster, which always has a file and must open it to tell.
+func (h *History) runOrigin(ctx context.Context) error {
+	if h.cfg.Cluster != nil {
+		for h.archive.Replica().Ready(ctx) != nil {
+			if !backoff.Sleep(ctx, time.Second) {
+				return nil
+			}
+		}
+		runs := h.archive.Replica().Runs() // the one that it has just begun is among them
+		h.noteStart(len(runs) == 1, runs[0].Start)
+	}
+	for !h.saveOrigin(ctx) && backoff.Sleep(ctx, statusEvery) {
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// noteStart takes whether there was any history at the time of this start.
+func (h *History) noteStart(empty bool, at int64) {
+	o, epoch := &h.origin, h.cfg.Store.Epoch().Ordinal
+	switch {
+	case !o.known && empty:
+		o.Since, o.unsaved = at, true
+	case !o.known:
+		o.Since, o.unsaved = 1, true
+	case empty && h.archive.RecordsBefore(epoch):
+		loss := archive.Loss{From: o.Since, Until: at, Epoch: epoch, Member: h.cfg.Cluster != nil}
+		if !loss.Member { // it includes the earlier ones
+			o.Losses = nil
+			h.cfg.Log.Warn("history.db is missing: the time before this start is a gap")
+		}
+		o.Losses, o.unsaved = append(slices.Clip(o.Losses), loss), true
+	case slices.ContainsFunc(o.Losses, h.archive.Found):
+		o.Losses, o.unsaved = slices.DeleteFunc(slices.Clone(o.Losses), h.archive.Found), true
+	}
+	h.archive.SetLosses(o.Losses)
+}
+
+func (h *History) saveOrigin(ctx context.Context) (saved bool) {
+	if h.origin.unsaved {
+		value, _ := json.Marshal(h.origin) // it has only numbers
+		_, err := h.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{store.PutRecord{Space: spaceOrigin, Key: keyOrigin, Value: value}}})
+		if h.origin.unsaved = err != nil; err != nil {
+			h.cfg.Log.Debug("the beginning of history cannot be stored yet", "error", err)
+		}
+	}
+	return !h.origin.unsaved
+}
+
+// lostAsStopped renames gaps for a consumer of 0.2.0, which fills only those that it knows from its copy.
+func lostAsStopped(points []archive.Point) []archive.Point {
+	for i := range points {
+		if points[i].Code == archive.GapLost {
+			points[i].Code = archive.GapStopped
+		}
+	}
+	return points
+}

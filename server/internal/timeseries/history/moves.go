@@ -1,0 +1,87 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/tree"
+)
+
+// followMovesEvery is how often paths are compared without a signal, for what happens on the tiers below.
+const followMovesEvery = time.Minute
+
+// noteMounts wakes runMoves when a mount has changed.
+func (h *History) noteMounts(changed []tree.Context, removed []tree.Tombstone) {
+	if slices.ContainsFunc(changed, func(c tree.Context) bool { return c.Schema.Kind == controller.KindMount }) ||
+		slices.ContainsFunc(removed, func(t tree.Tombstone) bool { return t.Kind == controller.KindMount }) {
+		controller.Signal(h.sitesMoved)
+	}
+}
+
+// copyPlaces has the path at which each mount's copies are stored.
+type copyPlaces struct {
+	mu sync.Mutex // guards of, and is held while copies are moved
+	of map[model.ContextID]model.Path
+}
+
+func (h *History) startMoves(context.Context) error {
+	h.places.of = map[model.ContextID]model.Path{}
+	for _, mount := range controller.DirectlyBelow(h.cfg.Tree, controller.MountsPath) {
+		h.places.of[mount.ID], _ = model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
+	}
+	return nil
+}
+
+// runMoves keeps what is stored by path in step with the paths of sites.
+func (h *History) runMoves(ctx context.Context) error {
+	ticker := time.NewTicker(followMovesEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-h.sitesMoved:
+			h.cfg.Links().Settle(ctx)
+			h.orphans.stale.Store(true)
+		case <-ticker.C:
+		}
+		if err := h.Remember(ctx); err != nil && ctx.Err() == nil {
+			h.cfg.Log.Warn("history cannot follow a moved site yet", "error", err)
+		}
+	}
+}
+
+// Remember brings all that outlives a site up to date with the tree: the paths of its copies, its labels
+// and tags, and its handovers.
+func (h *History) Remember(ctx context.Context) error {
+	return errors.Join(h.moveCopies(ctx), h.saveOwners(ctx), h.savePlaces(ctx))
+}
+
+func (h *History) moveCopies(ctx context.Context) error {
+	h.places.mu.Lock()
+	defer h.places.mu.Unlock()
+	for _, m := range h.cfg.Links().AllMounts() {
+		if from, known := h.places.of[m.ID]; known && from != m.Path {
+			move := &references.Move{From: from, To: m.Path}
+			err := h.archive.MoveCopies(ctx, m.Peer(), from, m.Path)
+			if err == nil {
+				err = h.moveHandovers(ctx, move)
+			}
+			if err == nil {
+				err = h.moveNames(ctx, move)
+			}
+			h.orphans.stale.Store(true)
+			if err != nil {
+				return err
+			}
+		}
+		h.places.of[m.ID] = m.Path
+	}
+	return nil
+}

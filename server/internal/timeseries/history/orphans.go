@@ -1,0 +1,199 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sort"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/withdrawal"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+)
+
+// An orphan is a copied series whose owner has left this node's tree, because its site was retired or
+// its probe replaced by a new node. Nobody else can list or read it, so this node does, as a removed
+// variable. A context that only went from a node that is still mounted is no orphan: it may have been
+// withdrawn, and otherwise its owner lists it.
+
+// orphanList is immutable.
+type orphanList struct {
+	series  []Removed    // by address, the latest first
+	unasked []model.Path // mounts whose provider has yet to confirm their orphans
+	due     time.Time
+}
+
+// at returns the orphans that were at an address.
+func (l *orphanList) at(address model.Address) []Removed {
+	first, _ := slices.BinarySearchFunc(l.series, address, compareAddress)
+	rest := l.series[first:]
+	return rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Address() != address })]
+}
+
+type orphanCache struct {
+	listing chan struct{} // has an element while they are being listed
+	stale   atomic.Bool
+	list    atomic.Pointer[orphanList]
+}
+
+// noteOrphaned has the orphans listed again if a whole subtree of another node has gone. Parts of
+// devices come and go too often for that.
+func (h *History) noteOrphaned(gone *tree.Tombstone) {
+	if gone.ID.Node == h.cfg.ID {
+		return
+	}
+	if parent, there := h.cfg.Tree.Lookup(gone.Path.Parent()); !there || parent.ID.Node != gone.ID.Node {
+		h.orphans.stale.Store(true)
+	}
+}
+
+// readOrphans returns a current list, which is never nil. As in readRemoved, a request from a link does
+// not wait long for another.
+func (h *History) readOrphans(ctx context.Context, who access.Principal) (*orphanList, error) {
+	cache := &h.orphans
+	if len(*h.copies.Load()) == 0 {
+		return &orphanList{}, nil
+	}
+	h.removed.mu.Lock()
+	h.noteRemovals()
+	h.removed.mu.Unlock()
+
+	turn := ctx
+	if who.Link != "" {
+		var cancel context.CancelFunc
+		turn, cancel = context.WithTimeout(ctx, listWithin)
+		defer cancel()
+	}
+	select {
+	case cache.listing <- struct{}{}:
+		defer func() { <-cache.listing }()
+	case <-turn.Done():
+		return &orphanList{series: cmp.Or(cache.list.Load(), &orphanList{}).series, unasked: []model.Path{model.Root}}, ctx.Err()
+	}
+
+	old := cache.list.Load()
+	if !cache.stale.Swap(false) && old != nil && time.Now().Before(old.due) {
+		return old, nil
+	}
+	listing, cancel := context.WithTimeout(context.WithoutCancel(ctx), listOwnWithin)
+	defer cancel()
+	list, err := h.findOrphans(listing, cmp.Or(old, &orphanList{}))
+	if err != nil {
+		cache.stale.Store(true)
+		return &orphanList{}, err
+	}
+	cache.list.Store(list)
+	return list, nil
+}
+
+func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList, error) {
+	keys, err := h.archive.UnmountedCopies(ctx, []model.Path{model.Root})
+	if err != nil {
+		return nil, err
+	}
+
+	rules, mounts := *h.copies.Load(), h.cfg.Links().AllMounts()
+	var unlinked []archive.Key
+	behind := map[*links.Mount][]archive.Key{}
+	for _, key := range keys {
+		if rules.of(key.Address) == nil || !hasPast(key.Kind) || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
+			continue
+		}
+		if i := slices.IndexFunc(mounts, func(m *links.Mount) bool { return m.Path.Contains(key.Path) && m.Peer().String() == key.Via }); i >= 0 {
+			behind[mounts[i]] = append(behind[mounts[i]], key)
+		} else {
+			unlinked = append(unlinked, key)
+		}
+	}
+
+	list := &orphanList{due: time.Now().Add(relistOwnAfter)}
+	keys = unlinked
+	for m, candidates := range behind {
+		confirmed, err := h.confirmOrphans(ctx, m, candidates)
+		if err != nil { // what it has confirmed before holds meanwhile
+			list.unasked, list.due = append(list.unasked, m.Path), time.Now().Add(listRetryAfter)
+			confirmed = slices.DeleteFunc(candidates, func(key archive.Key) bool { return !old.has(key) })
+		}
+		keys = append(keys, confirmed...)
+	}
+
+	list.series, err = h.describeOrphans(ctx, keys)
+	return list, err
+}
+
+func (l *orphanList) has(key archive.Key) bool {
+	return slices.ContainsFunc(l.at(key.Address), func(r Removed) bool { return r.Context.ID == key.Context })
+}
+
+// inRemoteTenant reports whether a path lies in a tenant of another node. This node is not told when
+// such a tenant is deleted, and the next one of that name must not inherit anything.
+func inRemoteTenant(path model.Path) bool { return strings.LastIndex(path.String(), "/tenants/") > 0 }
+
+// confirmOrphans returns those of a mount's copies whose owner it no longer has, and which its provider
+// has not withdrawn.
+func (h *History) confirmOrphans(ctx context.Context, m *links.Mount, keys []archive.Key) (found []archive.Key, err error) {
+	owners := map[model.NodeID]bool{m.Peer(): true}
+	h.cfg.Tree.Walk(m.Path, nil, func(c *tree.Context) bool {
+		owners[c.ID.Node] = true
+		return true
+	})
+
+	var candidates []archive.Key
+	var entries []withdrawal.Entry
+	for _, key := range keys {
+		if !owners[key.Context.Node] {
+			candidates, entries = append(candidates, key), append(entries, h.storedEntry(key))
+		}
+	}
+
+	asking, cancel := context.WithTimeout(ctx, listWithin)
+	defer cancel()
+	confirmed, err := h.cfg.Withdrawal.Confirmed(asking, m, entries)
+	for i, is := range confirmed {
+		if is {
+			found = append(found, candidates[i])
+		}
+	}
+	return found, err
+}
+
+func (h *History) describeOrphans(ctx context.Context, keys []archive.Key) (found []Removed, err error) {
+	ended, err := h.archive.Ended(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range ended {
+		found = appendRemoved(found, e, nil)
+		if c := found[len(found)-1].Context; c.Route == nil {
+			c.Route = routeOf(e.Key)
+		}
+	}
+	if err := h.describeFromOwners(ctx, found); err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(found, compareRemoved)
+	return found, nil
+}
+
+// routeOf returns what a key tells of the way to its owner. The nodes' IDs stand in for their names.
+func routeOf(key archive.Key) tree.Route {
+	via, _ := model.ParseNodeID(key.Via) // KeyOf has written it
+	route := tree.Route{{Node: via, Name: via.Short()}}
+	if owner := key.Context.Node; owner != via {
+		route = append(route, tree.Hop{Node: owner, Name: owner.Short()})
+	}
+	return route
+}
+
+// endOrphan makes the end of a copy the end of its series: nothing more will be copied.
+func endOrphan(s *Series) {
+	if n := len(s.Points); n > 0 && s.Next == 0 && s.Points[n-1].Code == archive.GapNotCopied {
+		s.Points[n-1].Code = archive.GapDisabled
+	}
+}

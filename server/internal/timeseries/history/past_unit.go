@@ -1,0 +1,83 @@
+package history
+
+import (
+	"cmp"
+	"context"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
+
+const kindUnit = "history-unit"
+
+var unitSchema = model.Schema{
+	Kind: kindUnit, Description: "Which unit the past values of some variables really had. Reads convert them from it; nothing stored is changed.",
+	Settings: []model.Setting{
+		setting("paths", model.String(""), "Patterns of this node's own contexts, separated by commas."),
+		setting("variables", model.String(""), "Names of variables, separated by commas; * stands for any text."),
+		setting("unit", model.String(""), "The unit that the values had, like Wh."),
+		setting("recorded_as", model.String(""), "Only the values that were recorded with this unit, or none for those without one. Empty for all."),
+		{Name: "since", Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values from this time on."},
+		{Name: "until", Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values before this time."},
+	},
+}
+
+type pastUnit struct {
+	archive.Declaration
+	selection
+}
+
+func pastUnitOf(setting func(string) model.Value) (u pastUnit, err error) {
+	recorded := setting("recorded_as").Text()
+	u.Declaration = archive.Declaration{Unit: setting("unit").Text(), RecordedAs: cmp.Or(recorded, disk.AnyUnit)}
+	if recorded == "none" {
+		u.RecordedAs = ""
+	}
+	u.From = max(0, int64(setting("since").Time())/1e6)
+	u.Until = cmp.Or(int64(setting("until").Time())/1e6, maxTime)
+
+	switch u.selection, err = selectionOf(setting); {
+	case err != nil:
+		return u, err
+	case u.Unit == "":
+		return u, model.Errorf(model.KindInvalid, "unit must say which unit the values had, like Wh")
+	case u.RecordedAs == disk.AnyUnit && u.Until == maxTime:
+		return u, model.Errorf(model.KindInvalid, "give until or recorded_as, so that new values keep their unit")
+	case u.From >= u.Until:
+		return u, model.Errorf(model.KindInvalid, "since must be before until")
+	}
+	return u, nil
+}
+
+// pastUnits are in the order of their names.
+type pastUnits []pastUnit
+
+// lookup returns Settings.UnitsOf.
+func (all pastUnits) lookup() func(archive.Key) []archive.Declaration {
+	if len(all) == 0 {
+		return nil
+	}
+	return all.of
+}
+
+func (all pastUnits) of(key archive.Key) (found []archive.Declaration) {
+	for i := range all {
+		if codec.OtherType(key.Type) != model.TypeNone && all[i].matches(key.Address) {
+			found = append(found, all[i].Declaration)
+		}
+	}
+	return found
+}
+
+type unitController struct{ controller.Passive }
+
+func (unitController) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	_, err := pastUnitOf(p.After)
+	return cmp.Or(checkPlace(p), err)
+}

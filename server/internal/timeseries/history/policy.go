@@ -1,0 +1,254 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/cadence"
+	"banyan/tree"
+)
+
+const (
+	kindPolicy  = "history-policy"
+	kindStorage = "history-storage"
+)
+
+// Policies act on the whole node, so they have a place of their own, where rights can be given.
+var (
+	folder      = model.MustPath("/history")
+	storagePath = model.MustPath("/history/storage")
+)
+
+func setting(name string, value model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: value.Type(), Default: value, Right: model.RightConfigure, Description: description}
+}
+
+var policySchema = model.Schema{
+	Kind: kindPolicy, Description: "How the past values of some variables are recorded. The first policy by name that matches a variable applies.",
+	Settings: []model.Setting{
+		setting("paths", model.String("/devices/**"), "Patterns of this node's own contexts, separated by commas."),
+		setting("variables", model.String("*"), "Names of variables, separated by commas; * stands for any text."),
+		setting("record", model.Bool(true), "Whether they are recorded."),
+		setting("interval", model.Duration(0), "Minimum time between recorded samples; 0 records all. Changes of quality are always recorded."),
+		setting("deadband", model.Float64(0), "A number is recorded only if it differs from the last recorded one by more than this; 0 records all."),
+		setting("retention", model.Duration(0), "How long samples are stored; 0 for as long as they fit."),
+		setting("rollup_retention", model.Duration(0), "How long rollups are stored, and at least as long as their samples; 0 for as long as they fit."),
+		setting(settingSameTime, model.String(sameTimeReplace), "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks."),
+		setting("expect_corrections", model.Bool(false), "Whether senders replace their readings within seconds on purpose, so that this raises no alert."),
+		setting("expected_interval", model.String("auto"), "How often a reading is due, like 15m, so that sums can tell when one is missing; auto learns it, and none is for irregular readings."),
+	},
+}
+
+var storageSchema = model.Schema{
+	Kind: kindStorage, Description: "Limits of this node's history. Without this context the defaults apply.",
+	Settings: []model.Setting{
+		setting("max_bytes", model.Int64(0), "Disk budget; 0 for up to half of the disk. To stay within it, the oldest samples give way to hourly, then daily rollups."),
+		setting("max_series", model.Int64(600_000), "How many variables are recorded at a time; 0 switches recording off."),
+		setting("max_rate", model.Int64(500_000), "Samples recorded a second. Beyond it, samples are shed and show as gaps."),
+		setting("recent_bytes", model.Int64(64<<20), "Memory for a thinned copy of the last day of mounted numbers, which charts show while their owner is down; 0 switches it off."),
+		setting("backup", model.Bool(false), "Whether the backups in backup_dir include history."),
+	},
+}
+
+type policy struct {
+	archive.Rule
+	selection
+	decided bool // it says what same_time is
+}
+
+// selection is the settings paths and variables.
+type selection struct {
+	paths     []model.Pattern
+	variables []string
+}
+
+// defaultPolicy applies where no other does.
+var defaultPolicy = policy{Rule: archive.Rule{Record: true}, selection: selection{
+	paths: []model.Pattern{model.MustPattern("/devices/**"), model.MustPattern("/models/**"), model.MustPattern("/tenants/*/devices/**")}, variables: []string{"*"},
+}}
+
+func selectionOf(setting func(string) model.Value) (selection, error) {
+	p := selection{variables: controller.SplitList(setting("variables").Text())}
+	for _, text := range controller.SplitList(setting("paths").Text()) {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return p, model.Errorf(model.KindInvalid, "paths: %w", err)
+		}
+		p.paths = append(p.paths, pattern)
+	}
+	for _, glob := range p.variables {
+		if _, err := path.Match(glob, ""); err != nil {
+			return p, model.Errorf(model.KindInvalid, "variables: %q is not a name or a pattern like cpu_*", glob)
+		}
+	}
+	if len(p.paths) == 0 || len(p.variables) == 0 {
+		return p, model.Errorf(model.KindInvalid, "paths and variables must not be empty")
+	}
+	return p, nil
+}
+
+func policyOf(setting func(string) model.Value) (p policy, err error) {
+	p.Rule = archive.Rule{
+		Record: setting("record").Bool(), Interval: setting("interval").Duration(), Deadband: setting("deadband").Float64(),
+		Retention: setting("retention").Duration(), RollupRetention: setting("rollup_retention").Duration(),
+	}
+	if p.Expected, err = parseExpected(setting("expected_interval").Text()); err != nil {
+		return p, err
+	}
+	sameTime := setting(settingSameTime).Text()
+	p.KeepsSameTime = sameTime == sameTimeKeep
+	p.ExpectsCorrections = setting("expect_corrections").Bool()
+	p.decided = sameTime != ""
+
+	switch p.selection, err = selectionOf(setting); {
+	case err != nil:
+		return p, err
+	case !slices.Contains([]string{"", sameTimeReplace, sameTimeKeep}, sameTime):
+		return p, model.Errorf(model.KindInvalid, "same_time must be replace or keep")
+	case p.Interval < 0 || p.Retention < 0 || p.RollupRetention < 0:
+		return p, model.Errorf(model.KindInvalid, "interval, retention and rollup_retention must not be negative")
+	case p.Deadband < 0 || math.IsNaN(p.Deadband) || math.IsInf(p.Deadband, 0):
+		return p, model.Errorf(model.KindInvalid, "deadband must be a number of at least 0")
+	}
+	return p, nil
+}
+
+func parseExpected(text string) (int64, error) {
+	switch text {
+	case "", "auto":
+		return cadence.Learn, nil
+	case "none":
+		return cadence.None, nil
+	}
+	d, err := model.ParseDuration(text)
+	if err != nil || d < time.Second {
+		return 0, model.Errorf(model.KindInvalid, "expected_interval must be auto, none, or a duration of at least 1s, like 15m")
+	}
+	return d.Milliseconds(), nil
+}
+
+func (p *selection) reaches(at model.Path) bool {
+	return slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
+}
+
+func (p *selection) matches(a model.Address) bool {
+	named := func(glob string) bool {
+		matched, _ := path.Match(glob, a.Name) // selectionOf has checked the syntax
+		return matched
+	}
+	return slices.ContainsFunc(p.variables, named) && slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.Matches(a.Path) })
+}
+
+// settingsOf turns the contexts below /history into settings of the archive, and rules for copies.
+func settingsOf(configured map[model.ContextID]tree.Context, origin controller.Origin) (*archive.Settings, copyRules) {
+	limits := tree.Context{Schema: &storageSchema}
+	var all []policy
+	var copied copyRules
+	var declared pastUnits
+	for _, c := range slices.SortedFunc(maps.Values(configured), func(a, b tree.Context) int { return a.Path.Compare(b.Path) }) {
+		if c.Schema.Kind == kindStorage {
+			limits = c
+		} else if c.Schema.Kind == kindCopy {
+			if rule, err := copyRuleOf(c.SettingNamed); err == nil {
+				rule.id = c.ID
+				copied = append(copied, rule)
+			}
+		} else if c.Schema.Kind == kindUnit {
+			if u, err := pastUnitOf(c.SettingNamed); err == nil {
+				declared = append(declared, u)
+			}
+		} else if p, err := policyOf(c.SettingNamed); err == nil && c.Schema.Kind == kindPolicy {
+			all = append(all, p)
+		}
+	}
+	all = append(all, defaultPolicy)
+	for i := range all {
+		all[i].inherit(origin)
+	}
+
+	var recorded []model.Pattern
+	for _, p := range all {
+		if p.Record && limits.SettingNamed("max_series").Int64() > 0 {
+			recorded = append(recorded, p.paths...)
+		}
+	}
+	unrecorded := &archive.Rule{}
+	return &archive.Settings{
+		MaxBytes:  cmp.Or(limits.SettingNamed("max_bytes").Int64(), archive.FollowDisk),
+		MaxSeries: int(limits.SettingNamed("max_series").Int64()),
+		MaxRate:   int(limits.SettingNamed("max_rate").Int64()),
+		UnitsOf:   declared.lookup(),
+		RuleOf: func(key archive.Key) *archive.Rule {
+			if key.IsCopy() {
+				if rule := copied.of(key.Address); rule != nil {
+					return &rule.Rule
+				}
+				return unrecorded
+			}
+			for i := range all {
+				if all[i].matches(key.Address) {
+					return &all[i].Rule
+				}
+			}
+			return unrecorded
+		},
+		Reaches: func(at model.Path) bool {
+			return slices.ContainsFunc(recorded, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
+		},
+	}, copied
+}
+
+// checkPlace refuses a context that is not directly below /history.
+func checkPlace(p *controller.Proposal) error {
+	switch {
+	case p.Path.Parent() != folder:
+		return controller.Misplaced(p.Schema.Kind, folder)
+	case p.Path == storagePath:
+		return model.Errorf(model.KindInvalid, "%s is reserved for the kind %s", storagePath, kindStorage)
+	}
+	return nil
+}
+
+type policies struct{ controller.Passive }
+
+func (policies) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	_, err := policyOf(p.After)
+	return cmp.Or(checkPlace(p), err)
+}
+
+type storage struct{ controller.Passive }
+
+func (storage) Check(_ context.Context, p *controller.Proposal) error {
+	bytes := p.After("max_bytes").Int64()
+	for i, s := range p.Settings {
+		// It is reset instead: to a cluster's member of release 0.2.0, a stored 0 would leave no space.
+		if s.Name == "max_bytes" && bytes == 0 {
+			p.Settings[i].Value = model.Value{}
+		}
+	}
+	switch series, rate := p.After("max_series").Int64(), p.After("max_rate").Int64(); {
+	case p.Op == controller.OpRemove:
+	case p.Path != storagePath:
+		return model.Errorf(model.KindInvalid, "a %s must be at %s", kindStorage, storagePath)
+	case bytes != 0 && bytes < archive.MinBytes:
+		return model.Errorf(model.KindInvalid, "max_bytes must be at least %d, or 0 to follow the disk; max_series=0 switches recording off", archive.MinBytes)
+	case series < 0 || series > 1_000_000:
+		return model.Errorf(model.KindInvalid, "max_series must be between 0 and 1000000")
+	case rate < 1 || rate > 10_000_000:
+		return model.Errorf(model.KindInvalid, "max_rate must be between 1 and 10000000")
+	case p.After("recent_bytes").Int64() < 0:
+		return model.Errorf(model.KindInvalid, "recent_bytes must not be negative")
+	}
+	return nil
+}

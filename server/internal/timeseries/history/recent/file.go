@@ -1,0 +1,246 @@
+package recent
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"encoding/gob"
+	"errors"
+	"hash/crc32"
+	"hash/fnv"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"banyan/durable"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+)
+
+const (
+	// The file is written every saveEvery, at a stop, and soon after a mount has gone down: after
+	// savePause, and a second for each savedPerSecond bytes that it had.
+	saveEvery, savePause, savedPerSecond = time.Hour, 10 * time.Second, 100_000
+	// restoreWithin is how long after a start the contexts of the file may take to be mounted again.
+	restoreWithin = time.Minute
+)
+
+// image is the head of the file. A storedLog for each context follows, and then a checksum. Paths and
+// names are hashed, so that none stays on the disk when it is no longer exported.
+type image struct {
+	Time    int64 // of the last look at the tree
+	Logs    int
+	Schemas [][]storedVariable
+	Outages map[uint64][][3]int64 // since, noticed and until, by the hash of a path
+}
+
+type storedVariable struct {
+	Hash uint64
+	Type model.Type
+}
+
+type storedLog struct {
+	ID     model.ContextID
+	Path   uint64
+	Via    model.NodeID
+	Schema int
+	// Data has the records of the log, unless Columns has its points. 0.3.0 knows only Data.
+	Data, Columns []byte
+}
+
+// file is the state of the copy on disk. Only the goroutine of Run uses it.
+type file struct {
+	image
+	waiting  []storedLog // read, and not yet found in the tree
+	opened   time.Time
+	saved    time.Time
+	size     int
+	looked   int64
+	encoding time.Duration // spent on it in the current look
+	outdated bool          // it has samples that are no longer mounted
+	urgent   bool          // a mount has gone down since it was written
+}
+
+func hashOf(text string) uint64 {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(text)) // it never fails
+	return h.Sum64()
+}
+
+func storedOf(v *model.Variable) storedVariable {
+	return storedVariable{hashOf(v.Name + " " + v.Unit), v.Type}
+}
+
+// load reads the file, if there is one.
+func (c *Copy) load() error {
+	data, err := os.ReadFile(c.cfg.File)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	end := len(data) - crc32.Size
+	if c.file.size = len(data); end < 0 || crc32.ChecksumIEEE(data[:end]) != binary.BigEndian.Uint32(data[end:]) {
+		return model.Errorf(model.KindCorrupt, "its checksum is wrong")
+	}
+	in := gob.NewDecoder(bytes.NewReader(data[:end]))
+	for err = in.Decode(&c.file.image); err == nil && len(c.file.waiting) < c.file.Logs; {
+		var stored storedLog
+		if err = in.Decode(&stored); err == nil {
+			c.file.waiting = append(c.file.waiting, stored)
+		}
+	}
+	return err
+}
+
+// restore continues the stored logs of the contexts that are mounted.
+func (c *Copy) restore(now time.Time) {
+	f := &c.file
+	if f.opened.IsZero() {
+		f.opened, f.saved = now, now
+		if err := c.load(); err != nil {
+			c.cfg.Log.Warn("the recent copy of mounted values cannot be read, and begins anew", "file", c.cfg.File, "error", err)
+			f.waiting, f.outdated = nil, true
+		}
+	}
+	f.waiting = slices.DeleteFunc(f.waiting, func(stored storedLog) bool {
+		for _, path := range c.cfg.Tree.ByID(stored.ID) {
+			if of, there := c.cfg.Tree.Lookup(path); there && hashOf(path.String()) == stored.Path && len(of.Route) > 0 && of.Route[0].Node == stored.Via {
+				c.adopt(&of, &stored, now.UnixMilli())
+				return true
+			}
+		}
+		return false
+	})
+	if len(f.waiting) == 0 || now.Sub(f.opened) > restoreWithin {
+		f.outdated, f.waiting, f.image = f.outdated || len(f.waiting) > 0, nil, image{}
+	}
+}
+
+// adopt puts stored samples before those of a context's log. A gap ends them, since nothing is known
+// of the time in which the node did not run.
+func (c *Copy) adopt(of *tree.Context, stored *storedLog, now int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l, _ := c.logOf(of)
+	if l == nil {
+		c.file.outdated = true
+		return
+	}
+	variables, newer := c.file.Schemas[stored.Schema], *l
+	all, err := stored.points(variables)
+	if err != nil {
+		c.cfg.Log.Warn("the recent copy of a mounted context cannot be read, and begins anew", "file", c.cfg.File, "error", err)
+		c.file.outdated = true
+		return
+	}
+
+	indexes := make(map[storedVariable]int, len(variables))
+	for i := range l.schema.Variables {
+		indexes[storedOf(&l.schema.Variables[i])] = i
+	}
+	*l = *newLog(of)
+	for was, points := range all {
+		if i, still := indexes[variables[was]]; !still {
+			c.file.outdated = true
+		} else if len(points) > 0 {
+			for _, p := range c.file.ended(points, of.Path) {
+				l.add(i, p)
+			}
+		}
+	}
+	l.inherit(&newer)
+	l.fit(c.shareOf(l), now)
+	l.stored = true
+}
+
+// ended returns stored points with the gaps of their outages, and one at their end.
+func (f *file) ended(points []archive.Point, path model.Path) []archive.Point {
+	end := f.Time
+	for ; !path.IsRoot(); path = path.Parent() {
+		for _, o := range f.Outages[hashOf(path.String())] {
+			if o[2] == 0 {
+				end = min(end, o[0])
+			} else {
+				points = interrupt(points, outage{o[0], o[1], o[2]})
+			}
+		}
+	}
+	return append(points, archive.Point{Time: end, Code: archive.GapNotCopied})
+}
+
+func (f *file) due(now time.Time) bool {
+	age := now.Sub(f.saved)
+	return age >= saveEvery || age >= savePause && f.outdated || f.urgent && age >= savePause+time.Duration(f.size/savedPerSecond)*time.Second
+}
+
+// save writes the file. One that cannot be written is removed if it has what is no longer mounted.
+func (c *Copy) save(now time.Time) {
+	f := &c.file
+	if f.opened.IsZero() || len(f.waiting) > 0 {
+		return
+	}
+
+	began := time.Now()
+	data, err := c.encode()
+	f.encoding = time.Since(began)
+
+	if err = cmp.Or(err, c.cfg.Writable()); err == nil {
+		err = durable.Replace(c.cfg.File, data, 0o600)
+	}
+	if err != nil {
+		c.cfg.Log.Warn("the recent copy of mounted values cannot be saved", "file", c.cfg.File, "error", err)
+		if f.outdated {
+			_ = os.Remove(c.cfg.File) // the next save replaces it
+		}
+	}
+	f.saved, f.size, f.outdated, f.urgent = now, len(data), false, false
+}
+
+// encode needs no lock, because only this goroutine changes the logs.
+func (c *Copy) encode() ([]byte, error) {
+	head, numbers := image{Time: c.file.looked, Logs: len(c.logs), Outages: map[uint64][][3]int64{}}, map[*model.Schema]int{}
+	for path, list := range c.outages {
+		hash := hashOf(path.String())
+		for _, o := range list {
+			head.Outages[hash] = append(head.Outages[hash], [3]int64{o.since, o.noticed, o.until})
+		}
+	}
+	size := 0
+	for _, l := range c.logs {
+		size += len(l.data) + 200
+		if _, known := numbers[l.schema]; !known {
+			variables := make([]storedVariable, len(l.last))
+			for i := range variables {
+				variables[i] = storedOf(&l.schema.Variables[i])
+			}
+			numbers[l.schema], head.Schemas = len(head.Schemas), append(head.Schemas, variables)
+		}
+	}
+
+	packer, err := newPacker()
+	if err != nil {
+		return nil, err
+	}
+
+	data := bytes.NewBuffer(make([]byte, 0, size))
+	out := gob.NewEncoder(data)
+	err = out.Encode(&head)
+	for path, l := range c.logs {
+		stored := storedLog{ID: l.id, Path: hashOf(path.String()), Via: l.via, Schema: numbers[l.schema]}
+		stored.setPoints(l, packer)
+		err = cmp.Or(err, out.Encode(&stored))
+		l.stored = true
+	}
+	return binary.BigEndian.AppendUint32(data.Bytes(), crc32.ChecksumIEEE(data.Bytes())), err
+}
+
+// discard removes the file of a copy that is switched off.
+func (c *Copy) discard() {
+	if err := os.Remove(c.cfg.File); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.cfg.Log.Warn("the recent copy of mounted values cannot be removed", "file", c.cfg.File, "error", err)
+	}
+	c.file = file{}
+}

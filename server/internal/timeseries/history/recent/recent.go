@@ -1,0 +1,343 @@
+// Package recent keeps a thinned copy of the last day of mounted numbers, in memory and in a file,
+// so that the chart of a site that is down is not blank. It takes the live values that arrive anyway, and asks
+// no provider for anything. It knows nothing of rights, and is no substitute for history: samples
+// between two looks at the tree are missed, and older ones are thinned out to fit.
+package recent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+const (
+	retention = 24 * archive.Hour
+	// The tree is looked at every second, or less often if that would take over a hundredth of one CPU.
+	minPause, maxPause = time.Second, 2 * time.Minute
+	restFactor         = 100
+	sweepEvery         = 30 * time.Second // withdrawn contexts must be gone within a minute
+	contextsAtOnce     = 256
+	// maxShare is the bytes for a variable where there is plenty of memory: some 300 samples.
+	maxShare = 2048
+	// maxOutages is how many are told apart for one mount.
+	maxOutages = 32
+)
+
+// Config is what a Copy is made of.
+type Config struct {
+	// Cutoff returns the time before which values are older than age. If it is nil, Now is trusted.
+	Cutoff func(age time.Duration) time.Time
+	Tree   *tree.Tree
+	Now    func() time.Time
+	Log    hclog.Logger
+	// File carries the copy over a restart. It is not written while Writable fails.
+	File     string
+	Writable func() error
+	// Budget returns the bytes that the copy may take; 0 while there is to be none.
+	Budget func() int64
+}
+
+// Copy is the recent samples of all mounted contexts that fit.
+type Copy struct {
+	cfg Config
+
+	// Only the goroutine of Run uses these.
+	position, overlays uint64
+	swept              time.Time
+	sweptAt            uint64 // change number
+	file               file
+
+	mu      sync.Mutex // guards the fields below and the logs
+	budget  int64
+	logs    map[model.Path]*log
+	outages map[model.Path][]outage // by the path below which all was stale
+	// fixed is the bytes that the logs take without their samples.
+	fixed, variables int64
+	leftOut          int
+	started          int64 // the time of the first look
+}
+
+// outage is a time in which no live values arrived. until is 0 while it lasts.
+type outage struct{ since, noticed, until int64 }
+
+// New makes an empty copy.
+func New(cfg Config) *Copy { return &Copy{cfg: cfg} }
+
+// Run takes samples until ctx ends.
+func (c *Copy) Run(ctx context.Context) error {
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause); {
+		began := time.Now()
+		c.file.encoding = 0
+		c.Look(ctx)
+
+		// Saves are rare, and resting for their compression would miss a minute of samples.
+		pause = min(max(minPause, restFactor*(time.Since(began)-c.file.encoding)), maxPause)
+	}
+	c.save(c.cfg.Now())
+	return nil
+}
+
+// LeftOut returns about how many contexts have no place within the budget.
+func (c *Copy) LeftOut() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.leftOut
+}
+
+// Look takes the values that have arrived since the last call. Run calls it.
+func (c *Copy) Look(ctx context.Context) {
+	budget, now := c.cfg.Budget(), c.cfg.Now()
+	if budget == 0 && (c.budget != 0 || c.logs == nil) {
+		c.discard()
+	}
+	c.mu.Lock()
+	if budget != c.budget || c.logs == nil {
+		if c.logs == nil || c.fixed > budget/2 || budget == 0 {
+			c.logs, c.outages, c.fixed, c.variables, c.leftOut, c.overlays = map[model.Path]*log{}, map[model.Path][]outage{}, 0, 0, 0, 0
+		}
+		c.budget, c.position, c.swept, c.started = budget, 0, time.Time{}, cmp.Or(c.started, now.UnixMilli())
+	}
+	c.mu.Unlock()
+	if budget == 0 {
+		return
+	}
+	c.restore(now)
+	c.noteOutages(now.UnixMilli())
+	aged := now.UnixMilli() // the present for retention
+	if c.cfg.Cutoff != nil {
+		aged = c.cfg.Cutoff(time.Duration(retention)*time.Millisecond).UnixMilli() + retention
+	}
+	if head := c.cfg.Tree.Head(); head != c.position {
+		c.scan(ctx, aged)
+		c.position = head
+	}
+	if now.Sub(c.swept) >= sweepEvery {
+		c.sweep(aged)
+		c.swept = now
+	}
+	if c.file.looked = now.UnixMilli(); c.file.due(now) {
+		c.save(now)
+	}
+}
+
+func (c *Copy) scan(ctx context.Context, now int64) {
+	var contexts []tree.Context
+	var latest tree.Run
+	refused := 0
+	for next := tree.Index(0); ctx.Err() == nil; {
+		contexts, next = c.cfg.Tree.LatestSince(next, c.position, contextsAtOnce, contexts, &latest)
+		c.mu.Lock()
+		i := 0
+		for n := range contexts {
+			one := &contexts[n]
+			l, fits := c.logOf(one)
+			if !fits {
+				refused++
+			}
+			for ; i < len(latest.Slots) && latest.Slots[i] >= one.Slots.First && latest.Slots[i]-one.Slots.First < tree.Slot(one.Slots.Count); i++ {
+				if l != nil {
+					l.take(int(latest.Slots[i]-one.Slots.First), pointAt(&latest, i))
+				}
+			}
+			if l != nil {
+				l.fit(c.shareOf(l), now)
+			}
+		}
+		c.mu.Unlock()
+		if next == 0 {
+			break
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.leftOut = max(c.leftOut, refused)
+}
+
+// pointAt returns a sample with the device's time if that is plausible, as its owner records it.
+func pointAt(run *tree.Run, i int) archive.Point {
+	p := archive.Point{Time: int64(run.Owner[i]) / 1e6, Code: run.Quality[i]}
+	if source := int64(run.Source[i]) / 1e6; p.Good() && source <= p.Time && source > p.Time-archive.Hour {
+		p.Time = source
+	}
+	if p.Code&tree.NoValue == 0 {
+		p.Bits = run.Bits[i]
+	}
+	return p
+}
+
+// logOf returns nil for a context that has nothing to copy, or does not fit. mu is held.
+func (c *Copy) logOf(of *tree.Context) (l *log, fits bool) {
+	if len(of.Route) == 0 {
+		return nil, true
+	}
+	old := c.logs[of.Path]
+	if old != nil && old.isOf(of) && old.schema == of.Schema {
+		return old, true
+	}
+	if old != nil {
+		c.drop(of.Path)
+	}
+	if !slices.ContainsFunc(of.Schema.Variables, func(v model.Variable) bool { return archive.Numeric(v.Type) }) {
+		return nil, true
+	}
+	if c.fixed+fixedSize(of.Schema) > c.budget/2 {
+		return nil, false
+	}
+	l = newLog(of)
+	if old != nil && old.isOf(of) {
+		l.inherit(old)
+	}
+	c.logs[of.Path], c.fixed, c.variables = l, c.fixed+fixedSize(l.schema), c.variables+int64(len(l.last))
+	return l, true
+}
+
+func (c *Copy) drop(path model.Path) {
+	l := c.logs[path]
+	c.fixed, c.variables = c.fixed-fixedSize(l.schema), c.variables-int64(len(l.last))
+	c.file.outdated = c.file.outdated || l.stored
+	delete(c.logs, path)
+}
+
+// shareOf returns the bytes that the samples of a context may take.
+func (c *Copy) shareOf(l *log) int {
+	return int(min(maxShare, (c.budget-c.fixed)/c.variables)) * len(l.last)
+}
+
+// sweep drops the contexts that are no longer mounted, and thins those whose share has shrunk.
+func (c *Copy) sweep(now int64) {
+	head := c.cfg.Tree.ChangeHead()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for path, l := range c.logs {
+		if head != c.sweptAt {
+			if current, there := c.cfg.Tree.Lookup(path); !there || !l.isOf(&current) {
+				c.drop(path)
+				c.position = 0 // a context that was left out may fit now
+				continue
+			} else if l, _ = c.logOf(&current); l == nil { // it may have lost variables
+				continue
+			}
+		}
+		l.fit(c.shareOf(l), now)
+	}
+	if c.sweptAt = head; c.position == 0 {
+		c.leftOut = 0
+	}
+	for path, list := range c.outages {
+		if c.outages[path] = slices.DeleteFunc(list, func(o outage) bool { return o.until != 0 && o.until < now-retention }); len(c.outages[path]) == 0 {
+			delete(c.outages, path)
+		}
+	}
+}
+
+// noteOutages keeps the times in which mounts were stale, so that no value seems to hold through one.
+func (c *Copy) noteOutages(now int64) {
+	all, generation, _, _ := c.cfg.Tree.OverlaysSince(c.overlays)
+	if generation == c.overlays {
+		return
+	}
+	c.overlays = generation
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	stale := map[model.Path]bool{}
+	for _, o := range all {
+		if o.Before != 0 {
+			continue
+		}
+		stale[o.Path] = true
+		if list := c.outages[o.Path]; len(list) == 0 || list[len(list)-1].until != 0 {
+			if len(list) == maxOutages {
+				list[1].since, list[1].noticed, list = list[0].since, list[0].noticed, list[1:]
+			}
+			c.outages[o.Path] = append(list, outage{since: int64(o.Since) / 1e6, noticed: now})
+			c.file.urgent = true
+		}
+	}
+	for path, list := range c.outages {
+		if last := &list[len(list)-1]; last.until == 0 && !stale[path] {
+			last.until = now
+		}
+	}
+}
+
+// Points returns all that is known of a mounted variable, up to its last value in the tree. It ends
+// with a gap, so that no old value looks current.
+func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
+	index := of.Schema.VariableIndex(name)
+	if index < 0 || !archive.Numeric(of.Schema.Variables[index].Type) || c.cfg.Budget() == 0 {
+		return nil
+	}
+	var points []archive.Point
+	var last newest
+	var outages []outage
+	c.mu.Lock()
+	if l := c.logs[of.Path]; l != nil && l.isOf(of) {
+		if i := l.indexOf(&of.Schema.Variables[index]); i >= 0 {
+			points, last = l.decode()[i], l.last[i]
+		}
+	}
+	for path := of.Path; !path.IsRoot(); path = path.Parent() {
+		outages = append(outages, c.outages[path]...)
+	}
+	started, end := c.started, c.cfg.Now().UnixMilli()
+	c.mu.Unlock()
+	if stale, is := c.cfg.Tree.Staleness(of.Path); is {
+		end = int64(stale.Since) / 1e6
+	}
+	if latest := c.cfg.Tree.Latest([]tree.SlotRun{{First: of.Slots.First + tree.Slot(index), Count: 1}}); len(latest.Slots) == 1 {
+		// The slot may have gone to another context meanwhile.
+		if current, _ := c.cfg.Tree.Lookup(of.Path); current.ID == of.ID && current.Slots == of.Slots {
+			p, n := pointAt(&latest, 0), len(points)
+			newer := p.Time > 0 && (n == 0 || p.Time > points[n-1].Time)
+			endsAtRestart := n > 0 && points[n-1].IsGap() && points[n-1].Time < started
+			if newer && !last.supersedes(p) {
+				points = append(points, p)
+			} else if p.Good() && endsAtRestart && started < end {
+				p.Time = started // it has not changed since before the restart
+				points = append(points, p)
+			}
+		}
+	}
+	if len(points) == 0 {
+		return nil
+	}
+	for _, o := range outages {
+		if o.until != 0 {
+			points = interrupt(points, o)
+		}
+	}
+	if points[len(points)-1].IsGap() {
+		return points
+	}
+	return append(points, archive.Point{Time: max(end, points[len(points)-1].Time+1), Code: archive.GapNotCopied})
+}
+
+// interrupt puts a gap where an outage began. It ends with the first point that came afterwards, or
+// else with the outage, when the value was found unchanged.
+func interrupt(points []archive.Point, o outage) []archive.Point {
+	n := 0
+	for n < len(points) && points[n].Time <= o.noticed {
+		n++
+	}
+	if n == 0 || points[n-1].IsGap() {
+		return points
+	}
+	held := points[n-1]
+	added := []archive.Point{{Time: max(o.since, held.Time+1), Code: archive.GapNotCopied}}
+	if n < len(points) && points[n].Time <= added[0].Time || o.until <= added[0].Time {
+		return points
+	}
+	if held.Time = o.until; n == len(points) || points[n].Time > o.until {
+		added = append(added, held)
+	}
+	return slices.Insert(points, n, added...)
+}

@@ -1,0 +1,430 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// relistAfter is how long a list of removed series is used while the tree shows no removal. This
+	// node's own misses none, and only has to lose those that have expired.
+	relistAfter, relistOwnAfter = 5 * time.Minute, 6 * time.Hour
+	// settleWithin is how long after a removal its series may still be absent from the owner's list.
+	settleWithin = 3 * time.Second
+	// A provider that fails to list within listWithin is left alone for listRetryAfter.
+	listWithin, listRetryAfter = 5 * time.Second, 30 * time.Second
+	// maxStalePaths is how many changed paths are remembered. Beyond it, everything is listed again.
+	maxStalePaths = 256
+	// maxOwnListings is how many subtrees are listed one by one. Each visits all unbound series in memory.
+	maxOwnListings = 8
+	listOwnWithin  = 30 * time.Second
+	// maxRemoved bounds the removed series of one mount.
+	maxRemoved   = 200_000
+	listedAtOnce = 32
+)
+
+// Removed is the series of a variable that no longer exists. Times are Unix milliseconds.
+type Removed struct {
+	Context     *tree.Context   // has only ID, Path, Route, Label, its tags and the kind of its schema
+	Variable    *model.Variable // has only Name, Type and Unit
+	Above       []*tree.Context // ancestors that it inherited tags from, outermost first; not filtered by rights
+	From, Until int64
+}
+
+// Address returns where the variable was.
+func (r *Removed) Address() model.Address {
+	return model.Address{Path: r.Context.Path, Name: r.Variable.Name}
+}
+
+func compareAddress(r Removed, at model.Address) int {
+	return cmp.Or(r.Context.Path.Compare(at.Path), strings.Compare(r.Variable.Name, at.Name))
+}
+
+func compareRemoved(a, b Removed) int {
+	return cmp.Or(compareAddress(a, b.Address()), cmp.Compare(b.Until, a.Until))
+}
+
+// removedLists caches the removed series of this node and of each mount, whatever the rights of
+// those who ask: a query cannot wait for every site to list them.
+type removedLists struct {
+	mu     sync.Mutex // guards the fields below, and those of the lists
+	change uint64     // of the tree, up to which the lists know what is stale
+	of     map[router.MountPoint]*removedList
+}
+
+// removedList belongs to one mount, or with a zero point to this node.
+type removedList struct {
+	point   router.MountPoint
+	listing chan struct{} // has an element while the owner is being asked
+
+	series       []Removed // in order of address; replaced, never changed
+	stale        map[model.Path]staleSince
+	due, retryAt time.Time
+	partial      bool
+	failed       bool         // the provider is linked, but did not list them
+	unlisted     []model.Path // of the nodes behind the provider of which it says the same
+}
+
+// staleSince says when a path was found changed, and the tree's change number then.
+type staleSince struct {
+	at     time.Time
+	change uint64
+}
+
+// mark has a path listed again. The lock is held.
+func (l *removedList) mark(path model.Path, since staleSince) {
+	if l.stale[path] = since; len(l.stale) > maxStalePaths {
+		l.stale = map[model.Path]staleSince{l.point.Path: since}
+	}
+}
+
+// hasPast reports whether the removal of a context of this kind can leave series behind. The labels
+// of a pushed series go with its context, and open alerts come and go all the time.
+func hasPast(kind string) bool {
+	return kind != archive.KindReceived && kind != access.KindOpenAlert && !access.OfIncident(kind)
+}
+
+// removedListsAt returns the lists that may have series at or below a path.
+func (h *History) removedListsAt(below model.Path) (found []*removedList) {
+	points := []router.MountPoint{{}}
+	for _, m := range h.cfg.Links().AllMounts() {
+		points = append(points, m.MountPoint)
+	}
+	all := &h.removed
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	current := make(map[router.MountPoint]*removedList, len(points))
+	for _, p := range points {
+		if current[p] = all.of[p]; current[p] == nil {
+			current[p] = &removedList{point: p, listing: make(chan struct{}, 1), stale: map[model.Path]staleSince{}}
+			// The first listing may come too soon after a removal, like any other.
+			current[p].mark(p.Path, staleSince{time.Now(), h.cfg.Tree.ChangeHead()})
+		}
+		if p.Path.Contains(below) || below.Contains(p.Path) {
+			found = append(found, current[p])
+		}
+	}
+	if all.of == nil {
+		all.change = h.cfg.Tree.ChangeHead()
+	}
+	all.of = current
+	h.noteRemovals()
+	return found
+}
+
+// noteRemovals marks the paths that were removed, or may have lost a variable. The lock is held.
+func (h *History) noteRemovals() {
+	const most = 10_000
+	all := &h.removed
+	d := h.cfg.Tree.ChangesOf(all.change, most,
+		func(c *tree.Context) bool {
+			return hasPast(c.Schema.Kind)
+		},
+		func(t *tree.Tombstone) bool { return hasPast(t.Kind) })
+	now := staleSince{time.Now(), d.Head}
+	if d.Through < d.Head || d.Horizon > all.change+1 {
+		for _, list := range all.of {
+			list.stale = map[model.Path]staleSince{list.point.Path: now}
+		}
+		h.orphans.stale.Store(true)
+		d.Contexts, d.Tombstones = nil, nil
+	}
+	all.change = d.Head
+	mark := func(path model.Path) {
+		point := router.MountPoint{}
+		for p := range all.of {
+			if p.Link != "" && p.Path.Contains(path) {
+				point = p
+			}
+		}
+		if list := all.of[point]; list != nil {
+			list.mark(path, now)
+		}
+	}
+	for i := range d.Contexts {
+		if c := &d.Contexts[i]; len(c.Route) > 0 && c.Schema.Kind == controller.KindNode { // a node that appears brings its past
+			mark(c.Path.Parent())
+		} else {
+			mark(c.Path)
+		}
+	}
+	for i := range d.Tombstones {
+		mark(d.Tombstones[i].Path)
+		h.noteOrphaned(&d.Tombstones[i])
+	}
+}
+
+// markDescribed has removed contexts listed again once noteFormer has seen them go. A query can find
+// them gone from the tree before that, and would keep them without their labels.
+func (h *History) markDescribed(removed []tree.Tombstone) {
+	if len(removed) == 0 {
+		return
+	}
+	h.removed.mu.Lock()
+	defer h.removed.mu.Unlock()
+	own, now := h.removed.of[router.MountPoint{}], staleSince{time.Now(), h.cfg.Tree.ChangeHead()}
+	for i := 0; i < len(removed) && own != nil; i++ {
+		if hasPast(removed[i].Kind) {
+			own.mark(removed[i].Path, now)
+		}
+	}
+}
+
+// forgetRemoved has this node's removed series listed again.
+func (h *History) forgetRemoved() {
+	h.removed.mu.Lock()
+	defer h.removed.mu.Unlock()
+	delete(h.removed.of, router.MountPoint{})
+	h.orphans.stale.Store(true)
+}
+
+// stalePaths returns the subtrees that have to be listed again. The lock is held.
+func (l *removedList) stalePaths(now time.Time) []model.Path {
+	_, whole := l.stale[l.point.Path]
+	switch {
+	case now.Before(l.retryAt):
+		return nil
+	case whole || !now.Before(l.due):
+		return []model.Path{l.point.Path}
+	}
+	paths := slices.SortedFunc(maps.Keys(l.stale), model.Path.Compare)
+	outermost := paths[:0]
+	for _, path := range paths {
+		if n := len(outermost); n == 0 || !outermost[n-1].Contains(path) {
+			outermost = append(outermost, path)
+		}
+	}
+	paths = outermost
+	for all := l.point.Link != "" || len(paths) > maxOwnListings; all && len(paths) > 1; { // one listing for all
+		for !paths[0].Contains(paths[len(paths)-1]) {
+			paths[0] = paths[0].Parent()
+		}
+		paths = paths[:len(paths)-1]
+	}
+	return paths
+}
+
+// readRemoved brings a list up to date and returns it. A request from a link does not wait for another
+// that is asking a provider, because two nodes may mount each other.
+func (h *History) readRemoved(ctx context.Context, who access.Principal, l *removedList) (series []Removed, partial bool, err error) {
+	turn := ctx
+	if who.Link != "" && l.point.Link != "" {
+		var cancel context.CancelFunc
+		turn, cancel = context.WithTimeout(ctx, listWithin/4)
+		defer cancel()
+	}
+	select {
+	case l.listing <- struct{}{}:
+		err = h.relist(ctx, l)
+		<-l.listing
+	case <-turn.Done():
+		partial, err = true, ctx.Err()
+	}
+	h.removed.mu.Lock()
+	defer h.removed.mu.Unlock()
+	if who.Link != "" && l.point.Link == "" { // a consumer trusts a whole answer after settleWithin
+		for _, since := range l.stale {
+			partial = partial || since.change > h.archive.Settled() && time.Since(since.at) > settleWithin*2/3
+		}
+	}
+	return l.series, partial || l.partial, err
+}
+
+// relist fails only for this node's own series. A provider's failure leaves its list partial.
+func (h *History) relist(ctx context.Context, l *removedList) (err error) {
+	now := time.Now()
+	h.removed.mu.Lock()
+	paths, series := l.stalePaths(now), l.series
+	h.removed.mu.Unlock()
+	if len(paths) == 0 {
+		return nil
+	}
+	var found []Removed
+	var unlisted []model.Path
+	partial, settled := false, func(since staleSince) bool { return now.Sub(since.at) > settleWithin }
+	if l.point.Link == "" {
+		through := h.archive.Settled()
+		settled = func(since staleSince) bool { return since.change <= through && since.at.Before(now) }
+		// On a large node the first listing can outlast a consumer's request. The next one needs it.
+		listing, cancel := context.WithTimeout(context.WithoutCancel(ctx), listOwnWithin)
+		defer cancel()
+		found, err = h.ownRemoved(listing, paths)
+	} else {
+		found, partial, unlisted, err = h.askRemoved(ctx, l.point, paths[0])
+	}
+	if err != nil && (l.point.Link == "" || ctx.Err() != nil) {
+		return err
+	}
+	if partial = partial || err != nil; len(found) > 0 || len(series) > 0 && !partial {
+		series = replaceRemoved(series, found, paths, partial)
+	}
+	h.removed.mu.Lock()
+	defer h.removed.mu.Unlock()
+	whole := paths[0] == l.point.Path
+	l.unlisted = append(slices.DeleteFunc(l.unlisted, paths[0].Contains), unlisted...)
+	if l.series, l.partial = series, partial || l.partial && !whole; l.point.Link != "" && len(series) > maxRemoved {
+		l.series, l.partial = series[:maxRemoved], true
+	}
+	switch l.failed = err != nil && model.KindOf(err) != model.KindUnavailable; {
+	case err != nil: // the pause is in proportion to the time that was lost
+		l.due, l.retryAt = time.Time{}, now.Add(min(listRetryAfter, time.Since(now)*(listRetryAfter/listWithin)))
+		return nil
+	case partial && (whole || l.due.Sub(now) > listRetryAfter):
+		l.due = now.Add(listRetryAfter)
+	case whole && l.point.Link == "":
+		l.due = now.Add(relistOwnAfter)
+	case whole:
+		l.due = now.Add(relistAfter)
+	}
+	maps.DeleteFunc(l.stale, func(_ model.Path, since staleSince) bool { return settled(since) })
+	return nil
+}
+
+// replaceRemoved returns a list in which found takes the place of what was below some paths, or is
+// only added. Of several series at one address it keeps the latest.
+func replaceRemoved(old, found []Removed, below []model.Path, add bool) []Removed {
+	listed := map[model.Path]bool{}
+	for _, path := range below {
+		listed[path] = !add
+	}
+	unsorted := len(found) > 0
+	for _, r := range old {
+		path := r.Context.Path
+		for !listed[path] && !path.IsRoot() {
+			path = path.Parent()
+		}
+		if !listed[path] {
+			found = append(found, r)
+		}
+	}
+	if unsorted {
+		slices.SortStableFunc(found, compareRemoved)
+	}
+	return slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() })
+}
+
+func (h *History) ownRemoved(ctx context.Context, paths []model.Path) (found []Removed, err error) {
+	for _, path := range paths {
+		ended, err := h.archive.Removed(ctx, path)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range ended {
+			if e.Key.Via == "" {
+				found = appendRemoved(found, e, nil)
+			}
+		}
+	}
+	return found, h.describeRemoved(ctx, found)
+}
+
+// appendRemoved adds a series, which shares its context with the one before if it can.
+func appendRemoved(to []Removed, e archive.Ended, route tree.Route) []Removed {
+	r := Removed{Variable: &model.Variable{Name: e.Key.Name, Type: e.Key.Type, Unit: e.Unit}, From: e.From, Until: e.Until}
+	if n := len(to); n > 0 {
+		r.Context, r.Above = to[n-1].Context, to[n-1].Above
+	}
+	if c := r.Context; c == nil || c.Path != e.Key.Path || c.ID != e.Key.Context || c.Schema.Kind != e.Key.Kind {
+		r.Context, r.Above = &tree.Context{ID: e.Key.Context, Path: e.Key.Path, Route: route, Schema: &model.Schema{Kind: e.Key.Kind}}, nil
+	}
+	return append(to, r)
+}
+
+// Removed lists the series of removed variables at and below a path, own and mounted, that a
+// principal could see if the variables still existed. They are in the order of their addresses.
+// partial is set if a node did not answer, so that some may be absent.
+func (h *History) Removed(ctx context.Context, who access.Principal, below model.Path) (found []Removed, partial bool, err error) {
+	return h.RemovedWhere(ctx, who, below, func(*Removed) bool { return true })
+}
+
+// RemovedWhere is Removed for the series that pass a test. The test is called concurrently.
+func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below model.Path, wanted func(*Removed) bool) (found []Removed, partial bool, err error) {
+	lists := h.removedListsAt(below)
+	parts, partials := make([][]Removed, len(lists)+1), make([]bool, len(lists)+1)
+	choose := func(i int, all []Removed) {
+		var r Removed
+		reachesBack := false
+		for _, next := range all {
+			if !below.Contains(next.Context.Path) {
+				continue
+			}
+			if next.Context != r.Context {
+				reachesBack = h.predecessorsOf(next.Context.Path) != nil
+			}
+			if r = next; reachesBack {
+				r.From = 1 // only their owners know how far
+			}
+			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable) {
+				parts[i] = append(parts[i], r)
+			}
+		}
+	}
+
+	var group errgroup.Group
+	group.SetLimit(listedAtOnce)
+	for i, list := range lists {
+		group.Go(func() (err error) {
+			var all []Removed
+			all, partials[i], err = h.readRemoved(ctx, who, list)
+			choose(i, all)
+			return err
+		})
+	}
+	group.Go(func() error {
+		orphans, err := h.readOrphans(ctx, who)
+		choose(len(lists), orphans.series)
+		partials[len(lists)] = slices.ContainsFunc(orphans.unasked, func(p model.Path) bool { return p.Contains(below) || below.Contains(p) })
+		return err
+	})
+	if err := group.Wait(); err != nil {
+		return nil, false, err
+	}
+
+	// Of several at one address the first stays, which is the one that find returns.
+	found = slices.Concat(parts...)
+	slices.SortStableFunc(found, func(a, b Removed) int { return compareAddress(a, b.Address()) })
+	found = slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() })
+	return found, slices.Contains(partials, true), nil
+}
+
+// Unlisted returns the paths of the nodes, at any tier below, that are linked but have just failed to
+// list their removed series.
+func (h *History) Unlisted() []model.Path { return h.unlisted(false) }
+
+// unlisted includes, with asked, the providers whose answer is being waited for.
+func (h *History) unlisted(asked bool) (mounts []model.Path) {
+	h.removed.mu.Lock()
+	defer h.removed.mu.Unlock()
+	for point, list := range h.removed.of {
+		if list.failed || point.Link != "" && (len(list.series) == maxRemoved || asked && len(list.listing) > 0) {
+			mounts = append(mounts, point.Path)
+		} else {
+			mounts = append(mounts, list.unlisted...)
+		}
+	}
+	return mounts
+}
+
+// seesRemoved applies the rights on the former path. A variable that is there now takes its place.
+func (h *History) seesRemoved(who access.Principal, r *Removed) bool {
+	if c, there := h.cfg.Tree.Lookup(r.Context.Path); there && c.Schema.VariableIndex(r.Variable.Name) >= 0 {
+		return false
+	}
+	whole := access.Entity{Path: r.Context.Path, Kind: r.Context.Schema.Kind}
+	return h.cfg.Router.Decide(who, whole, model.RightView, false).Allowed &&
+		h.cfg.Router.Decide(who, entity(r.Context, r.Variable.Name), model.RightView, false).Allowed
+}

@@ -1,0 +1,259 @@
+package replica
+
+import (
+	"context"
+	"encoding/gob"
+	"errors"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/failover"
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/ship"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+const (
+	offerWithin = 20 * time.Second
+	// pageWithin bounds the wait for a page, and for a member that is storing what it got.
+	pageWithin = 5 * time.Minute
+)
+
+// exchange is the copying to and from one open archive.
+type exchange struct {
+	replica *ship.Log
+	leads   bool
+	refresh func(context.Context) error // makes the archive know the contexts that a frame may name
+	peers   failover.Peers
+	log     hclog.Logger
+	ended   <-chan struct{}
+	work    sync.WaitGroup
+
+	sweeping sync.Mutex // one sweep at a time; it guards sweep
+	sweep    *ship.Sweep
+	sweptKey string   // of the member that sweep is from
+	seen     sync.Map // a status for each member, by key
+}
+
+// reply answers a ship.Want: with one offer, or with pages until the last.
+type reply struct {
+	Offer   *ship.Offer
+	Page    *ship.Page
+	Problem string
+}
+
+// stream is a connection between members that carries gob.
+type stream struct {
+	conn    net.Conn
+	encoder *gob.Encoder
+	decoder *gob.Decoder
+	stop    func() bool
+}
+
+func newStream(ctx context.Context, conn net.Conn) *stream {
+	return &stream{conn, gob.NewEncoder(conn), gob.NewDecoder(conn), context.AfterFunc(ctx, func() { _ = conn.Close() })}
+}
+
+func (s *stream) close() {
+	s.stop()
+	_ = s.conn.Close() // nothing is waiting to be sent
+}
+
+func (s *stream) send(message any) error {
+	return errors.Join(s.conn.SetWriteDeadline(time.Now().Add(pageWithin)), s.encoder.Encode(message))
+}
+
+func (s *stream) receive(message any, within time.Duration) error {
+	return errors.Join(s.conn.SetReadDeadline(time.Now().Add(within)), s.decoder.Decode(message))
+}
+
+// refusal is why another member could not answer.
+type refusal string
+
+// Error returns that member's words.
+func (r refusal) Error() string { return string(r) }
+
+func (s *stream) reply(within time.Duration) (r reply, err error) {
+	if err = s.receive(&r, within); err == nil && r.Offer == nil && r.Page == nil {
+		err = refusal(r.Problem)
+	}
+	return r, err
+}
+
+// Serve is as in failover.Companion.
+func (m *Member) Serve(ctx context.Context, conn net.Conn) error {
+	m.mu.Lock()
+	x := m.current
+	if x == nil {
+		m.mu.Unlock()
+		return nil // between two roles; the other member tries again
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	x.work.Go(func() {
+		select {
+		case <-x.ended:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	x.work.Add(1)
+	defer x.work.Done()
+	m.mu.Unlock()
+	s := newStream(ctx, conn)
+	defer s.close()
+	asker := x.replica.NewAsker()
+	defer asker.Close()
+	for {
+		var want ship.Want
+		if err := s.receive(&want, pageWithin); err != nil {
+			return err
+		}
+		if want.Sweep == nil {
+			asker.Asked(&want)
+		}
+		if err := x.answer(ctx, s, &want); err != nil {
+			return errors.Join(err, s.send(&reply{Problem: err.Error()}))
+		}
+	}
+}
+
+func (x *exchange) answer(ctx context.Context, s *stream, want *ship.Want) error {
+	if want.Sweep == nil {
+		offer, err := x.replica.Offer(ctx, want)
+		if err != nil {
+			return err
+		}
+		return s.send(&reply{Offer: offer})
+	}
+	began := time.Now()
+	return x.replica.Export(ctx, want.Sweep, func(page *ship.Page) error {
+		x.rest(ctx, began)
+		err := s.send(&reply{Page: page})
+		began = time.Now()
+		return err
+	})
+}
+
+// rest keeps a leader's share in a sweep to half of one CPU, and lets its other work at the disk.
+func (x *exchange) rest(ctx context.Context, began time.Time) {
+	if x.leads {
+		backoff.Sleep(ctx, min(time.Since(began), time.Second))
+	}
+}
+
+func (x *exchange) member(key string) (m failover.Member, err error) {
+	others := x.peers.Others()
+	i := slices.IndexFunc(others, func(m failover.Member) bool { return m.Key == key })
+	if i < 0 {
+		return m, model.Errorf(model.KindNotFound, "the member was removed")
+	}
+	return others[i], nil
+}
+
+func (x *exchange) dial(ctx context.Context, key string) (*stream, error) {
+	m, err := x.member(key)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := x.peers.Dial(ctx, &m)
+	if err != nil {
+		return nil, err
+	}
+	return newStream(ctx, conn), nil
+}
+
+// pull copies from one member until ctx ends.
+func (x *exchange) pull(ctx context.Context, key string) {
+	defer x.seen.Delete(key)
+	for more := true; more; more = backoff.Sleep(ctx, every/2) {
+		s, err := x.dial(ctx, key)
+		if err == nil {
+			err = x.pullOffers(ctx, key, s)
+			s.close()
+		}
+		if ctx.Err() == nil {
+			x.note(key, nil, err)
+			x.log.Debug("history was not copied from a member", "error", err)
+		}
+	}
+}
+
+func (x *exchange) pullOffers(ctx context.Context, key string, s *stream) error {
+	for {
+		want, err := x.replica.Want(ctx)
+		if err != nil {
+			return err
+		}
+		if err := s.send(want); err != nil {
+			return err
+		}
+		r, err := s.reply(offerWithin)
+		if err != nil || r.Offer == nil {
+			return err
+		}
+		began := time.Now()
+		x.note(key, r.Offer.Runs, nil)
+		if err := errors.Join(x.refresh(ctx), ctx.Err()); err != nil {
+			return err
+		}
+		if err := x.replica.Accept(ctx, key, r.Offer); err != nil {
+			return err
+		}
+		if len(r.Offer.Beyond) > 0 && x.sweeping.TryLock() {
+			x.work.Go(func() {
+				defer x.sweeping.Unlock()
+				if err := x.pullPages(ctx, key, r.Offer); err != nil && ctx.Err() == nil {
+					x.log.Debug("a sweep of history was interrupted", "error", err)
+				}
+			})
+		}
+		if r.Offer.More {
+			x.rest(ctx, began)
+		} else if !backoff.Sleep(ctx, every) {
+			return ctx.Err()
+		}
+	}
+}
+
+// pullPages sweeps what an offer could not bring, while frames of other runs go on arriving. It
+// continues an interrupted sweep from the same member.
+func (x *exchange) pullPages(ctx context.Context, key string, offer *ship.Offer) error {
+	if x.sweep == nil || x.sweptKey != key {
+		x.sweep, x.sweptKey = x.replica.PlanSweep(offer), key
+	}
+	if x.sweep == nil {
+		return nil
+	}
+	s, err := x.dial(ctx, key)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	if err := s.send(&ship.Want{Sweep: x.sweep}); err != nil {
+		return err
+	}
+	for {
+		r, err := s.reply(pageWithin)
+		if err != nil || r.Page == nil {
+			if errors.As(err, new(refusal)) {
+				x.sweep = nil // the member may no longer have what it offered
+			}
+			return err
+		}
+		began := time.Now()
+		if err := x.replica.AcceptPage(ctx, key, x.sweep, r.Page); err != nil {
+			return err
+		}
+		if r.Page.Last {
+			x.sweep = nil
+			x.log.Info("history was copied from another member")
+			return nil
+		}
+		x.rest(ctx, began)
+	}
+}

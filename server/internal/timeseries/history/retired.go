@@ -1,0 +1,143 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+)
+
+// Copied is what this node has copied of a subtree.
+type Copied struct {
+	Series int
+	// Withheld is how many of them the site has withdrawn. Until and Rules leave those out.
+	Withheld int
+	Until    int64        // of the newest point, in Unix milliseconds
+	Rules    []model.Path // the history-copies that keep them readable
+}
+
+// CopiedBelow summarises the copies at and below a path.
+func (h *History) CopiedBelow(ctx context.Context, below model.Path) (copied Copied, err error) {
+	keys, err := h.archive.Copies(ctx, below)
+	if err != nil {
+		return copied, err
+	}
+	ended, err := h.archive.Ended(ctx, keys)
+
+	rules := *h.copies.Load()
+	for _, e := range ended {
+		copied.Series++
+		if h.isWithheld(e.Key) {
+			copied.Withheld++
+			continue
+		}
+		copied.Until = max(copied.Until, e.Until)
+		rule := rules.of(e.Key.Address)
+		if rule == nil {
+			continue
+		}
+		for _, path := range h.cfg.Tree.ByID(rule.id) {
+			if !slices.Contains(copied.Rules, path) {
+				copied.Rules = append(copied.Rules, path)
+			}
+		}
+	}
+	return copied, err
+}
+
+// catchUpWithin is how long copies may take to fetch the last samples of a site.
+const catchUpWithin = 30 * time.Second
+
+// CatchUp has each copy fetch what is new, and returns once that is on disk, also at the other members of
+// a cluster. The copy of a site or device that is about to be removed cannot be completed later.
+// late is set if the time ran out first.
+func (h *History) CatchUp(ctx context.Context) (late bool, err error) {
+	fetching, cancel := context.WithTimeout(ctx, catchUpWithin)
+	defer cancel()
+	for _, hurry := range h.hurry.Range {
+		done := make(chan struct{})
+		select {
+		case hurry.(chan chan struct{}) <- done:
+		case <-fetching.Done():
+		}
+		select {
+		case <-done:
+		case <-fetching.Done():
+			late = true
+		}
+	}
+
+	stored := h.cfg.Now().UnixMilli()
+	if err := h.archive.Sync(ctx); err != nil {
+		return late, err
+	}
+	for h.outbound.CopiedUntil() <= stored && backoff.Sleep(ctx, 50*time.Millisecond) {
+	}
+	return late, ctx.Err()
+}
+
+// CopyLag says why a copy may lack the last samples at and below a path, or is empty if none does.
+// late is the result of CatchUp.
+func (h *History) CopyLag(below model.Path, late bool) string {
+	owners := map[string]bool{}
+	h.cfg.Tree.Walk(below, nil, func(c *tree.Context) bool {
+		if !controller.Own(c) {
+			owners[h.Owner(c).Name] = true
+		}
+		return true
+	})
+
+	for _, rule := range *h.copies.Load() {
+		paths := h.cfg.Tree.ByID(rule.id)
+		if len(paths) == 0 || len(owners) == 0 || !rule.reaches(below) {
+			continue
+		}
+		state := h.cfg.Variable(paths[0], "state").Text()
+		switch missing, _ := h.missing.Load(rule.id); {
+		case late:
+			return fmt.Sprintf("the history copy did not catch up within %s", catchUpWithin)
+		case state == stateFailing || state == stateCatchingUp:
+			return "the history copy is " + strings.ReplaceAll(state, "-", " ")
+		case missing != nil:
+			for _, name := range missing.([]string) { //nolint:forcetypeassert // nothing else is stored
+				if owners[name] {
+					return name + " does not answer the history copy"
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// Retire ends the history of a site that has left the tree. Unless copies of it are kept, the next site
+// at its path inherits nothing.
+func (h *History) Retire(ctx context.Context, site model.Path, deleteCopies bool) error {
+	defer h.orphans.stale.Store(true)
+	keys, err := h.archive.UnmountedCopies(ctx, []model.Path{site})
+	keys = slices.DeleteFunc(keys, func(key archive.Key) bool { return !site.Contains(key.Path) })
+	if err != nil || len(keys) > 0 && !deleteCopies {
+		return err
+	}
+
+	err = h.reviseNames(ctx, func(all []namedContext) {
+		for i := range all {
+			if site.Contains(all[i].Path) {
+				all[i] = namedContext{}
+			}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if err := h.forgetHandovers(ctx, site); err != nil || len(keys) == 0 {
+		return err
+	}
+	return h.archive.Erase(ctx, keys)
+}

@@ -1,0 +1,34 @@
+package transfer
+
+import (
+	"slices"
+	"testing"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/runs"
+)
+
+// The new leader has the former one's samples up to 149, and its own from 900.
+func TestGapOfAFailoverCoversNothingThatWasSent(t *testing.T) {
+	for name, c := range map[string]struct {
+		newest, complete model.Time
+		want             int64
+	}{
+		"the new leader was behind":       {400, 410, 401},
+		"it has all that was sent":        {100, 149, 150},
+		"the sink was behind too":         {400, 120, 150},
+		"later samples of other series":   {950, 960, 150},
+		"the position of an older leader": {0, 410, 150},
+	} {
+		r := newRig(t, 1)
+		r.Holes = func() []runs.Hole { return []runs.Hole{{From: 150, Until: 900}} }
+		r.pass()
+		f := NewFeed(r.Node, r.Options, FeedConfig{Newest: c.newest * 1e6, Complete: c.complete * 1e6})
+		points := []archive.Point{{Time: 100}, {Time: 150, Code: archive.GapFailover}, {Time: 900}}
+		got := f.runOf(r.contexts[r.context.Path].series[0], points)
+		if want := []archive.Point{points[0], {Time: c.want, Code: archive.GapFailover}, points[2]}; !slices.Equal(got.Points, want) || !got.Own || points[1].Time != 150 {
+			t.Errorf("%s: got %v, want %v", name, got.Points, want)
+		}
+	}
+}

@@ -1,0 +1,414 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	linksAtOnce = 8
+	// turn is how long a link may catch up before the others have their next round.
+	turn = 10 * time.Second
+	// minWidth is the least number of series that a request asks for.
+	minWidth = 16
+)
+
+// page is what is new in a followed series.
+type page struct {
+	*followed
+	key      seriesKey
+	previous archive.Point // the last one before the page; its time is 0 if the owner has none
+	points   []archive.Point
+	through  int64 // the last value is known to hold until then
+	// samplesFrom is the time before which the owner has deleted samples: 0 if it has not, and
+	// negative if it is too old to say.
+	samplesFrom int64
+	// lost is a gap that began before the page, if the sink has not seen it.
+	lost archive.Point
+}
+
+// sink is where a job puts history. Its methods are called concurrently, for different series.
+// After an error, what they were given is read again.
+type sink interface {
+	wants(key seriesKey) bool
+	// rules returns something comparable that changes when wants may answer differently.
+	rules() any
+	// begin sets from of newly selected series for which the sink has something already.
+	begin(ctx context.Context, series []*followed) error
+	// take stores or sends pages that continue their series.
+	take(ctx context.Context, pages []page) error
+	// amend stores or sends pages of a time that the sink has passed.
+	amend(ctx context.Context, pages []page) error
+	// erase passes on deletions. What the ranges hold now follows through amend.
+	erase(ctx context.Context, ranges []*lateRange) error
+	// settle is called when a pass over a source has ended, or its owner has stopped answering.
+	settle(ctx context.Context, src *source) error
+}
+
+// Job reads the history of a selection into a sink, round by round. History is the queue:
+// after an outage of either side it continues where it was.
+//
+// Each source is read in passes. A pass asks the owner what has changed, reads the new points of
+// those series, and then the ranges that were revised. It goes on over as many rounds as it needs.
+type Job struct {
+	*Node
+	Options
+	selected
+	sink      sink
+	pageLimit int
+	positions positions
+	pacers    map[string]*pacer // by link
+
+	// Counts since the job was made. Late samples are among the samples.
+	Samples, Late, Deletions, Rejected, Expired atomic.Int64
+	LastLoss                                    atomic.Pointer[Loss]
+
+	mu      sync.Mutex // guards missing
+	missing map[string]bool
+}
+
+func newJob(node *Node, id model.ContextID, options Options, pageLimit int) *Job {
+	f := &Job{Node: node, Options: options, pageLimit: pageLimit, pacers: map[string]*pacer{}}
+	f.positions.archive, f.positions.job = node.Archive, id.String()
+	node.open.Add(1)
+	return f
+}
+
+// Close stores the positions that are not stored yet. It must be called once for each job.
+func (f *Job) Close(ctx context.Context) error {
+	defer f.open.Add(-1)
+	return f.positions.save(ctx, 0)
+}
+
+// origin is an owner behind a mount.
+type origin struct {
+	point router.MountPoint // zero for own series
+	owner tree.Hop
+}
+
+// source is the series that one request can ask for.
+type source struct {
+	origin
+	contexts []*followedContext
+	asked    ChangesQuery // what the next pass asks
+	tells    bool         // the owner and all nodes on the way say what has changed
+
+	replayUntil int64 // revisions up to this number are listed again only for series that have returned
+
+	passing   bool
+	began     time.Time
+	queue     []*followed  // what the pass has yet to read
+	ranges    []*lateRange // the same; they outlast a pass that fails
+	width     int          // how many series the next request asks for
+	damaged   bool         // the owner could not read some series
+	more      bool         // the owner has further revisions
+	complete  time.Time    // all that was recorded before has been transferred
+	withheld  time.Time    // samples after it wait for the next pass; zero if none do
+	confirmed time.Time    // when a copy last noted that its unchanged series are complete
+	noted     time.Time    // and up to when
+}
+
+// Progress is how a round ended.
+type Progress struct {
+	More bool // its time was up, and the next round should follow at once
+	// Incomplete says why some series are not transferred; empty if all are.
+	Incomplete string
+	Missing    []string // the names of the owners that did not answer
+	Series     int      // that are selected
+	// LeftOut counts the variables that a limit keeps out, here or at their owner.
+	LeftOut int
+	// Complete is the time before which everything has been transferred; zero if there is none.
+	Complete time.Time
+}
+
+// Round transfers what is new, for one turn of each link.
+func (f *Job) Round(ctx context.Context) (Progress, error) {
+	began := f.Now()
+	err := f.positions.load(ctx)
+	if err == nil {
+		err = f.reselect(ctx)
+	}
+	if err != nil {
+		return f.progress(began), err
+	}
+	links, behind := map[string][]*source{}, false
+	for _, src := range f.sources {
+		behind = behind || src.passing || src.more
+	}
+	for _, src := range f.sources {
+		// While one source catches up, the others keep to their interval.
+		catchesUp := src.passing || src.more || src.complete != src.began
+		if link := src.point.Link; !behind || catchesUp || began.Sub(src.began).Abs() >= f.Every {
+			links[link], f.pacers[link] = append(links[link], src), cmp.Or(f.pacers[link], &pacer{limit: minPage})
+		}
+	}
+	f.missing = map[string]bool{}
+	var group errgroup.Group
+	group.SetLimit(linksAtOnce)
+	for link, sources := range links {
+		group.Go(func() error {
+			deadline := time.Now().Add(turn)
+			for _, src := range sources {
+				if err := f.advance(ctx, src, f.pacers[link], deadline); err != nil {
+					src.passing = false
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	err = group.Wait()
+	f.current = f.current && err == nil && len(f.missing) == 0 // a mount may have changed
+	return f.progress(began), err
+}
+
+func (f *Job) progress(began time.Time) Progress {
+	p, unrecorded := Progress{Series: f.count, Complete: began}, 0
+	for _, src := range f.sources {
+		if p.More = p.More || src.passing || src.more; src.complete.Before(p.Complete) {
+			p.Complete = src.complete
+		}
+		if !src.withheld.IsZero() && src.withheld.Before(p.Complete) {
+			p.Complete = src.withheld
+		}
+		for _, c := range src.contexts {
+			for _, s := range c.series {
+				if s.unrecorded {
+					unrecorded++
+				}
+			}
+		}
+	}
+	for text := range f.missing {
+		name, _, _ := strings.Cut(text, " (")
+		p.Missing = append(p.Missing, name)
+	}
+	var reasons []string
+	if names := slices.Sorted(maps.Keys(f.missing)); len(names) > 0 {
+		reasons = append(reasons, fmt.Sprintf("missing nodes (%d): %v", len(names), names[:min(len(names), 10)]))
+	}
+	if f.overflow > 0 {
+		reasons = append(reasons, fmt.Sprintf("more than %d variables match: raise max_series or narrow paths", f.MaxSeries))
+	}
+	if unrecorded > 0 {
+		reasons = append(reasons, fmt.Sprintf("%d variables are not recorded: raise max_series of /history/storage at their owner", unrecorded))
+	}
+	if p.Incomplete, p.LeftOut = strings.Join(reasons, "; "), f.overflow+unrecorded; p.LeftOut > 0 {
+		p.Complete = time.Time{}
+	}
+	return p
+}
+
+// advance begins or continues a pass over a source, until the deadline.
+func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline time.Time) (err error) {
+	failure := ""
+	if !src.passing {
+		failure = f.beginPass(ctx, src)
+		if err := f.passDeletions(ctx, src); err != nil {
+			return err
+		}
+	}
+	for failure == "" && len(src.queue)+len(src.ranges) > 0 {
+		if src.point.Link != "" {
+			backoff.Sleep(ctx, time.Until(pace.next))
+		}
+		switch {
+		case !time.Now().Before(deadline) || ctx.Err() != nil:
+			return nil
+		case len(src.queue) > 0: // first, so that late samples which cannot be delivered block nothing
+			failure, err = f.readNew(ctx, src, pace)
+		default:
+			failure, err = f.readLate(ctx, src, pace)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if src.damaged {
+		failure, src.damaged = cmp.Or(failure, failedStorage), false
+	}
+	if src.passing, src.queue = false, nil; failure != "" {
+		src.more = false
+		f.mu.Lock()
+		f.missing[src.owner.Name+" ("+failure+")"] = true
+		f.mu.Unlock()
+	} else {
+		if !src.more {
+			src.complete = src.began
+		}
+		if src.asked.Revision != 0 {
+			f.positions.raiseMark(src.markName(), src.asked.Revision)
+		}
+	}
+	return f.sink.settle(ctx, src)
+}
+
+// markName names the last revision of a source that the sink has.
+func (src *source) markName() string { return src.owner.Node.String() + src.point.Path.String() }
+
+// readNew transfers one request's worth of the queue.
+func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure string, err error) {
+	now := f.Now().UnixMilli()
+	until := now + time.Minute.Milliseconds() // the owner's clock may be ahead
+	var part []*followed
+	var from []int64
+	for ; len(src.queue) > 0 && len(part) < src.widthWithin(pace); src.queue = src.queue[1:] {
+		if s := src.queue[0]; s.context != nil && s.from < until {
+			part, from = append(part, s), append(from, s.from)
+		}
+	}
+	answers, copied := f.fetchPart(ctx, src, pace, part, from, until), int64(math.MaxInt64)
+	if len(part) > 0 && !part[0].context.base.IsCopy() {
+		copied = f.CopiedUntil()
+	}
+	var pages []page
+	var done []*followed
+	for i := range answers {
+		s, answer, withheld := part[i], &answers[i], false
+		switch {
+		case answer.Failure == notFound: // it stays pending, until the tree shows what became of it
+			continue
+		case answer.Failure == failedStorage: // it must not hold up the series behind it
+			src.damaged = true
+			continue
+		case answer.Failure != "":
+			failure = answer.Failure
+			continue
+		case answer.Next != s.from: // else the limit was used up before it
+			withheld = src.withhold(answer, copied)
+			pages = append(pages, pageOf(s, answer, now))
+			if s.unrecorded = answer.Unrecorded; !src.tells {
+				pages[len(pages)-1].samplesFrom = -1
+			}
+		}
+		if answer.Next != 0 {
+			src.queue = append(src.queue, s)
+		} else if !withheld {
+			done = append(done, s)
+		}
+	}
+	if len(pages) > 0 {
+		if err := f.sink.take(ctx, pages); err != nil {
+			return failure, err
+		}
+	}
+	for _, p := range pages {
+		if n := len(p.points); n > 0 {
+			p.from, p.continued = max(p.from, p.points[n-1].Time+1), true
+			f.Samples.Add(int64(n))
+		}
+	}
+	for _, s := range done {
+		s.pending = false
+	}
+	return failure, nil
+}
+
+// withhold takes the points after a time out of an answer, and reports whether there were any. A
+// destination cannot go back: if it had them, the gap of a failover would come too early to end them.
+func (src *source) withhold(answer *Answer, after int64) bool {
+	n := slices.IndexFunc(answer.Points, func(p archive.Point) bool { return p.Time > after })
+	if n < 0 {
+		return false
+	}
+	if answer.Points, answer.Next = answer.Points[:n], 0; src.withheld.IsZero() {
+		src.withheld = time.UnixMilli(after)
+	}
+	return true
+}
+
+func (src *source) widthWithin(pace *pacer) int {
+	return min(max(src.width, minWidth), maxAddresses, pace.limit/samplesPerAddress)
+}
+
+// fetchPart reads series, each from a time. The next request is narrower if a few of them have used
+// up the limit, and wider otherwise.
+func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*followed, from []int64, until int64) []Answer {
+	if len(part) == 0 {
+		return nil
+	}
+	keys := make([]seriesKey, len(part))
+	for i, s := range part {
+		keys[i] = s.key()
+	}
+	began := time.Now()
+	answers := f.Fetch(ctx, src.point, keys, from, archive.Range{Until: until, Limit: min(pace.limit, f.pageLimit)})
+	rest := pace.after(time.Since(began))
+	pace.next, src.width = time.Now().Add(rest), maxAddresses
+	for i := range answers {
+		if answers[i].Next == from[i] {
+			src.width = 2 * i
+			break
+		}
+	}
+	return answers
+}
+
+func pageOf(s *followed, answer *Answer, asked int64) page {
+	p := page{followed: s, key: s.key(), points: answer.Points, through: cmp.Or(answer.Next, asked), samplesFrom: answer.SamplesFrom}
+	if p.points, p.lost = withoutLost(p.points); p.lost.Time >= s.from-1 {
+		p.lost = archive.Point{}
+	}
+	if len(p.points) > 0 && p.points[0].Code == archive.GapNotLeader && p.points[0].Time == s.from {
+		p.lost, p.points = p.points[0], p.points[1:] // it begins wherever the question does
+	}
+	// An import or a sender may yet continue a series that ends in "no data", with samples older
+	// than that gap. The cursor must not pass it.
+	n := len(p.points)
+	if s.ended = n > 0 && answer.Next == 0 && p.points[n-1].Code == archive.GapNoData; s.ended {
+		p.points, p.through = p.points[:n-1], p.points[n-1].Time
+	}
+	if len(p.points) > 0 && p.points[0].Time < s.from {
+		p.previous, p.points = p.points[0], p.points[1:]
+	}
+	if p.previous.IsGap() && p.previous.Time < s.from-1 {
+		p.lost = p.previous
+	}
+	return p
+}
+
+// withoutLost returns points as their owner stores them, and the gap that it has put before them for a
+// lost history.db. A destination may have all of that time.
+func withoutLost(points []archive.Point) (stored []archive.Point, first archive.Point) {
+	if len(points) > 0 && points[0].Code == archive.GapLost {
+		first, points = points[0], points[1:]
+	}
+	for i := range points {
+		if points[i].Code == archive.GapLost {
+			points[i].Code = archive.GapNoData
+		}
+	}
+	return points, first
+}
+
+// outgoing returns the points for a destination that cannot go back. After a crash or a failover
+// the owner may lack the last samples that were sent, and its gap then begins before the cursor:
+// without a gap at the cursor, the last of them would seem to hold through the outage.
+func (p *page) outgoing() []archive.Point {
+	if !p.continued || !p.lost.IsGap() || len(p.points) == 0 || p.points[0].Time == p.from {
+		return p.points
+	}
+	return slices.Insert(slices.Clone(p.points), 0, archive.Point{Time: p.from, Code: p.lost.Code})
+}
+
+// expired reports whether the owner says that it has deleted samples from a time on. Deletion goes
+// from the oldest on, so that is possible only if nothing precedes the page.
+func (p *page) expired(from int64) bool {
+	return p.samplesFrom > from && p.previous.Time == 0 && (len(p.points) == 0 || p.points[0].Time > from)
+}

@@ -1,0 +1,169 @@
+package query
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"banyan/server/internal/timeseries/history"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql"
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// batchesAtOnce is how many batches of one owner are evaluated at a time.
+	batchesAtOnce = 2
+	// A batch has about batchSamples if its series have one every usualInterval milliseconds.
+	batchSamples, usualInterval = 500_000, 15_000
+	// maxBatchValues bounds the groups of a batch times its steps, so that they fit in a message.
+	maxBatchValues = 100_000
+)
+
+// groups is the result of an aggregation while it is being made.
+type groups struct {
+	of      []int32 // for each variable
+	metrics []labels.Labels
+
+	mu     sync.Mutex // guards the fields below, and the source's shortfall and units
+	totals []total
+	units  map[groupUnit]bool
+}
+
+type groupUnit struct {
+	group int32
+	unit  string
+}
+
+func groupsOf(found []variable, a *aggregation) *groups {
+	g, numbers := &groups{of: make([]int32, len(found)), units: map[groupUnit]bool{}}, map[string]int32{}
+	byName, builder := !a.without && slices.Contains(a.grouping, labelName), labels.NewBuilder(labels.EmptyLabels())
+	var key []byte
+	for i := range found {
+		v := &found[i]
+		if i > 0 && v.origin == found[i-1].origin && !byName {
+			g.of[i] = g.of[i-1]
+			continue
+		}
+		var metric labels.Labels
+		if a.without {
+			metric = grouped(v.labels(), a.grouping, true)
+		} else {
+			builder.Reset(labels.EmptyLabels())
+			for _, name := range a.grouping {
+				builder.Set(name, v.label(name))
+			}
+			metric = builder.Labels()
+		}
+		key = metric.Bytes(key)
+		number, known := numbers[string(key)]
+		if !known {
+			number = int32(len(g.metrics))
+			numbers[string(key)], g.metrics = number, append(g.metrics, metric)
+		}
+		g.of[i] = number
+	}
+	g.totals = make([]total, len(g.metrics))
+	return g
+}
+
+// aggregate evaluates an aggregation batch by batch, each at its owner if that can do it.
+func (s *source) aggregate(ctx context.Context, a *aggregation, found []variable) ([]*series, error) {
+	g := groupsOf(found, a)
+	if s.series += len(g.metrics); s.series > MaxSeries {
+		return nil, errTooManySeries(MaxSeries)
+	}
+	owners, ctx := errgroup.WithContext(ctx)
+	owners.SetLimit(fetchedAtOnce)
+	for _, part := range byOwner(found) {
+		owners.Go(func() error { return s.aggregateOwner(ctx, a, g, found, part) })
+	}
+	if err := owners.Wait(); err != nil {
+		return nil, err
+	}
+	s.lacks.endSelector()
+	return g.series(a.operation, &s.question), nil
+}
+
+func (s *source) aggregateOwner(ctx context.Context, a *aggregation, g *groups, found []variable, part []int) error {
+	q := s.question
+	q.text = a.expression
+	size := max(1, min(history.MaxAddresses, batchSamples/max(q.steps(), int((a.until-a.from)/usualInterval))))
+	state := &ownerState{}
+	batches, ctx := errgroup.WithContext(ctx)
+	batches.SetLimit(batchesAtOnce)
+	for len(part) > 0 && ctx.Err() == nil {
+		b := &batch{question: q, operation: a.operation, mounted: found[part[0]].mounted, owner: state}
+		var numbers []int32 // of the batch's groups in the query
+		local := map[int32]uint32{}
+		for _, i := range part[:min(size, len(part))] {
+			if _, known := local[g.of[i]]; !known {
+				if (len(numbers)+1)*q.steps() > maxBatchValues {
+					break
+				}
+				local[g.of[i]], numbers = uint32(len(numbers)), append(numbers, g.of[i])
+			}
+			b.groups = append(b.groups, local[g.of[i]])
+		}
+		members := part[:len(b.groups)]
+		part, b.addresses = part[len(members):], addressesOf(found, members)
+		batches.Go(func() error {
+			result, err := s.evaluateBatch(ctx, b)
+			if err != nil {
+				return err
+			}
+			return s.collect(a, g, found, members, numbers, result)
+		})
+	}
+	if err := batches.Wait(); err != nil || len(part) == 0 {
+		return err
+	}
+	return ctx.Err()
+}
+
+// ownerState is what the batches of one owner have found out about it.
+type ownerState struct {
+	silent   atomic.Bool // it did not answer in time
+	declined atomic.Bool // it does not aggregate
+}
+
+// collect adds the result of a batch to that of the aggregation.
+func (s *source) collect(a *aggregation, g *groups, found []variable, members []int, numbers []int32, result *batchResult) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for n, number := range numbers {
+		part := &result.totals[n]
+		if g.totals[number].counts == nil && s.held.Add(int64(len(part.counts))) > maxSamples {
+			return errTooManySamples()
+		}
+		g.totals[number].merge(a.operation, part)
+	}
+	for n, i := range members {
+		m := &result.members[n]
+		m.gaps = s.markBrief(m.gaps, a.from, a.until)
+		s.lacks.noteMember(found[i], *m)
+		if key := (groupUnit{g.of[i], found[i].Unit}); key.unit != "" && !m.empty && !g.units[key] {
+			g.units[key], s.units[a.position] = true, append(s.units[a.position], measure{metric: g.metrics[key.group], unit: key.unit})
+		}
+	}
+	return nil
+}
+
+// series returns the result. Where a group has no value, a stale marker keeps the last from holding.
+func (g *groups) series(operation string, q *question) (all []*series) {
+	start, step := q.start.UnixMilli(), q.step.Milliseconds()
+	for number := range g.totals {
+		t := &g.totals[number]
+		if t.counts == nil {
+			continue
+		}
+		s := &series{metric: g.metrics[number], floats: make([]promql.FPoint, len(t.counts))}
+		for i := range s.floats {
+			s.floats[i] = promql.FPoint{T: start + int64(i)*step, F: t.result(operation, i)}
+		}
+		all, *t = append(all, s), total{}
+	}
+	return all
+}

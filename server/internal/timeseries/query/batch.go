@@ -1,0 +1,164 @@
+package query
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"sync"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/storage"
+)
+
+// batch is an aggregation over some variables of one owner.
+type batch struct {
+	question  question // for each variable
+	operation string
+	addresses []model.Address
+	groups    []uint32 // for each address, and less than their number
+	mounted   bool
+	owner     *ownerState
+	// forConsumer leaves out the series whose owner is missing, and skipHoles those with holes: the
+	// consumer may have copies of them.
+	forConsumer, skipHoles bool
+}
+
+type batchResult struct {
+	totals  []total // by group
+	members []member
+}
+
+// member is what was found for one address of a batch.
+type member struct {
+	gaps           []gap
+	failure        string
+	sameTime       int64 // as in series
+	empty, skipped bool
+}
+
+// evaluateBatch has the owner evaluate a batch, and does here what the owner leaves undone.
+func (r *reader) evaluateBatch(ctx context.Context, b *batch) (*batchResult, error) {
+	result := &batchResult{totals: make([]total, len(b.addresses)), members: make([]member, len(b.addresses))}
+	rest := make([]int, len(b.addresses))
+	for i := range rest {
+		rest[i] = i
+	}
+	if b.mounted && !b.owner.silent.Load() && !b.owner.declined.Load() && r.askOwner(ctx, b, result) {
+		rest = slices.DeleteFunc(rest, func(i int) bool { return !result.members[i].skipped })
+	}
+	return result, r.evaluateHere(ctx, b, rest, result)
+}
+
+// memberLabel tells the series of a batch apart.
+const memberLabel = "member"
+
+var memberLabels = sync.OnceValue(func() (all [history.MaxAddresses]labels.Labels) {
+	for i := range all {
+		all[i] = labels.FromStrings(memberLabel, strconv.Itoa(i))
+	}
+	return all
+})
+
+// batchSource gives the engine some series of a batch, whatever the selector is.
+type batchSource struct {
+	querier
+	*reader
+	batch *batch
+	part  []int
+	all   []series
+}
+
+func (s *batchSource) Querier(int64, int64) (storage.Querier, error) { return s, nil }
+
+func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectHints, _ ...*labels.Matcher) storage.SeriesSet {
+	w, set := windowOf(hints), &seriesSet{}
+	if w.until <= w.from {
+		return set
+	}
+	addresses := make([]model.Address, len(s.part))
+	for n, i := range s.part {
+		addresses[n] = s.batch.addresses[i]
+	}
+	var err error
+	if s.all, err = s.readFrom(ctx, addresses, w, s.batch.owner.silent.Load()); err != nil {
+		return storage.ErrSeriesSet(err)
+	}
+	metrics := memberLabels()
+	for n, i := range s.part {
+		if one := &s.all[n]; !one.empty() && !s.batch.skips(one) {
+			one.metric, set.rest = metrics[i], append(set.rest, one)
+		}
+	}
+	return set
+}
+
+func (b *batch) skips(s *series) bool {
+	return b.forConsumer && s.failure != "" || b.skipHoles && s.holes
+}
+
+// evaluateHere adds some series of a batch to its result, from their samples.
+func (r *reader) evaluateHere(ctx context.Context, b *batch, part []int, result *batchResult) error {
+	if len(part) == 0 {
+		return nil
+	}
+	err := r.evaluatePart(ctx, b, part, result)
+	if half := len(part) / 2; model.KindOf(err) == model.KindExhausted && half > 0 { // they have more samples than usual
+		if err = r.evaluateHere(ctx, b, part[:half], result); err == nil {
+			err = r.evaluateHere(ctx, b, part[half:], result)
+		}
+	}
+	return err
+}
+
+func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result *batchResult) error {
+	from := &batchSource{reader: r, batch: b, part: part}
+	prepared, err := r.engine.parseQuery(ctx, from, b.question)
+	if err != nil {
+		return explain(ctx, err)
+	}
+	defer prepared.Close()
+	evaluated := prepared.Exec(ctx)
+	if r.release(from.all); evaluated.Err != nil {
+		return explain(ctx, evaluated.Err)
+	}
+	for n, i := range part {
+		result.members[i] = member{empty: true}
+		if n < len(from.all) {
+			s := &from.all[n]
+			result.members[i] = member{gaps: s.gaps, failure: s.failure, sameTime: s.sameTime, empty: s.empty(), skipped: b.skips(s)}
+			if s.failure == history.TimedOut {
+				b.owner.silent.Store(true)
+			}
+		}
+	}
+	result.add(b, evaluated)
+	return nil
+}
+
+// add includes the values of single series in the totals of their groups.
+func (r *batchResult) add(b *batch, evaluated *promql.Result) {
+	steps, start, step := b.question.steps(), b.question.start.UnixMilli(), max(1, b.question.step.Milliseconds())
+	totalOf := func(metric labels.Labels) *total {
+		i, _ := strconv.Atoi(metric.Get(memberLabel)) // every function of a batch keeps it
+		t := &r.totals[b.groups[i]]
+		t.grow(steps)
+		return t
+	}
+	switch values := evaluated.Value.(type) {
+	case promql.Vector:
+		for i := range values {
+			totalOf(values[i].Metric).add(b.operation, 0, 1, values[i].F)
+		}
+	case promql.Matrix:
+		for i := range values {
+			t := totalOf(values[i].Metric)
+			for _, p := range values[i].Floats {
+				t.add(b.operation, int((p.T-start)/step), 1, p.F)
+			}
+		}
+	}
+}

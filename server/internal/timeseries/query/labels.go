@@ -1,0 +1,54 @@
+package query
+
+import (
+	"maps"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/core/tags"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// NodeLabels returns a function that gives a variable its labels, as a user with all rights sees
+// them, or none if it is not to be sent. The function is for one goroutine and a short time.
+func (e *Engine) NodeLabels() history.Labeler {
+	reader := tags.NewNodeReader(e.cfg.Tree)
+	// Like Prometheus's external labels, these are the same for all series that a query would combine.
+	external := &naming{mentioned: map[string]bool{labelNode: true, labelNodeID: true}}
+	withSource := &naming{mentioned: map[string]bool{labelNode: true, labelNodeID: true, labelSource: true}}
+	asMetrics := e.prometheusNames()
+	return func(c *tree.Context, of *model.Variable) labels.Labels {
+		v := variable{of, new(e.originOf(c))}
+		metric, released := metricOf(c.Schema, of.Name)
+		if asMetrics && metric != "" {
+			v.metric = newMetric(c, metric, of.Name, ownLabels(c))
+			if v.metric.shown = external; c.Schema.Kind == archive.KindReceived && v.metric.source.Base() != "default" {
+				v.metric.shown = withSource
+			}
+			return v.labels()
+		} else if !released {
+			return labels.EmptyLabels()
+		}
+		v.tags = withPushed(reader.At(c.Path), history.PushedLabels(c))
+		return v.labels()
+	}
+}
+
+// withPushed adds tags to the labels that a series was pushed with, which win. They may come from
+// another node, and cannot replace the built-in labels.
+func withPushed(inherited model.Tags, pushed map[string]string) model.Tags {
+	if len(pushed) == 0 {
+		return inherited
+	}
+	maps.DeleteFunc(pushed, func(name, value string) bool { return name == "" || value == "" || slices.Contains(labelNames, name) })
+	for name, value := range inherited {
+		if pushed[name] == "" {
+			pushed[name] = value
+		}
+	}
+	return pushed
+}

@@ -1,0 +1,207 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+)
+
+// maxLabelValues bounds the answer about one label.
+const maxLabelValues = 100_000
+
+// parseSelectors reads the parameters match[]. Without any, it selects everything.
+func (e *Engine) parseSelectors(texts []string) ([][]*labels.Matcher, error) {
+	if len(texts) == 0 {
+		return [][]*labels.Matcher{nil}, nil
+	}
+	const most = 32
+	if len(texts) > most || slices.ContainsFunc(texts, func(text string) bool { return len(text) > maxQueryBytes }) {
+		return nil, model.Errorf(model.KindInvalid, "at most %d selectors of %d bytes are allowed", most, maxQueryBytes)
+	}
+	return e.parser.ParseMetricSelectors(texts)
+}
+
+// A listing is a request for series or their labels.
+type listing struct {
+	engine      *Engine
+	who         access.Principal
+	selectors   [][]*labels.Matcher
+	timed       bool // it names a start or an end, and so includes the series that were removed since
+	from, until int64
+}
+
+// list runs a listing within the limit of running queries.
+func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look func(*listing) error) error {
+	startText, endText := r.Form.Get("start"), r.Form.Get("end")
+	selectors, err := e.parseSelectors(r.Form["match[]"])
+	if err != nil {
+		return err
+	}
+	start, err := parseBound("start", startText, -lastTime)
+	if err != nil {
+		return err
+	}
+	end, err := parseBound("end", endText, lastTime)
+	if err != nil {
+		return err
+	}
+	leave, err := e.admit(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	l := &listing{engine: e, who: auth.CallerOf(ctx).Principal, selectors: selectors, timed: startText+endText != "", from: start, until: end + 1}
+	err = look(l)
+	if l.timed && slices.ContainsFunc(e.cfg.History.Unlisted(), func(mount model.Path) bool { return e.cfg.Policies.Decider().MayMatchBelow(l.who, mount) }) {
+		out.Warnings = append(out.Warnings, "a node below did not list its removed series: some may be left out")
+	}
+	return err
+}
+
+// parseBound reads the start or the end of a listing, in milliseconds. Clients that mean "any time" send
+// years far outside those that a node can store, so these are open too.
+func parseBound(name, text string, open int64) (int64, error) {
+	if seconds, err := strconv.ParseFloat(text, 64); text == "" || farYear.MatchString(text) || err == nil && math.Abs(seconds) >= lastTime/1000 {
+		return open, nil
+	}
+	t, err := parseTime(name, text, time.Time{})
+	return t.UnixMilli(), err
+}
+
+var farYear = regexp.MustCompile(`^(-\d+|\d{5,}|0\d{3}|[3-9]\d{3})-\d\d-\d\dT`)
+
+// each visits the series that match, until visit returns false.
+func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit func(*variable) bool) (err error) {
+	some, more := false, true
+	see := func(v *variable) bool {
+		some, more = true, more && visit(v)
+		return more
+	}
+	for _, s := range l.engine.selectorsOf(matchers) {
+		if l.engine.eachLive(l.who, s, see); more && l.timed {
+			err = l.engine.eachRemoved(ctx, l.who, s, l.from, l.until, func(v *variable, doubtful bool) {
+				if !doubtful {
+					see(v)
+				}
+			})
+		}
+		if some || err != nil {
+			break
+		}
+	}
+	if ctx.Err() != nil {
+		return model.Errorf(model.KindTimeout, "the series were not listed in time: narrow them with match[]")
+	}
+	return err
+}
+
+// limited applies the parameter limit, and says so.
+func limited[T any](r *http.Request, out *envelope, list []T) []T {
+	if limit, err := strconv.Atoi(r.Form.Get("limit")); err == nil && limit > 0 && limit < len(list) {
+		list, out.Warnings = list[:limit], append(out.Warnings, "results truncated due to limit")
+	}
+	return append([]T{}, list...)
+}
+
+func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) error {
+	if len(r.Form["match[]"]) == 0 {
+		return model.Errorf(model.KindInvalid, "the parameter match[] is missing")
+	}
+	return e.list(ctx, r, out, func(l *listing) error {
+		found := &selection{}
+		for _, matchers := range l.selectors {
+			err := l.each(ctx, matchers, func(v *variable) bool {
+				found.add(v)
+				return len(found.list) <= maxAggregated
+			})
+			if err != nil {
+				return err
+			}
+		}
+		if len(found.list) > maxAggregated {
+			return errTooManySeries(maxAggregated)
+		}
+		namingOfSelectors(l.selectors).apply(found.list)
+		var all []labels.Labels
+		seen := map[string]bool{} // a series that was removed and has come back is listed once
+		for i := range found.list {
+			set := found.list[i].labels()
+			if key := string(set.Bytes(nil)); !seen[key] {
+				seen[key], all = true, append(all, set)
+			}
+		}
+		if all = limited(r, out, all); len(all) > MaxSeries {
+			return model.Errorf(model.KindExhausted, "more than %d series match: narrow them by node, kind or path, or set limit", MaxSeries)
+		}
+		out.Data = all
+		return nil
+	})
+}
+
+// distinct returns a variable for each value of a label.
+func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, label string) (map[string]variable, error) {
+	values := map[string]variable{}
+	return values, e.list(ctx, r, out, func(l *listing) error {
+		for _, matchers := range l.selectors {
+			if len(matchers) > 0 && label != labelName {
+				matchers = append(matchers, labels.MustNewMatcher(labels.MatchRegexp, label, anything))
+			}
+			err := l.each(ctx, matchers, func(v *variable) bool {
+				if text := v.label(label); text != "" {
+					values[text] = *v
+				}
+				return len(values) <= maxLabelValues
+			})
+			if err != nil {
+				return err
+			}
+		}
+		if len(values) > maxLabelValues {
+			return model.Errorf(model.KindExhausted, "the label has more than %d values: narrow it with match[]", maxLabelValues)
+		}
+		return nil
+	})
+}
+
+func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope) error {
+	return e.list(ctx, r, out, func(l *listing) error {
+		names := map[string]string{}
+		for _, matchers := range l.selectors {
+			err := l.each(ctx, matchers, func(v *variable) bool {
+				if len(names) == 0 {
+					for _, name := range labelNames {
+						names[name] = ""
+					}
+				}
+				if maps.Copy(names, v.tags); v.metric != nil {
+					maps.Copy(names, v.metric.own)
+					names[cmp.Or(v.metric.step, labelName)] = ""
+				}
+				return true
+			})
+			if err != nil {
+				return err
+			}
+		}
+		out.Data = limited(r, out, slices.Sorted(maps.Keys(names)))
+		return nil
+	})
+}
+
+func (e *Engine) labelValues(ctx context.Context, r *http.Request, out *envelope) error {
+	values, err := e.distinct(ctx, r, out, r.PathValue("name"))
+	out.Data = limited(r, out, slices.Sorted(maps.Keys(values)))
+	return err
+}

@@ -1,0 +1,84 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+)
+
+func (e *Engine) metadata(ctx context.Context, r *http.Request, out *envelope) error {
+	variables, err := e.distinct(ctx, r, out, labelName)
+	all := map[string]map[string]string{}
+	for name, v := range variables {
+		if family, described := describe(name, v, variables); family == cmp.Or(r.Form.Get("metric"), family) {
+			all[family] = described
+		}
+	}
+	data := map[string][]map[string]string{}
+	for _, name := range limited(r, out, slices.Sorted(maps.Keys(all))) {
+		data[name] = []map[string]string{all[name]}
+	}
+	out.Data = data
+	return err
+}
+
+// describe returns the metadata of a metric's family. Pushed samples come without a type, so the
+// conventions for names and labels decide.
+func describe(name string, v variable, all map[string]variable) (family string, described map[string]string) {
+	family, typ, help := name, "", v.Description
+	if v.kind == archive.KindReceived {
+		family, typ = pushedType(name, all)
+	} else if m := v.metric; m != nil {
+		if typ = history.SeriesDefault(m.schema, devices.SettingSeriesType); v.kind == devices.KindScraped {
+			family, help = history.MetricName(m.schema), m.schema.Description
+		}
+	}
+	return family, map[string]string{"type": cmp.Or(typ, "unknown"), "help": help, "unit": v.Unit}
+}
+
+func pushedType(name string, all map[string]variable) (family, typ string) {
+	has := func(name, label string) bool {
+		v, there := all[name]
+		return there && v.label(label) != ""
+	}
+	for _, suffix := range []string{"_bucket", "_sum", "_count", ""} {
+		base, found := strings.CutSuffix(name, suffix)
+		if found && suffix != "" && has(base+"_bucket", "le") {
+			return base, "histogram"
+		} else if found && has(base, "quantile") {
+			return base, "summary"
+		}
+	}
+	if strings.HasSuffix(name, "_total") {
+		return name, "counter"
+	}
+	return name, ""
+}
+
+// exemplars answers as a Prometheus does that stores none.
+func (e *Engine) exemplars(_ context.Context, r *http.Request, out *envelope) error {
+	out.Data = []any{}
+	_, err := e.Check(r.Form.Get("query"))
+	return err
+}
+
+func (e *Engine) format(_ context.Context, r *http.Request, out *envelope) error {
+	text := r.Form.Get("query")
+	if _, err := e.Check(text); err != nil {
+		return err
+	}
+	expression, err := e.parser.ParseExpr(text)
+	if err != nil {
+		return model.Errorf(model.KindInvalid, "%w", err)
+	}
+	out.Data = expression.Pretty(0)
+	return nil
+}

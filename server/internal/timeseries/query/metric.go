@@ -1,0 +1,159 @@
+package query
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+const (
+	labelJob      = "job"
+	labelInstance = "instance"
+	// labelSource is the path of the device or receiver. It tells series apart whose labels are equal.
+	labelSource = "banyan_source"
+
+	metricUp = "up"
+	exported = "exported_"
+)
+
+// The settings of /system. Init sets the second, which settings files leave out: a file resets what it
+// omits, and must not thereby switch a new node to the names of release 0.2.0.
+const (
+	SettingPrometheusNames = "prometheus_names"
+	SettingNamesDefault    = "prometheus_names_default"
+)
+
+// SystemSettings declares them.
+var SystemSettings = []model.Setting{{
+	Name: SettingPrometheusNames, Type: model.TypeBool, Right: model.RightConfigure,
+	Description: "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write. While it is not set, prometheus_names_default applies.",
+}, {
+	Name: SettingNamesDefault, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+	Description: "True unless release 0.2.0 or an earlier one created this node. Set prometheus_names instead.",
+}}
+
+// Implied is a controller.Kind.Implied for /system.
+func Implied(_ *tree.Context, setting string) bool { return setting == SettingNamesDefault }
+
+func (e *Engine) prometheusNames() bool {
+	system, there := e.cfg.Tree.Lookup(controller.SystemPath)
+	if !there {
+		return false
+	}
+	if chosen := system.SettingNamed(SettingPrometheusNames); !chosen.IsNone() {
+		return chosen.Bool()
+	}
+	return system.SettingNamed(SettingNamesDefault).Bool()
+}
+
+// metric is what a scraped or pushed variable is in Prometheus.
+type metric struct {
+	name   string
+	own    map[string]string // shared by the variables of a context
+	schema *model.Schema
+	source model.Path // its device or receiver
+
+	step, bound string  // le or quantile and its value, if the variable stands for one
+	owns        [4]bool // the built-in labels that some series of this metric has as its own
+	shown       *naming // which other labels it has; nil for all
+}
+
+// metricOf returns the Prometheus name of a variable, or none. released is false for one that is
+// newer than release 0.2.0, and so only has that name.
+func metricOf(schema *model.Schema, variable string) (name string, released bool) {
+	family := history.MetricName(schema)
+	if family == "" || schema.Kind == archive.KindReceived {
+		return family, true
+	}
+	step, _ := devices.StepOf(variable)
+	switch {
+	case variable == devices.VariableScrapeUp:
+		return metricUp, false
+	case schema.Kind == devices.KindScrapeTarget:
+		return variable, false
+	case step == "le":
+		return family + "_bucket", false
+	case step != "":
+		return family, false
+	case variable == "value":
+		return family, true
+	case variable == "count" || variable == "sum":
+		return family + "_" + variable, true
+	}
+	return "", true
+}
+
+// sourceOf returns the path of the device or the receiver that a series belongs to.
+func sourceOf(c *tree.Context) model.Path {
+	if c.Schema.Kind == devices.KindScrapeTarget {
+		return c.Path.Parent()
+	}
+	return c.Path.Parent().Parent()
+}
+
+// ownLabels returns the labels that a series has in Prometheus, without le and quantile if it is scraped.
+func ownLabels(c *tree.Context) map[string]string {
+	own := history.SeriesLabels(c)
+	if own == nil {
+		own = map[string]string{}
+	}
+	if _, stated := own[labelJob]; !stated && c.Schema.Kind != archive.KindReceived {
+		own[labelJob] = sourceOf(c).Base()
+	}
+	maps.DeleteFunc(own, isUnusableLabel)
+	return own
+}
+
+// isUnusableLabel is needed because a provider may send anything.
+func isUnusableLabel(name, value string) bool { return name == "" || name == labelName || value == "" }
+
+func newMetric(c *tree.Context, name, variable string, own map[string]string) *metric {
+	m := &metric{name: name, own: own, schema: c.Schema, source: sourceOf(c)}
+	if c.Schema.Kind == devices.KindScraped {
+		m.step, m.bound = devices.StepOf(variable)
+	}
+	return m
+}
+
+// label returns the value of a label, unless Banyan supplies it.
+func (m *metric) label(name string) (value string, decided bool) {
+	if value = m.own[name]; name == labelName {
+		return m.name, true
+	} else if name == m.step {
+		return m.bound, true
+	} else if value != "" {
+		return value, true
+	}
+	if i := slices.Index(builtIn, name); i >= 0 && m.owns[i] || m.shown != nil && !m.shown.shows(m, name) {
+		return "", true
+	}
+	if name == labelSource {
+		return m.source.String(), true
+	}
+	return "", false
+}
+
+// isBound reports whether a matcher names the bucket or quantile in another spelling: queries for
+// Prometheus 3 have le="1.0" where those for Prometheus 2 have le="1".
+func (m *metric) isBound(matcher *labels.Matcher) bool {
+	if matcher.Name != m.step || matcher.Type != labels.MatchEqual && matcher.Type != labels.MatchNotEqual {
+		return false
+	}
+	own, _ := strconv.ParseFloat(m.bound, 64) // the driver has checked it
+	asked, err := strconv.ParseFloat(matcher.Value, 64)
+	return err == nil && asked == own
+}
+
+// target is what Prometheus assumes to be unique.
+type target struct{ job, instance string }
+
+func (m *metric) target() target { return target{m.own[labelJob], m.own[labelInstance]} }

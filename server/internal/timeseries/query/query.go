@@ -1,0 +1,245 @@
+// Package query evaluates PromQL with Prometheus's engine over the history of the variables that a
+// user may see, and serves the Prometheus HTTP API. It stores nothing: series are selected through an
+// index of the live tree, and their owners send their samples or aggregate them.
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+
+	"connectrpc.com/connect"
+	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/promql/parser"
+	"github.com/prometheus/prometheus/promql/parser/posrange"
+	"github.com/prometheus/prometheus/storage"
+)
+
+// Limits of a query.
+const (
+	// MaxSeries bounds the series of all selectors together, apart from those that are aggregated
+	// part by part. Those are bounded by maxAggregated for each selector.
+	MaxSeries     = 100_000
+	maxAggregated = 2_000_000
+	maxQueryBytes = 16 << 10
+	maxSamples    = 5_000_000 // fetched and held at a time, and again held by the engine
+	maxSteps      = 11_000
+	maxDuration   = 30 * time.Second
+)
+
+// lookback makes an instant selector take the last sample however old it is. Prometheus looks back
+// five minutes, since it cannot tell a steady value from a dead one; here an outage ends in a stale
+// marker, and a door that reports only changes stays open for hours. Repeating held values would do
+// the same, but falsify range functions such as count_over_time.
+const lookback = 100 * 365 * 24 * time.Hour
+
+// Config is what the module is made of.
+type Config struct {
+	controller.Env
+	Policies *auth.Policies
+	History  *history.History
+}
+
+// Engine is the module.
+type Engine struct {
+	cfg    Config
+	parser parser.Parser
+	// watchful looks for a cancellation at every sample; fast, only between series.
+	fast, watchful *promql.Engine
+	places         places
+	index          index
+}
+
+// New makes the module.
+func New(cfg Config) *Engine {
+	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), places: newPlaces()}
+	options := promql.EngineOpts{
+		MaxSamples: maxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
+		EnableAtModifier: true, EnableNegativeOffset: true,
+		NoStepSubqueryIntervalFn: func(int64) int64 { return subqueryStep.Milliseconds() },
+	}
+	e.fast = promql.NewEngine(options)
+	options.EnableQueryCost = true
+	e.watchful = promql.NewEngine(options)
+	return e
+}
+
+var requirement = access.Requirement{Who: access.Filtered, Right: model.RightView}
+
+// Module registers queries with a node.
+func (e *Engine) Module() controller.Module {
+	return controller.Module{Name: "query", Routes: e.routes(), Services: []controller.Service{{
+		Name:    apiv1connect.QueryServiceName,
+		Methods: access.Methods{apiv1connect.QueryServiceQueryProcedure: requirement},
+		Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
+			return apiv1connect.NewQueryServiceHandler(e, options...)
+		},
+	}}}
+}
+
+// question is an instant query at end, or a range query if step is not 0.
+type question struct {
+	text       string
+	start, end time.Time
+	step       time.Duration
+	chart      bool    // the result is for display, so a thinned copy may stand in for a missing node
+	weigh      Weigher // nil unless avg_over_time is weighted by time
+	tracer     *tracer // nil unless the caller asks which series lack what
+}
+
+// steps returns how many times the question is evaluated.
+func (q *question) steps() int {
+	if q.step == 0 {
+		return 1
+	}
+	return int((q.end.UnixMilli()-q.start.UnixMilli())/q.step.Milliseconds()) + 1
+}
+
+// outcome is valid until the function that was given it returns: the engine reuses its memory.
+type outcome struct {
+	value           parser.Value
+	warnings, infos []string
+	lacks           *shortfall
+	mixedUnits      bool
+}
+
+func (e *Engine) run(ctx context.Context, who access.Principal, q question, use func(*outcome) error) error {
+	ctx, cancel := context.WithTimeout(ctx, maxDuration)
+	defer cancel()
+	if q.step == 0 {
+		q.start = q.end
+	}
+	from := &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, units: map[posrange.Pos][]measure{}}
+	from.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
+	from.lacks.tracer = q.tracer
+	prepared, err := e.parseQuery(ctx, from, q)
+	if err != nil {
+		return model.Errorf(model.KindInvalid, "%w", err)
+	}
+	defer prepared.Close()
+	written, err := from.plan(prepared)
+	if err != nil {
+		return model.Errorf(model.KindInvalid, "%w", err)
+	}
+	from.alerting = ctx.Value(existingKey{}) != nil
+	from.lenient = from.alerting && !tallies(written)
+	leave, err := e.admit(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	result := prepared.Exec(archive.WithSnapshot(ctx))
+	if err := cmp.Or(from.err, result.Err); err != nil {
+		return explain(ctx, err)
+	}
+	out := &outcome{value: result.Value, lacks: &from.lacks}
+	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
+	mixed := mixedUnits(written, from.units)
+	out.warnings, out.mixedUnits = slices.Concat(from.lacks.warnings(), from.skewWarnings(), mixed, out.warnings), len(mixed) > 0
+	return use(out)
+}
+
+// explain gives an error of the engine its kind.
+func explain(ctx context.Context, err error) error {
+	var known *model.Error
+	switch {
+	case ctx.Err() != nil, errors.As(err, new(promql.ErrQueryTimeout)):
+		return model.Errorf(model.KindTimeout, "the query ran out of time; the limit is %s", maxDuration)
+	case errors.As(err, &known):
+		return known
+	case errors.As(err, new(promql.ErrTooManySamples)):
+		return errTooManySamples()
+	}
+	return model.Errorf(model.KindInvalid, "%w", err)
+}
+
+func errTooManySamples() error {
+	return model.Errorf(model.KindExhausted, "the query needs more than %d samples: select fewer series or a shorter time", maxSamples)
+}
+
+// parseQuery refuses what is malformed, or beyond the limits whatever the data is.
+func (e *Engine) parseQuery(ctx context.Context, from storage.Queryable, q question) (promql.Query, error) {
+	switch {
+	case len(q.text) > maxQueryBytes:
+		return nil, model.Errorf(model.KindInvalid, "the query is longer than %d bytes", maxQueryBytes)
+	case q.step == 0:
+		q.start = q.end
+	case q.end.Before(q.start):
+		return nil, errors.New("the range ends before it begins")
+	case q.steps()-1 > maxSteps:
+		return nil, model.Errorf(model.KindInvalid, "the range has more than %d steps: use a longer step", maxSteps)
+	}
+	expression, err := e.parser.ParseExpr(q.text)
+	if err != nil {
+		return nil, err
+	}
+	c := costOf(expression, &q)
+	if err := c.check(); err != nil {
+		return nil, err
+	}
+	engine := e.fast
+	if c.mayRunLong() {
+		engine = e.watchful
+	}
+	if q.step == 0 {
+		return engine.NewInstantQuery(ctx, from, nil, q.text, q.end)
+	}
+	return engine.NewRangeQuery(ctx, from, nil, q.text, q.start, q.end, q.step)
+}
+
+// Query answers the gRPC method.
+func (e *Engine) Query(ctx context.Context, wire *apiv1.QueryRequest) (*apiv1.QueryResponse, error) {
+	q := question{text: wire.GetQuery()}
+	var err error
+	if q.end, err = parseTime("time", wire.GetTime(), e.cfg.Now()); err != nil {
+		return nil, err
+	}
+	if wire.GetFrom() != "" || wire.GetStep() != "" {
+		if q.start, q.step, err = parseRange("from", wire.GetFrom(), wire.GetStep()); err != nil {
+			return nil, err
+		}
+	}
+	q.chart = q.step != 0
+	return e.evaluate(ctx, auth.CallerOf(ctx).Principal, q)
+}
+
+func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question) (*apiv1.QueryResponse, error) {
+	out := &apiv1.QueryResponse{}
+	return out, e.run(ctx, who, q, func(o *outcome) error {
+		out.Type, out.Warnings, out.Missing = string(o.value.Type()), append(o.warnings, o.infos...), o.lacks.missing
+		out.Gaps, out.Estimated = o.lacks.gaps(), o.lacks.estimated() || o.mixedUnits
+		out.Incomplete = len(out.Missing)+len(out.Gaps) > 0
+		switch v := o.value.(type) {
+		case promql.String:
+			out.Text = v.V
+		case promql.Scalar:
+			out.Series = append(out.Series, &apiv1.QuerySeries{Times: []int64{v.T}, Values: []float64{v.V}})
+		case promql.Vector:
+			for _, s := range v {
+				out.Series = append(out.Series, &apiv1.QuerySeries{Labels: s.Metric.Map(), Times: []int64{s.T}, Values: []float64{s.F}})
+			}
+		case promql.Matrix:
+			for _, s := range v {
+				series := &apiv1.QuerySeries{Labels: s.Metric.Map()}
+				for _, p := range s.Floats {
+					series.Times, series.Values = append(series.Times, p.T), append(series.Values, p.F)
+				}
+				out.Series = append(out.Series, series)
+			}
+		}
+		return nil
+	})
+}

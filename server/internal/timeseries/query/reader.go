@@ -1,0 +1,227 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"sync/atomic"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/value"
+	"github.com/prometheus/prometheus/promql"
+)
+
+// maxSeriesGaps bounds the gaps that are named for one series. The last one covers all the rest.
+const maxSeriesGaps = 16
+
+var staleMarker = math.Float64frombits(value.StaleNaN)
+
+// reader fetches the samples of one query.
+type reader struct {
+	engine *Engine
+	who    access.Principal
+	recent bool         // as in history.Request
+	held   atomic.Int64 // samples in memory
+}
+
+// hold counts samples against the limit.
+func (r *reader) hold(s *series, samples int) error {
+	if s.held += samples; r.held.Add(int64(samples)) > maxSamples {
+		return errTooManySamples()
+	}
+	return nil
+}
+
+// release is for series that are no longer needed.
+func (r *reader) release(all []series) {
+	for i := range all {
+		r.held.Add(-int64(all[i].held))
+	}
+}
+
+// read returns the series of one owner, also with an error. If the owner fails, a series that was
+// not read to its end and has no copy is left empty.
+func (r *reader) read(ctx context.Context, of []model.Address, w window) ([]series, error) {
+	return r.readFrom(ctx, of, w, false)
+}
+
+// readFrom is read. If the owner is known to be silent, it reads only copies: waiting for it again
+// would cost the query the answers of the others.
+func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, silent bool) ([]series, error) {
+	all, queue := make([]series, len(of)), make([]int, len(of))
+	for i := range all {
+		queue[i], all[i].next = i, w.from
+	}
+	for size := history.MaxAddresses; len(queue) > 0; {
+		part := queue[:min(len(queue), size)]
+		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent, Counted: w.sums()}
+		q.Addresses, q.From = make([]model.Address, len(part)), make([]int64, len(part))
+		for n, i := range part {
+			q.Addresses[n], q.From[n] = of[i], all[i].next
+		}
+		pages, err := r.fetch(ctx, q)
+		if err != nil {
+			return all, err
+		}
+		var again []int
+		unread := 0
+		for n, i := range part {
+			page := &pages[n]
+			if silent = silent || page.Failure == history.TimedOut; page.Next == all[i].next {
+				unread++
+			}
+			if err := r.hold(&all[i], all[i].add(page, w)); err != nil {
+				return all, err
+			}
+			if all[i].next != 0 {
+				again = append(again, i)
+			}
+		}
+		// Each address costs the owner a look-up, so it is asked for about as many as fit in a page.
+		size = min(history.MaxAddresses, 2*(len(part)-unread)+2)
+		queue = queue[len(part)-len(again):]
+		copy(queue, again)
+	}
+	for i := range all {
+		if err := r.complete(ctx, of[i], w, &all[i], &silent); err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+func (r *reader) fetch(ctx context.Context, q *history.Request) ([]history.Series, error) {
+	pages, err := r.engine.cfg.History.Fetch(ctx, r.who, q)
+	if err == nil {
+		err = ctx.Err()
+	}
+	return pages, err
+}
+
+// add appends a page, and returns how many samples were new. Whatever is not a good sample becomes
+// a stale marker, which ends the series, apart from a recorded result of incomplete input.
+func (s *series) add(page *history.Series, w window) int {
+	if page.Failure != "" && !page.Copied {
+		if *s = (series{held: s.held, failure: page.Failure}); page.Failure == history.NotFound {
+			s.failure = ""
+		}
+		return 0
+	}
+	if page.Failure != "" {
+		s.failure = page.Failure
+	}
+	if page.Next == s.next { // the limit was used up before it
+		return 0
+	}
+	if page.Partial && page.Failure == "" && len(s.floats) == 0 { // thinned samples stand in for those that the owner has lost
+		s.gaps = append(s.gaps, gap{reasonLost, w.from, w.until})
+	}
+	s.holes = s.holes || page.HasHoles(s.next)
+	s.next, s.found, s.removed, s.state = page.Next, true, page.Removed, page.Result
+	s.state.Points = nil
+	s.missed = append(s.missed, page.Holes...)
+	if w.sums() {
+		s.sameTime = cmp.Or(s.sameTime, page.SameTime)
+	}
+	page.Points = withoutMissedPolls(page, w)
+	before := len(s.floats)
+	s.floats = slices.Grow(s.floats, len(page.Points))
+	for i := range page.Points {
+		p := &page.Points[i]
+		if n := len(s.floats); n > 0 && p.Time <= s.floats[n-1].T {
+			continue // each page begins with the sample before it
+		}
+		if s.inBad || !p.Good() {
+			s.noteFailure(p, w)
+		}
+		if s.inGap {
+			s.endGap(p.Time, w)
+		}
+		number := staleMarker
+		s.heldBack = p.Code == model.QualityHeldBack.Code()|tree.NoValue
+		uncounted := i > 0 && p.Repeats(page.Points[i-1]) && w.counts()
+		if p.Usable() && !uncounted {
+			number = p.Number(page.Type)
+		} else if p.IsGap() && w.lacks(p, page) {
+			s.beginGap(p, w)
+		}
+		s.floats = append(s.floats, promql.FPoint{T: p.Time, F: number})
+	}
+	return len(s.floats) - before
+}
+
+// noteFailure follows the times in which a value exists, but is not good. The wait for a first
+// reading counts only if it outlasts the window: otherwise every new device would leave a gap.
+func (s *series) noteFailure(p *archive.Point, w window) {
+	if s.inBad {
+		if s.bad.until = p.Time; p.Time <= w.from || s.unread {
+			s.bad = gap{}
+		}
+	}
+	q := model.QualityFromCode(p.Code &^ tree.NoValue)
+	// A device reports so what it does not have, such as the certificate of a check without TLS.
+	none := q.Reason == model.ReasonUnsupported || q.Level == model.Uncertain && q.Reason == model.ReasonNotSet && !p.HasValue()
+	if s.inBad = !p.IsGap() && q.Level != model.Good && !none; s.inBad {
+		restored := q.Reason == model.ReasonStale && s.inGap && p.Time > w.from // the restart is named as a gap
+		s.unread = s.bad.reason == "" && (q.Reason == model.ReasonNotRead || restored)
+		s.bad = gap{ReasonBad, cmp.Or(s.bad.from, p.Time), w.until}
+	}
+}
+
+func (s *series) beginGap(p *archive.Point, w window) {
+	if s.inGap = true; len(s.gaps) < maxSeriesGaps {
+		_, reason := p.Quality()
+		s.gaps = append(s.gaps, gap{reason, p.Time, 0})
+	}
+	s.gaps[len(s.gaps)-1].until = w.until
+}
+
+func (s *series) endGap(at int64, w window) {
+	last := len(s.gaps) - 1
+	if s.inGap, s.gaps[last].until = false, at; at <= w.from {
+		s.gaps = s.gaps[:last]
+	}
+}
+
+// complete adds rollups to a series whose samples were read, and notes what else it lacks.
+func (r *reader) complete(ctx context.Context, at model.Address, w window, s *series, silent *bool) error {
+	if !s.found {
+		return nil
+	}
+	if s.removed && s.inGap && slices.Contains([]string{reasonNotRecorded, reasonNoData}, s.gaps[len(s.gaps)-1].reason) { // nothing is lacking after its end
+		s.gaps = s.gaps[:len(s.gaps)-1]
+	}
+	if s.bad.reason != "" {
+		if s.heldBack {
+			s.bad.reason = reasonHeld
+		}
+		s.gaps = append(s.gaps, s.bad)
+	}
+	s.addHoles(w)
+	switch off := !s.state.Recording && !s.removed && s.failure == "" && len(s.floats) == 0 && s.state.SamplesFrom == 0; {
+	case s.failure != "": // the owner is named as missing
+		s.gaps = nil
+	case len(s.gaps) == 0 && !off && !s.state.Unrecorded:
+	case r.quality(at).Reason == model.ReasonUnsupported: // there is nothing to record
+		s.gaps = nil
+	case s.state.Unrecorded:
+		s.gaps = append(s.gaps, gap{reasonLimit, w.from, w.until})
+	case off && r.quality(at).Level == model.Good:
+		s.gaps = append(s.gaps, gap{reasonOff, w.from, w.until})
+	}
+	if w.from >= s.state.SamplesFrom {
+		return nil
+	}
+	return r.addRollups(ctx, at, w, s, silent)
+}
+
+func (r *reader) quality(at model.Address) model.Quality {
+	reading, _ := r.engine.cfg.Tree.Read(at)
+	return reading.Sample.Quality
+}

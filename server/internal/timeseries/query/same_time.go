@@ -1,0 +1,40 @@
+package query
+
+import (
+	"fmt"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history"
+)
+
+// sameTimes collects the summed series that have several readings for one time, where no policy says
+// whether those are corrections. That is no gap: the result is complete, and alerts go on using it.
+type sameTimes struct {
+	example variable
+	at      int64
+	several bool
+}
+
+// note takes a variable, and the first such time that it has, or 0.
+func (s *sameTimes) note(v variable, at int64) {
+	switch {
+	case at == 0:
+	case s.at == 0:
+		s.example, s.at = v, at
+	case v.address() != s.example.address():
+		s.several = true
+	}
+}
+
+func (s *sameTimes) warnings() []string {
+	if s.at == 0 {
+		return nil
+	}
+	which := s.example.address().String()
+	if s.several {
+		which = "several series such as " + which
+	}
+	return []string{fmt.Sprintf("same time: the sum adds up readings of %s that share a time, first at %s; at node %s, %s",
+		which, model.TimeOf(time.UnixMilli(s.at)), s.example.owner.Name, history.SameTimeHint)}
+}

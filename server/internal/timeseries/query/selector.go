@@ -1,0 +1,221 @@
+package query
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// mode says under which names a selector finds scraped and pushed series.
+type mode int
+
+const (
+	asVariables mode = iota // like any other variable, as in release 0.2.0
+	asMetrics               // with their Prometheus names and labels
+	asRenamed               // as asMetrics, but only those whose variables have another name
+)
+
+// selector is the matchers of a series selector, by what they need to be decided.
+type selector struct {
+	name, path, context, tags []*labels.Matcher
+
+	mode      mode
+	mentioned map[string]bool // by the query
+	aware     bool            // it mentions a built-in label
+	named     bool            // it lists the names that it takes
+
+	mayOwn bool                 // the index has candidates with a label of their own that it takes for a built-in one
+	owned  map[metricLabel]bool // what was found of that
+	picks  map[*model.Schema][]pick
+}
+
+type metricLabel struct{ metric, label string }
+
+// selectorOf takes a matcher that allows anything as a mention of its label.
+func selectorOf(matchers []*labels.Matcher) selector {
+	s := selector{mentioned: map[string]bool{}, owned: map[metricLabel]bool{}, picks: map[*model.Schema][]pick{}}
+	for _, m := range matchers {
+		s.mentioned[m.Name], s.aware = true, s.aware || slices.Contains(builtIn, m.Name)
+		switch {
+		case m.Type == labels.MatchRegexp && m.Value == anything:
+		case m.Name == labelName:
+			s.name = append(s.name, m)
+			s.named = s.named || m.Type == labels.MatchEqual || m.Type == labels.MatchRegexp && len(m.SetMatches()) > 0
+		case m.Name == labelPath:
+			s.path = append(s.path, m)
+		case slices.Contains(builtIn, m.Name) || m.Name == labelSource:
+			s.context = append(s.context, m)
+		default:
+			s.tags = append(s.tags, m)
+		}
+	}
+	return s
+}
+
+// selectorsOf returns the ways to read some matchers. The first that finds anything counts: without
+// the setting, a metric's name is still understood where release 0.2.0 had no result.
+func (e *Engine) selectorsOf(matchers []*labels.Matcher) []*selector {
+	s := new(selectorOf(matchers))
+	if e.prometheusNames() {
+		s.mode = asMetrics
+		return []*selector{s}
+	}
+	if name, one := only(s.name); !one || name == metricUp && !s.ofTargets() {
+		return []*selector{s}
+	}
+	second := new(selectorOf(matchers))
+	second.mode = asRenamed
+	return []*selector{s, second}
+}
+
+func (s *selector) ofTargets() bool { return s.mentioned[labelJob] || s.mentioned[labelInstance] }
+
+func matchAll(matchers []*labels.Matcher, text string) bool {
+	return !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return !m.Matches(text) })
+}
+
+// only returns the one value that some matchers allow, if there is just one.
+func only(matchers []*labels.Matcher) (string, bool) {
+	for _, m := range matchers {
+		if m.Type == labels.MatchEqual {
+			return m.Value, true
+		}
+	}
+	return "", false
+}
+
+// pick is a variable that matches by its own name, by that of its metric, or by both.
+type pick struct {
+	*model.Variable
+	asVariable bool
+	metric     string // empty if that does not match
+}
+
+// pickOf decides by the names alone.
+func (s *selector) pickOf(schema *model.Schema, v *model.Variable) (p pick, matches bool) {
+	if !archive.Numeric(v.Type) {
+		return p, false
+	}
+	metric, released := metricOf(schema, v.Name)
+	p = pick{Variable: v, asVariable: released && s.mode != asRenamed && matchAll(s.name, v.Name)}
+	if metric != "" && (s.mode == asMetrics || s.mode == asRenamed && metric != v.Name) && matchAll(s.name, metric) {
+		p.metric = metric
+	}
+	switch {
+	case s.mode != asMetrics:
+	case history.MetricName(schema) != "":
+		p.asVariable = p.asVariable && (s.named || s.aware)
+	case v.Name == metricUp && s.named: // an interface is not a scrape target
+		p.asVariable = p.asVariable && s.aware && !s.ofTargets()
+	}
+	return p, p.asVariable || p.metric != ""
+}
+
+// variablesOf returns the variables of a schema that match by name.
+func (s *selector) variablesOf(schema *model.Schema) []pick {
+	found, known := s.picks[schema]
+	if !known {
+		for i := range schema.Variables {
+			if p, matches := s.pickOf(schema, &schema.Variables[i]); matches {
+				found = append(found, p)
+			}
+		}
+		s.picks[schema] = found
+	}
+	return found
+}
+
+// prefersVariable reports whether a query is written for the labels of release 0.2.0, where a series
+// with these labels of its own matches under both of its names.
+func (s *selector) prefersVariable(own map[string]string) bool {
+	return slices.ContainsFunc(builtIn, func(name string) bool {
+		if own[name] != "" {
+			return s.mentioned[exported+name] && own[exported+name] == ""
+		}
+		return !s.named && s.mentioned[name]
+	})
+}
+
+// byOwnLabels reports whether the stored labels of a schema's series may rule them out. They may not
+// if the series are needed to tell what a built-in label means, or can match as mere variables.
+func (s *selector) byOwnLabels(schema *model.Schema) bool {
+	return !s.mayOwn && (schema.Kind == archive.KindReceived ||
+		history.MetricName(schema) != "" && !slices.ContainsFunc(s.variablesOf(schema), func(p pick) bool { return p.asVariable }))
+}
+
+// indexable reports whether a series has a label alike under both of its names, and in what is stored.
+func indexable(name string) bool {
+	step, _ := devices.StepOf(name + "_")
+	return step == "" && !strings.HasPrefix(name, exported)
+}
+
+// mayHaveLabels spares most series the decoding of their labels.
+func (s *selector) mayHaveLabels(c *tree.Context) bool {
+	return len(s.tags) == 0 || !s.byOwnLabels(c.Schema) || !slices.ContainsFunc(s.tags, func(m *labels.Matcher) bool {
+		value, found := history.PushedLabel(c, m.Name)
+		return found && !m.Matches(value) && indexable(m.Name)
+	})
+}
+
+// add appends the picked variables of a context that match. Those that are metrics must still pass
+// keeps. doubted is for removed contexts, and takes those that only lack a tag.
+func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick, doubted func(*variable)) []variable {
+	var own map[string]string
+	if slices.ContainsFunc(picks, func(p pick) bool { return p.metric != "" }) {
+		own = ownLabels(c)
+	}
+	prefers := own == nil || s.prefersVariable(own)
+	takes := func(p pick) bool { return p.asVariable && (prefers || p.metric == "") }
+	matches := false
+	if slices.ContainsFunc(picks, takes) {
+		v := variable{origin: new(from)}
+		v.tags = withPushed(from.tags, history.PushedLabels(c))
+		placed := v.matches(s.path) && v.matches(s.context)
+		matches = placed && v.matches(s.tags)
+		for _, p := range picks {
+			if v.Variable = p.Variable; takes(p) && matches {
+				to = append(to, v)
+			} else if takes(p) && placed && p.metric == "" && doubted != nil && !v.refutes(s.tags) {
+				doubted(&v)
+			}
+		}
+	}
+	for _, p := range picks {
+		if p.metric == "" || matches && prefers {
+			continue
+		}
+		v := variable{p.Variable, new(from)}
+		if v.metric = newMetric(c, p.metric, p.Name, own); s.mayOwn || v.matches(s.tags) {
+			to = append(to, v)
+		}
+	}
+	return to
+}
+
+// noteOwned is called with every metric that the user may see, before keeps.
+func (s *selector) noteOwned(v *variable) {
+	for i := 0; v.metric != nil && i < len(builtIn); i++ {
+		if v.metric.own[builtIn[i]] != "" {
+			s.owned[metricLabel{v.metric.name, builtIn[i]}] = true
+		}
+	}
+}
+
+// keeps applies the matchers of built-in labels to a metric. Where one of its series has such a label
+// of its own, the others lack it, as in Prometheus.
+func (s *selector) keeps(v *variable) bool {
+	if v.metric == nil {
+		return true
+	}
+	for i := 0; len(s.owned) > 0 && i < len(builtIn); i++ {
+		v.metric.owns[i] = s.owned[metricLabel{v.metric.name, builtIn[i]}]
+	}
+	return v.matches(s.path) && v.matches(s.context) && (!s.mayOwn || v.matches(s.tags))
+}

@@ -1,0 +1,196 @@
+package receiver
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/receiver/wire"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// perCommit is how many series are created or removed in one commit.
+const perCommit = 2000
+
+// index is the series of one receiver. The tree is its only storage.
+type index struct {
+	cfg *Config
+
+	mu                sync.Mutex           // guards the fields below, and orders the samples of a series
+	series            map[wire.Key]*series // nil until it is read from the tree
+	samples, rejected int64
+	detail            string
+	limit
+	scratch scratch
+}
+
+type series struct {
+	key    archive.Key
+	slot   tree.Slot
+	unit   string
+	tail   archive.Tail
+	seen   int64        // the later of the newest sample and its arrival
+	latest model.Sample // as it was published
+	active bool         // it has not ended
+	// released is set if release 0.2.0 made its context, which does not say how the series was sent.
+	released bool
+}
+
+// load reads the series from the tree, unless that was done.
+func (x *index) load(ctx context.Context, receiver *tree.Context) error {
+	if x.series != nil {
+		return nil
+	}
+	contexts, _ := x.cfg.Tree.Snapshot(receiver.Path)
+	all := map[wire.Key]*series{}
+	for i := range contexts {
+		c := &contexts[i]
+		if c.Schema.Kind != archive.KindReceived {
+			continue
+		}
+		var labels []wire.Label
+		for name, value := range history.SeriesLabels(c) {
+			labels = append(labels, wire.Label{Name: name, Value: value})
+		}
+		key, err := wire.KeyOf(history.MetricName(c.Schema), labels)
+		if err == nil {
+			all[key], err = x.seriesOf(ctx, c)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	x.series, x.active = all, 0
+	for _, s := range all {
+		x.setActive(s, s.tail.Open && s.tail.Through > x.cfg.Now().UnixMilli())
+	}
+	return nil
+}
+
+func (x *index) seriesOf(ctx context.Context, c *tree.Context) (s *series, err error) {
+	s = &series{key: archive.KeyOf(c, &c.Schema.Variables[0]), slot: c.Slots.First, latest: model.Sample{Quality: model.QualityStale}}
+	s.unit = c.Schema.Variables[0].Unit
+	s.released = c.Schema.SettingIndex(history.SettingSent) < 0
+	s.tail, err = x.cfg.Archive.Tail(ctx, s.key)
+	s.seen = cmp.Or(s.tail.Time, x.cfg.Now().UnixMilli())
+	return s, err
+}
+
+// create makes contexts for new series, which are given with their units.
+func (x *index) create(ctx context.Context, receiver *tree.Context, units map[wire.Key]string) error {
+	for keys := range slices.Chunk(slices.Sorted(maps.Keys(units)), perCommit) {
+		changes, paths, err := x.creations(receiver.Path, keys, units)
+		if err == nil {
+			err = x.commit(ctx, receiver, changes)
+		}
+		for i := 0; err == nil && i < len(keys); i++ {
+			if c, there := x.cfg.Tree.Lookup(paths[i]); there {
+				x.series[keys[i]], err = x.seriesOf(ctx, &c)
+			}
+		}
+		if err != nil {
+			x.series = nil // the commit may have been made
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]string) (changes []store.Change, paths []model.Path, err error) {
+	schemas := map[[2]string]*model.Schema{}
+	for _, key := range keys {
+		metric, sent := key.Split()
+		name, labels := key.AsVariable().Split()
+		shape := [2]string{metric, printable(units[key], 32)}
+		if schemas[shape] == nil {
+			if schemas[shape], err = proto.NewSchema(seriesSchema(metric, name, shape[1])); err != nil {
+				return nil, nil, err
+			}
+			changes = append(changes, store.PutSchema{Schema: schemas[shape]})
+		}
+		settings := []store.Setting{labelsSetting(history.SettingLabels, labels)}
+		if !maps.Equal(sent, labels) {
+			settings = append(settings, labelsSetting(history.SettingSent, sent))
+		}
+		if old := x.released(key); old != nil { // it continues, with its history
+			x.setActive(old, false)
+			delete(x.series, key.AsVariable())
+			target := store.ByID(old.key.Context)
+			paths, changes = append(paths, old.key.Path), append(changes, store.Rebind{Target: target, Schema: schemas[shape].Hash}, store.Set{Target: target, Settings: settings})
+			continue
+		}
+		segment, label := naming(key, labels)
+		path, err := model.ParsePath(below.String() + "/" + name + "/" + segment)
+		if err != nil {
+			return nil, nil, err
+		}
+		if _, taken := x.cfg.Tree.Lookup(path); taken { // by one that was continued under another key
+			if path, err = path.Parent().Child(segment + "-2"); err != nil {
+				return nil, nil, err
+			}
+		}
+		paths, changes = append(paths, path), append(changes, store.Create{ID: x.cfg.Commits.NewID(), Path: path, Label: label, Schema: schemas[shape].Hash, Settings: settings})
+	}
+	return changes, paths, nil
+}
+
+// released returns the series that release 0.2.0 stored for a key that is unknown, or nil.
+func (x *index) released(key wire.Key) *series {
+	if old := x.series[key.AsVariable()]; old != nil && old.released {
+		return old
+	}
+	return nil
+}
+
+func labelsSetting(name string, labels map[string]string) store.Setting {
+	encoded, _ := json.Marshal(labels) // texts always encode
+	return store.Setting{Name: name, Value: model.String(string(encoded))}
+}
+
+func (x *index) commit(ctx context.Context, receiver *tree.Context, changes []store.Change) error {
+	_, err := x.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes, Conditions: []store.Condition{{Target: store.ByID(receiver.ID)}}})
+	return err
+}
+
+func seriesSchema(metric, name, unit string) model.Schema {
+	return model.Schema{
+		Kind: archive.KindReceived, Description: "A series that is pushed to a metrics-receiver.",
+		Settings: append(devices.SeriesSettings(metric, ""), model.Setting{
+			Name: history.SettingSent, Type: model.TypeString, Right: model.RightConfigure, Description: "Its labels as they were sent, if that differs.",
+		}),
+		Variables: []model.Variable{{Name: name, Type: model.TypeFloat64, Unit: unit, Description: "As it was pushed."}},
+	}
+}
+
+// naming returns the path segment of a series, which is its label values and a hash, and its title.
+func naming(key wire.Key, labels map[string]string) (segment, title string) {
+	var values, pairs []string
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		pairs = append(pairs, name+"="+labels[name])
+		values = append(values, strings.FieldsFunc(labels[name], func(r rune) bool { return model.CheckSegment("x"+string(r)) != nil })...)
+	}
+	text, sum := strings.Join(values, "-"), sha256.Sum256([]byte(key))
+	return strings.TrimLeft(fmt.Sprintf("%.60s-%x", text, sum[:8]), "-."), printable(strings.Join(pairs, ", "), store.MaxLabelBytes)
+}
+
+func printable(text string, size int) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, strings.ToValidUTF8(text[:min(len(text), size)], ""))
+}

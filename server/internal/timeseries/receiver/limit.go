@@ -1,0 +1,175 @@
+package receiver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"time"
+	"unique"
+
+	"banyan/devices"
+	"banyan/server/internal/timeseries/leftout"
+	"banyan/server/internal/timeseries/receiver/wire"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/value"
+)
+
+const (
+	// An ended series keeps its context, which has its labels, until forget_after. So that memory is
+	// bounded, a receiver has at most endedFactor times max_series contexts, and never more than
+	// maxContexts.
+	endedFactor, maxContexts = 25, 1_000_000
+	// leftOutFor is how long a series counts as left out after its last rejected sample.
+	leftOutFor = 15 * time.Minute
+	maxLeftOut = 100_000
+)
+
+var leftOutSeed = maphash.MakeSeed()
+
+// limit counts the series of a receiver that have not ended, and those that it had to leave out.
+type limit struct {
+	active     int
+	leftOut    map[uint64]rejection // by the hash of its key
+	overflowed int64                // when a series last found no room in leftOut; 0 if that has expired
+	described  devices.LeftOut      // empty if it has to be made anew
+	earliest   int64                // the time of the oldest sample that was turned away since storeLeftOut; 0 for none
+	stored     *leftout.Report      // nil after a start
+}
+
+// rejection is the last rejected sample of a series.
+type rejection struct {
+	at     int64
+	metric unique.Handle[string]
+}
+
+func (l *limit) setActive(s *series, active bool) {
+	if active && !s.active {
+		l.active++
+	} else if !active && s.active {
+		l.active--
+	}
+	s.active = active
+}
+
+func contextLimit(receiver *tree.Context) int {
+	return min(maxContexts, endedFactor*int(receiver.SettingNamed("max_series").Int64()))
+}
+
+// admit returns the units of the new series of a batch for which there is room. A series that has
+// already ended takes no place of max_series, and one that exists is never turned away.
+func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, now, hold int64) map[wire.Key]string {
+	units, counted := map[wire.Key]string{}, map[wire.Key]bool{}
+	room, contexts := int(receiver.SettingNamed("max_series").Int64())-x.active, contextLimit(receiver)-len(x.series)
+	for _, i := range unknown {
+		s := &batch.Series[i]
+		if x.released(s.Key) != nil {
+			units[s.Key] = s.Unit
+			continue
+		}
+		_, admitted := units[s.Key]
+		current := slices.ContainsFunc(s.Samples, func(sample wire.Sample) bool { return sample.Time+hold > now && !value.IsStaleNaN(sample.Value) })
+		if !admitted && (len(units) >= contexts || current && len(counted) >= room) {
+			continue
+		}
+		if units[s.Key] = s.Unit; current {
+			counted[s.Key] = true
+		}
+		delete(x.leftOut, maphash.Comparable(leftOutSeed, s.Key))
+		x.described = ""
+	}
+	return units
+}
+
+// turnAway rejects the samples of a series for which there was no room.
+func (x *index) turnAway(receiver *tree.Context, batch *wire.Batch, s *wire.Series, now int64) {
+	reason := batch.Reason // only the first is kept
+	if reason == "" && len(x.series) >= contextLimit(receiver) {
+		reason = fmt.Sprintf("%s has %d series with those that have ended, which is its limit: shorten forget_after or raise max_series", receiver.Path, len(x.series))
+	} else if reason == "" {
+		reason = fmt.Sprintf("%s has %d active series, which is its max_series", receiver.Path, receiver.SettingNamed("max_series").Int64())
+	}
+	batch.Reject(len(s.Samples), reason)
+	x.noteLeftOut(s.Key, now)
+	for _, sample := range s.Samples {
+		if sample.Time > 0 {
+			x.earliest = min(cmp.Or(x.earliest, now), sample.Time)
+		}
+	}
+}
+
+// storeLeftOut stores what is left out and since when, if that has changed.
+func (x *index) storeLeftOut(ctx context.Context, receiver *tree.Context, now int64) error {
+	if x.stored == nil { // what was rejected before the start could still be valid
+		hold := receiver.SettingNamed("stale_after").Duration().Milliseconds()
+		if err := x.storeReport(ctx, receiver, leftout.Report{Ended: now + hold}); err != nil {
+			return err
+		}
+	}
+
+	report := leftout.Report{Series: x.leftOutMetrics(), From: cmp.Or(x.earliest, now), Ended: now}
+	if report.Series != x.stored.Series || report.From < x.stored.From {
+		if err := x.storeReport(ctx, receiver, report); err != nil {
+			return err
+		}
+	}
+	x.earliest = 0
+	return nil
+}
+
+func (x *index) storeReport(ctx context.Context, receiver *tree.Context, report leftout.Report) error {
+	changes, err := report.Changes(x.cfg.Tree, receiver.Path, x.cfg.Commits.NewID)
+	if len(changes) > 0 {
+		err = x.commit(ctx, receiver, changes)
+	}
+	if err == nil {
+		x.stored = &report
+	}
+	return err
+}
+
+func (l *limit) noteLeftOut(key wire.Key, now int64) {
+	if l.leftOut == nil {
+		l.leftOut = map[uint64]rejection{}
+	}
+
+	hash := maphash.Comparable(leftOutSeed, key)
+	switch last, known := l.leftOut[hash]; {
+	case known:
+		l.leftOut[hash] = rejection{now, last.metric}
+	case len(l.leftOut) < maxLeftOut:
+		name, _ := key.Split()
+		l.leftOut[hash] = rejection{now, unique.Make(name)}
+		l.described = ""
+	default:
+		l.overflowed = now
+	}
+}
+
+// leftOutMetrics describes the series that are left out, for the warnings of queries.
+func (l *limit) leftOutMetrics() devices.LeftOut {
+	if l.overflowed != 0 {
+		return "*"
+	}
+
+	if l.described == "" {
+		metrics := map[string]bool{}
+		for _, r := range l.leftOut {
+			metrics[r.metric.Value()] = true
+		}
+		l.described = devices.NewLeftOut(slices.Collect(maps.Keys(metrics)), nil)
+	}
+	return l.described
+}
+
+func (l *limit) expire(now int64) {
+	oldest := now - leftOutFor.Milliseconds()
+	maps.DeleteFunc(l.leftOut, func(_ uint64, r rejection) bool { return r.at < oldest })
+	l.described = ""
+	if l.overflowed < oldest {
+		l.overflowed = 0
+	}
+}

@@ -1,0 +1,265 @@
+package receiver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/internal/units"
+	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/receiver/wire"
+	"banyan/store"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/value"
+)
+
+// maxAhead is how far a sender's clock may be ahead. A sample from further in the future would make
+// all others of its series late until then.
+const maxAhead = 10 * time.Minute
+
+// maxScratch is the size in points up to which the memory of a batch is used for the next.
+const maxScratch = 20_000
+
+// scratch is the memory in which a batch is stored.
+type scratch struct {
+	found     []*series // for each series of the batch
+	points    []archive.Point
+	additions []archive.Addition
+	changed   []change // for each addition
+}
+
+type change struct {
+	*series
+	before archive.Tail
+}
+
+// lateSamples are those that are older than the newest of their series.
+type lateSamples map[*series][]archive.Point
+
+// take stores a batch, and counts in it what it rejects.
+func (x *index) take(ctx context.Context, receiver *tree.Context, batch *wire.Batch) error {
+	hold, late := receiver.SettingNamed("stale_after").Duration().Milliseconds(), lateSamples{}
+	if err := x.store(ctx, receiver, batch, hold, late); err != nil || len(late) == 0 {
+		return err
+	}
+	// This rewrites stored blocks, so current samples must not wait for it.
+	additions := make([]archive.Addition, 0, len(late))
+	for s, points := range late {
+		additions = append(additions, archive.Addition{Key: &s.key, Points: points})
+	}
+	done, err := x.cfg.Archive.Backfill(ctx, additions, hold)
+	if err != nil {
+		return err
+	}
+	before := batch.Rejected
+	if batch.Reject(done.Conflicting, "a series already has another value at the time of a sample"); done.Why != nil {
+		batch.Reject(done.Expired, done.Why.Error())
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.count(int64(done.Added), batch.Rejected-before, batch.Reason)
+	x.publish(receiver, &tree.Batch{})
+	return nil
+}
+
+func (x *index) count(samples int64, rejected int, reason string) {
+	if x.samples, x.rejected = x.samples+samples, x.rejected+int64(rejected); rejected > 0 {
+		x.detail = reason
+	}
+}
+
+// find returns the series of a batch, and creates the new ones. It has nil where there is no room.
+func (x *index) find(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) ([]*series, error) {
+	if err := x.load(ctx, receiver); err != nil {
+		return nil, err
+	}
+	found := x.scratch.found[:0]
+	var unknown []int
+	for i := range batch.Series {
+		if found = append(found, x.series[batch.Series[i].Key]); found[i] == nil {
+			unknown = append(unknown, i)
+		}
+	}
+	if x.scratch.found = found; unknown == nil {
+		return found, nil
+	}
+	err := x.create(ctx, receiver, x.admit(receiver, batch, unknown, now, hold))
+	for i := range found { // a series that was continued has lost its former key
+		found[i] = x.series[batch.Series[i].Key]
+	}
+	return found, err
+}
+
+// store appends to history the samples that continue their series, and publishes them.
+func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.Batch, hold int64, late lateSamples) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	now := x.cfg.Now().UnixMilli()
+	found, err := x.find(ctx, receiver, batch, now, hold)
+	if err != nil {
+		return err
+	}
+	points, additions, changed := x.scratch.points[:0], x.scratch.additions[:0], x.scratch.changed[:0]
+	for i, s := range found {
+		if s == nil {
+			x.turnAway(receiver, batch, &batch.Series[i], now)
+			continue
+		}
+		if !s.convert(&batch.Series[i]) {
+			batch.Reject(len(batch.Series[i].Samples), fmt.Sprintf("%s has the unit %q, to which %q cannot be converted: give the metric another name", s.key.Name, s.unit, batch.Series[i].Unit))
+			continue
+		}
+		tail, first := s.tail, len(points)
+		if points = s.advance(points, &batch.Series[i], now, hold, batch, late); len(points) > first {
+			additions = append(additions, archive.Addition{Key: &s.key, Points: points[first:], Through: s.tail.Through})
+			changed = append(changed, change{s, tail})
+		}
+	}
+	if x.scratch = (scratch{found, points, additions, changed}); max(len(points), len(found)) > maxScratch {
+		x.scratch = scratch{}
+	}
+	if err = x.storeLeftOut(ctx, receiver, now); err == nil {
+		err = x.cfg.Archive.Append(ctx, additions)
+	}
+	if err != nil {
+		for _, c := range slices.Backward(changed) {
+			c.tail = c.before // the sender will try again
+		}
+		return err
+	}
+	var live tree.Batch
+	var samples int64
+	for i, c := range changed {
+		samples += c.publish(additions[i].Points, now, hold, &live)
+		x.setActive(c.series, c.latest.Quality != model.QualityStale)
+	}
+	x.count(samples, batch.Rejected, batch.Reason)
+	x.publish(receiver, &live)
+	return nil
+}
+
+// convert puts samples into the unit that their series began with, and reports whether that is
+// possible. Two spellings of what is counted, like {request} and {requests}, need no conversion.
+func (s *series) convert(sent *wire.Series) bool {
+	switch {
+	case sent.Unit == s.unit, sent.Unit == "", s.unit == "":
+		return true
+	case !units.Compatible(sent.Unit, s.unit):
+		return !units.Known(sent.Unit) && !units.Known(s.unit)
+	}
+
+	for i, sample := range sent.Samples {
+		if !value.IsStaleNaN(sample.Value) {
+			sent.Samples[i].Value, _ = units.Convert(sample.Value, sent.Unit, s.unit)
+		}
+	}
+	return true
+}
+
+func (s *series) hasPublished(p archive.Point) bool {
+	return s.latest.Source == model.Time(p.Time*1e6) && s.latest.Value.Bits() == p.Bits
+}
+
+// advance appends the points that continue a series, and moves its tail behind them.
+func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold int64, batch *wire.Batch, late lateSamples) []archive.Point {
+	samples := sent.Samples
+	if len(samples) > 1 {
+		slices.SortStableFunc(samples, func(a, b wire.Sample) int { return cmp.Compare(a.Time, b.Time) })
+	}
+	for _, sample := range samples {
+		p := archive.Point{Time: sample.Time, Bits: model.Float64(sample.Value).Bits(), Code: sent.Quality.Code()}
+		if value.IsStaleNaN(sample.Value) {
+			p = archive.PointOf(sample.Time, model.Value{}, cmp.Or(sent.Quality, model.QualityStale))
+		}
+		switch {
+		case sample.Time < 1 || sample.Time > now+maxAhead.Milliseconds():
+			batch.Reject(1, "a sample of "+s.key.Name+" has no time, or one more than "+maxAhead.String()+" ahead of the node's clock")
+			continue
+		case sample.Time == s.tail.Time && s.hasPublished(p): // sent again
+			continue
+		case sample.Time <= s.tail.Time: // as in Prometheus, another value for a stored time is rejected
+			late[s] = append(late[s], p)
+			continue
+		case s.tail.Open && s.tail.Through > s.tail.Time && sample.Time > s.tail.Through:
+			points = append(points, archive.Point{Time: s.tail.Through, Code: archive.GapNoData})
+		}
+		points, s.tail = append(points, p), archive.Tail{Time: p.Time, Open: true, Through: p.Time + hold}
+	}
+	return points
+}
+
+// publish adds the current points to a batch, and the last in any case. It returns how many of the
+// points are samples.
+func (s *series) publish(points []archive.Point, now, hold int64, live *tree.Batch) (samples int64) {
+	for i, p := range points {
+		if p.IsGap() {
+			continue
+		}
+		samples, s.seen, s.latest.Quality = samples+1, max(now, p.Time), model.QualityStale
+		if p.HasValue() {
+			s.latest.Value, s.latest.Source = p.Value(model.TypeFloat64), model.Time(p.Time*1e6)
+		}
+		if p.Time+hold > now {
+			s.latest.Quality = model.QualityFromCode(p.Code &^ tree.NoValue)
+		}
+		if p.Time+hold > now || i == len(points)-1 {
+			live.Add(s.slot, s.latest)
+		}
+	}
+	return samples
+}
+
+// publish publishes a batch with the receiver's own variables, unless the receiver was removed.
+func (x *index) publish(receiver *tree.Context, live *tree.Batch) {
+	c, there := x.cfg.Tree.Lookup(receiver.Path)
+	if !there || c.ID != receiver.ID {
+		return
+	}
+	for i, v := range []model.Value{
+		model.Int64(int64(len(x.series))), model.Int64(x.samples), model.Int64(x.rejected), model.String(x.detail),
+		model.Int64(int64(x.active)), model.Int64(int64(len(x.leftOut))), model.String(string(x.leftOutMetrics())),
+	} {
+		was, _ := x.cfg.Tree.Read(model.Address{Path: c.Path, Name: schema.Variables[i].Name})
+		if !was.Sample.Value.Equal(v) || was.Sample.Quality != model.QualityGood {
+			live.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: v, Source: model.TimeOf(x.cfg.Now())})
+		}
+	}
+	x.cfg.Tree.Publish(live)
+}
+
+// sweep marks the series stale whose last sample is no longer valid, and removes some of those that
+// have been silent for forget_after.
+func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.load(ctx, receiver); err != nil {
+		return err
+	}
+	var live tree.Batch
+	var removals []store.Change
+	now, forget := x.cfg.Now().UnixMilli(), x.cfg.Cutoff(receiver.SettingNamed("forget_after").Duration()).UnixMilli()
+	x.expire(now)
+	for key, s := range x.series {
+		x.setActive(s, s.active && s.tail.Through > now)
+		if s.seen < forget && len(removals) < perCommit {
+			removals = append(removals, store.Remove{Target: store.ByID(s.key.Context)})
+			x.setActive(s, false)
+			delete(x.series, key)
+		} else if s.latest.Quality != model.QualityStale && s.tail.Through <= now {
+			s.latest.Quality = model.QualityStale
+			live.Add(s.slot, s.latest)
+		}
+	}
+	if x.publish(receiver, &live); len(removals) == 0 {
+		return x.storeLeftOut(ctx, receiver, now)
+	}
+	err := x.commit(ctx, receiver, removals)
+	if err != nil {
+		x.series = nil
+	}
+	return err
+}

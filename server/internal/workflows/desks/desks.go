@@ -1,0 +1,161 @@
+// Package desks provides the kind desk: a service desk that gets a ticket for each incident. It does
+// not decide what is sent, which ticketsync does, nor speak to a desk, which preset does.
+package desks
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/workflows/desks/ticketsync"
+	"banyan/server/internal/workflows/incidents/ticket"
+	"banyan/tree"
+)
+
+const maxDesks = 32
+
+var root = model.MustPath("/desks")
+
+// Config is what the module needs of a node.
+type Config struct {
+	controller.Env
+	Decider   func() *access.Decider
+	Incidents ticket.Incidents
+}
+
+type desks struct {
+	controller.Passive
+	Config
+	changed chan struct{}   // a desk has; capacity 1
+	taken   controller.Bell // an incident was handed over
+}
+
+// Module registers desks with a node.
+func Module(cfg Config) controller.Module {
+	cfg.Log = cfg.Log.Named("desks")
+	m := &desks{Config: cfg, changed: make(chan struct{}, 1)}
+	return controller.Module{
+		Name:    "desks",
+		Kinds:   []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: m, Implied: runas.Implied, Folder: root}}},
+		Roots:   []controller.Root{{Path: root, Label: "Service desks"}},
+		Observe: m.observe,
+		Tasks:   []controller.Task{{Name: "desks", Run: m.run}},
+	}
+}
+
+func isDesk(c tree.Context) bool { return c.Schema.Kind == kindDesk }
+
+func desksIn(t controller.View) []tree.Context {
+	return slices.DeleteFunc(controller.DirectlyBelow(t, root), func(c tree.Context) bool { return !isDesk(c) })
+}
+
+func (m *desks) observe(changed []tree.Context, removed []tree.Tombstone) {
+	if slices.ContainsFunc(changed, isDesk) || slices.ContainsFunc(removed, func(t tree.Tombstone) bool { return t.Kind == kindDesk }) {
+		controller.Signal(m.changed)
+	}
+}
+
+// Check validates a desk, and makes whoever changes it its author.
+func (m *desks) Check(ctx context.Context, p *controller.Proposal) error {
+	onlySwitched := p.At != nil && !slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return a.Name != "enabled" })
+	switch {
+	case p.Op == controller.OpRemove, onlySwitched:
+		return nil
+	case p.Path.Parent() != root:
+		return controller.Misplaced(kindDesk, root)
+	case p.Op == controller.OpCreate && len(desksIn(p.Tree)) >= maxDesks:
+		return model.Errorf(model.KindExhausted, "a node has at most %d desks", maxDesks)
+	}
+	if err := runas.RefuseGiven(p); err != nil {
+		return err
+	}
+
+	values := settings{}
+	for _, s := range schema.Settings {
+		values[s.Name] = p.After(s.Name)
+		if _, given := p.Given(s.Name); s.Secret && !given && p.At != nil {
+			values[s.Name], _ = m.Store.Secret(ctx, p.At.ID, s.Name) // one that cannot be read is asked for again
+		}
+	}
+	if _, err := values.config(); err != nil {
+		return err
+	}
+	return runas.Sign(p)
+}
+
+// open returns a stored desk, ready to run.
+func (m *desks) open(ctx context.Context, c *tree.Context) (*ticketsync.Config, *runas.Author, error) {
+	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
+	if err != nil {
+		return nil, nil, fmt.Errorf("reading the author: %w", err)
+	}
+
+	values := settings{}
+	for _, s := range schema.Settings {
+		values[s.Name] = c.SettingNamed(s.Name)
+		if s.Secret {
+			if values[s.Name], err = m.Store.Secret(ctx, c.ID, s.Name); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	cfg, err := values.config()
+	if err != nil {
+		return nil, nil, err
+	}
+
+	cfg.Incidents = m.Incidents
+	cfg.Author = author.Principal
+	cfg.Store = records{env: &m.Env, prefix: c.ID.String() + " "}
+	cfg.Now = m.Now
+	cfg.Name = c.Path.Base()
+	cfg.Node = m.Name
+	cfg.Holder = m.ID.String() + "/" + cfg.Name // by name, so that a desk that is created again keeps its tickets
+	return cfg, author, nil
+}
+
+// Call runs test or take.
+func (m *desks) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	cfg, author, err := m.open(ctx, at)
+	switch {
+	case err != nil:
+		return nil, err
+	case function == functionTest:
+		return test(ctx, cfg)
+	case !at.SettingNamed("enabled").Bool():
+		return nil, &model.Error{Kind: model.KindConflict, Detail: "the desk is disabled", Remedy: "set enabled to true"}
+	case !author.Present(m.Tree, m.Decider(), at.Path, kindDesk):
+		return nil, model.Errorf(model.KindConflict, "the desk does not work: %s", detailOrphan)
+	}
+
+	defer m.taken.Ring()
+	return nil, take(ctx, cfg, controller.ArgumentsOf(arguments).Text("incident", ""), by)
+}
+
+func test(ctx context.Context, cfg *ticketsync.Config) ([]model.Argument, error) {
+	if err := cfg.Desk.Test(ctx); err != nil {
+		return nil, &model.Error{Kind: model.KindUnavailable, Detail: "the test failed: " + err.Error(), Remedy: "check the desk's address, credentials and project"}
+	}
+	return []model.Argument{{Name: "outcome", Value: model.String(cfg.Product + " answers, and accepts the credentials")}}, nil
+}
+
+// take needs the caller's right as well as the author's, or a desk would lend its author's rights.
+func take(ctx context.Context, cfg *ticketsync.Config, id string, by access.Principal) error {
+	detail, err := cfg.Incidents.Detail(by, id)
+	if err != nil {
+		return err
+	}
+	in := detail.GetIncident()
+	if !in.GetMayAct() {
+		return model.Errorf(model.KindDenied, "handing an incident over needs the right operate on it")
+	}
+
+	if detail, err = cfg.Incidents.Detail(cfg.Author, in.GetId()); err != nil || !detail.GetIncident().GetMayAct() {
+		return model.Errorf(model.KindDenied, "the desk's author %s may not operate this incident", cfg.Author.Chain)
+	}
+	return cfg.Take(ctx, in)
+}

@@ -1,0 +1,75 @@
+package preset
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"banyan/server/internal/core/controller"
+
+	"golang.org/x/net/html"
+)
+
+// What each desk would interpret even inside a preformatted block, or in plain text.
+var (
+	redmineActive    = regexp.MustCompile("(?i)</?(pre|code|kbd|notextile|redpre)|~~|``|\\{\\{|:redsh#|x%x%")
+	jiraActive       = regexp.MustCompile(`(?i)\{noformat|\[~`)
+	serviceNowActive = regexp.MustCompile(`(?i)\[/?code|@\[|\$\{|javascript:`)
+)
+
+// defuse puts a zero-width space after the first character of each match, since none of these
+// markups has an escape that works inside a block.
+func defuse(active *regexp.Regexp, text string) string {
+	for active.MatchString(text) { // matches can overlap
+		text = active.ReplaceAllStringFunc(text, func(match string) string { return match[:1] + "\u200b" + match[1:] })
+	}
+	return text
+}
+
+// redmineBlock preformats text. Redmine's API does not tell its markup, so the default suits all.
+func redmineBlock(markup, text string) string {
+	text = defuse(redmineActive, text)
+	if markup != "markdown" {
+		text = "<pre>\n" + text + "\n</pre>"
+	}
+	if markup != "textile" {
+		text = "~~~\n" + text + "\n~~~"
+	}
+	return text
+}
+
+func jiraBlock(text string) string {
+	return "{noformat}\n" + defuse(jiraActive, text) + "\n{noformat}"
+}
+
+var blockEdges = regexp.MustCompile(`\A(\s|~~~|<pre>|\{noformat\})+|(\s|~~~|</pre>|\{noformat\})+\z`)
+
+// Unwrap removes the block that a preset has put around a comment.
+func Unwrap(text string) string { return blockEdges.ReplaceAllString(text, "") }
+
+// subject is the title at desks that have no field for a reference. Only its end counts, which the
+// incident's title cannot imitate.
+func subject(d Draft) string { return controller.Clip(d.Title, 200) + subjectEnd(d.Reference) }
+
+func subjectEnd(reference string) string { return " [" + reference + "]" }
+
+var lineBreaking = strings.Fields("br p div li tr td blockquote pre h1 h2 h3 h4 h5 h6")
+
+// textOfHTML returns what a reader would see.
+func textOfHTML(source string) string {
+	var text strings.Builder
+	hidden := false
+	for tokens := html.NewTokenizer(strings.NewReader(source)); tokens.Next() != html.ErrorToken; {
+		switch token := tokens.Token(); {
+		case token.Type == html.TextToken:
+			if !hidden {
+				text.WriteString(token.Data)
+			}
+		case token.Data == "script" || token.Data == "style":
+			hidden = token.Type == html.StartTagToken
+		case slices.Contains(lineBreaking, token.Data) && !strings.HasSuffix(text.String(), "\n"):
+			text.WriteByte('\n')
+		}
+	}
+	return strings.TrimSpace(text.String())
+}

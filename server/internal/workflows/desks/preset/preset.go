@@ -1,0 +1,104 @@
+// Package preset has the clients of ServiceNow, Jira Service Management, Zammad and Redmine. They
+// keep no state, and do not decide what is sent.
+package preset
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"time"
+
+	"banyan/server/internal/core/jsonapi"
+)
+
+// Desk is the API of a service desk. Text that is given to it is shown as text, never as markup.
+type Desk interface {
+	// Test checks the credentials and the project, and changes nothing.
+	Test(ctx context.Context) error
+	// Find returns the ID of the oldest ticket that was created with a reference, or "". It may lag.
+	Find(ctx context.Context, reference string) (string, error)
+	Create(ctx context.Context, draft Draft) (id string, err error)
+	Ticket(ctx context.Context, id string) (*Ticket, error)
+	Comment(ctx context.Context, id, text string) error
+	// SetStatus asks for the first of the statuses that the desk offers. The desk may ignore it.
+	SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error
+	SetPriority(ctx context.Context, id, priority string) error
+	// SetTitle gives a ticket the subject that it would get from this draft.
+	SetTitle(ctx context.Context, id string, draft Draft) error
+}
+
+// Draft is a ticket to be created.
+type Draft struct {
+	Reference string // one word of letters and digits
+	Title     string // one line
+	Text      string
+	Priority  string // may be empty
+}
+
+// Ticket is a ticket as the desk has it now.
+type Ticket struct {
+	Number, URL string
+	Status      string // for people
+	Code        string // the status as settings name it
+	Closed      bool   // the desk itself counts the status as done
+	Assignee    string
+	StatusBy    string    // who set the status, if the desk tells
+	Comments    []Comment // oldest first
+}
+
+// Comment is a comment on a ticket.
+type Comment struct {
+	ID, Author, Text string
+	Time             time.Time // zero if it is not known
+}
+
+// Fields is a JSON object.
+type Fields = map[string]any
+
+// Config says where tickets are created.
+type Config struct {
+	API                   *jsonapi.Client
+	Project, Type, Markup string
+	Fields                Fields // further fields of a new ticket
+}
+
+// Preset is one product.
+type Preset struct {
+	Product                  string
+	New                      func(Config) Desk
+	TokenHeader, TokenPrefix string
+	// Defaults has the values of the settings that are left empty, by their names.
+	Defaults map[string]string
+}
+
+// Names of the presets that have rules of their own.
+const (
+	Redmine    = "redmine"
+	ServiceNow = "servicenow"
+)
+
+// All has the presets by name.
+var All = map[string]Preset{ServiceNow: serviceNowPreset, "jira": jiraPreset, "zammad": zammadPreset, Redmine: redminePreset}
+
+// pageSize is the most that all of the desks return at once.
+const pageSize = 100
+
+// errIncomplete keeps an answer such as {} from counting as an empty list or an empty ticket.
+var errIncomplete = errors.New("the answer lacks the expected fields; check the address, the preset and the account's rights")
+
+// created returns the outcome of a request that creates a ticket.
+func created(id string, err error) (string, error) {
+	if err == nil && id == "" {
+		return "", &jsonapi.Error{Text: errIncomplete.Error(), Unknown: true}
+	}
+	return id, err
+}
+
+// merged joins objects. Later ones win.
+func merged(objects ...Fields) Fields {
+	all := Fields{}
+	for _, object := range objects {
+		maps.Copy(all, object)
+	}
+	return all
+}

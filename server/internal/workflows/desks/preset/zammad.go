@@ -1,0 +1,144 @@
+package preset
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"banyan/server/internal/core/jsonapi"
+)
+
+var zammadPreset = Preset{
+	Product: "Zammad", New: func(c Config) Desk { return zammad{c} }, TokenHeader: "Authorization", TokenPrefix: "Token token=",
+	Defaults: map[string]string{
+		"status_open": "open, new", "status_resolved": "closed",
+		"priorities": "critical=3 high, warning=2 normal, debug=1 low",
+	},
+}
+
+type zammad struct{ Config }
+
+// zammadTicket is a ticket with expand=true, which adds names to IDs.
+type zammadTicket struct {
+	ID                          json.Number
+	Number, Title, State, Owner string
+}
+
+type zammadUser struct{ ID json.Number }
+
+const zammadNobody = "-"
+
+func (z zammad) account(ctx context.Context) (me zammadUser, err error) {
+	err = z.API.Get(ctx, "/api/v1/users/me", &me)
+	if err == nil && me.ID == "" {
+		err = errIncomplete
+	}
+	return me, err
+}
+
+// Test cannot check the group, since listing groups needs an administrator.
+func (z zammad) Test(ctx context.Context) error {
+	if _, err := z.account(ctx); err != nil {
+		return err
+	}
+	_, err := z.Find(ctx, "banyan0")
+	return err
+}
+
+// Find searches for the bare word, which works with and without Elasticsearch. That also matches articles.
+func (z zammad) Find(ctx context.Context, reference string) (string, error) {
+	number := 0
+	tickets, err := jsonapi.Pages(func(int) (page []zammadTicket, more bool, err error) {
+		number++
+		const search = "/api/v1/tickets/search?query=%s&expand=true&sort_by=created_at&order_by=asc&per_page=%d&page=%d"
+		err = z.API.Get(ctx, fmt.Sprintf(search, reference, pageSize, number), &page)
+		return page, len(page) > 0, err
+	})
+
+	for _, t := range tickets {
+		if strings.HasSuffix(t.Title, subjectEnd(reference)) {
+			return t.ID.String(), nil
+		}
+	}
+	return "", err
+}
+
+func zammadNote(text string) Fields {
+	return Fields{"body": text, "content_type": "text/plain", "type": "note", "internal": true}
+}
+
+func (z zammad) Create(ctx context.Context, d Draft) (string, error) {
+	fields := merged(z.Fields, Fields{"title": subject(d), "group": z.Project, "article": zammadNote(d.Text)})
+	if d.Priority != "" {
+		fields["priority"] = d.Priority
+	}
+	if z.Type != "" {
+		fields["type"] = z.Type
+	}
+	if fields["customer"] == nil && fields["customer_id"] == nil {
+		me, err := z.account(ctx)
+		if err != nil {
+			return "", err
+		}
+		fields["customer_id"] = me.ID
+	}
+
+	var answer zammadTicket
+	err := z.API.Do(ctx, http.MethodPost, "/api/v1/tickets", fields, &answer)
+	return created(answer.ID.String(), err)
+}
+
+func (z zammad) Ticket(ctx context.Context, id string) (*Ticket, error) {
+	var answer zammadTicket
+	if err := z.API.Get(ctx, "/api/v1/tickets/"+id+"?expand=true", &answer); err != nil {
+		return nil, err
+	}
+	if answer.State == "" {
+		return nil, errIncomplete
+	}
+
+	var articles []struct {
+		ID                 json.Number
+		Body, From, Sender string
+		ContentType        string    `json:"content_type"`
+		CreatedBy          string    `json:"created_by"`
+		Created            time.Time `json:"created_at"`
+	}
+	if err := z.API.Get(ctx, "/api/v1/ticket_articles/by_ticket/"+id+"?expand=true", &articles); err != nil {
+		return nil, err
+	}
+
+	t := &Ticket{Number: answer.Number, URL: z.API.URL + "/#ticket/zoom/" + id, Status: answer.State, Code: answer.State}
+	if answer.Owner != zammadNobody {
+		t.Assignee = answer.Owner
+	}
+	for _, a := range articles {
+		if a.ContentType == "text/html" {
+			a.Body = textOfHTML(a.Body)
+		}
+		if a.Sender != "System" { // automatic replies
+			t.Comments = append(t.Comments, Comment{ID: a.ID.String(), Author: cmp.Or(a.From, a.CreatedBy), Text: a.Body, Time: a.Created})
+		}
+	}
+	return t, nil
+}
+
+func (z zammad) Comment(ctx context.Context, id, text string) error {
+	return z.API.Do(ctx, http.MethodPost, "/api/v1/ticket_articles", merged(zammadNote(text), Fields{"ticket_id": json.Number(id)}), &Fields{})
+}
+
+func (z zammad) SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error {
+	return z.API.Do(ctx, http.MethodPut, "/api/v1/tickets/"+id, merged(fields, Fields{"state": statuses[0]}), &Fields{})
+}
+
+func (z zammad) SetPriority(ctx context.Context, id, priority string) error {
+	return z.API.Do(ctx, http.MethodPut, "/api/v1/tickets/"+id, Fields{"priority": priority}, &Fields{})
+}
+
+func (z zammad) SetTitle(ctx context.Context, id string, d Draft) error {
+	return z.API.Do(ctx, http.MethodPut, "/api/v1/tickets/"+id, Fields{"title": subject(d)}, &Fields{})
+}

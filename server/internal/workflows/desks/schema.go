@@ -1,0 +1,90 @@
+package desks
+
+import (
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/core/runas"
+)
+
+const (
+	kindDesk = "desk"
+
+	functionTest = "test"
+	functionTake = "take"
+)
+
+// option is a setting that needs the right to configure.
+func option(name string, standard model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+}
+
+// text is an option without a default.
+func text(name, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
+}
+
+// destination is a setting that decides who can read tickets, or how their text is interpreted.
+func destination(name, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightAdminister, Description: description}
+}
+
+// address is a setting that decides where the secrets go.
+func address(name, description string) model.Setting {
+	s := destination(name, description)
+	s.Local = true
+	return s
+}
+
+func secret(name, description string) model.Setting {
+	s := address(name, description)
+	s.Secret = true
+	return s
+}
+
+var schema = model.Schema{
+	Kind: kindDesk, Description: "Keeps one ticket for each incident in ServiceNow, Jira Service Management, Zammad or Redmine, and reads its changes back.",
+	Settings: slices.Concat([]model.Setting{
+		address("preset", "The product: servicenow, jira, zammad or redmine."),
+		address("url", "The desk's address, like https://desk.example.com."),
+		secret("token", "An API key or access token. Jira Cloud also needs username."),
+		address("username", "For HTTP basic authentication, with password or token."),
+		secret("password", "For HTTP basic authentication."),
+		address("ca", "Certificates to trust instead of the system's, as PEM."),
+		destination("project", "The project's identifier (redmine) or key (jira), the group (zammad), or the assignment group (servicenow)."),
+		destination("type", "The tracker (redmine), issue type (jira), type (zammad) or table (servicenow). Empty is the usual one."),
+		destination("fields", `Further fields of a new ticket, as a JSON object like {"category": "network"}.`),
+		destination("resolve_fields", "Fields that are set when a ticket is resolved, as a JSON object."),
+		destination("markup", "Redmine's text formatting: textile or markdown. Empty is safe in both, but shows two stray lines."),
+
+		option("automatic", model.Bool(true), "If false, only incidents that are handed over get a ticket."),
+		text("severity", "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
+		text("paths", "Patterns of where incidents live or have an alert, separated by commas. A path without * includes all below it. Empty is all."),
+		option("mounted", model.Bool(true), "Whether incidents of the nodes below get a ticket too."),
+
+		text("status_open", "Statuses that mean open, separated by commas. The first reopens a ticket. Empty is the preset's."),
+		text("status_acknowledged", "Statuses that mean acknowledged, or none. Empty is the preset's."),
+		text("status_mitigated", "Statuses that mean mitigated. Empty is none."),
+		text("status_resolved", "Statuses that mean done. The first resolves a ticket. Empty is the preset's."),
+		text("priorities", "The priority from each severity up, like critical=Urgent, warning=Normal; or none. Empty is the preset's."),
+
+		option("poll_interval", model.Duration(30*time.Second), "How often the ticket of an unresolved incident is read, 1s to 1h."),
+		option("comment_interval", model.Duration(30*time.Second), "The minimum time between comments on a ticket, 0s to 1h. Alerts alone wait ten times as long."),
+		option("search_lag", model.Duration(5*time.Minute), "How long the desk may take to show a write, 1s to 1h. One with an unknown outcome is not repeated sooner."),
+		option("timeout", model.Duration(30*time.Second), "How long one request may take, 100ms to 1h."),
+		option("enabled", model.Bool(true), "False pauses the desk. It keeps its tickets, and catches up later."),
+	}, runas.Settings),
+	Variables: []model.Variable{
+		{Name: "state", Type: model.TypeString, Description: "starting, ok, failing or disabled."},
+		{Name: "detail", Type: model.TypeString, Description: "Why it is failing."},
+		{Name: "tickets", Type: model.TypeInt64, Description: "Unresolved incidents whose tickets it holds."},
+		{Name: "failing", Type: model.TypeInt64, Description: "Incidents whose tickets it could not create or update."},
+	},
+	Functions: []model.Function{
+		{Name: functionTest, Right: model.RightOperate, Idempotent: true, Description: "Checks the address and the credentials. It creates no ticket.",
+			Results: []model.Field{{Name: "outcome", Type: model.TypeString, Description: "What was found."}}},
+		{Name: functionTake, Right: model.RightOperate, Idempotent: true, Description: "Hands an incident over to this desk, which then creates its ticket.",
+			Parameters: []model.Field{{Name: "incident", Type: model.TypeString, Description: "The incident's ID."}}},
+	},
+}

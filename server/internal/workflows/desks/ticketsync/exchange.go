@@ -1,0 +1,193 @@
+package ticketsync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/jsonapi"
+	"banyan/server/internal/workflows/desks/preset"
+	"banyan/server/internal/workflows/incidents/ticket"
+)
+
+var errGone = errors.New("the ticket was deleted, or the desk's account may not see it; hand the incident over again for a new one, or release it")
+
+// exchange is one pass over an incident and its ticket.
+type exchange struct {
+	*Syncer
+	t      *tracked
+	in     *apiv1.Incident
+	detail *apiv1.GetIncidentResponse
+	remote *preset.Ticket // nil until it is fetched
+	began  time.Time
+}
+
+// exchange brings one ticket up to date, and schedules the next time.
+func (s *Syncer) exchange(ctx context.Context, t *tracked, in *apiv1.Incident) {
+	t.due = time.Now().Add(max(s.PollInterval, min(s.resolvedFor(in)/20, time.Hour)))
+	detail, err := s.Incidents.Detail(s.Author, in.GetId())
+	in = detail.GetIncident()
+	if err != nil || referenceOf(in) != t.reference || in.GetTicket().GetHolder() != s.Holder {
+		return // it has changed since the round began
+	}
+
+	x := &exchange{Syncer: s, t: t, in: in, detail: detail, began: time.Now()}
+	err = x.run(ctx)
+	general := s.pauseAfter(err)
+	err = cmp.Or(err, s.save(ctx, t))
+
+	shown := x.summary()
+	harmless := errors.Is(err, errGone) && in.GetState() == stateResolved
+	switch {
+	case err == nil:
+		shown.Problem = ""
+	case harmless, !general && t.failures >= quietFailures:
+		shown.Problem = line(err.Error(), ticket.MaxField)
+	}
+	if harmless {
+		err = nil
+	}
+
+	if err = cmp.Or(err, s.show(ctx, t, in, shown)); err == nil {
+		t.failures, t.problem = 0, ""
+		return
+	}
+	t.failures++
+	t.problem = err.Error()
+	t.due = time.Now().Add(retries.Delay(t.failures))
+}
+
+func (x *exchange) summary() *apiv1.IncidentTicket {
+	if x.remote == nil {
+		return x.t.lastShown(x.in)
+	}
+	return &apiv1.IncidentTicket{
+		Holder: x.Holder, Desk: x.Name, Node: x.Node, Url: x.remote.URL, Problem: x.t.lastShown(x.in).GetProblem(),
+		Number: line(x.remote.Number, maxName), Status: line(x.remote.Status, maxName), Assignee: line(x.remote.Assignee, maxName),
+	}
+}
+
+// run goes on after a step that is refused, so that a wrong priority holds up no comment.
+func (x *exchange) run(ctx context.Context) (first error) {
+	if x.t.ID == "" {
+		if err := x.findOrCreate(ctx); err != nil || x.t.ID == "" {
+			return err
+		}
+	}
+	if err := x.fetch(ctx); err != nil {
+		return err
+	}
+
+	// A closed ticket may refuse changes, so it is reopened first and closed last.
+	steps := []func(context.Context) error{x.sendState, x.sendTitle, x.sendPriority, x.sendEntries}
+	if x.in.GetState() == stateResolved {
+		steps = []func(context.Context) error{x.sendTitle, x.sendPriority, x.sendEntries, x.sendState}
+	}
+	if !x.in.GetUnknown() {
+		x.noteRestore()
+		steps = append([]func(context.Context) error{x.receiveComments, x.receiveAssignee, x.receiveState}, steps...)
+	}
+
+	for _, step := range steps {
+		err := step(ctx)
+		if jsonapi.Failure(err).General {
+			return err
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+func (x *exchange) fetch(ctx context.Context) error {
+	remote, err := x.Desk.Ticket(ctx, x.t.ID)
+	x.t.Gone = jsonapi.Failure(err).Status == http.StatusNotFound
+	switch {
+	case x.t.Gone:
+		return errGone
+	case err != nil:
+		return fmt.Errorf("reading the ticket: %w", err)
+	}
+
+	x.remote = remote
+	x.noteMarks()
+	return nil
+}
+
+// findOrCreate leaves the ID empty while it waits for the search.
+func (x *exchange) findOrCreate(ctx context.Context) error {
+	t := x.t
+	if t.settles.IsZero() && wasReleased(x.detail) { // the last holder may just have created it
+		x.doubt(t)
+	}
+
+	id, err := x.Desk.Find(ctx, t.reference)
+	switch {
+	case err != nil:
+		return fmt.Errorf("searching for the ticket: %w", err)
+	case id != "":
+	case x.unsettled():
+		return t.unknown
+	case !t.Wanted:
+		return errGone
+	default:
+		if id, err = x.create(ctx); err != nil {
+			return err
+		}
+	}
+
+	t.ID = id
+	t.Write = writeSettled
+	t.DeskState = stateOpen
+	return x.save(ctx, t)
+}
+
+func (x *exchange) create(ctx context.Context) (id string, err error) {
+	t := x.t
+	t.Title = line(x.in.GetTitle(), maxLine)
+	t.Priority = x.priorityOf(x.in)
+	t.Reopened = x.in.GetReopened()
+	t.Seen = timeOf(x.in.GetUpdated())
+
+	draft := preset.Draft{Reference: t.reference, Title: t.Title, Text: description(x.in), Priority: t.Priority}
+	err = x.once(ctx, "creating the ticket", func() (err error) {
+		id, err = x.Desk.Create(ctx, draft)
+		return err
+	})
+	return id, err
+}
+
+// once commits the intent, and then sends a request that must not take effect twice.
+func (x *exchange) once(ctx context.Context, what string, send func() error) error {
+	t := x.t
+	t.Write = writeUnknown
+	t.unknown = nil
+	err := x.save(ctx, t)
+	if err == nil {
+		err = send()
+	}
+
+	switch {
+	case err == nil:
+		t.Write = writeAccepted
+		return nil
+	case jsonapi.Failure(err).Unknown:
+		t.settles = time.Now().Add(x.SearchLag)
+		t.unknown = errors.New(what + " is repeated unless the desk shows it within search_lag: " + err.Error()) // unwrapped, or it would pause the desk again
+	default:
+		t.Write = writeSettled
+	}
+	return fmt.Errorf("%s: %w", what, err)
+}
+
+// unsettled reports whether a write could still appear after what this exchange has read.
+func (x *exchange) unsettled() bool {
+	if x.t.Write != writeUnknown || !x.began.Before(x.t.settles) {
+		return false
+	}
+	x.t.dueBy(x.t.settles)
+	return true
+}

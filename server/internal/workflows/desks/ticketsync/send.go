@@ -1,0 +1,183 @@
+package ticketsync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/workflows/desks/preset"
+)
+
+// alertIntervals is how many times CommentInterval a comment waits that has only alerts.
+const alertIntervals = 10
+
+var errDropped = errors.New("the desk accepted a comment but does not show it; let its account add and read comments, and hand the incident over again")
+
+// sentKinds are the kinds of entries that go to the desk.
+var sentKinds = []string{"opened", "note", "state", "owner", "severity", "title", kindAlert, "merged", "unmerged", "escalated"}
+
+// unsent returns the entries that the ticket lacks, in the order of their arrival.
+func (x *exchange) unsent() (entries []*apiv1.IncidentEntry) {
+	for _, e := range x.detail.GetTimeline() {
+		wanted := slices.Contains(sentKinds, e.GetKind()) || isOfAlert(e) && x.wantsChanges()
+		goesOut := wanted && e.GetSource() == ""
+		if goesOut && timeOf(e.GetArrived()) > x.t.Sent[e.GetIncident()] {
+			entries = append(entries, e)
+		}
+	}
+	slices.SortStableFunc(entries, func(a, b *apiv1.IncidentEntry) int {
+		return cmp.Compare(timeOf(a.GetArrived()), timeOf(b.GetArrived()))
+	})
+	return entries
+}
+
+// wantsChanges reports whether the ticket is to be told what becomes of alerts. A closed one is not.
+func (x *exchange) wantsChanges() bool { return x.t.DeskState != stateResolved }
+
+// noteMarks moves the position to the entries that the ticket's comments name. Nothing else moves it,
+// so a lost answer, a failover and a new holder all continue from what the desk really has.
+func (x *exchange) noteMarks() {
+	var marks []string
+	for _, c := range x.remote.Comments {
+		found, _ := marksIn(c.Text)
+		marks = append(marks, found...)
+	}
+
+	if x.t.Sent == nil {
+		x.t.Sent = map[string]model.Time{}
+	}
+	for _, e := range x.detail.GetTimeline() {
+		if timeOf(e.GetArrived()) > x.t.Sent[e.GetIncident()] && slices.Contains(marks, markOf(e)) {
+			x.t.Sent[e.GetIncident()] = timeOf(e.GetArrived())
+			x.t.Write = writeSettled
+		}
+	}
+}
+
+// sendEntries adds one comment.
+func (x *exchange) sendEntries(ctx context.Context) error {
+	t := x.t
+	entries := x.unsent()
+	switch {
+	case len(entries) == 0:
+		t.Write = writeSettled
+		return nil
+	case t.Write == writeAccepted:
+		return errDropped
+	case x.unsettled():
+		return t.unknown
+	}
+
+	if due := t.commented.Add(x.commentDelay(entries)); time.Now().Before(due) {
+		t.dueBy(due)
+		return nil
+	}
+
+	text := comment(entries, x.detail)
+	if err := x.once(ctx, "adding a comment", func() error { return x.Desk.Comment(ctx, t.ID, text) }); err != nil {
+		return err
+	}
+	t.commented = time.Now()
+
+	err := x.fetch(ctx)
+	if len(x.unsent()) > 0 {
+		t.dueBy(time.Now())
+	}
+	return err
+}
+
+func (x *exchange) commentDelay(entries []*apiv1.IncidentEntry) time.Duration {
+	switch {
+	case x.in.GetState() == stateResolved && x.t.DeskState != stateResolved: // the last ones before it is closed
+		return 0
+	case slices.ContainsFunc(entries, func(e *apiv1.IncidentEntry) bool { return !isOfAlert(e) }):
+		return x.CommentInterval
+	}
+	return alertIntervals * x.CommentInterval
+}
+
+// sendTitle acts only on a change of the title, so the desk's people can write their own.
+func (x *exchange) sendTitle(ctx context.Context) error {
+	title := line(x.in.GetTitle(), maxLine)
+	x.t.Title = cmp.Or(x.t.Title, title) // another holder created the ticket
+	if title == x.t.Title || x.t.DeskState == stateResolved {
+		return nil
+	}
+
+	if err := x.Desk.SetTitle(ctx, x.t.ID, preset.Draft{Reference: x.t.reference, Title: title}); err != nil {
+		return fmt.Errorf("setting the subject: %w", err)
+	}
+	x.t.Title = title
+	return nil
+}
+
+// sendPriority acts only on a change of severity, so the desk's people can set their own.
+func (x *exchange) sendPriority(ctx context.Context) error {
+	priority := x.priorityOf(x.in)
+	if priority == "" || priority == x.t.Priority || x.t.DeskState == stateResolved {
+		return nil
+	}
+
+	if err := x.Desk.SetPriority(ctx, x.t.ID, priority); err != nil {
+		return fmt.Errorf("setting the priority %s: %w", priority, err)
+	}
+	x.t.Priority = priority
+	return nil
+}
+
+// sendState closes, reopens or advances the ticket.
+func (x *exchange) sendState(ctx context.Context) error {
+	t := x.t
+	unreported := x.stateOf(x.remote) != t.DeskState
+	if unreported || x.awaitsReport() || x.in.GetUnknown() {
+		return nil
+	}
+
+	state := x.nearest(x.in.GetState())
+	var err error
+	switch done := t.DeskState == stateResolved; {
+	case done && state != stateResolved:
+		err = x.setStatus(ctx, stateOpen, slices.Concat(x.Statuses[state], x.Statuses[stateOpen], x.Statuses[stateAcknowledged]), nil)
+	case !done && state == stateResolved:
+		if len(x.unsent()) > 0 {
+			return nil
+		}
+		err = x.setStatus(ctx, state, x.Statuses[state], x.ResolveFields)
+	case x.in.GetState() != t.State && further(state, t.DeskState):
+		err = x.setStatus(ctx, state, x.Statuses[state], nil)
+	}
+
+	// A ticket that is merely not advanced still agrees with the incident on whether it is over.
+	if agrees := (t.DeskState == stateResolved) == (state == stateResolved); agrees {
+		t.Reopened = x.in.GetReopened()
+		t.Seen = timeOf(x.in.GetUpdated())
+	}
+	if err == nil {
+		t.State = x.in.GetState()
+	}
+	return err
+}
+
+// setStatus reads the ticket back, since a workflow can ignore a change without an error.
+func (x *exchange) setStatus(ctx context.Context, state string, statuses []string, fields preset.Fields) error {
+	if err := x.Desk.SetStatus(ctx, x.t.ID, statuses, fields); err != nil {
+		return fmt.Errorf("setting the status: %w", err)
+	}
+	if err := x.fetch(ctx); err != nil {
+		return err
+	}
+
+	reached := x.stateOf(x.remote)
+	if reached == x.t.DeskState {
+		return fmt.Errorf("the desk ignored the change of status from %s to %s; allow it in the workflow, or make it by hand", x.remote.Status, statuses[0])
+	}
+	if closedMeanwhile := reached == stateResolved && state != stateResolved; !closedMeanwhile {
+		x.t.DeskState = reached
+	}
+	return nil
+}

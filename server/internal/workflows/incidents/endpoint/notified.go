@@ -1,0 +1,164 @@
+package endpoint
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/workflows/incidents/index"
+	"banyan/server/internal/workflows/incidents/timeline"
+)
+
+const (
+	searchPage    = 1000
+	searchTimeout = 2 * time.Second
+	searchTotal   = 6 * time.Second
+	// namedAlerts is how many IDs fit into a search's condition. Beyond that, this node filters.
+	namedAlerts = 150
+	// clockSlack allows for the clocks of other nodes.
+	clockSlack = 5 * time.Minute
+)
+
+// finder collects events from all tiers, and what it could not get.
+type finder struct {
+	*view
+	from     model.Time
+	began    time.Time
+	missing  map[string]bool
+	warnings []string
+}
+
+// notified returns who was notified of an incident's alerts. That is read from the event logs, since
+// each tier pages by itself, often before the incident exists, and must not tell a site its channels.
+func (v *view) notified(ctx context.Context, head *index.Stored) (lines []line, warnings []string) {
+	f := &finder{view: v, from: head.OpenedAt, began: time.Now(), missing: map[string]bool{}}
+	incidentOf := map[string]string{}
+	for _, m := range v.members(head) {
+		incidentOf[m.ID] = m.of.ID
+		f.from = min(f.from, m.Since)
+	}
+	f.addCalls(ctx, v.family(head), incidentOf)
+	if len(incidentOf) == 0 {
+		return nil, f.gaps(head)
+	}
+
+	filter := &apiv1.EventFilter{Name: lifecycle.EventPrefix + lifecycle.KindDelivery}
+	if ids := slices.Sorted(maps.Keys(incidentOf)); len(ids) <= namedAlerts {
+		filter.Where = "source in " + strings.ReplaceAll(fmt.Sprintf("%q", ids), `" "`, `","`)
+	}
+
+	listed := map[string]bool{}
+	f.search(ctx, filter, func(e *apiv1.Event) {
+		id := timeline.NodeID(e.GetNode(), e.GetTime(), e.GetMessage()) // one message has a note for each of its alerts
+		if incident := incidentOf[e.GetSource()]; incident != "" && field(e, "reason") == "" && !listed[id] {
+			listed[id] = true
+			lines = append(lines, deliveryLine(id, incident, e))
+		}
+	})
+	return lines, f.gaps(head)
+}
+
+// addCalls adds the alerts that have called someone to one of these incidents.
+func (f *finder) addCalls(ctx context.Context, family []*index.Stored, incidentOf map[string]string) {
+	called := map[string]string{}
+	for _, in := range family {
+		if in.Unpaged || in.Round > 0 || in.Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindEscalated }) != nil {
+			called[in.Context.Path.Base()] = in.ID
+			f.from = min(f.from, in.OpenedAt)
+		}
+	}
+	if len(called) == 0 {
+		return
+	}
+
+	where := fmt.Sprintf("fields.%s == %q", lifecycle.FieldDefinition, "/alerts/"+builtin.IncidentWaiting)
+	f.search(ctx, &apiv1.EventFilter{Name: lifecycle.EventPrefix + lifecycle.Raised, Where: where}, func(e *apiv1.Event) {
+		subject, _ := model.ParsePath(field(e, lifecycle.FieldPath))
+		if id := called[subject.Base()]; id != "" {
+			incidentOf[e.GetSource()] = id
+		}
+	})
+}
+
+func (f *finder) search(ctx context.Context, filter *apiv1.EventFilter, visit func(*apiv1.Event)) {
+	q := &apiv1.SearchRequest{Filter: filter, From: (f.from - model.Time(clockSlack)).String(), Limit: searchPage, Timeout: searchTimeout.String()}
+	for more := true; more; more = q.GetAfter() != "" {
+		if time.Since(f.began) > searchTotal {
+			f.warnings = append(f.warnings, "later notifications may be missing: the search took too long")
+			return
+		}
+		page, err := f.Search(ctx, q)
+		if err != nil {
+			f.warnings = append(f.warnings, "who was notified cannot be read: "+err.Error())
+			return
+		}
+
+		for _, e := range page.GetEvents() {
+			visit(e)
+		}
+		for _, node := range page.GetMissing() {
+			f.missing[node.GetName()] = true
+		}
+		if page.GetDamaged() > 0 {
+			f.missing[f.Name] = true
+		}
+		q.After = page.GetCursor()
+	}
+}
+
+// gaps names the nodes that may have notified somebody, and did not answer or no longer know.
+func (f *finder) gaps(head *index.Stored) []string {
+	involved := map[model.Path]bool{}
+	for _, in := range f.family(head) {
+		involved[in.Root] = true
+	}
+	for _, m := range f.members(head) {
+		involved[m.of.Here(m.Site)] = true
+	}
+
+	for _, folder := range f.all.Folders {
+		root := folder.Parent()
+		c, there := f.Tree.Lookup(folder)
+		if !there || !slices.ContainsFunc(slices.Collect(maps.Keys(involved)), root.Contains) {
+			continue
+		}
+
+		names := append([]string{f.Name}, c.Route.Names()...)
+		log, _ := root.Join(controller.EventsPath)
+		oldest := f.Variable(log, "oldest")
+		switch node := names[len(names)-1]; {
+		case f.missing[node]:
+			f.warnings = append(f.warnings, "notifications by "+node+" may be missing: it did not answer")
+		case f.Variable(log, "dropped").Int64() > 0 && (oldest.IsNone() || oldest.Time() > f.from):
+			f.warnings = append(f.warnings, "notifications by "+node+" may be missing: its event log does not reach back so far")
+		}
+	}
+	slices.Sort(f.warnings)
+	return slices.Compact(f.warnings)
+}
+
+func field(e *apiv1.Event, name string) string {
+	for _, f := range e.GetFields() {
+		if f.GetName() == name {
+			return f.GetValue().GetStringValue()
+		}
+	}
+	return ""
+}
+
+func deliveryLine(id, incident string, e *apiv1.Event) line {
+	written, _ := model.ParseTime(cmp.Or(e.GetTime(), e.GetCommitted())) // the search wrote it
+	return line{&timeline.Entry{ID: id, Written: written}, &apiv1.IncidentEntry{
+		Id: id, Incident: incident, Kind: string(timeline.KindNotified), Written: written.String(), Via: controller.SplitList(field(e, lifecycle.FieldVia)),
+		Summary: e.GetMessage(), Alert: e.GetSource(), Failed: e.GetSeverity() != model.SeverityInfo.String(),
+	}}
+}

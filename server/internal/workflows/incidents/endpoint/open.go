@@ -1,0 +1,89 @@
+package endpoint
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/workflows/incidents/index"
+	"banyan/server/internal/workflows/incidents/keeper"
+	"banyan/server/internal/workflows/incidents/timeline"
+)
+
+// OpenIncident opens an incident at this node or at one below.
+func (s *Server) OpenIncident(ctx context.Context, q *apiv1.OpenIncidentRequest) (*apiv1.OpenIncidentResponse, error) {
+	if err := timeline.CheckTitle(strings.TrimSpace(q.GetTitle())); err != nil {
+		return nil, err
+	}
+	if len(q.GetAlerts()) > timeline.MaxAlerts {
+		return nil, invalid.Input("", "an incident has at most %d alerts", timeline.MaxAlerts)
+	}
+	root, err := model.ParsePath(cmp.Or(q.GetAt(), "/"))
+	if err != nil {
+		return nil, err
+	}
+	named := make([]*alerts.Alert, len(q.GetAlerts()))
+	for i, id := range q.GetAlerts() {
+		if named[i], err = s.Alerts.Find(ctx, id); err != nil {
+			return nil, err
+		}
+	}
+
+	v := s.viewOf(auth.CallerOf(ctx).Principal)
+	id, err := v.openAt(ctx, root, q, named)
+	if site := commonRoot(named); model.KindOf(err) == model.KindDenied && q.GetAt() == "" && !site.IsRoot() {
+		id, err = v.openAt(ctx, site, q, named)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	v.await(ctx, id, func(*index.Stored) bool { return true })
+	if in := v.incident(id); in != nil {
+		return &apiv1.OpenIncidentResponse{Incident: v.summary(in)}, nil
+	}
+	return &apiv1.OpenIncidentResponse{Incident: &apiv1.Incident{
+		Id: id, Title: q.GetTitle(), State: timeline.Open, Unknown: true, UnknownReason: "it has not reached " + s.Name + " yet",
+	}}, nil
+}
+
+// commonRoot returns the tree of the node that owns all these alerts, or the root.
+func commonRoot(list []*alerts.Alert) model.Path {
+	if len(list) == 0 || slices.ContainsFunc(list, func(a *alerts.Alert) bool { return a.Root != list[0].Root }) {
+		return model.Root
+	}
+	return list[0].Root
+}
+
+func (v *view) openAt(ctx context.Context, root model.Path, q *apiv1.OpenIncidentRequest, named []*alerts.Alert) (string, error) {
+	folder, there := keeper.FolderBelow(v.Tree, root)
+	if !there || !controller.Sees(v.decider, v.who, &folder) {
+		return "", &model.Error{
+			Kind: model.KindDenied, Detail: "you cannot open an incident at " + root.String(),
+			Remedy: "a node must be there that is newer than 0.3.0, and you need operate on its /incidents/**, or operate+related on the first alert's device",
+		}
+	}
+
+	ids := make([]string, len(named))
+	for i, a := range named {
+		if _, inside := index.AlertBelow(v.Tree, root, a); !inside {
+			return "", invalid.Input("open the incident here", "%s does not have the alert %s of %s", root, a.ID, a.Node)
+		}
+		ids[i] = a.ID
+	}
+
+	done, err := v.Router.Execute(ctx, v.who, router.Request{Op: controller.OpCall, Path: folder.Path, Name: keeper.FunctionOpen, Arguments: lifecycle.TextFields(
+		"title", q.GetTitle(), "severity", q.GetSeverity(), "alerts", strings.Join(ids, ","), "note", q.GetNote(),
+		"procedure", atOwner(root, q.GetProcedure()), "nonce", q.GetNonce(),
+	)})
+	return controller.ArgumentsOf(done.Results)["id"].Text(), err
+}

@@ -1,0 +1,200 @@
+package endpoint
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/workflows/incidents/index"
+	"banyan/server/internal/workflows/incidents/keeper"
+	"banyan/server/internal/workflows/incidents/timeline"
+)
+
+// view is the incidents of one moment, as one user may see them.
+type view struct {
+	*Server
+	who     access.Principal
+	decider *access.Decider
+	all     *index.Snapshot
+}
+
+func (s *Server) viewOf(who access.Principal) *view {
+	return &view{s, who, s.Router.Decider(), s.Index.Snapshot()}
+}
+
+func (v *view) may(e access.Entity, need model.Right) bool {
+	return v.decider.Decide(access.Question{Principal: v.who, Entity: e, Need: need}).Allowed
+}
+
+func (v *view) unreachable(in *index.Stored) bool {
+	return index.Unreachable(v.Tree, in.Context.Path) != 0
+}
+
+// incident returns an incident by the best route that the user may see, or nil: one that is up, and
+// of those the one that carries the most.
+func (v *view) incident(id string) (best *index.Stored) {
+	for _, in := range v.all.ByID[id] {
+		switch {
+		case !controller.Sees(v.decider, v.who, &in.Context):
+		case best == nil:
+			best = in
+		case v.unreachable(best) != v.unreachable(in):
+			if v.unreachable(best) {
+				best = in
+			}
+		case len(in.Entries) > len(best.Entries):
+			best = in
+		}
+	}
+	return best
+}
+
+func noIncident(id string) error {
+	return &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("there is no incident %.64q", id), Remedy: "list them with `banyan incidents --state all`"}
+}
+
+// find returns the incident that the user means by an ID or a prefix of one.
+func (v *view) find(id string) (*index.Stored, error) {
+	found := v.incident(id)
+	if found != nil {
+		return found, nil
+	}
+
+	for full := range v.all.ByID {
+		if len(id) < lifecycle.MinPrefix || !strings.HasPrefix(full, id) {
+			continue
+		}
+		in := v.incident(full)
+		if in != nil && found != nil {
+			return nil, invalid.Input("give more characters", "several incidents have IDs that begin with %s", id)
+		}
+		found = cmp.Or(in, found)
+	}
+	if found == nil {
+		return nil, noIncident(id)
+	}
+	return found, nil
+}
+
+func (v *view) family(in *index.Stored) []*index.Stored { return v.all.Family(in, v.incident) }
+
+// partOf returns the incident that stands for another in lists, or nil. That is never one that
+// would make it look less urgent, unless it is only behind because its node is unreachable.
+func (v *view) partOf(in *index.Stored) *index.Stored {
+	for _, candidate := range v.all.Including(in.ID) {
+		parent := v.incident(candidate.ID)
+		if parent == nil {
+			continue
+		}
+
+		own := v.Outbox.Projected(in)
+		moreUrgent := own.State != timeline.Resolved && (parent.State == timeline.Resolved || in.Severity > parent.Severity)
+		if !moreUrgent && own.Escalation.Tier == 0 {
+			return parent
+		}
+	}
+	return nil
+}
+
+// sees reports whether the user may see an entry, which may not have arrived yet.
+func (v *view) sees(in *index.Stored, e *timeline.Entry) bool {
+	path, _ := in.Context.Path.Child(e.ID)
+	subject := v.Subjects.Of(path)
+	if e.Arrived == 0 {
+		subject = in.AboutEntry(e).Subject(access.KindIncidentEntry, in.Root)
+	}
+	return subject != nil && v.may(access.Entity{Path: path, Kind: access.KindIncidentEntry, Subject: subject}, model.RightView)
+}
+
+// member is an alert with the incident to which it was added.
+type member struct {
+	*timeline.Member
+	of *index.Stored
+}
+
+// members returns the visible alerts of an incident and of those that it includes, each once.
+func (v *view) members(head *index.Stored) (found []member) {
+	listed := map[string]bool{}
+	for _, in := range v.family(head) {
+		for _, m := range in.Members {
+			if !listed[m.ID] && v.sees(in, m.Added) {
+				listed[m.ID] = true
+				found = append(found, member{m, in})
+			}
+		}
+	}
+	return found
+}
+
+// live returns an alert while it is open. A site cannot point at another's by naming its ID.
+func (v *view) live(m member) *alerts.Alert {
+	a, open := v.Alerts.Lookup(m.ID)
+	if !open || !alerts.Visible(v.decider, v.who, a) {
+		return nil
+	}
+	if _, inside := index.AlertBelow(v.Tree, m.of.Root, a); !inside {
+		return nil
+	}
+	return a
+}
+
+// summary shows an incident to the user.
+func (v *view) summary(in *index.Stored) *apiv1.Incident {
+	m := &apiv1.Incident{
+		Id: in.ID, Title: in.Title, State: in.State, Severity: in.Severity.String(), Owner: in.Owner, Ticket: ticketMessage(in.Ticket),
+		Node: v.Name, NodeId: v.ID.String(), Via: in.Context.Route.Names(), Path: in.Context.Path.String(),
+		OpenedAt: in.OpenedAt.String(), OpenedBy: in.OpenedBy, Updated: in.Updated.String(), Reopened: in.Round,
+		AcknowledgedAt: in.AcknowledgedAt.String(), MitigatedAt: in.MitigatedAt.String(), ResolvedAt: in.ResolvedAt.String(),
+		Escalated: in.Escalation.Tier > 0, MayAct: v.may(in.Function(keeper.FunctionAdd), model.RightOperate),
+		Includes: slices.DeleteFunc(slices.Clone(in.Includes), func(id string) bool { return v.incident(id) == nil }),
+	}
+	if in.Tier() > 0 {
+		v.describeMounted(m, in)
+	}
+	if parent := v.partOf(in); parent != nil {
+		m.PartOf = parent.ID
+	}
+
+	for _, a := range v.members(in) {
+		m.Alerts = append(m.Alerts, a.ID)
+		if a.End == nil {
+			m.ActiveAlerts++
+		}
+	}
+	return m
+}
+
+// describeMounted adds where an incident lives, and what has not reached that node.
+func (v *view) describeMounted(m *apiv1.Incident, in *index.Stored) {
+	owner := subjects.OwnerOf(&in.Context)
+	m.Node, m.NodeId = owner.Name, owner.Node.String()
+	if since := index.Unreachable(v.Tree, in.Context.Path); since != 0 {
+		m.Unknown = true
+		m.UnknownReason = owner.Name + " is unreachable since " + since.Std().Format(time.RFC3339)
+	}
+
+	projected := v.Outbox.Projected(in)
+	m.EscalatedHere = projected.Escalation.Tier == in.Tier()
+	if projected.State != in.State {
+		m.PendingState = projected.State
+	}
+	for _, w := range v.Outbox.waitingFor(in) {
+		switch {
+		case !v.sees(in, &w.Entry):
+		case w.Problem == "":
+			m.Pending++
+		default:
+			m.Undelivered++
+		}
+	}
+}

@@ -1,0 +1,129 @@
+package keeper
+
+import (
+	"context"
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/workflows/incidents/index"
+	"banyan/server/internal/workflows/incidents/timeline"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// moves are the new paths of contexts and sites, by their old ones.
+type moves map[model.Path]move
+
+type move struct {
+	to model.Path
+	// What was stored from this change on means whatever is at the old path now.
+	change uint64
+}
+
+// followMoves gives incidents the new paths of what they quote. Otherwise a rule that has moved with a
+// device would no longer hide its entries, and a step would act on whatever takes its place.
+func (k *Keeper) followMoves(ctx context.Context) error {
+	own := k.Index.Snapshot().Own
+	if len(own) == 0 {
+		k.movesSeen = k.Tree.ChangeHead()
+		return nil
+	}
+
+	delta := k.Tree.ChangesSince(k.movesSeen, math.MaxInt32, func(*tree.Context) bool { return false })
+	moved := k.movesIn(delta.Tombstones)
+	for i := 0; i < len(own) && len(moved) > 0; i++ {
+		for changes := range slices.Chunk(k.relocated(own[i], moved), commitChanges) {
+			if _, err := k.Commits.Do(ctx, store.Commit{Changes: changes}); err != nil {
+				return err
+			}
+		}
+	}
+	k.movesSeen = delta.Through
+	return nil
+}
+
+// movesIn finds the removed contexts that still exist elsewhere.
+func (k *Keeper) movesIn(removed []tree.Tombstone) moves {
+	moved := moves{}
+	for i := range removed {
+		stone := &removed[i]
+		paths := k.Tree.ByID(stone.ID)
+		if len(paths) != 1 || paths[0] == stone.Path {
+			continue
+		}
+
+		m := move{paths[0], math.MaxUint64}
+		if k.movesSeen == 0 { // after a start, the tree also tells of moves that are long past
+			m.change = stone.Change
+		}
+		moved[stone.Path] = m
+		if c, there := k.Tree.Lookup(m.to); there && (c.Schema.Kind == controller.KindNode || c.Schema.Kind == access.KindIncidents) {
+			moved[stone.Path.Parent()] = move{m.to.Parent(), m.change} // a mount point is no context
+		}
+	}
+	return moved
+}
+
+// translate returns the present form of a path that was stored with a change.
+func (m moves) translate(path model.Path, change uint64) model.Path {
+	for at := path; !at.IsRoot(); at = at.Parent() {
+		if found, moved := m[at]; moved && change < found.change {
+			rest, _ := at.Below(path)
+			if joined, err := found.to.Join(rest); err == nil {
+				return joined
+			}
+		}
+	}
+	return path
+}
+
+// relocated returns the changes for an incident. What its entries say stays as it was written.
+func (k *Keeper) relocated(in *index.Stored, moved moves) (changes []store.Change) {
+	record := in.Record
+	for _, stored := range in.Entries {
+		path, _ := in.Context.Path.Child(stored.ID)
+		c, there := k.Tree.Lookup(path)
+		var about subjects.About
+		if !there || json.Unmarshal([]byte(c.SettingNamed(subjects.SettingAbout).Text()), &about) != nil {
+			continue
+		}
+
+		e, changed := *stored, false
+		relocate(&e, &about, func(old model.Path) model.Path {
+			now := moved.translate(old, c.Change)
+			changed = changed || now != old
+			return now
+		})
+		if !changed {
+			continue
+		}
+
+		changes = append(changes, store.Set{Target: controller.Target(&c), Settings: settingsOf(&e, about)})
+		if e.Kind == timeline.KindOpened { // it quotes the same as the record, whose own change number says nothing
+			record.About.Quotes = about.Quotes
+			changes = append(changes, store.Set{Target: controller.Target(&in.Context), Expected: in.Context.Version, Settings: settingsOf(&record, record.About)})
+		}
+	}
+	return changes
+}
+
+func relocate(e *timeline.Entry, about *subjects.About, to func(model.Path) model.Path) {
+	for i, quote := range about.Quotes {
+		about.Quotes[i] = quote.Mapped(to)
+		if e.Kind == timeline.KindOffer && quote.Name != "" {
+			e.Value = strings.Replace(e.Value, quote.Path.String(), about.Quotes[i].Path.String(), 1)
+		}
+	}
+
+	if e.Alert != nil {
+		a := *e.Alert
+		a.Quote, a.Site = a.Quote.Mapped(to), to(a.Site)
+		e.Alert = &a
+	}
+}

@@ -1,0 +1,222 @@
+package keeper
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/tags"
+	"banyan/server/internal/workflows/incidents/index"
+	"banyan/server/internal/workflows/incidents/policy"
+	"banyan/server/internal/workflows/incidents/timeline"
+	"banyan/tree"
+)
+
+const (
+	// headStart is how long, for each link, a mounted alert is left to the policies of the nodes below.
+	headStart = 5 * time.Second
+	// alertsPerPass keeps a storm from holding up users' entries. The rest follows at once.
+	alertsPerPass = 1000
+)
+
+// running is a policy during one pass.
+type running struct {
+	*policy.Policy // nil if it is disabled or cannot work
+	context        tree.Context
+	author         access.Principal
+	tags           *tags.Reader
+	owner          string
+	problem        error
+}
+
+// pass is one round of all policies.
+type pass struct {
+	*Keeper
+	snapshot *index.Snapshot
+	all      []*draft
+	alerts   Alerts
+	policies []*running // by name, which is their precedence
+}
+
+func (k *Keeper) newPass(snapshot *index.Snapshot, all []*draft, open Alerts) *pass {
+	p := &pass{Keeper: k, snapshot: snapshot, all: all, alerts: open}
+	for _, c := range controller.DirectlyBelow(k.Tree, policy.Root) {
+		if c.Schema.Kind == policy.Kind {
+			r := &running{context: c}
+			r.problem = k.prepare(r)
+			p.policies = append(p.policies, r)
+		}
+	}
+	slices.SortFunc(p.policies, func(a, b *running) int { return a.context.Path.Compare(b.context.Path) })
+	return p
+}
+
+// prepare reads a policy. Without its rota or its procedure it reports that, and still opens incidents.
+func (k *Keeper) prepare(r *running) error {
+	settings, err := policy.New(r.context.Path, r.context.SettingNamed)
+	if err != nil || !settings.Enabled {
+		return err
+	}
+	decider := k.Router.Decider()
+	author, err := runas.Parse(r.context.SettingNamed(runas.SettingPrincipal).Text())
+	if err != nil || !author.Present(k.Tree, decider, r.context.Path, policy.Kind) {
+		return errors.New(runas.Gone)
+	}
+	r.Policy, r.author, r.tags = settings, author.Principal, tags.NewReader(k.Tree, decider, author.Principal)
+
+	if r.owner, err = OwnerNamed(&k.Env, k.Router, r.author, r.Owner); err != nil || r.Procedure == "" {
+		return err
+	}
+	_, _, err = k.stepsOf(r.author, r.Procedure)
+	return err
+}
+
+// candidates returns the alerts that need an incident: root causes first, then the most severe.
+func (p *pass) candidates() (found []*alerts.Alert) {
+	now, firstSeen := p.now(), map[string]model.Time{}
+	for _, a := range p.alerts {
+		muted := a.Suppressed != "" && a.Suppressed != alerts.SuppressedRootCause
+		current := a.Active && !a.Unreachable
+		if muted || !current || p.taken(a) {
+			continue
+		}
+
+		firstSeen[a.ID] = min(cmp.Or(p.firstSeen[a.ID], now), now)
+		if time.Duration(now-firstSeen[a.ID]) >= time.Duration(len(a.Via))*headStart {
+			found = append(found, a)
+		}
+	}
+	p.firstSeen = firstSeen
+
+	slices.SortFunc(found, func(a, b *alerts.Alert) int {
+		return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Since, b.Since))
+	})
+	return found
+}
+
+// taken reports whether an alert is in an incident of any tier, or is about one.
+func (p *pass) taken(a *alerts.Alert) bool {
+	return a.Definition.Base() == builtin.IncidentWaiting || slices.ContainsFunc(p.snapshot.WithAlert(a.ID), func(s *index.Stored) bool {
+		_, inside := index.AlertBelow(p.Tree, s.Root, a)
+		return inside
+	})
+}
+
+// takeAlerts gives each alert to the first policy that matches it.
+func (p *pass) takeAlerts() {
+	if len(p.policies) == 0 {
+		return
+	}
+
+	decider, count := p.Router.Decider(), 0
+	for _, a := range p.candidates() {
+		for _, r := range p.policies {
+			if r.Policy == nil || !r.Matches(a, r.tags.At) || !alerts.Visible(decider, r.author, a) {
+				continue
+			}
+			err := p.place(r, p.factsOf(r, a))
+			r.problem = cmp.Or(err, r.problem)
+			if model.KindOf(err) != model.KindDenied { // otherwise the next policy's author may have the right
+				count++
+				break
+			}
+		}
+		if count == alertsPerPass {
+			return
+		}
+	}
+}
+
+func (p *pass) factsOf(r *running, a *alerts.Alert) *policy.Facts {
+	f := &policy.Facts{Alert: index.Describe(p.Tree, model.Root, a), Cause: a.Cause, Tags: r.tags.At(a.Path)}
+	f.Definition, _ = a.Root.Below(a.Definition)
+	f.SiteName = p.Name
+	if !f.Site.IsRoot() {
+		f.SiteName = f.Site.Base()
+	}
+
+	f.Device = cmp.Or(p.alerts[a.Cause], a).Path
+	for path := f.Device; !path.IsRoot(); path = path.Parent() {
+		if c, there := p.Tree.Lookup(path); there && dependents.IsDevice(c.Schema) {
+			f.Device = path
+			break
+		}
+	}
+	return f
+}
+
+// place adds an alert to the incident that fits best, or opens one.
+func (p *pass) place(r *running, f *policy.Facts) error {
+	var chosen *draft
+	now, group, best := p.now(), r.Group(f), policy.Unrelated
+	for _, d := range slices.Backward(p.all) {
+		if fit := r.Fit(d.Incident, f, group, now); fit > best && p.mayKeep(r.author, d) == nil {
+			chosen, best = d, fit
+		}
+	}
+
+	if chosen == nil {
+		return p.begin(r, f, group)
+	}
+	return chosen.edit().Write(timeline.Entry{ID: timeline.NodeID(f.ID), Kind: timeline.KindAlert, Alert: f.Alert, By: r.name()}, now)
+}
+
+func (r *running) name() string { return "policy " + r.Path.Base() }
+
+func (p *pass) begin(r *running, f *policy.Facts, group string) (err error) {
+	folder, there := FolderBelow(p.Tree, model.Root)
+	if !there {
+		return errors.New("the node has no context for incidents; free the path /incidents, and restart it")
+	}
+
+	d := &draft{path: p.pathFor(folder.Path, f.ID)}
+	if d.Incident, err = timeline.Begin(timeline.Entry{Value: r.Title(f), By: r.name()}, f.Severity, []*timeline.Alert{f.Alert}, p.now()); err != nil {
+		return err
+	}
+	if err := cmp.Or(p.mayKeep(r.author, d), p.checkCapacity(p.all, MaxUnresolved)); err != nil {
+		return err
+	}
+	d.Policy, d.Group = r.Path, group
+	d.Unpaged = false // a policy says nothing that its alert has not
+	p.all = append(p.all, d)
+
+	if r.owner != "" {
+		err = d.Write(timeline.Entry{ID: timeline.NodeID(timeline.KindOwner), Kind: timeline.KindOwner, Value: r.owner, By: r.name()}, p.now())
+	}
+	if r.Procedure != "" {
+		err = cmp.Or(err, p.attachFirst(r.author, d, r.Procedure))
+	}
+	return err
+}
+
+func (p *pass) resolveRecovered() {
+	now := p.now()
+	for _, r := range p.policies {
+		for _, d := range p.all {
+			if r.Policy == nil || d.Policy != r.Path || !r.Resolves(d.Incident, now) {
+				continue
+			}
+			e := timeline.Entry{ID: timeline.NodeID(timeline.Resolved, d.Round), Kind: timeline.KindState, Value: timeline.Resolved, Text: "All its alerts have cleared."}
+			r.problem = cmp.Or(d.edit().Write(e, now), r.problem)
+		}
+	}
+}
+
+// publish shows each policy's problem. failure is that of the commit, or nil.
+func (p *pass) publish(failure error) {
+	for _, r := range p.policies {
+		problem := ""
+		if err := cmp.Or(r.problem, failure); err != nil {
+			problem = err.Error()
+		}
+		p.PublishText(&r.context, policy.VariableProblem, problem)
+	}
+}

@@ -1,0 +1,166 @@
+// Package policy reads the settings of incident policies and procedures, and decides which incident
+// an alert joins. It has no clock and no storage, and checks no rights.
+package policy
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/tags"
+	"banyan/server/internal/workflows/incidents/timeline"
+	"banyan/yamlfile"
+)
+
+// Kind is the kind of a policy.
+const Kind = "incident-policy"
+
+// Root is the folder of policies.
+var Root = model.MustPath("/incident-policies")
+
+func setting(name string, usual model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: usual.Type(), Default: usual, Right: model.RightConfigure, Description: description}
+}
+
+func text(name, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
+}
+
+// Schema declares a policy.
+var Schema = model.Schema{
+	Kind: Kind, Description: "Opens incidents for alerts, and groups those that belong together.",
+	Settings: append([]model.Setting{
+		setting("enabled", model.Bool(true), "False opens and resolves no more incidents."),
+		setting("severity", model.String("warning"), "The minimum severity of an alert."),
+		text("paths", "Patterns for what an alert is about, separated by commas. Empty takes all."),
+		text("definitions", "Patterns for an alert's definition, such as /**/alerts/hot. Empty takes all."),
+		text("tags", "A selector for the tags of what an alert is about, such as env=prod."),
+		text("labels", "A selector for the labels of an alert, such as check=port-down."),
+		setting("mounted", model.Bool(true), "Also take the alerts of the nodes below that are in no incident there."),
+		setting("group_by", model.String(byCause), "Alerts that share these are one incident: cause, site, definition or tags.NAME, separated by commas."),
+		setting("within", model.Duration(15*time.Minute), "How long after an incident's latest alert another may join it."),
+		text("title", "The title, with {message}, {label}, {site} or {tags.NAME} of the first alert. Empty is its message."),
+		text("owner", "A user's name, or the path of a rota for whoever is on call."),
+		text("procedure", "The checklist to attach, such as /procedures/flood."),
+		setting("resolve_after", model.Duration(0), "Resolves an incident when all its alerts have been clear for this long. 0s leaves that to users."),
+	}, runas.Settings...),
+	Variables: []model.Variable{{Name: VariableProblem, Type: model.TypeString, Description: "Why it does not work; empty if it does."}},
+}
+
+// VariableProblem is the only variable of a policy.
+const VariableProblem = "problem"
+
+// Policy is the validated settings of a policy.
+type Policy struct {
+	Path                 model.Path
+	Enabled              bool
+	Within, ResolveAfter time.Duration
+	Owner, Procedure     string
+
+	mounted            bool
+	severity           model.Severity
+	paths, definitions []model.Pattern
+	tags, labels       tags.Selector
+	groupBy            []string
+	title              string
+}
+
+// New validates the settings of the policy at path.
+func New(path model.Path, get func(string) model.Value) (p *Policy, err error) {
+	trimmed := func(name string) string { return strings.TrimSpace(get(name).Text()) }
+	p = &Policy{
+		Path: path, Enabled: get("enabled").Bool(), Within: get("within").Duration(), ResolveAfter: get("resolve_after").Duration(),
+		Owner: trimmed("owner"), Procedure: trimmed("procedure"),
+		mounted: get("mounted").Bool(), groupBy: controller.SplitList(trimmed("group_by")), title: trimmed("title"),
+	}
+
+	if p.severity, err = model.ParseSeverity(trimmed("severity")); err != nil {
+		return nil, invalid.In("severity", err)
+	}
+	for name, into := range map[string]*[]model.Pattern{"paths": &p.paths, "definitions": &p.definitions} {
+		if *into, err = subtrees(trimmed(name)); err != nil {
+			return nil, invalid.In(name, err)
+		}
+	}
+	for name, into := range map[string]*tags.Selector{"tags": &p.tags, "labels": &p.labels} {
+		if *into, err = tags.ParseSelector(trimmed(name)); err != nil {
+			return nil, invalid.In(name, err)
+		}
+	}
+	for _, name := range []string{"within", "resolve_after"} {
+		if d := get(name).Duration(); d < 0 {
+			return nil, invalid.Setting(name, "use 0s or more", "%s is negative", d)
+		}
+	}
+	return p, p.checkTexts()
+}
+
+func (p *Policy) checkTexts() error {
+	for _, field := range p.groupBy {
+		if err := checkField("group_by", field, groupFields); err != nil {
+			return err
+		}
+	}
+	for _, match := range placeholder.FindAllStringSubmatch(p.title, -1) {
+		if err := checkField("title", match[1], titleFields); err != nil {
+			return err
+		}
+	}
+
+	assignment := timeline.Entry{ID: timeline.CallerID(), Kind: timeline.KindOwner, Value: p.Owner}
+	if err := assignment.Validate(); err != nil {
+		return invalid.In("owner", err)
+	}
+	if p.title == "" {
+		return nil
+	}
+	return invalid.In("title", timeline.CheckTitle(p.title))
+}
+
+func checkField(setting, field string, known []string) error {
+	if tag, isTag := strings.CutPrefix(field, tagPrefix); isTag && tag != "" || slices.Contains(known, field) {
+		return nil
+	}
+	return invalid.Setting(setting, yamlfile.DidYouMean(field, append(slices.Clone(known), "tags.NAME")), "there is no field %.40q", field)
+}
+
+// subtrees reads a list of patterns. One without a wildcard includes all below it, as in a route.
+func subtrees(list string) (patterns []model.Pattern, err error) {
+	for _, item := range controller.SplitList(list) {
+		pattern, err := model.ParsePattern(item)
+		if err == nil && !strings.Contains(item, "*") {
+			pattern, err = model.ParsePattern(strings.TrimSuffix(item, "/") + "/**")
+		}
+		if err != nil {
+			return nil, err
+		}
+		patterns = append(patterns, pattern)
+	}
+	return patterns, nil
+}
+
+func selects(patterns []model.Pattern, path model.Path) bool {
+	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Matches(path) })
+}
+
+// Matches reports whether the policy takes an alert. tagsAt returns the tags of a context.
+func (p *Policy) Matches(a *alerts.Alert, tagsAt func(model.Path) model.Tags) bool {
+	if a.Severity < p.severity || len(a.Via) > 0 && !p.mounted {
+		return false
+	}
+	if !selects(p.definitions, a.Definition) || !p.labels.Matches(a.Labels) {
+		return false
+	}
+
+	// A policy for a site, or for something there, also takes the alert that the site is unreachable.
+	cutOff := slices.ContainsFunc(a.Quote().Sites, func(site model.Path) bool {
+		return slices.ContainsFunc(p.paths, func(pattern model.Pattern) bool { return pattern.MayMatchBelow(site) })
+	})
+	inPaths := cutOff || selects(p.paths, a.Path)
+	return inPaths && (p.tags.IsZero() || p.tags.Matches(tagsAt(a.Path)))
+}

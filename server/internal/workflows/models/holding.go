@@ -1,0 +1,81 @@
+package models
+
+import (
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/timeseries/query"
+	"banyan/server/internal/timeseries/query/lineage"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// qualityOf decides how a series is recorded, by what it lacks.
+func qualityOf(lacks []lineage.Lack) model.Quality {
+	switch {
+	case len(lacks) == 0:
+		return model.QualityGood
+	// In a large fleet some device is always down, and the alerts on a total must still be raised.
+	case lacks[0].Kind == lineage.Failed:
+		return model.QualityIncomplete
+	}
+	return model.QualityHeldBack
+}
+
+// Lacking returns what the recording rules that a query reads lacked when they were last evaluated,
+// as far as somebody may see their series.
+func (m *Models) Lacking(who access.Principal, s query.Selectors) []lineage.Recorded {
+	return m.lacking(who, s, nil)
+}
+
+// lacking leaves out the rules that read the given one, or a lack would go round for ever.
+func (m *Models) lacking(who access.Principal, s query.Selectors, reader *series.Recording) (found []lineage.Recorded) {
+	seen := map[model.Path]bool{}
+	visible := func(path model.Path) bool {
+		if _, known := seen[path]; !known {
+			c, there := m.Tree.Lookup(path)
+			seen[path] = there && series.Readable(m.Decider(), who, path, c.Schema.Kind)
+		}
+		return seen[path]
+	}
+
+	m.feeding(s, func(r *recorder, rule *series.Recording) {
+		r.mu.Lock()
+		lacks := r.lacks[rule]
+		r.mu.Unlock()
+		if !lacks.Empty() && visible(r.records.receiver) && (reader == nil || !m.reads(rule, reader)) {
+			found = append(found, lineage.Recorded{Name: rule.Name, Lacks: lacks, Visible: visible})
+		}
+	})
+	return found
+}
+
+// reads reports whether one rule reads the series of another, directly or through others.
+func (m *Models) reads(rule, other *series.Recording) bool {
+	return slices.Contains(m.behind(rule.Selectors), other)
+}
+
+// earlier returns the series that a rule recorded before it was started, by their text. There are
+// none if they cannot be told from those of another rule.
+func (r *recorder) earlier(ctx context.Context, receiver *tree.Context, rule *series.Recording) (map[string]map[string]string, error) {
+	var rivals []lineage.Pattern
+	named := query.Selectors{{labels.MustNewMatcher(labels.MatchEqual, labelName, rule.Name)}}
+	r.m.feeding(named, func(of *recorder, other *series.Recording) {
+		if other != rule && of.records.receiver == r.records.receiver {
+			rivals = append(rivals, lineage.AtLeast(other.Labels))
+		}
+	})
+
+	known, err := r.m.Receivers.Known(ctx, receiver, rule.Name)
+	found, own := map[string]map[string]string{}, lineage.AtLeast(rule.Labels)
+	for _, of := range known {
+		if own.Matches(of) && !slices.ContainsFunc(rivals, func(p lineage.Pattern) bool { return p.Matches(of) }) {
+			found[labels.FromMap(of).String()] = of
+		}
+	}
+	return found, err
+}

@@ -1,0 +1,254 @@
+package tasks
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/condition"
+	"banyan/internal/backoff"
+	"banyan/internal/schedule"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/eventlog"
+	"banyan/store"
+)
+
+const (
+	// eventsRest lets events collect, so that a flood is read in pages.
+	eventsRest = 20 * time.Millisecond
+	// markEvery is how often the position in a log is stored while no event matches.
+	markEvery = time.Minute
+	// mirrorGrace is how long an alert may be missing after a start, until its link is back.
+	mirrorGrace = 2 * time.Minute
+)
+
+func encode(v map[string]any) string {
+	text, _ := json.Marshal(v) // callers pass only what JSON can hold
+	return string(text)
+}
+
+// followSchedule makes one run for each due time. All times that an outage covered make one run
+// together, which is skipped if the latest is longer ago than catch_up.
+func (t *task) followSchedule(ctx context.Context, d *definition) {
+	expression, catchUp := d.text(settingSchedule), d.SettingNamed(settingCatchUp).Duration()
+	zone, err := schedule.ParseZone(d.text(settingTimezone))
+	for err == nil && ctx.Err() == nil {
+		now := t.s.cfg.Now().In(zone)
+		t.mu.Lock()
+		if t.progress.Scheduled.After(now.Add(time.Hour)) { // the clock was wrong
+			t.progress.Scheduled = now
+		}
+		var due time.Time
+		due, err = schedule.Next(expression, t.progress.Scheduled.In(zone))
+		t.nextDue = due
+		t.publish()
+		behind := slices.ContainsFunc(t.runs, func(r *run) bool { return r.Trigger == triggerSchedule && r.Status == statusWaiting && r.Attempts == 0 })
+		t.mu.Unlock()
+		if err != nil {
+			break
+		}
+		if due.After(now) {
+			backoff.Sleep(ctx, min(due.Sub(now), time.Minute)) // the wall clock may be set meanwhile
+			continue
+		}
+		c := cause{trigger: triggerSchedule, advance: func(p *progress) { p.Scheduled = now }}
+		if recent, _ := schedule.Next(expression, now.Add(-catchUp)); recent.After(now) {
+			c.skip = fmt.Sprintf("it was due at %s, which is longer ago than catch_up", due.Format(time.RFC3339))
+		} else if behind {
+			c.skip = "the previous scheduled run is still waiting"
+		}
+		t.enqueueWhenPossible(ctx, d, c)
+	}
+	if err != nil {
+		t.report(triggerSchedule, err)
+	}
+}
+
+// followEvents makes one run for each matching event of a log, in order. While the task has no
+// room for more runs, the events wait in the log.
+func (t *task) followEvents(ctx context.Context, d *definition, of model.Log) {
+	when, err := condition.Parse(d.text(settingOnEvent))
+	if err != nil {
+		t.report(triggerEvent, err)
+		return
+	}
+	log, part := t.s.cfg.Logs.All[of], of.String()+" log"
+	t.mu.Lock()
+	after := t.progress.Events[of]
+	t.mu.Unlock()
+	for marked := time.Now(); backoff.Sleep(ctx, eventsRest); {
+		appended := log.Came.Next()
+		for last := log.Kept.Last(); after < last; {
+			reached, err := t.triggerByEvents(ctx, d, when, of, after)
+			if ctx.Err() != nil {
+				return
+			}
+			if t.report(part, err); err != nil || reached <= after {
+				backoff.Sleep(ctx, retryPause)
+				continue
+			}
+			after = reached
+			t.mu.Lock()
+			if t.progress.Events[of] = after; time.Since(marked) > markEvery {
+				marked = time.Now()
+				t.warnUnsaved(t.s.commit(ctx, t.put(sortProgress, "", t.progress)))
+			}
+			t.mu.Unlock()
+		}
+		select {
+		case <-appended:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// triggerByEvents handles one page of a log. A task's own events never trigger it, nor do the
+// events named act, which everything that a script sets or calls would cause.
+func (t *task) triggerByEvents(ctx context.Context, d *definition, when *condition.Condition, of model.Log, after model.EventKey) (model.EventKey, error) {
+	who, err := t.s.author(d)
+	if err != nil {
+		return after, err
+	}
+	page, err := t.s.cfg.Logs.All[of].Kept.Read(ctx, store.EventQuery{After: after, Bytes: 1 << 20, Wanted: func(e *model.KeptEvent) bool {
+		return e.Context != t.id && e.Name != eventlog.EventAct && when.MayHold(e.Severity)
+	}})
+	if err != nil {
+		return after, err
+	}
+	shown := func(v model.Value) model.Value { return t.s.cfg.Router.Shown(who, v) }
+	for i := range page.Events {
+		e := &page.Events[i]
+		path, visible := t.s.placeOf(who, e)
+		if !visible || !when.Holds(&condition.Subject{KeptEvent: e, Path: path, Shown: shown}) {
+			continue
+		}
+		c, fields := cause{trigger: triggerEvent, advance: func(p *progress) { p.Events[of] = e.Key }}, map[string]any{}
+		for _, f := range e.Fields {
+			if fields[f.Name] = json.RawMessage(shown(f.Value).JSON()); f.Value.Type() == model.TypeInt64 {
+				fields[f.Name] = f.Value.Int64()
+			}
+			if f.Name == fieldDepth {
+				c.depth = int(min(max(f.Value.Int64(), 0), maxDepth+1))
+			}
+		}
+		if c.depth > maxDepth && e.Name == eventFailed {
+			continue // two tasks that report failures must not go on skipping each other's
+		}
+		happened := e.Time
+		if happened == 0 {
+			happened = e.Committed
+		}
+		c.input = encode(map[string]any{
+			"time": happened.String(), "name": e.Name, "severity": e.Severity.String(), "message": e.Message, "source": e.Source, "path": path, "fields": fields,
+		})
+		if !t.enqueueWhenPossible(ctx, d, c) {
+			return after, ctx.Err()
+		}
+	}
+	return page.Reached, nil
+}
+
+// placeOf returns the path at which somebody may see an event. As in the event log, one whose
+// context is gone is for administrators.
+func (s *Service) placeOf(who access.Principal, e *model.KeptEvent) (path string, visible bool) {
+	paths := s.cfg.Tree.ByID(e.Context)
+	for _, at := range paths {
+		c, there := s.cfg.Tree.Lookup(at)
+		if !there {
+			continue
+		}
+		if s.cfg.Router.Decide(who, s.cfg.Subjects.OfEvent(at, c.Schema.Kind, e), model.RightView, false).Allowed {
+			return at.String(), true
+		}
+	}
+	return "", len(paths) == 0 && who.Link == "" && s.cfg.Router.Decide(who, access.Entity{Path: controller.EventsPath}, model.RightAdminister, false).Allowed
+}
+
+// followAlerts makes a run when an alert of any tier becomes active, or stops being so.
+func (t *task) followAlerts(ctx context.Context, d *definition) {
+	raising, _ := patternsOf(d.text(settingOnAlert)) // Check has accepted both
+	clearing, _ := patternsOf(d.text(settingOnClear))
+	changes := t.s.cfg.Alerts.Subscribe()
+	defer changes.Close()
+	for grace := time.After(mirrorGrace); ctx.Err() == nil; {
+		for _, change := range changes.Next() {
+			matches := func(p model.Pattern) bool { return p.Matches(change.After.Definition) }
+			raises, clears := slices.ContainsFunc(raising, matches), slices.ContainsFunc(clearing, matches)
+			if (raises || clears) && !t.triggerByAlert(ctx, d, change, raises, clears) {
+				return
+			}
+		}
+		select {
+		case <-changes.Wake():
+		case <-ctx.Done():
+		case <-grace:
+			t.mu.Lock()
+			seen := slices.Collect(maps.Keys(t.alerts))
+			t.mu.Unlock()
+			for _, id := range seen {
+				if _, open := t.s.cfg.Alerts.Lookup(id); !open && ctx.Err() == nil {
+					t.markAlert(ctx, d, id, false, nil)
+				}
+			}
+		}
+	}
+}
+
+func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.Change, raises, clears bool) bool {
+	a := change.After
+	if a.Labels[alerts.LabelAfterUpgrade] != "" {
+		return true
+	}
+
+	t.mu.Lock()
+	seen := t.alerts[a.ID]
+	t.mu.Unlock()
+	active := a.Active && !change.Closed
+	// An alert whose input is stale, or that users have set aside, counts once that is over.
+	held := a.Unknown || a.Suppressed == alerts.SuppressedShelved || a.Suppressed == alerts.SuppressedMaintenance
+	if active == seen || active && held {
+		return true
+	}
+	who, err := t.s.author(d)
+	if err != nil {
+		t.report(triggerAlert, err)
+		return true
+	}
+	visible := alerts.Visible(t.s.cfg.Router.Decider(), who, a)
+	if active && !visible {
+		return true
+	}
+	var c *cause
+	if active && raises || !a.Active && clears && visible {
+		c = &cause{trigger: triggerAlert, input: encode(map[string]any{
+			"id": a.ID, "active": active, "definition": a.Definition.String(), "path": a.Path.String(), "variable": a.Variable, "node": a.Node,
+			"severity": a.Severity.String(), "message": a.Message, "value": a.Value, "labels": a.Labels, "since": a.Since.String(),
+		})}
+	}
+	return t.markAlert(ctx, d, a.ID, active, c)
+}
+
+// markAlert stores whether an alert is active, in one commit with the run that it causes, if any.
+func (t *task) markAlert(ctx context.Context, d *definition, id string, active bool, c *cause) bool {
+	mark := t.delete(sortAlert, id)
+	if active {
+		mark = t.put(sortAlert, id, true)
+	}
+	if c == nil {
+		t.warnUnsaved(t.s.commit(ctx, mark))
+	} else if c.with = []store.Change{mark}; !t.enqueueWhenPossible(ctx, d, *c) {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.alerts[id] = true; !active {
+		delete(t.alerts, id)
+	}
+	return ctx.Err() == nil
+}
