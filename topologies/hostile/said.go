@@ -27,6 +27,8 @@ func (s Said) note(m protoreflect.Message) {
 		}
 		switch {
 		case field.Message() == nil:
+		case field.IsMap(): // the protocol's maps hold only numbers
+			s[string(field.Message().Name())] = true
 		case field.IsList():
 			for i := range min(value.List().Len(), 8) {
 				s.note(value.List().Get(i).Message())
