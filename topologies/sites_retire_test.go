@@ -45,7 +45,8 @@ cancelled requests /sites/laboe
 kept history /sites/laboe
 kept events /sites/laboe
 left setting /alerts/high:watch
-left setting /users/pier:rules`
+left setting /users/pier:rules
+removed samples /sites/laboe`
 		n.same("the preview", n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe", DryRun: true}), items)
 		n.same("the open alerts after the preview", len(n.alerts("hq")), 2)
 		n.same("the result", n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"}), items)
