@@ -1,11 +1,11 @@
-# docker build -t banyan --build-arg VERSION="$(git describe --tags --always)" .
+# docker build -t banyan --build-arg VERSION="$(tools/version)" .
 FROM golang:1.26-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-ARG VERSION=devel
-RUN --mount=type=cache,target=/root/.cache/go-build tools/build-static native "$VERSION" /out
+ARG VERSION
+RUN --mount=type=cache,target=/root/.cache/go-build tools/build-static native "${VERSION:-$(tools/version)}" /out
 RUN tools/image-files /out /image && mkdir /volume
 
 FROM scratch

@@ -14,8 +14,8 @@ MAKEFLAGS   += --no-builtin-rules
 #   -buildvcs=false  the version is given by VERSION below, and by nothing else
 export GOFLAGS := -tags=sqlite_fts5 -trimpath -buildvcs=false
 
-# The nearest tag and the commit; "-dirty" when the work tree has changes.
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
+# From the file VERSION; a build between releases also names its commit.
+VERSION := $(shell tools/version)
 
 # How long each fuzz function runs, and how long each soak does.
 TIME     ?= 30s
@@ -73,8 +73,12 @@ uninstall: ## remove what install has installed; data stays
 package: ## build a deb, an rpm and a tarball for each of ARCHES (amd64 arm64 armv7) into dist
 	@tools/package dist $(ARCHES)
 
+.PHONY: release
+release: bin/tools/cyclonedx-gomod ## build the packages into dist, with the chart, the changelog, SBOMs and checksums
+	@tools/release dist $(ARCHES)
+
 .PHONY: package-check chart-check install-check
-package-check: peers-long
+package-check: peers-long bin/tools/cyclonedx-gomod
 	@tools/check-packages
 
 chart-check: peers-long build
@@ -263,6 +267,9 @@ bin/tools/protoc-gen-go: tools/protoc/go.mod tools/protoc/go.sum
 
 bin/tools/benchstat: tools/benchstat/go.mod tools/benchstat/go.sum
 	@tools/build-tool benchstat
+
+bin/tools/cyclonedx-gomod: tools/sbom/go.mod tools/sbom/go.sum
+	@tools/build-tool sbom
 
 bin/tools/oapi-codegen: tools/oapi/go.mod tools/oapi/go.sum
 	@tools/build-tool oapi
