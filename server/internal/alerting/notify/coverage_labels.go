@@ -2,7 +2,6 @@ package notify
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -28,7 +27,7 @@ type labelOrigin struct {
 // labelOrigins follows the tree's change log, so that a review does not walk the tree. It starts
 // with the first route that names a label.
 type labelOrigins struct {
-	change uint64
+	cursor tree.Cursor
 	byPath map[model.Path]*labelOrigin
 	mounts []model.Path
 }
@@ -38,11 +37,11 @@ func givesLabels(c *tree.Context) bool {
 }
 
 func (o *labelOrigins) update(t *tree.Tree) {
-	if o.byPath != nil && o.change == t.ChangeHead() {
+	if o.byPath != nil && o.cursor.Seen == t.ChangeHead() {
 		return
 	}
-	delta := t.ChangesOf(o.change, math.MaxInt, givesLabels, func(*tree.Tombstone) bool { return false })
-	if o.change = delta.Through; o.byPath == nil {
+	delta, _ := o.cursor.Next(t, givesLabels, func(*tree.Tombstone) bool { return false }) // removals are looked up below
+	if o.byPath == nil {
 		o.byPath = map[model.Path]*labelOrigin{}
 	}
 

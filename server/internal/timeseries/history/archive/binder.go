@@ -83,7 +83,8 @@ func (r *recorder) follow() {
 		if t.ChangeHead() == r.seen {
 			return
 		}
-		if delta := t.ChangesSince(r.seen, 1<<31-1, wanted); delta.Horizon <= r.seen+1 {
+		cursor := tree.Cursor{Seen: r.seen}
+		if delta, missed := cursor.Next(t, wanted, nil); !missed {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			for _, gone := range delta.Tombstones {

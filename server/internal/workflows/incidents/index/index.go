@@ -5,7 +5,6 @@ package index
 import (
 	"encoding/json"
 	"maps"
-	"math"
 	"slices"
 	"sync"
 
@@ -26,7 +25,7 @@ type Index struct {
 	changed controller.Bell
 
 	mu       sync.Mutex // guards the rest
-	seen     uint64
+	cursor   tree.Cursor
 	overlays uint64
 	folders  map[model.Path]bool
 	stored   map[model.Path]*Stored
@@ -60,12 +59,12 @@ func (x *Index) Snapshot() *Snapshot {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	delta := x.env.Tree.ChangesSince(x.seen, math.MaxInt32, concerns)
-	if x.seen+1 < delta.Horizon { // removals were forgotten
+	delta, missed := x.cursor.Next(x.env.Tree, concerns, nil)
+	if missed {
 		x.reset()
-		delta = x.env.Tree.ChangesSince(0, math.MaxInt32, concerns)
+		x.cursor = tree.Cursor{}
+		delta, _ = x.cursor.Next(x.env.Tree, concerns, nil) // nothing is remembered that could be gone
 	}
-	x.seen = delta.Through
 
 	touched := x.readEntries(&delta)
 	for path := range touched {

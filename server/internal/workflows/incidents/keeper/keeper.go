@@ -44,7 +44,7 @@ type Keeper struct {
 
 	mu        sync.Mutex            // held from reading an incident until its change is committed
 	firstSeen map[string]model.Time // of mounted alerts that wait for a policy
-	movesSeen uint64                // the change up to which moves were followed
+	removals  removals              // up to where moves were followed
 }
 
 func (k *Keeper) now() model.Time { return model.TimeOf(k.Now()) }

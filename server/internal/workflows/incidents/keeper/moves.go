@@ -31,12 +31,12 @@ type move struct {
 func (k *Keeper) followMoves(ctx context.Context) error {
 	own := k.Index.Snapshot().Own
 	if len(own) == 0 {
-		k.movesSeen = k.Tree.ChangeHead()
+		k.removals = removals{cursor: tree.Cursor{Seen: k.Tree.ChangeHead()}}
 		return nil
 	}
 
-	delta := k.Tree.ChangesSince(k.movesSeen, math.MaxInt32, func(*tree.Context) bool { return false })
-	moved := k.movesIn(delta.Tombstones)
+	stones, after := k.removals.next(k.Tree)
+	moved := k.movesIn(stones)
 	for i := 0; i < len(own) && len(moved) > 0; i++ {
 		for changes := range slices.Chunk(k.relocated(own[i], moved), commitChanges) {
 			if _, err := k.Commits.Do(ctx, store.Commit{Changes: changes}); err != nil {
@@ -44,7 +44,8 @@ func (k *Keeper) followMoves(ctx context.Context) error {
 			}
 		}
 	}
-	k.movesSeen = delta.Through
+	k.removals = after
+	k.removals.watchQuotes(k.Tree, k.Index.Snapshot())
 	return nil
 }
 
@@ -59,7 +60,7 @@ func (k *Keeper) movesIn(removed []tree.Tombstone) moves {
 		}
 
 		m := move{paths[0], math.MaxUint64}
-		if k.movesSeen == 0 { // after a start, the tree also tells of moves that are long past
+		if k.removals.cursor.Seen == 0 { // after a start, the tree also tells of moves that are long past
 			m.change = stone.Change
 		}
 		moved[stone.Path] = m
@@ -87,10 +88,8 @@ func (m moves) translate(path model.Path, change uint64) model.Path {
 func (k *Keeper) relocated(in *index.Stored, moved moves) (changes []store.Change) {
 	record := in.Record
 	for _, stored := range in.Entries {
-		path, _ := in.Context.Path.Child(stored.ID)
-		c, there := k.Tree.Lookup(path)
-		var about subjects.About
-		if !there || json.Unmarshal([]byte(c.SettingNamed(subjects.SettingAbout).Text()), &about) != nil {
+		c, about, readable := aboutEntry(k.Tree, in, stored)
+		if !readable {
 			continue
 		}
 
@@ -111,6 +110,14 @@ func (k *Keeper) relocated(in *index.Stored, moved moves) (changes []store.Chang
 		}
 	}
 	return changes
+}
+
+// aboutEntry returns the context of an entry, and what it quotes.
+func aboutEntry(t *tree.Tree, in *index.Stored, e *timeline.Entry) (c tree.Context, about subjects.About, readable bool) {
+	path, _ := in.Context.Path.Child(e.ID)
+	c, there := t.Lookup(path)
+	readable = there && json.Unmarshal([]byte(c.SettingNamed(subjects.SettingAbout).Text()), &about) == nil
+	return c, about, readable
 }
 
 func relocate(e *timeline.Entry, about *subjects.About, to func(model.Path) model.Path) {
