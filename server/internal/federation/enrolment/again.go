@@ -77,8 +77,7 @@ func (l *Enrolment) used(ctx context.Context, c *tree.Context) (bool, error) {
 // redeemAgain pins a new root CA for a link's peer. The secret authorizes the change, and the ID
 // check ensures that it is the same node.
 func (l *Enrolment) redeemAgain(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
-	l.Redeeming.Lock()
-	defer l.Redeeming.Unlock()
+	defer l.HoldJoins()()
 	if c.SettingNamed(links.SettingPeer).Text() != candidate.Node.String() {
 		return pki.Refuse(pki.InvitationForeign, "the invitation is only for the peer of link "+c.Path.Base()+", which is a different node")
 	}
@@ -94,18 +93,9 @@ func (l *Enrolment) redeemAgain(ctx context.Context, c *tree.Context, candidate 
 // renew pins a root CA for a link's peer on all links with it, and clears the peer's epoch history:
 // the node that holds the invitation is the right one.
 func (l *Enrolment) renew(ctx context.Context, row store.Audit, c *tree.Context, peer pki.Peer, settings []store.Setting, expected model.Revision) error {
-	l.Pinning.Lock()
-	defer l.Pinning.Unlock()
 	row.What = audit.Text(strings.TrimPrefix(row.What+", its root "+pki.Fingerprint(peer.Root).Short()+" pinned again", ", "))
 	settings = append(settings, store.Setting{Name: links.SettingPeerRestores}, store.Setting{Name: links.SettingPeerLeft}, store.Setting{Name: links.SettingPeerEpoch})
-	if err := l.Pin(ctx, row, peer.Node, peer.Root, store.Set{Target: store.ByID(c.ID), Settings: settings, Expected: expected}); err != nil {
-		return err
-	}
-	l.Mu.Lock()
-	l.Readmitted[c.Path.Base()] = l.Config.Now().Add(links.ReadmitFor)
-	l.Mu.Unlock()
-	l.PublishValues(c, map[string]model.Value{links.VariableClone: model.String("")})
-	return nil
+	return l.PinAndReadmit(ctx, row, c, peer, store.Set{Target: store.ByID(c.ID), Settings: settings, Expected: expected})
 }
 
 // joinAgain redeems an invitation to an existing link. Besides the trust, it repairs how the nodes
@@ -181,10 +171,7 @@ func (l *Enrolment) linkWith(peer model.NodeID, role pki.Role) (tree.Context, bo
 // checkKnown refuses a candidate whose root CA differs from the one pinned for its ID on another
 // link. Otherwise a linked node's old key could get back in through an ordinary invitation.
 func (l *Enrolment) checkKnown(candidate pki.Peer) error {
-	l.Mu.RLock()
-	known := len(l.PinnedRoots[candidate.Node]) > 0
-	l.Mu.RUnlock()
-	if !known || l.Pinned(candidate.Node, candidate.Root) {
+	if !l.HasPinnedRoot(candidate.Node) || l.Pinned(candidate.Node, candidate.Root) {
 		return nil
 	}
 	return pki.Refuse(pki.WrongFingerprint, "a node with that ID is already linked, with a different root CA")

@@ -82,8 +82,7 @@ func (l *Enrolment) Withdraw(ctx context.Context, g controller.Arguments) error 
 	if !there {
 		return &model.Error{Kind: model.KindNotFound, Detail: "there is no link of that name", Remedy: "`banyan invitations` shows those that were made here"}
 	}
-	l.Redeeming.Lock() // so that no node joins meanwhile
-	defer l.Redeeming.Unlock()
+	defer l.HoldJoins()()
 	state, err := l.invitation(ctx, &c)
 	switch {
 	case err != nil:
@@ -131,9 +130,9 @@ func (l *Enrolment) SweepInvitations(ctx context.Context, rows []tree.Context) {
 		row := store.Audit{
 			Who: "banyan", From: "the node itself", Operation: "remove", Path: c.Path.String(), What: "its invitation expired and nobody joined", Outcome: audit.OutcomeDone,
 		}
-		l.Redeeming.Lock()
+		release := l.HoldJoins()
 		err := l.endInvitation(ctx, c, row)
-		l.Redeeming.Unlock()
+		release()
 		if err != nil {
 			l.Log.Warn("an invitation that expired was not removed", "link", c.Path.Base(), "error", err)
 		}

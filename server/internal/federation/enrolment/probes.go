@@ -52,8 +52,7 @@ func (l *Enrolment) InviteProbe(ctx context.Context, arguments []model.Argument,
 
 // WithdrawProbe implements /links:withdraw_probe.
 func (l *Enrolment) WithdrawProbe(ctx context.Context, g controller.Arguments, by access.Principal) error {
-	l.Redeeming.Lock() // so that no node joins meanwhile
-	defer l.Redeeming.Unlock()
+	defer l.HoldJoins()()
 	c, there := l.LinkNamed(g.Text("name", ""))
 	if !there || !controller.Sees(l.Config.Router.Decider(), by, &c) {
 		return &model.Error{Kind: model.KindNotFound, Detail: "there is no link of that name"}

@@ -93,8 +93,7 @@ func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request 
 
 // redeemLink serialises redemptions, so that a node with two invitations gets only one link.
 func (l *Enrolment) redeemLink(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
-	l.Redeeming.Lock()
-	defer l.Redeeming.Unlock()
+	defer l.HoldJoins()()
 	if err := l.checkSecond(candidate.Node, c.SettingNamed(links.SettingRole).Text(), c.Path); err != nil {
 		return err
 	}

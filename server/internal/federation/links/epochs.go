@@ -238,12 +238,16 @@ func readHistory(c *tree.Context) (restores []peering.RestoreID, left []model.Ep
 	return restores, left
 }
 
-// Readmit forgets the peer's stored history, so that the next epoch to connect is accepted.
-func (l *Links) Readmit(ctx context.Context, at *tree.Context) error {
+func (l *Links) acceptAnyEpoch(at *tree.Context) {
 	l.Mu.Lock()
 	l.Readmitted[at.Path.Base()] = l.Config.Now().Add(ReadmitFor)
 	l.Mu.Unlock()
 	l.PublishValues(at, map[string]model.Value{VariableClone: model.String("")})
+}
+
+// Readmit forgets the peer's stored history, so that the next epoch to connect is accepted.
+func (l *Links) Readmit(ctx context.Context, at *tree.Context) error {
+	l.acceptAnyEpoch(at)
 	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.Set{Target: store.ByID(at.ID), Settings: []store.Setting{
 		{Name: SettingPeerRestores, Value: model.Value{}}, {Name: SettingPeerLeft, Value: model.Value{}}, {Name: SettingPeerEpoch, Value: model.Value{}},
 	}}}})

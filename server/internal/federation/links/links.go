@@ -60,7 +60,7 @@ type Links struct {
 
 	Rehearsed *Rehearsals
 
-	Redeeming sync.Mutex // held while an invitation is checked and redeemed
+	redeeming sync.Mutex // held while an invitation is checked and redeemed
 	Pinning   sync.Mutex // held while a pinned root CA is replaced
 
 	Mu          sync.RWMutex // guards all below

@@ -359,3 +359,10 @@ func (l *Links) AllMounts() []*Mount {
 	defer l.Mu.RUnlock()
 	return slices.Collect(maps.Values(l.Running))
 }
+
+// MountsByID returns the running mounts by the IDs of their contexts.
+func (l *Links) MountsByID() map[model.ContextID]*Mount {
+	l.Mu.RLock()
+	defer l.Mu.RUnlock()
+	return maps.Clone(l.Running)
+}

@@ -145,8 +145,7 @@ func (l *Links) AdmitNode(ctx context.Context, g controller.Arguments) ([]model.
 // setRevoked updates the list of revoked nodes atomically, so that concurrent calls do not undo
 // each other.
 func (l *Links) setRevoked(ctx context.Context, change func([]tree.Hop) ([]tree.Hop, tree.Hop, error)) ([]model.Argument, error) {
-	l.Redeeming.Lock() // so that no node joins meanwhile
-	defer l.Redeeming.Unlock()
+	defer l.HoldJoins()()
 	at, there := l.Tree.Lookup(controller.LinksPath)
 	if !there {
 		return nil, model.Errorf(model.KindNotFound, "there are no links")
@@ -165,4 +164,10 @@ func (l *Links) setRevoked(ctx context.Context, change func([]tree.Hop) ([]tree.
 	}
 	_, err = l.Commits.Do(ctx, store.Commit{Changes: []store.Change{set}})
 	return []model.Argument{{Name: "id", Value: model.String(node.Node.String())}}, err
+}
+
+// HoldJoins keeps any other node from joining, until release is called.
+func (l *Links) HoldJoins() (release func()) {
+	l.redeeming.Lock()
+	return l.redeeming.Unlock
 }

@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
+	"banyan/tree"
 )
 
 // ClockTolerance is the maximum skew at which a peer's clock confirms this node's. It equals how
@@ -63,6 +64,24 @@ func (l *Links) Pin(ctx context.Context, row store.Audit, node model.NodeID, roo
 	defer l.Mu.Unlock()
 	l.PinnedRoots[node] = []*x509.Certificate{root} // the next connection may arrive before the next reconcile
 	return nil
+}
+
+// PinAndReadmit pins a root CA for the peer of a link, and accepts whichever epoch of it connects next.
+func (l *Links) PinAndReadmit(ctx context.Context, row store.Audit, link *tree.Context, peer pki.Peer, more store.Change) error {
+	l.Pinning.Lock()
+	defer l.Pinning.Unlock()
+	if err := l.Pin(ctx, row, peer.Node, peer.Root, more); err != nil {
+		return err
+	}
+	l.acceptAnyEpoch(link)
+	return nil
+}
+
+// HasPinnedRoot reports whether any root CA is pinned for a node.
+func (l *Links) HasPinnedRoot(node model.NodeID) bool {
+	l.Mu.RLock()
+	defer l.Mu.RUnlock()
+	return len(l.PinnedRoots[node]) > 0
 }
 
 func (l *Links) Pinned(node model.NodeID, root *x509.Certificate) bool {

@@ -35,9 +35,7 @@ func (l *listed) Hear(mount model.ContextID, feed *peering.FeedStatus) {
 // Since returns when the last of the mounts that carry a node caught up. all is false if one has
 // not. With no such mount, nothing more can arrive, so all is true.
 func (l *listed) Since(of model.NodeID) (last time.Time, all bool) {
-	l.links.Mu.RLock()
-	mounts := maps.Clone(l.links.Running)
-	l.links.Mu.RUnlock()
+	mounts := l.links.MountsByID()
 	maps.DeleteFunc(mounts, func(_ model.ContextID, m *links.Mount) bool {
 		behind, _ := m.Owners.Now()
 		return !behind[of]
