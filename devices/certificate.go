@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/capool"
 	"banyan/model"
 )
 
@@ -69,12 +70,11 @@ type Verification struct {
 // NewVerification reads the settings of CertificateSettings, and server_subject if the driver has it.
 func NewVerification(s Settings) (Verification, error) {
 	v := Verification{name: s[SettingServerName].Text(), skip: s[SettingInsecureSkipVerify].Bool(), legacy: s[SettingLegacyTLS].Bool()}
-	if ca := strings.TrimSpace(s[SettingCA].Text()); ca != "" {
-		v.roots = x509.NewCertPool()
-		if !v.roots.AppendCertsFromPEM([]byte(ca)) {
-			return v, BadSetting(SettingCA, "it contains no certificate; expected PEM text beginning with -----BEGIN CERTIFICATE-----, not a file name")
-		}
+	roots, err := capool.Parse(SettingCA, strings.TrimSpace(s[SettingCA].Text()))
+	if err != nil {
+		return v, err
 	}
+	v.roots = roots
 	subject, offered := s[SettingServerSubject]
 	v.subject, v.offersSubject = subject.Text(), offered
 	if v.subject != "" && (v.roots == nil || v.skip) { // public CAs do not keep subjects unique

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -42,7 +43,7 @@ func joinNames(metrics []string, length int) string {
 	for i, name := range metrics {
 		names[i] = name
 		if end := min(length, strings.IndexAny(name+",", ", *")); end < len(name) {
-			names[i] = strings.ToValidUTF8(name[:end], "") + "*"
+			names[i] = clip.Prefix(name, end) + "*"
 		}
 	}
 	slices.Sort(names)

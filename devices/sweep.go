@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -179,7 +180,7 @@ func (r *sweeping) problem(text string) {
 func oneLine(text string) string {
 	const most = 200
 	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, ""), func(c rune) bool { return unicode.IsSpace(c) || !unicode.IsPrint(c) }), " ")
-	return strings.ToValidUTF8(text[:min(len(text), most)], "")
+	return clip.Prefix(text, most)
 }
 
 func (r *sweeping) recovering(d Driver, call func() error) (err error) {

@@ -33,6 +33,14 @@ var helpers = []struct {
 		except:  []string{"devices/snmp"}, // adapts the spacing of requests, and retries nothing
 	},
 	{
+		use: "internal/clip", word: "ToValidUTF8", copy: regexp.MustCompile(`ToValidUTF8\(\w+\[:.*\], ""\)`),
+		example: `strings.ToValidUTF8(text[:limit], "")`,
+	},
+	{
+		use: "internal/capool", word: "AppendCertsFromPEM", copy: regexp.MustCompile(`AppendCertsFromPEM\(\[\]byte\(`),
+		example: "pool.AppendCertsFromPEM([]byte(ca))",
+	},
+	{
 		use: "internal/schedule", word: `"tue`, copy: regexp.MustCompile(`"mon(day)?", "tue`),
 		example: `[]string{"sun", "mon", "tue"}`,
 	},

@@ -50,6 +50,8 @@ var folders = []folder{
 		above: "injecting a bug does not depend on which tests run"},
 	{name: "internal/units", layer: 1, shared: true,
 		above: "injecting a bug converts no values"},
+	{name: "internal/clip", layer: 1, shared: true,
+		above: "injecting a bug shortens no text"},
 	{name: "internal/backoff", layer: 1, shared: true,
 		above: "injecting a bug is never retried"},
 	{name: "internal/bacnet/wire", layer: 1, shared: true,
@@ -101,6 +103,8 @@ var folders = []folder{
 		above:  "domain types do not depend on how events are compressed",
 		beside: "it turns rows into bytes and back; what a row means, and who may read it, is decided above"},
 
+	{name: "internal/capool", layer: 3, shared: true,
+		above: "the identity of nodes does not depend on the CAs that users name in settings"},
 	{name: "internal/httpclient", layer: 3,
 		above:  "the live tree, identity and access decisions make no HTTP requests",
 		beside: "storage, subscriptions and file formats make no HTTP requests"},

@@ -13,6 +13,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -218,7 +219,7 @@ func (s *session) acknowledge(ctx context.Context, id wire.Object, kind int, t t
 	}
 
 	stamp, _ := wire.Decode([]byte(t.stamp)) // it was decoded before
-	source := wire.Text(strings.ToValidUTF8(by[:min(len(by), maxSource)], ""))
+	source := wire.Text(clip.Prefix(by, maxSource))
 	for _, state := range states {
 		err = s.Request(ctx, wire.AcknowledgeAlarm,
 			wire.Unsigned(processID).In(0), wire.ID(id).In(1), wire.Enum(state).In(2), wire.Group(3, stamp...),

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -50,10 +50,7 @@ const maxText = 1024
 // textOf returns a name or a message, which shows it if it had to be shortened.
 func textOf(e wire.Element) string {
 	text, _ := e.Text()
-	if len(text) > maxText {
-		return strings.ToValidUTF8(text[:maxText-len("…")], "") + "…"
-	}
-	return text
+	return clip.Marked(text, maxText, "…")
 }
 
 // lacks reports whether an error says that an object has no such property. Devices differ in how they say it.

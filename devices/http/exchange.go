@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -238,7 +239,7 @@ func (x *exchange) problem(err error) error {
 	}
 	err = devices.NetworkError(what, err)
 	if text := err.Error(); len(text) > maxErrorText && model.KindOf(err) == model.KindInternal {
-		return errors.New(strings.ToValidUTF8(text[:maxErrorText], "") + "...") // truncate, because the error quotes what the server sent
+		return errors.New(clip.Prefix(text, maxErrorText) + "...") // truncate, because the error quotes what the server sent
 	}
 	return err
 }

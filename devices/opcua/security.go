@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/capool"
 
 	"github.com/gopcua/opcua/ua"
 )
@@ -46,10 +47,8 @@ func (s *server) configure(given devices.Settings, driver Driver) (err error) {
 	if raw, err := hex.DecodeString(s.fingerprint); err != nil || len(raw) != 0 && len(raw) != sha256.Size {
 		return devices.BadSetting("server_fingerprint", "a SHA-256 fingerprint has 64 hexadecimal digits; a SHA-1 thumbprint is not accepted")
 	}
-	if ca := given[devices.SettingCA].Text(); ca != "" {
-		if s.authorities = x509.NewCertPool(); !s.authorities.AppendCertsFromPEM([]byte(ca)) {
-			return devices.BadSetting(devices.SettingCA, "expected PEM text that begins with -----BEGIN CERTIFICATE-----")
-		}
+	if s.authorities, err = capool.Parse(devices.SettingCA, given[devices.SettingCA].Text()); err != nil {
+		return err
 	}
 	switch policy := given["security_policy"].Text(); {
 	case s.mode == ua.MessageSecurityModeNone && (s.user != "" || s.fingerprint != "" || s.authorities != nil):

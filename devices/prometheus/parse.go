@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"banyan/internal/clip"
 	"banyan/model"
 
 	names "github.com/prometheus/common/model"
@@ -81,7 +82,7 @@ func parse(body []byte, contentType string) (*exposition, error) {
 	}
 	if err != nil {
 		text := err.Error() // the error quotes an input line, which can be of any length
-		return nil, model.Errorf(model.KindInvalid, "the response is not valid metrics: %s", strings.ToValidUTF8(text[:min(len(text), maxErrorBytes)], ""))
+		return nil, model.Errorf(model.KindInvalid, "the response is not valid metrics: %s", clip.Prefix(text, maxErrorBytes))
 	}
 	return e, nil
 }

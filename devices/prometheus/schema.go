@@ -7,6 +7,7 @@ import (
 	"weak"
 
 	"banyan/devices"
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -56,7 +57,7 @@ func schemaOf(f *family, named bool, steps []string) *model.Schema {
 		help = "The metric has no help text."
 	}
 	if len(help) > maxHelpBytes {
-		help = strings.ToValidUTF8(help[:maxHelpBytes], "") + "..."
+		help = clip.Prefix(help, maxHelpBytes) + "..."
 	}
 	number := func(name, description string) model.Variable {
 		return model.Variable{Name: name, Type: model.TypeFloat64, Description: description}

@@ -3,10 +3,10 @@ package snmp
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -91,7 +91,7 @@ func (l *listing) add(o oid, r reading) {
 	const most = 4096 // bytes per value
 	text := latin(r.plain())
 	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "") + "..."
+		text = clip.Prefix(text, most) + "..."
 	}
 	name := ""
 	if l.mibs != nil {

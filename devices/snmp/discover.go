@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -111,7 +112,7 @@ func oneLine(text string) string {
 	const most = 200
 	line := strings.Join(strings.Fields(text), " ")
 	if len(line) > most {
-		line = strings.ToValidUTF8(line[:most], "") + "..."
+		line = clip.Prefix(line, most) + "..."
 	}
 	return line
 }

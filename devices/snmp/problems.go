@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"banyan/internal/clip"
 )
 
 // Limits of the variable problems.
@@ -16,7 +18,7 @@ func joinProblems(all []string) string {
 	shown := slices.Clone(all[:min(len(all), maxProblems)])
 	for i, text := range shown {
 		if len(text) > maxProblemBytes {
-			shown[i] = strings.ToValidUTF8(text[:maxProblemBytes], "") + "..."
+			shown[i] = clip.Prefix(text, maxProblemBytes) + "..."
 		}
 	}
 	if more := len(all) - len(shown); more > 0 {

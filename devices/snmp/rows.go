@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -151,7 +152,7 @@ func (t *tableState) nameOf(d *device, w *row, column int) string {
 		label = t.indexLabel(w.index)
 	}
 	if len(label) > maxLabel {
-		label = strings.ToValidUTF8(label[:maxLabel], "")
+		label = clip.Prefix(label, maxLabel)
 	}
 	return label
 }

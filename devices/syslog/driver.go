@@ -2,11 +2,11 @@ package syslog
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"net"
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/capool"
 	"banyan/logging/dialect"
 	"banyan/model"
 )
@@ -167,11 +167,12 @@ func (d Driver) secureOf(s devices.Settings) (*tls.Config, error) {
 		c.GetCertificate = nil
 		c.Certificates = []tls.Certificate{pair}
 	}
-	if ca := s["client_ca"].Text(); ca != "" {
-		c.ClientCAs, c.ClientAuth = x509.NewCertPool(), tls.RequireAndVerifyClientCert
-		if !c.ClientCAs.AppendCertsFromPEM([]byte(ca)) {
-			return nil, devices.BadSetting("client_ca", "there is no certificate in it: a text that begins with -----BEGIN CERTIFICATE----- is expected, not the name of a file")
-		}
+	authorities, err := capool.Parse("client_ca", s["client_ca"].Text())
+	if err != nil {
+		return nil, err
+	}
+	if authorities != nil {
+		c.ClientCAs, c.ClientAuth = authorities, tls.RequireAndVerifyClientCert
 	}
 	return c, nil
 }

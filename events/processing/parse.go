@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/clip"
 	"banyan/internal/invalid"
 	"banyan/model"
 
@@ -177,4 +178,4 @@ func textValue(text string) model.Value { return model.String(valid(text)) }
 
 func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
-func cut(text string, most int) string { return strings.ToValidUTF8(text[:min(len(text), most)], "") }
+func cut(text string, most int) string { return clip.Prefix(text, most) }

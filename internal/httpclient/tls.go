@@ -2,8 +2,8 @@ package httpclient
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 
+	"banyan/internal/capool"
 	"banyan/internal/invalid"
 )
 
@@ -17,12 +17,11 @@ type TLS struct {
 // Config validates the settings. Its errors name the setting ca or certificate; invalid.In gives
 // them another name.
 func (t TLS) Config() (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
-	if t.CA != "" {
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM([]byte(t.CA)) {
-			return nil, invalid.Setting("ca", "give the content of a PEM file, which starts with -----BEGIN CERTIFICATE-----", "it contains no certificate")
-		}
+	roots, err := capool.Parse("ca", t.CA)
+	if err != nil {
+		return nil, err
 	}
+	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName, RootCAs: roots}
 	if t.Certificate != "" || t.Key != "" {
 		pair, err := tls.X509KeyPair([]byte(t.Certificate), []byte(t.Key))
 		if err != nil { // its text may quote the key

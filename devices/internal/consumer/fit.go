@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"banyan/internal/clip"
 	"banyan/logging/dialect"
 	"banyan/model"
 )
@@ -45,7 +46,7 @@ func searchable(text string, limit int) string {
 		}))
 	}
 	if len(text) > limit { // the fields have all of it
-		return strings.ToValidUTF8(text[:limit], "") + "…"
+		return clip.Prefix(text, limit) + "…"
 	}
 	return text
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -46,7 +47,7 @@ func hashedName(text, identity string) string {
 // Clip returns the beginning of a text, for a label or a description.
 func Clip(text string) string {
 	text = strings.Map(func(r rune) rune { return max(r, ' ') }, text)
-	return strings.ToValidUTF8(text[:min(len(text), maxNameBytes)], "")
+	return clip.Prefix(text, maxNameBytes)
 }
 
 // group is the context that holds the discovered variables of one key, or of one of its series.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/server/internal/collection/cabling/graph"
 	"banyan/tree"
@@ -63,7 +64,7 @@ func (r reader) text(c *tree.Context, name string) string {
 }
 
 func bounded(text string) string {
-	return strings.ToValidUTF8(text[:min(len(text), maxText)], "")
+	return clip.Prefix(text, maxText)
 }
 
 func (r reader) number(c *tree.Context, name string) int64 {

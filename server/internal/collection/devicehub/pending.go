@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/store"
 	"banyan/tree"
@@ -169,5 +170,5 @@ func labelOf(name string) string {
 		}
 		return r
 	}, name)
-	return strings.ToValidUTF8(name[:min(len(name), store.MaxLabelBytes)], "")
+	return clip.Prefix(name, store.MaxLabelBytes)
 }

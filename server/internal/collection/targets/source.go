@@ -3,7 +3,6 @@ package targets
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,8 +14,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/capool"
 	"banyan/internal/httpclient"
-	"banyan/internal/invalid"
 	"banyan/internal/promtargets"
 	"banyan/server/internal/core/controller"
 )
@@ -117,13 +116,11 @@ func loadFile(name string, room int) ([]byte, error) {
 }
 
 func sourceTLS(s devices.Settings) (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if ca := s["source_ca"].Text(); ca != "" {
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM([]byte(ca)) {
-			return nil, invalid.Setting("source_ca", "give PEM text, not a file name", "it contains no certificate")
-		}
+	roots, err := capool.Parse("source_ca", s["source_ca"].Text())
+	if err != nil {
+		return nil, err
 	}
-	return config, nil
+	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}, nil
 }
 
 // fetch asks an HTTP service discovery. It follows no redirect, and obeys the allow-list in ctx.

@@ -1,8 +1,7 @@
 package controller
 
 import (
-	"unicode/utf8"
-
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/pki"
 )
@@ -19,17 +18,7 @@ func Unknown(err error) bool {
 }
 
 // Clip truncates text to most bytes at a character boundary, marking the cut with "...".
-func Clip(text string, most int) string {
-	const mark = "..."
-	if len(text) <= most {
-		return text
-	}
-	cut := most - len(mark)
-	for cut > 0 && !utf8.RuneStart(text[cut]) {
-		cut--
-	}
-	return text[:cut] + mark
-}
+func Clip(text string, most int) string { return clip.Marked(text, most, "...") }
 
 // Because formats a state's detail as a suffix, ": detail". It returns "" if there is none.
 func Because(detail string) string {

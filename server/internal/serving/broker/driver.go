@@ -5,7 +5,6 @@ package broker
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"net"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/devices/mqtt"
+	"banyan/internal/capool"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/audit"
@@ -210,11 +210,12 @@ func (d Driver) tlsOf(s devices.Settings) (*tls.Config, error) {
 		}
 		config.GetCertificate, config.Certificates = nil, []tls.Certificate{pair}
 	}
-	if ca := s[settingClientCA].Text(); ca != "" {
-		config.ClientCAs, config.ClientAuth = x509.NewCertPool(), tls.VerifyClientCertIfGiven
-		if !config.ClientCAs.AppendCertsFromPEM([]byte(ca)) {
-			return nil, devices.BadSetting(settingClientCA, "it must be PEM text that begins with -----BEGIN CERTIFICATE-----, not a file name")
-		}
+	authorities, err := capool.Parse(settingClientCA, s[settingClientCA].Text())
+	if err != nil {
+		return nil, err
+	}
+	if authorities != nil {
+		config.ClientCAs, config.ClientAuth = authorities, tls.VerifyClientCertIfGiven
 	}
 	return config, nil
 }

@@ -2,7 +2,6 @@ package sso
 
 import (
 	"context"
-	"crypto/x509"
 	"net/netip"
 	"net/url"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/capool"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
@@ -123,8 +123,8 @@ func checkSettings(p *controller.Proposal) error {
 	if d := p.After(settingLifetime).Duration(); d < time.Minute || d > auth.SessionLifetime {
 		return invalid.Setting(settingLifetime, "", "a session lasts 1m to 168h, not %s", d)
 	}
-	if pem := p.After(settingCA).Text(); pem != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(pem)) {
-		return invalid.Setting(settingCA, "", "it holds no PEM certificate")
+	if _, err := capool.Parse(settingCA, p.After(settingCA).Text()); err != nil {
+		return err
 	}
 	mappings, err := mappingsOf(p.After(settingGroups))
 	if _, given := p.Given(settingGroups); given { // a role that was removed later must not block other changes

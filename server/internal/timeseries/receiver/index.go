@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"banyan/devices"
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/timeseries/history"
@@ -192,5 +193,5 @@ func printable(text string, size int) string {
 			return ' '
 		}
 		return r
-	}, strings.ToValidUTF8(text[:min(len(text), size)], ""))
+	}, clip.Prefix(text, size))
 }

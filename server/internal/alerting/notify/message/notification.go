@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
+	"banyan/internal/clip"
 	"banyan/model"
 )
 
@@ -191,17 +191,7 @@ func Example(id, node, event, severity, message string, now time.Time) *Notifica
 }
 
 // Clip shortens text to at most limit bytes and marks the cut with an ellipsis.
-func Clip(text string, limit int) string {
-	const mark = "…"
-	if len(text) <= limit {
-		return text
-	}
-	end := limit - len(mark)
-	for end > 0 && !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + mark
-}
+func Clip(text string, limit int) string { return clip.Marked(text, limit, "…") }
 
 // OneLine replaces line breaks, other control characters and direction overrides by spaces.
 func OneLine(text string) string {

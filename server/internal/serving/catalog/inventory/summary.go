@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -95,5 +96,5 @@ func (r *Reader) keyValue(device model.Path, name string) *apiv1.KeyValue {
 
 func firstLine(text string) string {
 	text, _, _ = strings.Cut(text, "\n")
-	return strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), maxText)], ""))
+	return strings.TrimSpace(clip.Prefix(text, maxText))
 }
