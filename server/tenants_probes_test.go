@@ -341,8 +341,10 @@ func TestTenantProbeSpeaksOnlyForItself(t *testing.T) {
 		victim, now := model.MustPath(globex.own+plantSite), model.TimeOf(time.Now())
 		for i, definition := range []string{"/alerts/link-down", acme.own + plantSite + "/alerts/forged"} {
 			record := lifecycle.Record{
-				ID: lifecycle.NewID(now), Definition: model.MustPath(definition), Path: victim, Key: "k", Message: "forged", Active: true, Since: now,
-				Severity: model.SeverityCritical, Covers: []model.Path{victim},
+				Identification: lifecycle.Identification{ID: lifecycle.NewID(now), Definition: model.MustPath(definition), Path: victim, Key: "k"},
+				Occurrence:     lifecycle.Occurrence{Severity: model.SeverityCritical, Message: "forged", Since: now},
+				Causality:      lifecycle.Causality{Covers: []model.Path{victim}},
+				Status:         lifecycle.Status{Active: true},
 			}
 			state, _ := json.Marshal(record)
 			path := lifecycle.ContextPath(model.MustPath("/alerts/forged"), []model.Path{model.Root, victim}[i], "k")

@@ -23,7 +23,10 @@ func TestRefusedAcknowledgementIsRepeated(t *testing.T) {
 		"taken back":        func(r *lifecycle.Record) { r.AcknowledgedBy, r.AcknowledgedAt = "", 0 },
 	} {
 		answer := lifecycle.Answer{To: awaiting, Given: 1, Refused: true, Tried: model.TimeOf(now.Add(-refusedPause))}
-		r := &lifecycle.Record{AcknowledgedBy: "operator@hq", AcknowledgedAt: 1, Alarm: lifecycle.Alarm{Key: "belt", Listed: true, Awaiting: awaiting, Answer: answer}}
+		r := &lifecycle.Record{
+			Handling: lifecycle.Handling{AcknowledgedBy: "operator@hq", AcknowledgedAt: 1},
+			Alarm:    lifecycle.Alarm{Key: "belt", Listed: true, Awaiting: awaiting, Answer: answer},
+		}
 		if change(r); s.isDue(r) != (name == "due") {
 			t.Errorf("%s: due is %t", name, s.isDue(r))
 		}

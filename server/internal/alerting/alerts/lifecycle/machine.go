@@ -257,7 +257,7 @@ func (m *Machine) Tick(s Step) {
 // raise begins a new occurrence. The flap history carries over, and shelving unless this one is
 // worse; an acknowledgement never does.
 func (m *Machine) raise(s Step) {
-	r := &Record{Active: true, Since: s.Now, Count: 1}
+	r := &Record{Occurrence: Occurrence{Since: s.Now, Count: 1}, Status: Status{Active: true}}
 	if old := m.Record; old != nil {
 		if old.Open() {
 			r.AssignedTo = old.AssignedTo
@@ -267,7 +267,7 @@ func (m *Machine) raise(s Step) {
 		if m.shelvedUntil() > s.Now {
 			r.ShelvedAt, r.Shelf, r.SetBack = old.ShelvedAt, old.shelf(old.Severity), old.SetBack
 		}
-		r.Raises, r.Event, r.Log, r.Due, r.Timeline = old.Raises, old.Event, old.Log, old.Due, old.Timeline
+		r.Bookkeeping = old.Bookkeeping
 	}
 	m.Record = r
 	s.Host.Describe(r)

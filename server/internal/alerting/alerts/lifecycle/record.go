@@ -46,7 +46,29 @@ var Kinds = []string{
 // sent to other nodes, so fields may be added but never renamed. Paths are in the owner's tree.
 // A field that can name or count other contexts must be masked by subjects.Sight.
 // Slices and maps are replaced rather than modified, so a shallow copy is a snapshot.
+//
+// The embedded groups have no JSON tags, so the stored form is one flat object in this order.
 type Record struct {
+	Identification
+	Occurrence
+	Causality
+	Local     bool `json:"local,omitempty"`     // listed only at its owner
+	Clearable bool `json:"clearable,omitempty"` // users may clear it
+	Details
+	Alarm Alarm `json:"alarm,omitzero"`
+	RuleResult
+
+	Status
+	Marks
+	Predecessors
+	SetBack model.Time `json:"set_back,omitempty"` // when the clock was found to be before the record's times
+	Handling
+	MaintenanceState
+	Bookkeeping
+}
+
+// Identification says which occurrence of which alert a record is.
+type Identification struct {
 	ID         string       `json:"id"`
 	Definition model.Path   `json:"definition"`
 	Path       model.Path   `json:"path"`
@@ -58,20 +80,28 @@ type Record struct {
 	// has the path. With these, the alert follows a move.
 	Subject  model.ContextID `json:"subject,omitzero"`
 	Identity string          `json:"identity,omitempty"`
+}
 
-	Severity  model.Severity    `json:"severity"`
-	Message   string            `json:"message"`
-	Value     string            `json:"value,omitempty"`
-	Labels    map[string]string `json:"labels,omitempty"`
-	Since     model.Time        `json:"since"`
-	Updated   model.Time        `json:"updated"`
-	Count     int               `json:"count,omitempty"`
-	Affected  int               `json:"affected,omitempty"`
-	Covers    []model.Path      `json:"covers,omitempty"`    // it is the root cause for these subtrees
-	Behind    model.Path        `json:"behind,omitzero"`     // the device or mount that hides its input
-	Local     bool              `json:"local,omitempty"`     // listed only at its owner
-	Clearable bool              `json:"clearable,omitempty"` // users may clear it
+// Occurrence is what happened, and when.
+type Occurrence struct {
+	Severity model.Severity    `json:"severity"`
+	Message  string            `json:"message"`
+	Value    string            `json:"value,omitempty"`
+	Labels   map[string]string `json:"labels,omitempty"`
+	Since    model.Time        `json:"since"`
+	Updated  model.Time        `json:"updated"`
+	Count    int               `json:"count,omitempty"`
+}
 
+// Causality is an alert's part in an outage, as its root cause or as a consequence.
+type Causality struct {
+	Affected int          `json:"affected,omitempty"`
+	Covers   []model.Path `json:"covers,omitempty"` // it is the root cause for these subtrees
+	Behind   model.Path   `json:"behind,omitzero"`  // the device or mount that hides its input
+}
+
+// Details describe the subject and the condition of an alert.
+type Details struct {
 	Current     string `json:"current,omitempty"` // of a series, which other tiers cannot read
 	Label       string `json:"label,omitempty"`   // of the subject, with that of its device
 	Unit        string `json:"unit,omitempty"`
@@ -82,18 +112,25 @@ type Record struct {
 	Inputs      int    `json:"inputs,omitempty"` // good variables that fed its query when it was raised
 
 	Thresholds Thresholds `json:"thresholds,omitzero"`
+}
 
-	Alarm Alarm `json:"alarm,omitzero"`
-
-	// Of a Prometheus alerting rule. Series has the labels before those of the rule were added.
-	Series      map[string]string `json:"series,omitzero"`
+// RuleResult is what only the alert of a Prometheus alerting rule has.
+type RuleResult struct {
+	Series      map[string]string `json:"series,omitzero"` // the labels before those of the rule were added
 	Annotations map[string]string `json:"annotations,omitempty"`
+}
 
+// Status says whether an occurrence is active, cleared or closed.
+type Status struct {
 	// Active stays set in an alert that is withdrawn: it is closed without having cleared.
 	Active    bool       `json:"active"`
 	ClearedAt model.Time `json:"cleared_at,omitempty"`
 	ClosedAt  model.Time `json:"closed_at,omitempty"`
 	Expires   model.Time `json:"expires,omitempty"`
+}
+
+// Marks apply on top of the Status, independently of each other.
+type Marks struct {
 	Unknown   string     `json:"unknown,omitempty"` // why the input cannot be trusted
 	Missing   bool       `json:"missing,omitempty"` // raised because no data arrived
 	Flapping  bool       `json:"flapping,omitempty"`
@@ -103,16 +140,26 @@ type Record struct {
 	Peak      Peak       `json:"peak,omitzero"`
 	Quiet     bool       `json:"quiet,omitempty"`     // it cleared while shelved or in maintenance
 	Recovered string     `json:"recovered,omitempty"` // the clearing event, while flapping holds it active
-	Previous  End        `json:"previous,omitzero"`   // for a tier that missed the end of the last occurrence
-	Earlier   Recoveries `json:"earlier,omitzero"`    // for one that missed several
-	SetBack   model.Time `json:"set_back,omitempty"`  // when the clock was found to be before these times
+}
 
+// Predecessors says how earlier occurrences ended.
+type Predecessors struct {
+	Previous End        `json:"previous,omitzero"` // for a tier that missed the end of the last occurrence
+	Earlier  Recoveries `json:"earlier,omitzero"`  // for one that missed several
+}
+
+// Handling is what users have done about an alert.
+type Handling struct {
 	AcknowledgedBy string     `json:"acknowledged_by,omitempty"`
 	AcknowledgedAt model.Time `json:"acknowledged_at,omitempty"`
 	AssignedTo     string     `json:"assigned_to,omitempty"`
 	ShelvedAt      model.Time `json:"shelved_at,omitempty"`
 	ShelvedUntil   model.Time `json:"shelved_until,omitempty"` // 0 while it is worse than the Shelf
 	Shelf          Shelf      `json:"shelf,omitzero"`
+}
+
+// MaintenanceState says which maintenance window covers an alert.
+type MaintenanceState struct {
 	Maintenance    model.Path `json:"maintenance,omitzero"`
 	MaintenanceEnd model.Time `json:"maintenance_end,omitempty"` // for a tier that cannot reach the owner then
 	QuietInWindow  bool       `json:"quiet_in_window,omitempty"` // a window covers it, though Maintenance is the switch of quiet checks
@@ -120,7 +167,10 @@ type Record struct {
 	// Of an alert that only remembers an event: when that last happened, and the window that covered it then.
 	Happened   model.Time `json:"happened,omitempty"`
 	ExpectedIn model.Path `json:"expected_in,omitzero"`
+}
 
+// Bookkeeping is what each occurrence takes over from the one before it.
+type Bookkeeping struct {
 	Raises   []model.Time   `json:"raises,omitempty"` // within the flap window
 	Event    model.EventKey `json:"event,omitempty"`  // the last event applied, so that a replay is harmless
 	Log      model.Log      `json:"log,omitempty"`    // of that event

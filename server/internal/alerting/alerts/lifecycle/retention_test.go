@@ -41,7 +41,7 @@ func TestShortAlertsMakeRoomFirst(t *testing.T) {
 	const now = model.Time(100 * time.Hour)
 	ended := func(ago, lasted time.Duration) *Record {
 		at := after(now, -ago)
-		return &Record{Since: after(at, -lasted), ClearedAt: at, ClosedAt: at}
+		return &Record{Occurrence: Occurrence{Since: after(at, -lasted)}, Status: Status{ClearedAt: at, ClosedAt: at}}
 	}
 	closed := []*Record{ended(48*time.Hour, 24*time.Hour)}
 	for range MaxRetained + 4 {
