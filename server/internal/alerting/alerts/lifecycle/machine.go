@@ -22,6 +22,12 @@ const (
 	occurred         // an event raised the alert, and no later one has cleared it
 )
 
+// Persists reports whether trusted input shows that an active alert has not recovered.
+func (v Verdict) Persists() bool { return v == Raise || v == Hold }
+
+// trusted reports whether there is a verdict, and its input was good.
+func (v Verdict) trusted() bool { return v != 0 && v != Unknown }
+
 // linger is how long every closed record is retained. Other tiers get time to see its final state,
 // and an alert that comes back soon reuses the record.
 const linger = time.Minute
@@ -75,14 +81,6 @@ func (t *Timer) See(now model.Time, v Verdict) (gap model.Time) {
 		*t = Timer{Verdict: v, Since: now}
 	}
 	return gap
-}
-
-// Timing reports whether the Timer counts towards a transition, even if it is paused now.
-func (m *Machine) Timing(p *Policy) bool {
-	if !m.Active() {
-		return m.Timer.Verdict == Raise && p.Delay > 0
-	}
-	return m.Record.Flapping || m.Record.Expires != 0 || m.Timer.Verdict == Clear && p.ClearDelay > 0 || m.Timer.Verdict == Hold && p.ClearAfter > 0
 }
 
 // Verdict is the latest verdict.
@@ -171,89 +169,6 @@ func (m *Machine) Dismiss(s Step, e Entry) {
 // Pending reports whether the delay is running towards an alert, even if it is paused now.
 func (m *Machine) Pending() bool { return !m.Active() && m.Timer.Verdict == Raise }
 
-// timer names something that happens by itself.
-type timer uint8
-
-const (
-	noTimer timer = iota
-	raiseTimer
-	clearTimer
-	expiryTimer
-	stableTimer
-	escalateTimer
-	unshelveTimer
-	closeTimer
-)
-
-// next returns the timer that ends first.
-func (m *Machine) next(p *Policy) (first timer, at model.Time) {
-	consider := func(running bool, t timer, from model.Time, d time.Duration) {
-		if !running {
-			return
-		}
-		if end := after(from, d); first == noTimer || end < at {
-			first, at = t, end
-		}
-	}
-	r, active := m.Record, m.Active()
-	observed := func(d time.Duration) bool { return !p.Sampled || after(m.Timer.Since, d) <= m.seen }
-	consider(!active && m.verdict == Raise && !m.Waiting && observed(p.Delay), raiseTimer, m.Timer.Since, p.Delay)
-	if !r.Open() {
-		return first, at
-	}
-	trusted := m.verdict != 0 && m.verdict != Unknown
-	consider(r.Flapping && trusted, stableTimer, m.Timer.Since, p.FlapWindow)
-	consider(active && m.verdict == Clear && !r.Flapping && observed(p.ClearDelay), clearTimer, m.Timer.Since, p.ClearDelay)
-	consider(active && m.verdict == Hold && p.ClearAfter > 0, expiryTimer, m.Timer.Since, p.ClearAfter)
-	consider(active && r.Expires != 0 && m.Timer.Paused == 0, expiryTimer, r.Expires, 0)
-	since := max(m.start(r.Since), m.start(r.WorseAt))
-	unattended := r.AcknowledgedBy == "" && r.ShelvedUntil == 0 && r.Maintenance.IsRoot()
-	consider(active && unattended && !r.Escalated && p.EscalateAfter > 0, escalateTimer, since, p.EscalateAfter)
-	consider(r.ShelvedUntil != 0, unshelveTimer, m.shelvedUntil(), 0)
-	consider(!active, closeTimer, m.start(r.ClearedAt), p.CloseAfter)
-	return first, at
-}
-
-// Deadline is when Tick has to be called next, zero if no timer runs.
-func (m *Machine) Deadline(p *Policy) model.Time {
-	_, at := m.next(p)
-	return at
-}
-
-// Tick makes the transitions whose time has come.
-func (m *Machine) Tick(s Step) {
-	m.followClock(s)
-	for {
-		t, at := m.next(s.Policy)
-		if t == noTimer || at > s.Now {
-			return
-		}
-		switch r := m.Record; t {
-		case raiseTimer:
-			gate, gated := s.Host.(Gate)
-			if m.Waiting = gated && gate.Waits(); !m.Waiting {
-				m.raise(s)
-			}
-		case clearTimer:
-			m.clear(s, Entry{Text: r.Recovered})
-		case expiryTimer:
-			m.clear(s, Entry{Text: "it did not recur in time"})
-		case stableTimer:
-			r.Flapping, r.Raises = false, nil
-			r.Note(s, Entry{Kind: Stable})
-		case escalateTimer:
-			r.Escalated = true
-			r.Note(s, Entry{Kind: Escalated, Text: "not acknowledged within " + s.Policy.EscalateAfter.String()})
-		case unshelveTimer:
-			r.ShelvedUntil, r.Shelf = 0, Shelf{}
-			r.Note(s, Entry{Kind: Unshelved, Text: "the time is up"})
-		case closeTimer:
-			m.close(s, "")
-		case noTimer:
-		}
-	}
-}
-
 // raise begins a new occurrence. The flap history carries over, and shelving unless this one is
 // worse; an acknowledgement never does.
 func (m *Machine) raise(s Step) {
@@ -263,35 +178,54 @@ func (m *Machine) raise(s Step) {
 			r.AssignedTo = old.AssignedTo
 			m.close(s, "raised again")
 		}
-		r.Previous, r.Earlier = old.End(), old.recoveries()
+		r.Predecessors = Predecessors{Previous: old.End(), Earlier: old.recoveries()}
 		if m.shelvedUntil() > s.Now {
-			r.ShelvedAt, r.Shelf, r.SetBack = old.ShelvedAt, old.shelf(old.Severity), old.SetBack
+			r.ShelvedAt = old.ShelvedAt
+			r.Shelf = old.shelf(old.Severity)
+			r.SetBack = old.SetBack
 		}
 		r.Bookkeeping = old.Bookkeeping
 	}
+
 	m.Record = r
 	s.Host.Describe(r)
 	if r.Shelf.covers(r) {
 		r.ShelvedUntil = r.Shelf.Until
 	}
 	r.Note(s, Entry{Kind: Raised})
-	if p := s.Policy; p.FlapCount > 0 {
-		r.Raises = slices.DeleteFunc(append(slices.Clone(r.Raises), s.Now), func(t model.Time) bool {
-			return after(t, p.FlapWindow) < s.Now || t > s.Now+clockStep
-		})
-		if len(r.Raises) >= p.FlapCount {
-			r.Flapping = true
-			r.Note(s, Entry{Kind: Flapping, Text: fmt.Sprintf("raised %d times within %s", len(r.Raises), p.FlapWindow)})
-		}
+	r.countRaise(s)
+}
+
+// countRaise adds a raise to the flap history, and marks the alert as flapping if there are too many.
+func (r *Record) countRaise(s Step) {
+	p := s.Policy
+	if p.FlapCount <= 0 {
+		return
+	}
+
+	r.Raises = slices.DeleteFunc(append(slices.Clone(r.Raises), s.Now), func(t model.Time) bool {
+		return after(t, p.FlapWindow) < s.Now || t > s.Now+clockStep
+	})
+	if len(r.Raises) >= p.FlapCount {
+		r.Flapping = true
+		r.Note(s, Entry{Kind: Flapping, Text: fmt.Sprintf("raised %d times within %s", len(r.Raises), p.FlapWindow)})
 	}
 }
 
 func (m *Machine) clear(s Step, e Entry) {
 	r := m.Record
-	r.Active, r.ClearedAt, r.Expires, r.Flapping = false, s.Now, 0, false
-	r.Unknown, r.Behind, r.Recovered = "", model.Root, ""
-	r.Peak = Peak{}
+	r.Active = false
+	r.ClearedAt = s.Now
 	r.Quiet = r.ShelvedUntil > s.Now || !r.Maintenance.IsRoot()
+
+	// These apply only while it is active.
+	r.Expires = 0
+	r.Flapping = false
+	r.Unknown = ""
+	r.Behind = model.Root
+	r.Recovered = ""
+	r.Peak = Peak{}
+
 	e.Kind = Cleared
 	r.Note(s, e)
 	if r.AcknowledgedBy != "" {
@@ -308,13 +242,24 @@ func (m *Machine) close(s Step, why string) {
 // the event log still needs.
 func (m *Machine) Disposable(s Step, logged uint64) bool {
 	r := m.Record
-	if r == nil || r.Open() || len(r.Due) > 0 || s.Now < max(after(m.start(r.ClosedAt), linger), m.shelvedUntil()) {
+	switch {
+	case r == nil, r.Open():
 		return false
-	}
-	if r.Alarm.Listed { // it may owe the device an acknowledgement, and must not be raised twice
+
+	// A corrective action has no outcome yet.
+	case len(r.Due) > 0:
 		return false
-	}
-	if n := len(r.Raises); n > 0 && s.Now < after(m.start(r.Raises[n-1]), s.Policy.FlapWindow) {
+
+	// It has only just closed, or its shelving would cover the next occurrence.
+	case s.Now < after(m.start(r.ClosedAt), linger), s.Now < m.shelvedUntil():
+		return false
+
+	// It may owe the device an acknowledgement, and must not be raised twice.
+	case r.Alarm.Listed:
+		return false
+
+	// Its last raise still counts towards flapping.
+	case len(r.Raises) > 0 && s.Now < after(m.start(r.Raises[len(r.Raises)-1]), s.Policy.FlapWindow):
 		return false
 	}
 	return len(r.Timeline) == 0 || r.Timeline[len(r.Timeline)-1].Serial <= logged

@@ -188,6 +188,11 @@ type Thresholds struct {
 // Open reports whether there is an occurrence that is not closed.
 func (r *Record) Open() bool { return r != nil && r.ID != "" && r.ClosedAt == 0 }
 
+// unattended reports whether the alert is neither acknowledged, shelved nor in maintenance.
+func (r *Record) unattended() bool {
+	return r.AcknowledgedBy == "" && r.ShelvedUntil == 0 && r.Maintenance.IsRoot()
+}
+
 // End is how an occurrence ended.
 type End struct {
 	ID        string     `json:"id"`
@@ -288,13 +293,18 @@ func (r *Record) Note(s Step, e Entry) {
 	if e.Alert == "" {
 		e.Alert = r.ID
 	}
-	e.Time, r.Updated = s.Now, s.Now
+	e.Time = s.Now
+	r.Updated = s.Now
+
 	var logged uint64
 	e.Serial, logged = s.Host.Transition(r, e)
+
 	timeline := make([]Entry, 0, len(r.Timeline)+1)
 	for i, old := range r.Timeline {
 		newer := len(r.Timeline) - i
-		if old.Alert == r.ID && newer < timelineLength || old.Serial > logged && newer < maxUnlogged {
+		recent := old.Alert == r.ID && newer < timelineLength
+		awaitsLog := old.Serial > logged && newer < maxUnlogged
+		if recent || awaitsLog {
 			timeline = append(timeline, old)
 		}
 	}
