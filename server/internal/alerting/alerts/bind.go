@@ -370,35 +370,50 @@ func (e *engine) release(in *instance) {
 	if d.failing == in {
 		d.failing = nil
 	}
-	if in.variable != "" && e.isMoving(in) {
+	if in.onVariable() && e.isMoving(in) {
 		return // the sweep comes back to it
 	}
 	if in.ofCheck() && e.releaseCheck(in) {
 		return
 	}
+
 	_, stale := e.Tree.Staleness(in.path)
 	switch {
-	case in.Record == nil && in.followed() && d.running() && d.selects(in) && e.mayReappear(in):
-		in.Observe(step, lifecycle.Unknown, "") // pauses its delay
+	// It was never raised, but its delay runs. That pauses until the variable is back.
+	case in.Record == nil && in.followed() && e.awaitsVariable(in):
+		in.Observe(step, lifecycle.Unknown, "")
 	case in.Record == nil:
 		delete(d.instances, in.key)
 		return
+
 	case !d.enabled:
 		in.Retire(step, "its definition was disabled")
 	case d.broken != "":
 		in.Observe(step, lifecycle.Unknown, "its definition cannot be evaluated")
-	case in.variable == "" && d.rule != nil: // its next query decides
-	case in.variable == "" && len(d.watches) == 0:
+
+	// It is on a query, whose next run decides.
+	case !in.onVariable() && d.rule != nil:
+
+	// It is on events.
+	case !in.onVariable() && len(d.watches) == 0:
 		e.listen(in)
-	case stale && in.variable != "" && d.selects(in):
+
+	// The definition still selects its variable, which may only be out of sight.
+	case stale && in.onVariable() && d.selects(in):
 		in.Observe(step, lifecycle.Unknown, "its variable is behind a link that is down")
 		e.setBehind(in, in.path)
-	case in.variable != "" && d.selects(in) && e.mayReappear(in):
+	case in.onVariable() && d.selects(in) && e.mayReappear(in):
 		in.Observe(step, lifecycle.Unknown, "its variable has not reappeared since a restart")
+
 	default:
 		in.Retire(step, "it is no longer watched")
 	}
 	e.schedule(in)
+}
+
+// awaitsVariable reports whether a running definition selects a variable that may reappear.
+func (e *engine) awaitsVariable(in *instance) bool {
+	return in.def.running() && in.def.selects(in) && e.mayReappear(in)
 }
 
 func (d *definition) selects(in *instance) bool { return d.watchesVariable(in.path, in.variable) }

@@ -65,28 +65,58 @@ func (e *engine) runCheckpoints(ctx context.Context) error {
 	return nil
 }
 
-// timerState returns the state to store for an instance, or the zero value. Silence is stored only once
-// it is unusual, or every variable with missing_for would be written at each of its samples.
+// timerState returns the state to store for an instance, or the zero value.
 func (e *engine) timerState(in *instance, stopping, stored bool) (t timerState) {
-	d := in.def
-	awaited := in.ofCheck() && e.within(e.started, rediscoverWithin)
-	if in.timing() && (in.bound || in.variable == "" || in.Record != nil || awaited) {
-		t.Timer, t.Critical, t.Previous = in.Timer, in.critical, in.held
-		if in.Pending() && !in.previous.IsNone() && (d.everySample || in.check != nil && in.check.Previous) {
+	if in.timing() && e.mayResume(in) {
+		t.Timer = in.Timer
+		t.Critical = in.critical
+		t.Previous = in.held
+		if in.Pending() && !in.previous.IsNone() && in.comparesSamples() {
 			t.Previous = in.previous.String()
 		}
 	}
-	if d.missingFor > 0 && in.bound && !in.missing {
-		if silence := time.Duration(e.now - in.heard); stopping || silence >= d.missingFor/2 || stored && silence >= checkpointEvery {
-			t.Heard = in.heard
-		}
+	if e.storesSilence(in, stopping, stored) {
+		t.Heard = in.heard
 	}
 	return t
 }
 
+// mayResume reports whether the timers of an instance would be of use after a restart.
+func (e *engine) mayResume(in *instance) bool {
+	if !in.lacksVariable() || in.Record != nil {
+		return true
+	}
+	return in.ofCheck() && e.within(e.started, rediscoverWithin) // its device may not have answered yet
+}
+
+// storesSilence reports whether to store when an instance last had data. Silence is stored only once
+// it is unusual, or every variable with missing_for would be written at each of its samples.
+func (e *engine) storesSilence(in *instance, stopping, stored bool) bool {
+	counting := in.def.missingFor > 0 && in.bound && !in.missing
+	silence := time.Duration(e.now - in.heard)
+
+	switch {
+	case !counting:
+		return false
+	case stopping, silence >= in.def.missingFor/2:
+		return true
+	}
+	return stored && silence >= checkpointEvery
+}
+
+// sameVerdicts reports whether two states count towards the same transitions.
+func (t timerState) sameVerdicts(other timerState) bool {
+	return t.Verdict == other.Verdict && t.Critical.Verdict == other.Critical.Verdict
+}
+
 // timing reports whether a timer of the instance counts towards a transition.
 func (in *instance) timing() bool {
-	return in.Timing(in.policy()) || in.Pending() || in.critical.Verdict == lifecycle.Raise && in.counted() != rule.Critical
+	return in.Timing(in.policy()) || in.Pending() || in.turningCritical()
+}
+
+// turningCritical reports whether the delay of the critical level runs.
+func (in *instance) turningCritical() bool {
+	return in.critical.Verdict == lifecycle.Raise && in.counted() != rule.Critical
 }
 
 // changedTimers compares the running timers with the stored ones. A nil timer is to be deleted.
@@ -105,15 +135,21 @@ func (e *engine) changedTimers(stopping bool) (changed map[string]*savedTimer, r
 			if t == (timerState{}) {
 				continue
 			}
+
 			delete(gone, key)
-			if running++; t != before {
+			running++
+			if t != before {
 				changed[key] = &savedTimer{t, d.path, in.key, in.path, in.variable, in.labels}
-				urgent = urgent || stored && (t.Verdict != before.Verdict || t.Critical.Verdict != before.Critical.Verdict)
+			}
+			if stored && !t.sameVerdicts(before) {
+				urgent = true
 			}
 		}
 	}
+
 	for key := range gone {
-		changed[key], urgent = nil, true
+		changed[key] = nil
+		urgent = true
 	}
 	return changed, running, urgent
 }
@@ -124,12 +160,17 @@ func (e *engine) saveTimers(ctx context.Context, stopping bool) error {
 	now := e.now
 	changed, running, urgent := e.changedTimers(stopping)
 	e.mu.Unlock()
-	if due := stopping || time.Duration(now-c.at).Abs() >= checkpointEvery; !urgent && (running == 0 || !due) {
-		if running == 0 {
-			c.at = now // a timer that ends soon is never written
-		}
+
+	due := stopping || time.Duration(now-c.at).Abs() >= checkpointEvery
+	switch {
+	case urgent:
+	case running == 0:
+		c.at = now // a timer that ends soon is never written
+		return nil
+	case !due:
 		return nil
 	}
+
 	keys := slices.Collect(maps.Keys(changed))
 	for done := false; !done; {
 		some := keys[:min(len(keys), batchCount)]

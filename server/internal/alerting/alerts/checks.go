@@ -50,12 +50,31 @@ func (c *checked) remembers() bool { return c.Learn != "" || c.Peak || c.Transie
 
 func (c *checked) countsLosses() bool { return c.DeviceCheck == &checks.PartLost }
 
+// measuresAge reports whether the check fails while an event is recent, and measures its age in minutes.
+func (c *checked) measuresAge() bool { return c.Age && c.Below && c.Unit == "min" }
+
+// listed reports whether lists of checks have a row for this one.
+func (c *checked) listed() bool {
+	if c.countsLosses() && c.losses == "" {
+		return false
+	}
+	return c.presence == lost || !c.reading.Excluded
+}
+
 // unused reports whether the check waits for its part to be in use.
 func (c *checked) unused() bool { return c.Learn != "" && !c.memo.InUse }
 
 // checksDefinition returns the definition of all checks in the scope of a path, or nil if there is none.
 func (e *engine) checksDefinition(path model.Path) *definition {
 	if d := e.definitions[checks.Beside(path, checks.DefinitionPath)]; d != nil && d.builtin == builtinChecks {
+		return d
+	}
+	return nil
+}
+
+// runningChecks is checksDefinition, but nil also for a definition that does not run.
+func (e *engine) runningChecks(path model.Path) *definition {
+	if d := e.checksDefinition(path); d != nil && d.running() {
 		return d
 	}
 	return nil
@@ -71,11 +90,12 @@ func (e *engine) olderBuiltin(c *tree.Context, variable string) (d *definition, 
 	case variable == "certificate_not_after":
 		d = e.definitions[certificatePath]
 	}
-	if d == nil || d.builtin == "" || !d.running() || !d.watchesVariable(c.Path, variable) || !checks.Scope(c.Path).IsRoot() {
+
+	runs := d != nil && d.builtin != "" && d.running()
+	if !runs || !d.watchesVariable(c.Path, variable) || !checks.Scope(c.Path).IsRoot() {
 		return nil, false
 	}
-	all := e.checksDefinition(c.Path)
-	return d, d.stock && e.Checks.Quiet(c.Path).IsRoot() && all != nil && all.running()
+	return d, d.stock && e.Checks.Quiet(c.Path).IsRoot() && e.runningChecks(c.Path) != nil
 }
 
 // leftToCheck reports whether a check decides, or soon may, what d raises for a variable.
@@ -131,10 +151,11 @@ func (e *engine) bindAllChecks(path model.Path) {
 
 // bindChecks attaches the checks of a device or a row to their variables.
 func (e *engine) bindChecks(c *tree.Context) {
-	all := e.checksDefinition(c.Path)
-	if all == nil || !all.running() || len(c.Schema.Variables) == 0 || !controller.Own(c) {
+	all := e.runningChecks(c.Path)
+	if all == nil || len(c.Schema.Variables) == 0 || !controller.Own(c) {
 		return
 	}
+
 	rules, _ := e.Checks.Rules(c.Path)
 	for _, r := range rules {
 		i := c.Schema.VariableIndex(r.Variable)
@@ -161,8 +182,15 @@ func (e *engine) bindChecks(c *tree.Context) {
 
 // ofCheck reports whether a check decides the instance, or did before a restart.
 func (in *instance) ofCheck() bool {
-	return in.check != nil || in.def.builtin == builtinChecks ||
-		in.def.builtin != "" && in.variable != "" && in.Record != nil && in.Record.Labels[labelCheck] != ""
+	switch {
+	case in.check != nil, in.def.builtin == builtinChecks:
+		return true
+
+	// A check that has taken over from an older built-in definition leaves its label on the alert.
+	case in.def.builtin != "" && in.onVariable():
+		return in.Record != nil && in.Record.Labels[labelCheck] != ""
+	}
+	return false
 }
 
 // releaseCheck deals with an instance of a check that has no variable, unless it can be disposed of.
@@ -208,9 +236,10 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 	defer e.mu.Unlock()
 	e.eachCheck(below, func(in *instance) {
 		c := in.check
-		if c.presence != lost && c.reading.Excluded || c.countsLosses() && c.losses == "" {
+		if !c.listed() {
 			return
 		}
+
 		state := checks.State{Rule: c.Rule, Reading: c.reading, Path: in.path, Kind: in.kind, Value: template.Opaque(in.value), State: c.state, Detail: c.detail}
 		state.Lost = c.presence == lost && !e.deviceIsDown(c.Rule)
 		if c.countsLosses() {

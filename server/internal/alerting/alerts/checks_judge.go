@@ -38,27 +38,37 @@ func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason s
 	return verdict, reason
 }
 
+// readCheck evaluates a check on its row, whether or not it may raise alerts.
 func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	c := in.check
 	if c.countsLosses() {
 		return e.judgeLosses(in)
 	}
+
 	if in.quality.Reason == model.ReasonUnsupported {
 		const reason = "its device no longer reports the value"
 		if c.memo.Expected && c.Suspended(e.inputOf(in, c.Vars, c.Settings)) {
 			e.excuse(c)
 		}
-		if e.lapse(c) {
+		switch isLoss := e.lapse(c); {
+		case isLoss:
 			return lifecycle.Unknown, reason
-		} else if !c.KeepAlert || !in.Active() {
+		case !c.KeepAlert || !in.Active():
 			c.reading.Excluded = true
 			return inapplicable, reason
 		}
 	}
+
 	if reason := e.unusable(in); reason != "" {
 		e.noteUnreadable(in)
 		return lifecycle.Unknown, reason
 	}
+	return e.readRow(in)
+}
+
+// readRow evaluates the expressions of a check on a usable sample.
+func (e *engine) readRow(in *instance) (lifecycle.Verdict, string) {
+	c := in.check
 	input := e.inputOf(in, c.Vars, c.Settings)
 	var err error
 	c.reading, err = c.Evaluate(c.memory, in.heard, input, in.Active())
@@ -68,6 +78,7 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 			c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { m.InUse = true })
 		}
 	}
+
 	switch undecided := rule.Undecided(err, input); {
 	case err != nil && in.lacking:
 		in.recheck = in.followed()
@@ -81,6 +92,8 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 			in.def.fail(in, "the check "+c.Name, err)
 		}
 		return lifecycle.Unknown, lifecycle.Shorten("its check cannot be evaluated: "+err.Error(), lifecycle.MaxValueBytes)
+
+	// A part that is expected counts as lost when the check stops selecting it.
 	case c.reading.Excluded && !c.reading.Suspended && e.lapse(c):
 		return lifecycle.Unknown, lifecycle.Shorten("its check no longer applies to it; its value is "+template.Text(in.value), lifecycle.MaxValueBytes)
 	case c.reading.Excluded:
@@ -89,32 +102,53 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	case c.unused():
 		return inapplicable, ""
 	}
-	if e.expect(in); c.Peak {
+
+	e.expect(in)
+	if c.Peak {
 		e.learnPeak(c)
 	}
-	level := c.Level(&c.reading, in.counted())
-	if level == rule.OK {
-		c.bootSeen = 0
+
+	if level := c.Level(&c.reading, in.counted()); level > rule.OK {
+		return e.failingVerdict(in, level)
 	}
-	switch {
-	case level > rule.OK && e.deviceIsDown(c.Rule):
+	c.bootSeen = 0
+	return e.passingVerdict(in)
+}
+
+// failingVerdict is for a check whose row is at the level of a warning, or worse.
+func (e *engine) failingVerdict(in *instance, level rule.Level) (lifecycle.Verdict, string) {
+	c := in.check
+	if e.deviceIsDown(c.Rule) {
 		in.recheck = true
 		return lifecycle.Unknown, "the state of its device is not ok"
-	case level > rule.OK:
-		if in.level = level; !in.Active() && e.booting(c) {
-			in.recheck = true
-			return lifecycle.Hold, "its device has only just started"
-		}
-		if reason := c.HeldBack(c.memory, e.now, func(name string) (*rule.Rule, bool) { return e.checkBeside(in, name) }); reason != "" && !in.Active() {
-			in.recheck = true
-			return lifecycle.Hold, reason
-		}
-		return lifecycle.Raise, ""
+	}
+
+	in.level = level
+	if !in.Active() && e.booting(c) {
+		in.recheck = true
+		return lifecycle.Hold, "its device has only just started"
+	}
+
+	beside := func(name string) (*rule.Rule, bool) { return e.checkBeside(in, name) }
+	if reason := c.HeldBack(c.memory, e.now, beside); reason != "" && !in.Active() {
+		in.recheck = true
+		return lifecycle.Hold, reason
+	}
+	return lifecycle.Raise, ""
+}
+
+// passingVerdict is for a check whose row is at no level. That is not always a recovery.
+func (e *engine) passingVerdict(in *instance) (lifecycle.Verdict, string) {
+	switch c := in.check; {
 	case in.Active() && math.IsNaN(c.reading.Measure) && c.Warning.When+c.Critical.When == "":
 		return inapplicable, "there is no longer anything to measure"
+
+	// The device has not been up for a whole window yet.
 	case in.Active() && c.Window > 0 && e.within(e.latest(c.Device, devices.VariableStateSince).Value.Time(), c.Window):
 		in.recheck = true
 		return lifecycle.Unknown, "its count has begun anew"
+
+	// Only time ends its alert.
 	case c.ClearAfter > 0:
 		return lifecycle.Hold, ""
 	}
@@ -156,7 +190,7 @@ func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails
 	})
 	for _, row := range rows {
 		for _, other := range e.byPath[row] {
-			if c := other.check; c != nil && c.Name == name && other.level >= max(in.level, rule.Warning) && (c.Severity == 0 || c.Severity >= model.SeverityWarning) {
+			if c := other.check; c != nil && c.Name == name && other.failsAt(max(in.level, rule.Warning)) {
 				return c.Rule, true
 			}
 		}
@@ -164,12 +198,33 @@ func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails
 	return found, false
 }
 
+// failsAt reports whether the instance of a check has reached a level, with a severity of at least
+// a warning.
+func (in *instance) failsAt(level rule.Level) bool {
+	minor := in.check.Severity != 0 && in.check.Severity < model.SeverityWarning
+	return in.level >= level && !minor
+}
+
 // everySample reports whether an unchanged value can change the verdict.
 func (in *instance) everySample() bool {
-	if c := in.check; c != nil {
-		return c.Previous || len(c.Windows) > 0 || len(c.Vars) > 0 && (!c.Steady || in.level > rule.OK || c.state == checks.StateUnknown)
+	switch c := in.check; {
+	case c == nil:
+		return in.def.everySample
+
+	// It reads earlier samples.
+	case c.Previous, len(c.Windows) > 0:
+		return true
+
+	// It reads other variables, which a steady check can ignore while it passes.
+	case len(c.Vars) > 0:
+		return !c.Steady || in.level > rule.OK || c.state == checks.StateUnknown
 	}
-	return in.def.everySample
+	return false
+}
+
+// comparesSamples reports whether a condition reads the previous value.
+func (in *instance) comparesSamples() bool {
+	return in.def.everySample || in.check != nil && in.check.Previous
 }
 
 // periodic reports whether the sweep has to judge the instance.
@@ -178,7 +233,10 @@ func (e *engine) periodic(in *instance) bool {
 	case c == nil:
 		return in.def.periodic
 	case c.countsLosses():
-		return time.Duration(e.now-c.judged).Abs() >= lossesEvery && (c.losses != "" || in.Active() || e.Checks.Learned.Lapsed(c.part.Device) != nil)
+		if e.within(c.judged, lossesEvery) {
+			return false
+		}
+		return c.losses != "" || in.Active() || e.Checks.Learned.Lapsed(c.part.Device) != nil
 	default:
 		return c.Due(time.Duration(e.now - c.judged))
 	}

@@ -122,7 +122,8 @@ func (e *engine) losses(in *instance) []checks.State {
 	all := slices.DeleteFunc(e.Checks.Lapsed(in.path), func(state checks.State) bool {
 		other := e.instanceOf(state.Path, state.Rule)
 		_, there := e.Tree.Read(model.Address{Path: state.Path, Name: state.Rule.Variable})
-		if there && (other == nil || other.check == nil || other.check.presence != lost) {
+		stillLost := other != nil && other.check != nil && other.check.presence == lost
+		if there && !stillLost {
 			return true
 		}
 		return state.Path != in.path && slices.ContainsFunc(e.byPath[state.Path], func(o *instance) bool { return o.check != nil && o.level > rule.OK })

@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"slices"
-	"time"
 
 	"banyan/devices"
 	"banyan/model"
@@ -30,10 +29,13 @@ type consequences struct {
 
 var _ lifecycle.Gate = host{}
 
+// explain asks the topology for the dead device that explains an instance's fault.
 func (e *engine) explain(in *instance, since model.Time) (cause model.Path, doubt bool) {
-	if in.mounted || in.variable == "" || in.missing || in.def.everySample { // a change is over before any poll
+	onOwnValue := !in.mounted && in.onVariable() && !in.missing
+	if !onOwnValue || in.def.everySample { // a change is over before any poll
 		return model.Root, false
 	}
+
 	cause, doubt = e.Topology.Explain(model.Address{Path: in.path, Name: in.variable}, since)
 	if (doubt || !cause.IsRoot()) && in.device {
 		if c, there := e.Tree.Lookup(in.path); there {
@@ -83,31 +85,53 @@ func (e *engine) behindByCables(in *instance, verdict lifecycle.Verdict) (model.
 	if r == nil {
 		return model.Root, false
 	}
+
 	cause, doubt := e.explain(in, r.Since)
-	if doubt {
+	switch {
+	case doubt:
 		return r.Behind, !r.Behind.IsRoot()
-	}
+
+	// The remaining cases are for ports.
+	case in.device:
+
 	// A port that cannot be read keeps its cause while that lasts.
-	if verdict == lifecycle.Unknown && !in.device && !in.mounted && !in.suspended() && !r.Behind.Contains(in.path) {
-		if active, _ := e.causeAt(r.Behind); active != nil || e.within(e.started, settleTime) {
-			return r.Behind, true
-		}
-	}
+	case verdict == lifecycle.Unknown && e.keepsCause(in):
+		return r.Behind, true
+
 	// A port that went down before its neighbour did is a fault of its own.
-	if active, _ := e.causeAt(cause); !in.device && r.Behind != cause && (active == nil || active.Since > r.Since) {
+	case r.Behind != cause && !e.wasDownAt(cause, r.Since):
 		return model.Root, false
 	}
 	return cause, !cause.IsRoot()
 }
 
+// keepsCause reports whether the alert of an own port stays behind another device, because that is
+// still down or the node has just started.
+func (e *engine) keepsCause(in *instance) bool {
+	behind := in.Record.Behind
+	if in.mounted || in.suspended() || behind.Contains(in.path) {
+		return false
+	}
+	active, _ := e.causeAt(behind)
+	return active != nil || e.within(e.started, settleTime)
+}
+
+// wasDownAt reports whether a device has an active root-cause alert that was raised by a time.
+func (e *engine) wasDownAt(device model.Path, at model.Time) bool {
+	active, _ := e.causeAt(device)
+	return active != nil && active.Since <= at
+}
+
 // reviewCauses raises what has waited for a cause, and follows changes of the outage.
 func (e *engine) reviewCauses() {
-	due := time.Duration(e.now-e.reviewed).Abs() >= sweepEvery
+	due := !e.within(e.reviewed, sweepEvery)
 	if !due && e.serial == e.reviewedSerial {
 		return
 	}
+
 	for in := range e.waiting {
-		if in.Waiting = false; in.def.instances[in.key] == in {
+		in.Waiting = false
+		if in.def.instances[in.key] == in {
 			in.Tick(e.step(in, nil))
 			e.schedule(in)
 		}
@@ -115,14 +139,18 @@ func (e *engine) reviewCauses() {
 			delete(e.waiting, in)
 		}
 	}
-	if e.reviewedSerial = e.serial; !due {
+	e.reviewedSerial = e.serial
+	if !due {
 		return
 	}
+
 	e.reviewed = e.now
 	for _, in := range e.records {
-		if !in.Active() || !in.bound || in.mounted || in.Verdict() != lifecycle.Raise && in.Verdict() != lifecycle.Hold {
+		onOwnVariable := in.bound && !in.mounted
+		if !onOwnVariable || !in.Active() || !in.Verdict().Persists() {
 			continue
 		}
+
 		if in.device || !in.Record.Behind.IsRoot() {
 			e.setBehind(in, e.behind(in, in.Verdict()))
 		}

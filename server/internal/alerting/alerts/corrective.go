@@ -28,9 +28,10 @@ type dueAction struct {
 // planAction queues the corrective action for a transition, if there is one.
 func (e *engine) planAction(in *instance, trigger string) {
 	d, r := in.def, in.Record
-	if d.actions[trigger] == nil || !d.running() || in.variable != "" && !in.bound {
+	if d.actions[trigger] == nil || !d.running() || in.lacksVariable() {
 		return
 	}
+
 	action := dueAction{Due: lifecycle.Due{Alert: r.ID, Trigger: trigger}, in: in, serial: e.serial}
 	d.actedAt = slices.DeleteFunc(d.actedAt, func(t model.Time) bool { return !e.within(t, d.actionWindow) })
 	switch {

@@ -194,7 +194,8 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 	}
 	for _, c := range []*condition.OnValue{s.when, s.clear} {
 		if c != nil {
-			s.everySample, s.periodic = s.everySample || c.Previous, s.periodic || c.Clock || len(c.Vars) > 0
+			s.everySample = s.everySample || c.Previous
+			s.periodic = s.periodic || c.Clock || len(c.Vars) > 0
 		}
 	}
 	s.message, err = template.Parse(cmp.Or(get(settingMessage).Text(), usual), variableNames)
@@ -202,7 +203,9 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 }
 
 func (s *spec) parseQuery(get func(string) model.Value) (err error) {
-	if get(settingWatch).Text()+get(settingLog).Text() != "" || s.missingFor != 0 || s.rootCause || !s.mounted {
+	otherInput := get(settingWatch).Text() != "" || get(settingLog).Text() != ""
+	otherOptions := s.missingFor != 0 || s.rootCause || !s.mounted
+	if otherInput || otherOptions {
 		return invalid.Setting(series.SettingQuery, "use absent() and the label node", "a query cannot be combined with watch, log, missing_for, root_cause or mounted=false")
 	}
 	for name, into := range map[string]**condition.OnValue{settingWhen: &s.when, settingClear: &s.clear} {
@@ -282,6 +285,7 @@ var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.Setti
 func changesAuthor(changed []model.Argument, get func(string) model.Value) bool {
 	acts := slices.ContainsFunc(actionSettings, func(pair [2]string) bool { return get(pair[0]).Text() != "" })
 	return slices.ContainsFunc(changed, func(a model.Argument) bool {
-		return slices.Contains(readsAnew, a.Name) || acts && (a.Name != settingEnabled || get(settingEnabled).Bool())
+		disables := a.Name == settingEnabled && !get(settingEnabled).Bool()
+		return slices.Contains(readsAnew, a.Name) || acts && !disables
 	})
 }

@@ -153,23 +153,48 @@ func (e *engine) restate(in *instance) {
 		r.Thresholds = t
 		e.touch(in)
 	}
-	if d.severity != 0 && d.levels == nil && !in.ofCheck() && (d.rule == nil || !d.rule.Alerting.Grades()) {
+	if in.hasFixedSeverity() {
 		e.regrade(in, d.severity)
 		r.Peak = lifecycle.Peak{} // an edit is no oscillation
 	}
+}
+
+// hasFixedSeverity reports whether the setting severity alone decides that of an instance's alerts.
+func (in *instance) hasFixedSeverity() bool {
+	switch d := in.def; {
+	// It takes that of the event.
+	case d.severity == 0:
+		return false
+
+	// It follows the thresholds.
+	case d.levels != nil, in.ofCheck():
+		return false
+
+	// An alerting rule can give each series its own.
+	case d.rule != nil:
+		return !d.rule.Alerting.Grades()
+	}
+	return true
 }
 
 // regrade changes the severity of an active alert.
 func (e *engine) regrade(in *instance, severity model.Severity) {
 	r := in.Record
 	was := r.Severity
-	if r.Severity = severity; in.graded() || in.sample != nil && in.sample.Texts != nil && in.sample.Texts.Severity == severity { // the message of one level is wrong for the other
-		if r.Limit = in.limit(); in.describe != nil {
+	r.Severity = severity
+
+	// The message of one level is wrong for the other.
+	setByRule := in.sample != nil && in.sample.Texts != nil && in.sample.Texts.Severity == severity
+	if in.graded() || setByRule {
+		r.Limit = in.limit()
+		switch {
+		case in.describe != nil:
 			in.describe(r)
-		} else if in.variable != "" {
+		case in.onVariable():
 			e.describeVariable(in, r)
 		}
 	}
+
 	if severity != was {
 		in.Regrade(e.step(in, nil), was)
 		e.touch(in)

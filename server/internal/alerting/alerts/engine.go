@@ -89,6 +89,16 @@ type definition struct {
 
 func (d *definition) running() bool { return d.enabled && d.broken == "" && !d.removed }
 
+// matchesNothing reports whether a user's definition on variables or on a query runs without input.
+func (d *definition) matchesNothing() bool {
+	needsVariables := d.builtin == "" && !d.onEvents
+	hasVariables := d.watched != 0 || d.selected != 0
+	return d.running() && needsVariables && !hasVariables
+}
+
+// awaitsFirstQuery reports whether a definition runs, but its query has not yet.
+func (d *definition) awaitsFirstQuery() bool { return d.running() && d.selected < 0 }
+
 // instance is one alert of a definition: for a variable, or for a group of events.
 type instance struct {
 	lifecycle.Machine
@@ -120,6 +130,12 @@ type instance struct {
 // context is the path of the alert's context. It repeats the subject's path below the definition,
 // so that access rules can select alerts by what they are about.
 func (in *instance) context() model.Path { return lifecycle.ContextPath(in.def.path, in.path, in.key) }
+
+// onVariable reports whether the alert is on a variable, rather than on a query or on events.
+func (in *instance) onVariable() bool { return in.variable != "" }
+
+// lacksVariable reports whether the alert is on a variable that it is not bound to now.
+func (in *instance) lacksVariable() bool { return in.onVariable() && !in.bound }
 
 // transition is an entry together with the state that the event log needs.
 type transition struct {
@@ -298,20 +314,23 @@ func (e *engine) publish() {
 	var batch tree.Batch
 	for _, d := range e.definitions {
 		now := report{watched: d.watched + max(d.selected, 0), problem: d.problem()}
-		if d.running() && d.builtin == "" && !d.onEvents && d.watched == 0 && d.selected == 0 {
+		if d.matchesNothing() {
 			now.warning = "it matches no variable that its author may see"
 		}
 		if d.failing != nil && now.problem == d.failure {
 			now.at = model.Address{Path: d.failing.path, Name: d.failing.variable}
 		}
+
 		// Before its first run, an empty problem would say that a failing query has recovered.
-		if d.reported != nil && now == *d.reported || d.running() && d.selected < 0 {
+		unchanged := d.reported != nil && now == *d.reported
+		if unchanged || d.awaitsFirstQuery() {
 			continue
 		}
 		c, there := e.Tree.Lookup(d.path)
 		if !there || c.ID != d.id || c.Slots.Count <= variableProblemAt {
 			continue
 		}
+
 		d.reported = &now
 		batch.Add(c.Slots.First+variableWatched, model.Sample{Value: model.Int64(int64(now.watched)), Source: e.now})
 		batch.Add(c.Slots.First+variableProblem, model.Sample{Value: model.String(now.problem), Source: e.now})

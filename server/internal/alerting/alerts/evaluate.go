@@ -208,7 +208,7 @@ func (e *engine) sweep() {
 			e.touchLater(in)
 		}
 		switch {
-		case !in.bound && in.variable != "" && in.Record.Open():
+		case in.lacksVariable() && in.Record.Open():
 			e.release(in)
 		case in.def.onEvents && in.def.running() && in.Active():
 			e.listen(in)

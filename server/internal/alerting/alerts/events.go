@@ -195,12 +195,18 @@ func (m *match) group() *instance {
 	return d.group(fmt.Sprintf("%q", stored), path, m.raises)
 }
 
+// hasApplied reports whether an event is a replay of one that the record already shows.
+func (in *instance) hasApplied(log model.Log, event model.EventKey) bool {
+	return in.Record != nil && log == in.Record.Log && event <= in.Record.Event
+}
+
 func (e *engine) applyEvent(m match) {
 	d, event := m.def, m.subject.KeptEvent
 	in := m.group()
-	if in == nil || in.Record != nil && event.Key <= in.Record.Event && d.log == in.Record.Log {
+	if in == nil || in.hasApplied(d.log, event.Key) {
 		return
 	}
+
 	step := e.step(in, func(r *lifecycle.Record) {
 		r.Severity, r.Clearable = cmp.Or(d.severity, event.Severity, model.SeverityWarning), true
 		m.describe(in, r)
@@ -340,7 +346,11 @@ func (e *engine) applyExternal(in *instance, a *External) {
 		describe(r)
 		severity := r.Severity
 		r.Severity = before.Severity
-		if e.regrade(in, severity); r.Recovered != before.Recovered || r.Message != before.Message || r.Expires != before.Expires || !maps.Equal(r.Labels, before.Labels) {
+		e.regrade(in, severity)
+
+		reworded := r.Message != before.Message || !maps.Equal(r.Labels, before.Labels)
+		endMoved := r.Recovered != before.Recovered || r.Expires != before.Expires
+		if reworded || endMoved {
 			e.touch(in)
 		}
 	}

@@ -21,32 +21,66 @@ const settleTime = 15 * time.Second
 func (e *engine) judge(in *instance) {
 	verdict, reason := e.verdict(in)
 	if verdict == inapplicable {
-		if verdict, in.critical, in.recheck = lifecycle.Clear, (lifecycle.Timer{}), false; in.Active() {
+		verdict = lifecycle.Clear
+		in.critical = lifecycle.Timer{}
+		in.recheck = false
+		if in.Active() {
 			in.Retire(e.step(in, nil), reason)
 		}
 	} else {
 		e.grade(in, verdict, condition.NumberOf(in.value))
 	}
+
 	defer e.followEvent(in)
-	r, active := in.Record, in.Active()
-	if verdict == in.Verdict() && verdict != lifecycle.Unknown && (!active || r.Basis == in.basis() && (verdict != lifecycle.Raise || r.Missing == in.missing)) {
+	if in.unchangedBy(verdict) {
 		return
 	}
-	switch {
-	case active && verdict != lifecycle.Raise && verdict != lifecycle.Unknown && in.switchedOff():
+
+	switch r := in.Record; {
+	case !in.Active(), verdict == lifecycle.Unknown:
+
+	// Disabling a context is no recovery.
+	case verdict != lifecycle.Raise && in.switchedOff():
 		in.Retire(e.step(in, nil), in.path.Base()+" was disabled")
-	case active && verdict == lifecycle.Raise && r.Missing && !in.missing:
+
+	// The data is back, and is itself a problem.
+	case verdict == lifecycle.Raise && r.Missing && !in.missing:
 		r.Severity = e.severity(in)
-		e.describeVariable(in, r) // the data is back, and is itself a problem
-		r.Limit, r.Thresholds = in.limit(), in.thresholds()
+		e.describeVariable(in, r)
+		r.Limit = in.limit()
+		r.Thresholds = in.thresholds()
 		in.Worsen(e.step(in, nil), r.Message)
 	}
+
 	e.observe(in, verdict, reason)
 	// An alert that is about to clear stays behind its root cause, or it would be announced first.
 	if in.Active() && verdict != lifecycle.Clear {
 		e.setBehind(in, e.behind(in, verdict))
 	}
 	e.schedule(in)
+}
+
+// unchangedBy reports whether a verdict only repeats what the instance knows. Most samples do.
+func (in *instance) unchangedBy(verdict lifecycle.Verdict) bool {
+	switch {
+	case verdict != in.Verdict():
+		return false
+
+	// The outage that explains it may be another one now.
+	case verdict == lifecycle.Unknown:
+		return false
+	case !in.Active():
+		return true
+
+	// Its conditions were edited.
+	case in.Record.Basis != in.basis():
+		return false
+
+	// A lack of data and a bad value are different problems.
+	case verdict == lifecycle.Raise:
+		return in.Record.Missing == in.missing
+	}
+	return true
 }
 
 // observe applies a verdict on a variable or a series. An alert that ends because its conditions
@@ -103,18 +137,35 @@ func (e *engine) noEvidence(in *instance) string {
 			in.recheck = in.Active()
 			return "nothing was pushed since the device was started"
 		}
-	case in.Active() && in.Record.Since < e.started && e.within(e.started, settleTime) &&
-		(in.path == controller.SystemPath || in.kind == KindDefinition || in.kind == "model" || in.kind == "link" && !in.hasState()):
+	case e.predatesStart(in) && e.within(e.started, settleTime) && in.hasInitialValue():
 		in.recheck = true
 		return "the node has just started"
 	}
 	return ""
 }
 
+// predatesStart reports whether an instance has an active alert from before the node's start.
+func (e *engine) predatesStart(in *instance) bool { return in.Active() && in.Record.Since < e.started }
+
+// hasInitialValue reports whether the variable is one of the node's own, which look good after a
+// start before anything was measured.
+func (in *instance) hasInitialValue() bool {
+	switch {
+	case in.path == controller.SystemPath, in.kind == KindDefinition, in.kind == "model":
+		return true
+
+	// The state of a link says for itself that it is starting.
+	case in.kind == "link":
+		return !in.hasState()
+	}
+	return false
+}
+
 // isEstimate reports whether the variable is a model's result from current but incomplete data. Like
 // such a result of a query, it can raise an alert but not clear one.
 func (in *instance) isEstimate() bool {
-	return in.kind == "model" && in.check == nil && !in.missing && in.quality == model.Quality{Level: model.Uncertain}
+	ofModel := in.kind == "model" && in.check == nil
+	return ofModel && !in.missing && in.quality == model.Quality{Level: model.Uncertain}
 }
 
 // unusable says why the latest sample cannot be judged, or is empty.
@@ -138,6 +189,7 @@ func (e *engine) unusable(in *instance) string {
 	return ""
 }
 
+// verdict evaluates the latest sample. The text explains a verdict that is unknown or inapplicable.
 func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 	d := in.def
 	in.recheck = false
@@ -147,22 +199,32 @@ func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 	if in.check != nil {
 		return e.checkVerdict(in)
 	}
+
 	current := !in.cut && in.quality.Level == model.Good
 	if d.onSuspended && current && in.suspended() {
 		if raise, err := e.holds(in, d.when); err == nil && raise {
 			return lifecycle.Raise, ""
 		}
 	}
-	if reason := e.unusable(in); reason != "" {
+
+	switch reason := e.unusable(in); {
+	case reason != "":
 		return lifecycle.Unknown, reason
-	} else if in.missing {
+	case in.missing:
 		return lifecycle.Raise, ""
 	}
+	return e.conditionVerdict(in)
+}
+
+// conditionVerdict evaluates the conditions of a definition on a usable sample.
+func (e *engine) conditionVerdict(in *instance) (lifecycle.Verdict, string) {
+	d := in.def
 	raise, err := e.holds(in, d.when)
 	clears := !raise
 	if err == nil && !raise && d.clear != nil {
 		clears, err = e.holds(in, d.clear)
 	}
+
 	switch {
 	case err != nil && in.value.IsNone():
 		return lifecycle.Unknown, "its variable has no value"
@@ -171,25 +233,38 @@ func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 			d.fail(in, "its condition", err)
 		}
 		return lifecycle.Unknown, "its condition cannot be evaluated"
-	case raise && d.rootCause && in.device && !in.Active() && e.parentInDoubt(in):
+
+	// The device's parent may be the real cause.
+	case raise && in.isNewDeviceOutage() && e.parentInDoubt(in):
 		in.recheck = true
 		return lifecycle.Hold, ""
 	case raise:
 		return lifecycle.Raise, ""
 	}
-	if reason := e.noEvidence(in); reason != "" {
+
+	switch reason := e.noEvidence(in); {
+	case reason != "":
 		return lifecycle.Unknown, reason
-	}
-	if clears || in.Active() && in.Record.Missing { // hysteresis is for values, not for their absence
+	case clears:
+		return lifecycle.Clear, ""
+
+	// Hysteresis is for values, not for their absence.
+	case in.Active() && in.Record.Missing:
 		return lifecycle.Clear, ""
 	}
 	return lifecycle.Hold, ""
 }
 
+// isNewDeviceOutage reports whether raising the alert would make a device a root cause.
+func (in *instance) isNewDeviceOutage() bool { return in.def.rootCause && in.device && !in.Active() }
+
 // suspended reports whether the variable belongs to a device that is not polled because its parent
 // is down.
 func (in *instance) suspended() bool {
-	return in.quality.Reason == model.ReasonParent || in.device && in.variable == devices.VariableState && in.value.Text() == devices.StateSuspended
+	if in.quality.Reason == model.ReasonParent {
+		return true
+	}
+	return in.device && in.variable == devices.VariableState && in.value.Text() == devices.StateSuspended
 }
 
 // paused is suspended, for variables such as polls that keep a good quality meanwhile.

@@ -104,27 +104,35 @@ func (e *engine) severity(in *instance) model.Severity {
 // grade runs the delay of the critical level, and moves an active alert between the levels. measure
 // is the value that the thresholds of a definition apply to.
 func (e *engine) grade(in *instance, verdict lifecycle.Verdict, measure float64) {
-	if !in.graded() {
+	switch {
+	case !in.graded():
 		return
-	}
-	if verdict == lifecycle.Unknown {
+	case verdict == lifecycle.Unknown:
 		in.critical.See(e.now, verdict)
 		return
+
+	// A check has set the level already.
+	case in.check != nil:
+	case verdict == lifecycle.Clear:
+		in.level = rule.OK
+	default:
+		in.level = in.def.levels.Level(measure, in.counted())
 	}
-	if in.check == nil {
-		if in.level = rule.OK; verdict != lifecycle.Clear {
-			in.level = in.def.levels.Level(measure, in.counted())
-		}
-	}
+
 	if in.level == rule.Critical {
 		in.critical.See(e.now, lifecycle.Raise)
 	} else {
 		in.critical = lifecycle.Timer{}
 	}
-	if severity := e.severity(in); in.Active() && !in.Record.Missing && in.level > rule.OK && severity != in.Record.Severity {
-		e.regrade(in, severity)
+
+	if in.level > rule.OK && in.counted() > rule.OK {
+		if severity := e.severity(in); severity != in.Record.Severity {
+			e.regrade(in, severity)
+		}
 	}
-	in.recheck = in.recheck || in.level > in.counted() && in.level == rule.Critical
+	if in.level == rule.Critical && in.counted() < rule.Critical { // no sample may come when its delay ends
+		in.recheck = true
+	}
 }
 
 // threshold is that of the level which the instance's alert is at, if the value has reached it.

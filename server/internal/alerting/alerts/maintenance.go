@@ -57,7 +57,10 @@ func Maintenance(c *tree.Context, d *access.Decider) (*schedule.Schedule, func(*
 func InMaintenance(t *tree.Tree, d *access.Decider, who access.Principal, path model.Path, at model.Time) (model.Path, bool) {
 	for _, c := range controller.OwnWhere(t, func(c *tree.Context) bool { return c.Schema.Kind == KindMaintenance }) {
 		w, err := parseWindow(c.Path, c.SettingNamed)
-		if err == nil && w.Open(at) && controller.Sees(d, who, &c) && !(&windowSet{w}).Covering(d, path, path, nil).IsRoot() {
+		if err != nil || !w.Open(at) {
+			continue
+		}
+		if controller.Sees(d, who, &c) && !(&windowSet{w}).Covering(d, path, path, nil).IsRoot() {
 			return c.Path, true
 		}
 	}
@@ -135,10 +138,16 @@ func (e *engine) endOfWindow(path model.Path) model.Time {
 // updateWindows finds the windows that are in effect, and applies them to the own alerts.
 func (e *engine) updateWindows(rightsChanged bool) {
 	open := *e.findWindows(e.now)
+	switch {
 	// The first pass also ends the windows that stored alerts name, and that closed while the node was down.
-	if e.windowsApplied && slices.Equal(open, *e.openWindows.Load()) && !(rightsChanged && len(open) > 0) {
+	case !e.windowsApplied:
+
+	// A window covers only what its author may operate.
+	case rightsChanged && len(open) > 0:
+	case slices.Equal(open, *e.openWindows.Load()):
 		return
 	}
+
 	e.openWindows.Store(&open)
 	e.windowsApplied = true
 	for _, in := range e.records {

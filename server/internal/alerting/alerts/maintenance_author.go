@@ -65,7 +65,8 @@ func (p probe) silencesAny(t *tree.Tree, pattern model.Pattern) bool {
 	descend := func(at model.Path) bool { return w.selects(at) || pattern.MayMatchBelow(at) }
 	t.Walk(pattern.Prefix(), descend, func(c *tree.Context) bool {
 		isDefinition := c.Schema.Kind == KindDefinition
-		if pattern.Matches(c.Path) || (isDefinition || isDevice(c.Schema)) && w.selects(c.Path) {
+		hasAlerts := isDefinition || isDevice(c.Schema)
+		if pattern.Matches(c.Path) || hasAlerts && w.selects(c.Path) {
 			covered = append(covered, subject{c.Path, !controller.Own(c), isDefinition})
 		}
 		return true

@@ -30,13 +30,12 @@ func (e *engine) followEvent(in *instance) {
 func (e *engine) timeOfEvent(in *instance) model.Time {
 	c, known := in.check, in.Record.Happened
 	holds := in.Verdict() == lifecycle.Raise
-	comparesSamples := in.def.everySample || c != nil && c.Previous
 
 	switch {
 	case in.missing:
 		return 0
 	// The measure is the age of the event.
-	case c != nil && c.Age && c.Below && c.Unit == "min" && c.reading.Measure >= 0:
+	case c != nil && c.measuresAge() && c.reading.Measure >= 0:
 		if at := in.heard - model.Time(c.reading.Measure*float64(time.Minute)); known == 0 || at > known+uptimeJitter {
 			return at
 		}
@@ -44,14 +43,15 @@ func (e *engine) timeOfEvent(in *instance) model.Time {
 	// The value counts recent events. Without new ones, it would have fallen by the end of its period.
 	case c != nil && c.Window > 0:
 		rose := c.reading.Measure > c.lastCount
-		if c.lastCount = c.reading.Measure; known == 0 || rose || !e.within(known, c.Window+c.Window/4) {
+		c.lastCount = c.reading.Measure
+		if known == 0 || rose || !e.within(known, c.Window+c.Window/4) {
 			return in.heard
 		}
 		return known
 	case in.policy().ClearAfter == 0:
 		return 0
 	// Each sample for which the condition holds is a change.
-	case holds && comparesSamples:
+	case holds && in.comparesSamples():
 		return in.heard
 	case holds:
 		return 0

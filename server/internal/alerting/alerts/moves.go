@@ -49,7 +49,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 		key = lifecycle.Digest(identity)
 	}
 
-	watched := in.variable == "" || in.ofCheck() || d.watchesVariable(to, in.variable)
+	watched := !in.onVariable() || in.ofCheck() || d.watchesVariable(to, in.variable)
 	other := d.instances[key]
 	taken := other != nil && other.Record.Open()
 	if !watched || key == in.key || taken {
@@ -75,7 +75,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 		r.Covers, _ = e.dependents(&c)
 	}
 	r.Label = cmp.Or(e.labelOf(to), r.Label)
-	if in.variable != "" {
+	if in.onVariable() {
 		e.unbound = append(e.unbound, in)
 	}
 	e.touch(in)

@@ -43,6 +43,14 @@ func (c *Config) rangeOf(who access.Principal, text string) series.Range {
 	}
 }
 
+// mayQuery reports whether a definition has a query that can run, and is not running now.
+func (d *definition) mayQuery() bool {
+	if d.poll != nil && d.poll.running {
+		return false
+	}
+	return d.rule != nil && d.author != nil && d.running()
+}
+
 // runQueries starts the queries that are due, until ctx ends.
 func (e *engine) runQueries(ctx context.Context) error {
 	var wait sync.WaitGroup
@@ -51,7 +59,7 @@ func (e *engine) runQueries(ctx context.Context) error {
 	for ; ctx.Err() == nil; backoff.Sleep(ctx, sweepEvery/2) {
 		e.lock()
 		for _, d := range e.definitions {
-			if d.rule == nil || d.author == nil || !d.running() || d.poll != nil && d.poll.running {
+			if !d.mayQuery() {
 				continue
 			}
 			if d.poll == nil || d.poll.spec != d.spec {
@@ -123,8 +131,9 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			outage, _ := e.outageOf(s)
 			e.followSources(in, &o, s)
 			in.describe, in.labels, in.sample = describeSeries(p.spec, s, in.inputs, outage, in.sources), s.Labels, s
-			if t := s.Texts; t != nil && t.Severity != 0 && in.Active() && t.Severity != in.Record.Severity {
-				e.regrade(in, t.Severity)
+			hasSeverity := s.Texts != nil && s.Texts.Severity != 0
+			if hasSeverity && in.Active() && s.Texts.Severity != in.Record.Severity {
+				e.regrade(in, s.Texts.Severity)
 			}
 		}
 	}
@@ -144,7 +153,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 // followSources notes the contexts whose values an alert shows, if it is about no single one, like that
 // on max(). It is hidden with any of them. An active alert keeps those that it has had.
 func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample) {
-	if in.path != in.def.path || s.Verdict != lifecycle.Raise && s.Verdict != lifecycle.Hold {
+	if in.path != in.def.path || !s.Verdict.Persists() {
 		return
 	}
 	seesWhole := func(path model.Path) bool {
@@ -280,7 +289,9 @@ func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 	if known {
 		text = template.Text(model.Float64(value))
 	}
-	if text != r.Current && (ending || !e.within(in.noted, time.Minute) && !e.within(r.Since, time.Minute)) {
+
+	recent := e.within(in.noted, time.Minute) || e.within(r.Since, time.Minute)
+	if text != r.Current && (ending || !recent) {
 		r.Current, in.noted = text, e.now
 		e.touchLater(in)
 	}

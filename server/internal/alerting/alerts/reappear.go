@@ -40,8 +40,11 @@ func (e *engine) mayReappear(in *instance) bool {
 		!in.def.author.sees(e.decider, in.path, cmp.Or(in.kind, device.Schema.Kind), model.EntryVariable, in.variable):
 		return false
 	}
-	state, since := e.latest(device.Path, devices.VariableState), e.latest(device.Path, devices.VariableStateSince).Value.Time()
-	if in.lost == 0 && (in.restored || state.Quality.Level != model.Good || e.within(since, time.Minute)) {
+
+	state := e.latest(device.Path, devices.VariableState)
+	since := e.latest(device.Path, devices.VariableStateSince).Value.Time()
+	restarted := in.restored || state.Quality.Level != model.Good || e.within(since, time.Minute)
+	if in.lost == 0 && restarted {
 		in.lost = e.now
 	}
 	return in.lost != 0 && e.within(in.lost, rediscoverWithin)

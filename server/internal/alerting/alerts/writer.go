@@ -97,18 +97,27 @@ type snapshot struct {
 	record *lifecycle.Record // nil removes the context
 }
 
+// superseded reports whether a disposed instance has a successor with a record. The two share a
+// context, and the later one counts.
+func (in *instance) superseded() bool {
+	current := in.def.instances[in.key]
+	if current == nil || current == in {
+		return false
+	}
+	return current.Record != nil && current.path == in.path
+}
+
 func (e *engine) flush(ctx context.Context) error {
 	e.lock()
 	e.sync()
 	f, position, marked := e.next, mark{e.serial, e.cursors}, e.marked
 	e.next, e.marked = &flush{done: make(chan struct{})}, false
-	// A disposed instance and its successor share a context; the later one counts.
+
 	batch := make([]snapshot, 0, len(e.dirty))
 	for _, in := range e.dirty {
 		in.dirty = false
-		current := in.def.instances[in.key]
 		switch {
-		case in.def.removed || current != nil && current != in && current.Record != nil && current.path == in.path:
+		case in.def.removed, in.superseded():
 		case in.Record == nil:
 			batch = append(batch, snapshot{in: in, at: in.context()})
 		default:

@@ -19,8 +19,11 @@ func Name(t *tree.Tree, subject model.Path, builtin bool) string {
 	label := link.Label
 	for _, point := range mountPoints(t, subject.Base()) {
 		path, _ := point.Join(controller.SystemPath) // too long a path gives the root, which is no node
+		c, there := t.Lookup(path)
+
 		// With more than one hop, the mount shows a node below the peer. The default label names no site.
-		if c, there := t.Lookup(path); there && c.Schema.Kind == controller.KindNode && len(c.Route) == 1 && c.Label != "This node" {
+		isPeer := there && c.Schema.Kind == controller.KindNode && len(c.Route) == 1
+		if isPeer && c.Label != "This node" {
 			label = cmp.Or(label, c.Label)
 		}
 	}

@@ -67,7 +67,12 @@ func (s *Server) filter(ctx context.Context, path, severity string) (f filter, e
 }
 
 func (f *filter) selects(a *index.Alert) bool {
-	return a.Severity >= f.minimum && (f.below.Contains(a.Path) || f.below.Contains(a.Context) || a.CutsOff(f.below)) && index.Visible(f.decider, f.who, a)
+	return a.Severity >= f.minimum && f.inScope(a) && index.Visible(f.decider, f.who, a)
+}
+
+// inScope reports whether an alert is about the filter's subtree, is stored in it, or cuts it off.
+func (f *filter) inScope(a *index.Alert) bool {
+	return f.below.Contains(a.Path) || f.below.Contains(a.Context) || a.CutsOff(f.below)
 }
 
 func (f *filter) sight() subjects.Sight { return subjects.SightOf(f.tree, f.decider, f.who) }
@@ -216,10 +221,12 @@ func (s *Server) Find(ctx context.Context, id string) (*index.Alert, error) {
 	if a, open := s.Index.Lookup(ctx, id); open && f.selects(a) {
 		return a, nil
 	}
+
+	isPrefix := len(id) >= lifecycle.MinPrefix && len(id) < lifecycle.IDLength
 	var found *index.Alert
 	for _, a := range s.Index.List(ctx) {
 		switch {
-		case len(id) < lifecycle.MinPrefix || len(id) >= lifecycle.IDLength || !strings.HasPrefix(a.ID, id) || !f.selects(a):
+		case !isPrefix || !strings.HasPrefix(a.ID, id) || !f.selects(a):
 		case found != nil:
 			return nil, &model.Error{Kind: model.KindInvalid, Detail: "several alerts have IDs that begin with " + id, Remedy: "give more characters"}
 		default:

@@ -61,9 +61,12 @@ func (s *Server) GetAlertStats(ctx context.Context, q *apiv1.GetAlertStatsReques
 	}
 	nodes := s.owners(&f)
 	stats := statsOf(slices.DeleteFunc(slices.Clone(h.events), func(e *apiv1.Event) bool {
-		definition, _ := model.ParsePath(e.GetPath())
 		counted := kindOf(e) == lifecycle.Raised || kindOf(e) == lifecycle.Acknowledged
-		return !counted || !period.contains(timeOf(e)) || !f.below.Contains(subjectOf(e)) && !f.below.Contains(definition)
+		if !counted || !period.contains(timeOf(e)) {
+			return true
+		}
+		definition, _ := model.ParsePath(e.GetPath())
+		return !f.below.Contains(subjectOf(e)) && !f.below.Contains(definition)
 	}), period.from, period.until)
 	if page.list != "" {
 		all, err := s.occurrences(ctx, &f, period, &h, nodes)

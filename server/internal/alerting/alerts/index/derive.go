@@ -50,7 +50,10 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 		window = cmp.Or(x.ownWindowOf(s), window)
 	}
 	a.Unknown, a.Blind = a.UnknownReason != "", !behind.IsRoot()
-	a.InWindow = !window.IsRoot() && !a.isQuietSwitch(window) || s.QuietInWindow && !a.Unreachable
+	realWindow := !window.IsRoot() && !a.isQuietSwitch(window)
+	hiddenWindow := s.QuietInWindow && !a.Unreachable
+	a.InWindow = realWindow || hiddenWindow
+
 	switch cause := x.causeOf(s, behind); {
 	case s.ShelvedUntil > now:
 		a.Suppressed, a.ShelvedUntil = SuppressedShelved, s.ShelvedUntil
@@ -81,13 +84,25 @@ func (x *Index) ownWindowOf(s *stored) model.Path {
 func (x *Index) causeOf(s *stored, behind model.Path) *stored {
 	for ; !behind.IsRoot(); behind = behind.Parent() {
 		for _, cause := range x.covering[behind] {
-			// Two alerts on the same subject must not silence each other.
-			if cause.id != s.id && (cause.Path != s.Path || cause.Unknown == "" && len(s.Covers) == 0) {
+			if cause.mayExplain(s) {
 				return cause
 			}
 		}
 	}
 	return nil
+}
+
+// mayExplain reports whether a root cause can suppress another alert.
+func (s *stored) mayExplain(other *stored) bool {
+	switch {
+	case s.id == other.id:
+		return false
+
+	// Two alerts on the same subject must not silence each other.
+	case s.Path == other.Path:
+		return s.Unknown == "" && len(other.Covers) == 0
+	}
+	return true
 }
 
 // HasCause reports whether an active alert, of this node or a mounted one, explains why a path is dark.

@@ -182,9 +182,15 @@ func (x *Index) refresh(ctx context.Context) {
 func (x *Index) load(c *tree.Context) *stored {
 	s := &stored{context: c.Path, contextID: c.ID, route: c.Route}
 	state := c.SettingNamed(lifecycle.SettingState).Text()
-	if json.Unmarshal([]byte(state), &s.Record) != nil || len(s.ID) > 2*lifecycle.IDLength || model.CheckName(s.ID) != nil || s.Local && !controller.Own(c) {
+	if json.Unmarshal([]byte(state), &s.Record) != nil {
 		return nil
 	}
+	validID := len(s.ID) <= 2*lifecycle.IDLength && model.CheckName(s.ID) == nil
+	localElsewhere := s.Local && !controller.Own(c)
+	if !validID || localElsewhere {
+		return nil
+	}
+
 	s.id, s.Severity = s.ID, min(max(s.Severity, model.SeverityDebug), model.SeverityCritical)
 	s.Message = lifecycle.Shorten(s.Message, lifecycle.MaxMessageBytes)
 	s.Description, s.Runbook = lifecycle.Shorten(s.Description, lifecycle.MaxMessageBytes), lifecycle.Shorten(s.Runbook, lifecycle.MaxMessageBytes)
@@ -275,21 +281,25 @@ func drop[K, V comparable](lists map[K][]V, key K, v V) {
 func (x *Index) update(id string, now model.Time) {
 	before := x.open[id]
 	var after *Alert
-	for _, s := range x.byID[id] { // prefer a route that is up, then a short one
-		if a := x.derive(s, now); after == nil || after.Unknown && !a.Unknown || after.Unknown == a.Unknown && len(a.Via) < len(after.Via) {
+	for _, s := range x.byID[id] {
+		if a := x.derive(s, now); after == nil || preferred(a, after) {
 			after = a
 		}
 	}
+
 	closed := after == nil
 	switch {
-	case closed && before == nil, !closed && before != nil && same(before, after):
+	case closed && before == nil:
 		return
-	case !closed:
-		x.open[id] = after
-	default:
+	case closed:
 		after = x.final(before, now)
 		delete(x.open, id)
+	case before != nil && same(before, after):
+		return
+	default:
+		x.open[id] = after
 	}
+
 	x.sorted = nil
 	unseen := before == nil && !after.Active && x.inGap(after.Context, after.Since)
 	for s := range x.subscribers {
@@ -297,10 +307,20 @@ func (x *Index) update(id string, now model.Time) {
 	}
 }
 
+// preferred reports whether a is the better of two mounts of one alert: that over a route that is
+// up, then over a short one.
+func preferred(a, b *Alert) bool {
+	if a.Unknown != b.Unknown {
+		return b.Unknown
+	}
+	return len(a.Via) < len(b.Via)
+}
+
 // same reports whether two states of an occurrence look the same.
 func same(a, b *Alert) bool {
-	return a.record == b.record && a.UnknownReason == b.UnknownReason && a.Suppressed == b.Suppressed && a.Cause == b.Cause &&
-		a.cause == b.cause && slices.Equal(a.Pending, b.Pending)
+	sameState := a.record == b.record && a.UnknownReason == b.UnknownReason
+	sameSuppression := a.Suppressed == b.Suppressed && a.Cause == b.Cause && a.cause == b.cause
+	return sameState && sameSuppression && slices.Equal(a.Pending, b.Pending)
 }
 
 // Compare orders by severity, then the newest first.

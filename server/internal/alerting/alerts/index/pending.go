@@ -68,7 +68,16 @@ func (q *queuedActions) update(ctx context.Context, r *router.Router, now model.
 // of returns the actions on an alert that its record does not show yet.
 func (q *queuedActions) of(s *stored) (pending []Pending) {
 	for _, a := range q.byAlert[s.ID] {
-		if action := (lifecycle.Action{Name: a.Action, Stage: a.stage}); !action.Outdated(&s.Record) && !s.shows(a.token) && !(a.ended != 0 && s.satisfies(a.Action)) {
+		switch action := (lifecycle.Action{Name: a.Action, Stage: a.stage}); {
+		// The alert has got worse since, so its owner will refuse it.
+		case action.Outdated(&s.Record):
+
+		// It is in the timeline.
+		case s.shows(a.token):
+
+		// Its owner has done it, and there was nothing to change.
+		case a.ended != 0 && s.satisfies(a.Action):
+		default:
 			pending = append(pending, a.Pending)
 		}
 	}

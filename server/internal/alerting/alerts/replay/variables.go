@@ -41,7 +41,9 @@ func (r *run) variables(ctx context.Context, s *Source) error {
 			return err
 		}
 		selection.Each(s.Tree, s.Decider, s.Who, func(c *tree.Context, v *model.Variable) {
-			if at := (model.Address{Path: c.Path, Name: v.Name}); !seen[at] && archive.Recordable(v.Type) && (r.Mounted || controller.Own(c)) {
+			at := model.Address{Path: c.Path, Name: v.Name}
+			covered := r.Mounted || controller.Own(c)
+			if covered && !seen[at] && archive.Recordable(v.Type) {
 				seen[at], all = true, append(all, &watched{at: at, context: *c})
 			}
 		})

@@ -59,7 +59,8 @@ func (s *Schedule) setRecurrence(at string, get func(string) model.Value) error 
 
 // Open reports whether the window is in effect at a time.
 func (s *Schedule) Open(now model.Time) bool {
-	if !s.enabled || now < s.from || s.until != 0 && now >= s.until {
+	over := s.until != 0 && now >= s.until
+	if !s.enabled || now < s.from || over {
 		return false
 	}
 	if s.length == 0 {

@@ -50,7 +50,10 @@ func (b *baseline) add(t time.Time, v float64) {
 	for skipped := max(b.newest+1, i-n+1, 0); skipped <= i; skipped++ {
 		b.ring[skipped%n] = math.NaN()
 	}
-	if b.newest = max(b.newest, i); i > b.newest-n && i >= 0 && math.IsNaN(b.ring[i%n]) && !math.IsInf(v, 0) {
+	b.newest = max(b.newest, i)
+
+	inRing := i > b.newest-n && i >= 0
+	if inRing && math.IsNaN(b.ring[i%n]) && !math.IsInf(v, 0) {
 		b.ring[i%n] = v
 	}
 }

@@ -46,13 +46,19 @@ func NewEvaluator(r *Rule, run Range) *Evaluator {
 	return &Evaluator{rule: r, query: run, baselines: map[string]*baseline{}, gaps: true}
 }
 
+// exceedsLimits reports whether a query has failed in a way that a shorter period may avoid.
+func exceedsLimits(err error) bool {
+	kind := model.KindOf(err)
+	return err != nil && (kind == model.KindExhausted || kind == model.KindTimeout)
+}
+
 // scan runs the query over a period, in as few parts as its limits allow, and visits each step.
 func (e *Evaluator) scan(ctx context.Context, from, until time.Time, step time.Duration, visit func(time.Time, []Sample) error) error {
 	from, step = from.Truncate(time.Millisecond), step.Truncate(time.Millisecond)
 	for chunk := maxChunk; !from.After(until); {
 		n := min(chunk, int(until.Sub(from)/step)+1)
 		answer, err := e.query(ctx, from, from.Add(time.Duration(n-1)*step), step)
-		if kind := model.KindOf(err); err != nil && n > 1 && ctx.Err() == nil && (kind == model.KindExhausted || kind == model.KindTimeout) {
+		if exceedsLimits(err) && n > 1 && ctx.Err() == nil {
 			chunk = n / 2
 			continue
 		}
@@ -173,7 +179,10 @@ func (e *Evaluator) qualify(s *Sample, estimated bool) {
 	for _, gap := range e.gapsNow {
 		own := agree(s.Labels, gap.GetLabels())
 		incomplete = incomplete || own
-		s.lacking = s.lacking || gap.GetUntil() >= e.At.UnixMilli() && (own || excludes)
+		ongoing := gap.GetUntil() >= e.At.UnixMilli()
+		if ongoing && (own || excludes) {
+			s.lacking = true
+		}
 	}
 
 	if incomplete {

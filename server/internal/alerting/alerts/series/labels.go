@@ -39,8 +39,10 @@ func withoutOrigin(labels map[string]string) map[string]string {
 func filters(text string) (found bool) {
 	if expression, err := parser.NewParser(parser.Options{}).ParseExpr(text); err == nil {
 		parser.Inspect(expression, func(node parser.Node, _ []parser.Node) error {
-			b, is := node.(*parser.BinaryExpr)
-			found = found || is && (b.Op.IsComparisonOperator() && !b.ReturnBool || b.Op == parser.LUNLESS)
+			if b, is := node.(*parser.BinaryExpr); is {
+				compares := b.Op.IsComparisonOperator() && !b.ReturnBool
+				found = found || compares || b.Op == parser.LUNLESS
+			}
 			return nil
 		})
 	}

@@ -107,7 +107,9 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 	changes, alerting := false, v.rule.Alerting != nil
 	for i := range o.Samples {
 		key, verdict := lifecycle.Digest(o.Samples[i].Name), o.Samples[i].Verdict
-		changes = changes || followed[key] && verdict == lifecycle.Clear || !followed[key] && verdict == lifecycle.Raise
+		ends := verdict == lifecycle.Clear && followed[key]
+		begins := verdict == lifecycle.Raise && !followed[key]
+		changes = changes || ends || begins
 		delete(followed, key)
 	}
 	if err == nil {
@@ -174,7 +176,8 @@ func (v *Observer) measure(ctx context.Context, o *Outcome, text string, sameVal
 		}
 		// In Prometheus 0/0, as in the error ratio of an idle service, ends an alert. That is an
 		// observation, unless an input is itself not a number.
-		if math.IsNaN(value) && alerting && meaningless == nil && err == nil {
+		mayBeIdle := alerting && math.IsNaN(value)
+		if mayBeIdle && meaningless == nil && err == nil {
 			meaningless, err = v.notNumbers(ctx, selectors)
 		}
 		if !math.IsNaN(value) || alerting && meaningless.Agreeing(s.GetLabels()) == 0 {

@@ -86,12 +86,20 @@ func NewRule(get func(string) model.Value, when, clears *condition.OnValue) (*Ru
 		return nil, invalid.Setting("clear", "move the threshold from the query to when", "the query alone decides, so clear would never be evaluated")
 	}
 	for _, c := range []*condition.OnValue{when, clears} {
-		other := func(name string) bool { return r.season == 0 || name != "expected" && name != "deviation" }
-		if c != nil && (c.Previous || len(c.Settings) > 0 || slices.ContainsFunc(c.Vars, other)) {
+		if c != nil && r.lacksInputOf(c) {
 			return nil, invalid.Setting("when", "use value, path, kind and now, and with a baseline vars.expected and vars.deviation", "a condition on a query cannot read that")
 		}
 	}
 	return r, nil
+}
+
+// lacksInputOf reports whether a condition reads something that the rule's series do not have.
+func (r *Rule) lacksInputOf(c *condition.OnValue) bool {
+	unknown := func(name string) bool {
+		ofBaseline := name == "expected" || name == "deviation"
+		return r.season == 0 || !ofBaseline
+	}
+	return c.Previous || len(c.Settings) > 0 || slices.ContainsFunc(c.Vars, unknown)
 }
 
 // isFilter reports whether a series raises an alert just by being in the result.

@@ -12,10 +12,14 @@ func OfCheck(name, message string, names []string, ofDevice bool) Template {
 		t = Template{name + " is ", "measure", " ", "unit", ""}
 	}
 	named := func(placeholder string) bool { return slices.Contains(t[min(1, len(t)):], placeholder) }
-	if !ofDevice && !named("label") && !named("name") && !named("path") {
+
+	namesPart := named("label") || named("name") || named("path")
+	if !ofDevice && !namesPart {
 		t = append(Template{"", "label", ": " + t[0]}, t[1:]...)
 	}
-	if !named("device") && !named("path") && !(ofDevice && named("label")) {
+
+	labelIsDevice := ofDevice && named("label")
+	if !named("device") && !named("path") && !labelIsDevice {
 		t = append(Template{"", "device", ": " + t[0]}, t[1:]...)
 	}
 	return t
