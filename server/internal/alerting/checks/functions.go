@@ -203,7 +203,10 @@ func (s *Service) checkOrder(o *override, values controller.Arguments) (err erro
 		return d != nil && s.selects(o, d, state.Path, func() model.Tags { return reader.At(state.Path) })
 	}
 	before := slices.DeleteFunc(s.before(o), func(b *override) bool {
-		return warning.IsNone() && b.Critical.IsNone() || critical.IsNone() && b.Warning.IsNone()
+		if warning.IsNone() { // exactly one threshold is given, and b matters if it sets the same one
+			return b.Critical.IsNone()
+		}
+		return b.Warning.IsNone()
 	})
 	for _, state := range states {
 		if state.Rule.Name != o.check || !rule.HasNumber(state.Rule.DeviceCheck) || !applies(o, &state) {

@@ -87,7 +87,8 @@ func (s *Service) awaitedStates(path model.Path) (states []State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for d := range s.awaited {
-		if c, there := s.cfg.Tree.Lookup(d.path); there && !d.disabled && (path.Contains(d.path) || d.path.Contains(path)) {
+		inScope := path.Contains(d.path) || d.path.Contains(path)
+		if c, there := s.cfg.Tree.Lookup(d.path); there && !d.disabled && inScope {
 			states = append(states, State{
 				Rule: rule.New(&rule.Check{DeviceCheck: &profiles.DeviceCheck{}}, d.path, nil), Reading: rule.Unread, Path: d.path, Kind: c.Schema.Kind,
 				State: StateUnknown, Detail: "its checks are not known until it answers",
@@ -124,16 +125,7 @@ func (s *Service) row(state *State) []model.Value {
 	if !rule.HasNumber(r.DeviceCheck) {
 		l.Hysteresis = rule.None
 	}
-	detail := state.Detail
-	if detail == "" && l.Reversed() {
-		detail = "the warning threshold has no effect, because it is beyond the critical one"
-	}
-	for _, level := range []rule.Level{rule.Warning, rule.Critical} {
-		if m := state.Reading.Measure; detail == "" && state.State == level.String() && len(r.Overrides) > 0 && r.Severity == 0 &&
-			r.Warning.When+r.Critical.When != "" && !math.IsNaN(m) && !math.IsNaN(l.At(level)) && l.Level(m, level) < level {
-			detail = "the device itself reports this state, whatever the limit; change it on the device, or disable the check"
-		}
-	}
+	detail := state.explanation(&l)
 	severity := ""
 	if r.Severity != 0 {
 		severity = r.Severity.String()
@@ -151,10 +143,43 @@ func (s *Service) row(state *State) []model.Value {
 	}
 }
 
+// explanation is the detail that a list shows beside a state, given its thresholds. It may be empty.
+func (state *State) explanation(l *rule.Limits) string {
+	r := state.Rule
+	overridden := len(r.Overrides) > 0 && r.Severity == 0
+	readsState := r.Warning.When+r.Critical.When != ""
+
+	switch {
+	case state.Detail != "":
+		return state.Detail
+	case l.Reversed():
+		return "the warning threshold has no effect, because it is beyond the critical one"
+
+	// Whoever has moved the threshold expects the check to pass.
+	case overridden && readsState && state.failsWithin(l):
+		return "the device itself reports this state, whatever the limit; change it on the device, or disable the check"
+	}
+	return ""
+}
+
+// failsWithin reports whether a check is at a level whose threshold its measure does not reach.
+func (state *State) failsWithin(l *rule.Limits) bool {
+	measure := state.Reading.Measure
+	for _, level := range []rule.Level{rule.Warning, rule.Critical} {
+		if state.State == level.String() {
+			known := !math.IsNaN(measure) && !math.IsNaN(l.At(level))
+			return known && l.Level(measure, level) < level
+		}
+	}
+	return false
+}
+
 // plain reports whether the thresholds of a check apply to its variable as it is, so that an alert
 // definition with the same limit, and Where as its condition, would raise the same alerts as they do.
 func plain(c *profiles.DeviceCheck) bool {
-	return rule.HasNumber(c) && c.Measure+c.Learn == "" && c.ClearAfter == 0 && c.Window == 0
+	derived := c.Measure != "" || c.Learn != ""
+	timed := c.ClearAfter != 0 || c.Window != 0
+	return rule.HasNumber(c) && !derived && !timed
 }
 
 // selected is the condition for the rows that a check judges.

@@ -97,7 +97,9 @@ func (s *Service) Expecting(path model.Path, p Part) *rule.Rule {
 		return nil
 	}
 	at := slices.IndexFunc(rules, func(r *rule.Rule) bool { return r.Name+" "+r.Variable == p.Check })
-	if _, there := s.cfg.Tree.Lookup(path); at < 0 || !rules[at].Enabled || !there && s.replaced(path, p, rules[at]) {
+	enabled := at >= 0 && rules[at].Enabled
+	_, there := s.cfg.Tree.Lookup(path)
+	if !enabled || !there && s.replaced(path, p, rules[at]) {
 		s.Learned.Change(p, Unexpect)
 		return nil
 	}

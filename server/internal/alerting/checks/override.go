@@ -173,7 +173,8 @@ func (s *Service) fits(in controller.View, o *override) error {
 		return invalid.Setting(settingCheck, yamlfile.DidYouMean(o.check, slices.Sorted(maps.Keys(all))), "there is no check %.64q", o.check)
 	}
 	named = slices.DeleteFunc(named, func(c *profiles.DeviceCheck) bool { return !rule.HasNumber(c) })
-	if len(named) == 0 && o.check != onceCounted && !(o.Warning.IsNone() && o.Critical.IsNone() && o.Hysteresis.IsNone()) {
+	setsNumber := !o.Warning.IsNone() || !o.Critical.IsNone() || !o.Hysteresis.IsNone()
+	if setsNumber && len(named) == 0 && o.check != onceCounted {
 		return invalid.Setting(settingCheck, "set only delay, severity and enabled", "the check %s looks at a state, and has no thresholds", o.check)
 	}
 	if len(named) == 0 || o.Warning.IsNone() || o.Critical.IsNone() {

@@ -43,7 +43,11 @@ func (s *Service) QuietFor(path model.Path, added bool) model.Path {
 	switch set, known := s.quiet[Scope(path)]; {
 	case !known:
 		return Beside(path, Path)
-	case !set.notify || added && (!set.notifyNew || s.upgraded[set.at]):
+	case !set.notify:
+		return set.at
+
+	// A check that an upgrade has added waits for a review.
+	case added && (!set.notifyNew || s.upgraded[set.at]):
 		return set.at
 	}
 	return model.Root

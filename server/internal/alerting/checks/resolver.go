@@ -207,6 +207,14 @@ func (s *Service) before(o *override) []*override {
 	return slices.DeleteFunc(slices.Clone(s.byCheck[o.check]), func(other *override) bool { return bySpecificity(other, o) >= 0 })
 }
 
+// hasCompiled reports whether a device's rules were made from this very slice of checks.
+func (d *device) hasCompiled(declared []profiles.DeviceCheck) bool {
+	if d.byTable == nil || len(declared) != len(d.declared) {
+		return false
+	}
+	return len(declared) == 0 || &declared[0] == &d.declared[0]
+}
+
 // Changed returns the devices whose rules have changed. Unless all is set, it asks only devices
 // whose checks are not known yet, which is cheap enough for every pass of the engine.
 func (s *Service) Changed(all bool) (paths []model.Path) {
@@ -214,9 +222,10 @@ func (s *Service) Changed(all bool) (paths []model.Path) {
 	defer s.mu.Unlock()
 	ask := func(d *device) {
 		declared, known := s.cfg.Of(d.id)
-		if !known || d.byTable != nil && len(declared) == len(d.declared) && (len(declared) == 0 || &declared[0] == &d.declared[0]) {
+		if !known || d.hasCompiled(declared) {
 			return
 		}
+
 		d.declared, d.byTable, s.affected[d.path] = declared, map[string][]*rule.Rule{}, true
 		delete(s.awaited, d)
 		for i := range declared {

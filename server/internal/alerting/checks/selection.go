@@ -65,7 +65,8 @@ func (p *patterns) selects(texts ...string) bool {
 	matches := func(e *regexp.Regexp) bool {
 		return slices.ContainsFunc(texts, func(text string) bool { return text != "" && e.MatchString(text) })
 	}
-	return (p.with == nil || matches(p.with)) && (p.without == nil || !matches(p.without))
+	included := p.with == nil || matches(p.with)
+	return included && (p.without == nil || !matches(p.without))
 }
 
 // facts is what patterns are matched against. A port keeps its alias and neighbours while it or its

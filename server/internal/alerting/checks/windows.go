@@ -123,9 +123,13 @@ func (w *windows) save(ctx context.Context) error {
 		if key, data := p.key(), memories[p].Save(); data != nil && len(key) <= store.MaxRecordKeyBytes && len(data) <= store.MaxRecordBytes {
 			changes, batch = append(changes, store.PutRecord{Space: windowSpace, Key: key, Value: data}), batch+len(data)
 		}
-		if len(changes) == 0 || len(changes) < learnedBatch && batch < windowBatchBytes && i < len(parts)-1 {
+
+		full := len(changes) >= learnedBatch || batch >= windowBatchBytes
+		last := i == len(parts)-1
+		if len(changes) == 0 || !full && !last {
 			continue
 		}
+
 		if total += batch; total > windowBytes {
 			return model.Errorf(model.KindExhausted, "they have more than %d bytes", windowBytes)
 		}

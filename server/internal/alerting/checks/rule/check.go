@@ -86,7 +86,10 @@ func (k *Compiler) parse(c *Check, text string, measure bool) *condition.OnValue
 
 // HasNumber reports whether thresholds mean anything to a check, which may only look at a state.
 func HasNumber(c *profiles.DeviceCheck) bool {
-	return c.Measure != "" || c.Peak || c.Warning.Threshold != nil || c.Critical.Threshold != nil || c.Warning.Limit != "" || c.Critical.Limit != ""
+	measures := c.Measure != "" || c.Peak
+	hasDefault := c.Warning.Threshold != nil || c.Critical.Threshold != nil
+	hasDeviceLimit := c.Warning.Limit != "" || c.Critical.Limit != ""
+	return measures || hasDefault || hasDeviceLimit
 }
 
 // Reading is what a check found on one row. It does not depend on overrides.

@@ -63,7 +63,10 @@ func (l *Limits) Level(measure float64, was Level) Level {
 
 // Reversed reports whether the warning threshold lies beyond the critical one.
 func (l *Limits) Reversed() bool {
-	return l.Below && l.Warning < l.Critical || !l.Below && l.Warning > l.Critical
+	if l.Below {
+		return l.Warning < l.Critical
+	}
+	return l.Warning > l.Critical
 }
 
 // None is the number that stands for a missing threshold or measure.
