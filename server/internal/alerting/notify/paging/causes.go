@@ -44,7 +44,7 @@ func (t *Tracker) explanation(e *Entry) *Entry {
 		case c.Hiding == BehindCause && c.Cause != "":
 			continue
 		// It will not be reported, or not again.
-		case c.Hold != "", c.Phase == PhaseHandled, c.Told() && c.acknowledged(), !c.Told() && c.doubtful():
+		case c.held(), c.Phase == PhaseHandled, c.Told() && c.acknowledged(), !c.Told() && c.doubtful():
 			return nil
 		}
 		return c
@@ -88,7 +88,7 @@ func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 func (t *Tracker) weigh() {
 	clear(t.urgency)
 	for _, e := range t.consequences {
-		if !e.live() || e.Hold != "" || e.acknowledged() {
+		if !e.live() || e.held() || e.acknowledged() {
 			continue
 		}
 		if c := t.explanation(e); c != nil {

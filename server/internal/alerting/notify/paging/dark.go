@@ -57,7 +57,7 @@ func (t *Tracker) miss(e *Entry, o *Observation) {
 	}
 
 	switch {
-	case e.Hold != "" || o.Silenced != "":
+	case e.held() || o.Silenced != "":
 		e.skip(cmp.Or(e.Hold, o.Silenced))
 	case o.Quiet:
 		e.skip(ReasonSuppressed)

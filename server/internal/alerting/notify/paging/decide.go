@@ -123,7 +123,7 @@ func decideActive(e *Entry, s Situation) Decision {
 // muted is why nobody is asked to attend to the alert now, or empty.
 func (e *Entry) muted(s Situation) Reason {
 	switch {
-	case e.Hold != "":
+	case e.held():
 		return e.Hold
 	case e.Hiding == BehindCause:
 		return ReasonRootCause
@@ -140,7 +140,7 @@ func (e *Entry) worse(s Situation) bool {
 }
 
 func (e *Entry) escalationDue(s Situation) bool {
-	attended := e.acknowledged() || e.Hold != ""
+	attended := e.acknowledged() || e.held()
 	if attended || !s.OnDuty || e.Sent.Steps >= len(s.Steps) {
 		return false
 	}

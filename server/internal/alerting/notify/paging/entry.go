@@ -128,6 +128,9 @@ func (e *Entry) Finished() bool { return e.Phase == PhaseSkipped || e.Phase == P
 // live reports whether the alert is open and active, and the route has not finished with it.
 func (e *Entry) live() bool { return e.Alert.Active && !e.Closed && !e.Finished() }
 
+// held reports whether shelving, maintenance or the route holds the alert back.
+func (e *Entry) held() bool { return e.Hold != "" }
+
 func (e *Entry) acknowledged() bool { return e.Alert.AcknowledgedBy != "" }
 func (e *Entry) doubtful() bool     { return !e.Doubted.IsZero() }
 
@@ -143,7 +146,7 @@ func (e *Entry) skip(why Reason) {
 // suppression is what keeps an untold alert from being sent, apart from the schedule; or empty.
 func (e *Entry) suppression() Reason {
 	switch {
-	case e.Hold != "":
+	case e.held():
 		return e.Hold
 	case e.Hiding != Shown:
 		return ReasonRootCause

@@ -71,10 +71,14 @@ func (t *Tracker) noteRaise(e *Entry, s Situation) {
 	switch {
 	case f.flapping():
 		f.Drops++
+
+	// It begins to flap.
 	case len(f.Raises) == flapRaises:
 		f.Since = f.Raises[0]
 		f.Drops = flapRaises
 		t.takeOver(f)
+
+	// It is a new problem, which escalates from the start.
 	case len(f.Raises) == 1 && !t.notes[f.Key].stillDown(e):
 		f.Steps = 0
 	}
@@ -110,7 +114,8 @@ func (t *Tracker) takeOver(f *flap) {
 // noteFlapping keeps what a flapping alert needs of its latest occurrence.
 func (t *Tracker) noteFlapping(e *Entry) {
 	f := t.flaps[e.Alert.Series()]
-	if f == nil || !e.Told() && e.Skipped != ReasonDuringOutage {
+	mentioned := e.Told() || e.Skipped == ReasonDuringOutage
+	if f == nil || !mentioned {
 		return
 	}
 
@@ -126,7 +131,8 @@ func (t *Tracker) noteFlapping(e *Entry) {
 // noteHeldChange keeps an alert from counting as steady while it goes on flapping in maintenance.
 func (t *Tracker) noteHeldChange(e, before *Entry, now time.Time) {
 	changed := before.Alert.ID == "" || before.Alert.Active != e.Alert.Active
-	if f := t.flaps[e.Alert.Series()]; f.flapping() && changed && !e.Told() && e.Hold != "" {
+	unsent := !e.Told() && e.held()
+	if f := t.flaps[e.Alert.Series()]; f.flapping() && changed && unsent {
 		f.Changed = now
 		f.Muted = true
 		t.touchFlap(f)
@@ -158,14 +164,30 @@ func (t *Tracker) settleFlaps(now time.Time) {
 		f.Since = UnlessAhead(f.Since, now)
 		f.Told = UnlessAhead(f.Told, now)
 
-		// While its latest occurrence is held back, neither "up" nor "down" can be sent.
-		if live := t.liveOccurrence(key); live != nil && (live.Alert.Flapping || f.flapping() && !live.Told() && !live.acknowledged()) {
+		if f.unsettledBy(t.liveOccurrence(key)) {
 			f.Changed = now
 		}
 		if now.Sub(f.Changed) >= f.steadyAfter() || !t.gathers() {
 			t.settleFlap(f, now)
 		}
 	}
+}
+
+// unsettledBy reports whether an active occurrence, which may be nil, keeps it from counting as steady.
+func (f *flap) unsettledBy(live *Entry) bool {
+	switch {
+	case live == nil:
+		return false
+
+	// Its definition's flap_count holds it active, and hides its changes.
+	case live.Alert.Flapping:
+		return true
+
+	// While its latest occurrence is held back, neither "up" nor "down" can be sent.
+	case f.flapping():
+		return !live.Told() && !live.acknowledged()
+	}
+	return false
 }
 
 // steadyAfter is how long it must not change before it is over.

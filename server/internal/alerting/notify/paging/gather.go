@@ -47,6 +47,11 @@ func (n *note) stillDown(e *Entry) bool {
 	return n.Heard >= e.Alert.Level() && n.Alert.ID != e.Alert.ID && n.Alert.AcknowledgedBy == ""
 }
 
+// heardAt reports whether people believe a root cause to be still down, at this severity or worse.
+func (n *note) heardAt(severity model.Severity, e *Entry) bool {
+	return n.stillDown(e) && n.Heard >= severity
+}
+
 func (t *Tracker) gathers() bool {
 	return t.policy.Gather > 0 && t.MayGather != nil && t.MayGather()
 }
@@ -67,7 +72,8 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	people := slices.DeleteFunc(slices.Clone(to), func(channel string) bool { return !t.reachesPeople(channel) })
 	f := t.flaps[e.Alert.Series()]
 	var newcomers []string // have come on call since it was reported as flapping
-	if f.mark(shown); f.flapping() {
+	f.mark(shown)
+	if f.flapping() {
 		newcomers = slices.DeleteFunc(slices.Clone(people), func(channel string) bool { return !isNewUser(channel, f.Channels) })
 		f.Channels = include(f.Channels, people...)
 	}
@@ -81,7 +87,8 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 		return programs
 
 	case f.flapping():
-		if f.passes(event, shown.Was != "" && shown.Was == shown.Severity, s) {
+		worseAtSameSeverity := shown.Was != "" && shown.Was == shown.Severity
+		if f.passes(event, worseAtSameSeverity, s) {
 			return to
 		}
 		return append(programs, newcomers...)
@@ -109,7 +116,7 @@ func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) 
 	n := t.notes[e.Alert.Series()]
 	switch {
 	// A new critical fault does not wait, and neither does an escalation.
-	case event == message.EventRaised && t.isCriticalNews(e) && (!n.stillDown(e) || n.Heard < s.Severity):
+	case event == message.EventRaised && t.isCriticalNews(e) && !n.heardAt(s.Severity, e):
 		return nil
 	case event == message.EventEscalated:
 		return nil
@@ -137,10 +144,16 @@ func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) 
 	switch {
 	case o == nil:
 		return nil
+
+	// Devices are still returning or failing, so more is to come.
 	case isRecovery(e, event), o.gathering() && e.ofDevice():
 		t.prolong(o, s.Now)
+
+	// A device that has restarted raises alerts while it starts up.
 	case fresh && s.Now.Before(o.Starting):
 		t.limit(o, s.Now.Add(t.policy.Gather))
+
+	// Nothing else waits once the summary has gone out.
 	case !o.gathering():
 		return nil
 	}
@@ -163,41 +176,66 @@ func (t *Tracker) isCriticalNews(e *Entry) bool {
 
 // isRecovery reports whether an event is of the kind that follows the end of an outage.
 func isRecovery(e *Entry, event string) bool {
-	return event == message.EventResolved || event == message.EventDigest || event == message.EventRaised && e.restart()
+	switch event {
+	case message.EventResolved, message.EventDigest:
+		return true
+	case message.EventRaised:
+		return e.restart()
+	}
+	return false
+}
+
+// heardBefore is the severity at which people knew of an alert before an event, or 0 if they did not.
+func heardBefore(e *Entry, event string, shown *message.Alert) model.Severity {
+	switch {
+	// It got worse.
+	case shown.Was != "":
+		was, _ := model.ParseSeverity(shown.Was)
+		return was
+
+	// This is the first that they would hear of it.
+	case event == message.EventRaised, event == message.EventDigest:
+		return 0
+	}
+	return e.Sent.Severity
 }
 
 // keep adds an event to the note about its alert.
 func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, people []string, now time.Time) *note {
 	n := t.notes[e.Alert.Series()]
 	if n == nil {
-		n = &note{Outage: o.ID}
-		if known := event != message.EventDigest && (event != message.EventRaised || shown.Was != ""); known {
-			n.Heard = e.Sent.Severity
-		}
-		if shown.Was != "" {
-			n.Heard, _ = model.ParseSeverity(shown.Was)
-		}
+		n = &note{Outage: o.ID, Heard: heardBefore(e, event, &shown)}
 	}
 
 	before := n.Alert
-	switch event {
-	case message.EventDigest:
-	case message.EventReminder: // it is no news
+	shown.Settled = before.Settled && before.ID == shown.ID
+	raiseUnheard := before.Event == message.EventRaised && e.live() && !e.acknowledged()
+	if raiseUnheard {
+		shown.Was = before.Was
+	}
+
+	switch {
+	// An alert that has settled as active is shown as a reminder.
+	case event == message.EventReminder && shown.Settled:
+		shown.Event = event
+	case raiseUnheard:
+		shown.Event = message.EventRaised
+
+	// Any other reminder is no news.
+	case event == message.EventReminder:
 		shown.Event = e.presentEvent()
+
+	// A digest already shows the alert as resolved.
+	case event == message.EventDigest:
 	default:
 		shown.Event = event
 	}
-	if before.Event == message.EventRaised && e.live() && !e.acknowledged() { // they have yet to hear that
-		shown.Event = message.EventRaised
-		shown.Was = before.Was
-	}
-	if shown.Settled = before.Settled && before.ID == shown.ID; shown.Settled && event == message.EventReminder {
-		shown.Event = event
-	}
+
 	shown.Occurrences = before.Occurrences
 	if before.ID != shown.ID {
 		shown.Occurrences++
 	}
+
 	if e.restart() && n.Heard == 0 && e.Told() {
 		shown.Restart = true
 		e.Sent.Folded = true

@@ -54,6 +54,8 @@ func (t *Tracker) holdBack(o *Observation, now time.Time) bool {
 	closed, dropped := t.over[id]
 	dropped = dropped && e == nil
 	current := !o.Stale && !o.Closed
+	outOfSight := dropped && !closed.ended
+	olderThanEntry := e != nil && o.Serial < e.Serial
 
 	switch {
 	case !o.Mounted:
@@ -71,12 +73,12 @@ func (t *Tracker) holdBack(o *Observation, now time.Time) bool {
 		return true
 
 	// It is back in sight, as after the correction of an export, or a crashed tier shows it for a moment.
-	case dropped && !closed.ended && o.Serial == closed.serial && current:
+	case outOfSight && o.Serial == closed.serial && current:
 		t.held[id] = regression{*o, since, returnWithin}
 		return true
 
 	// It has gone back in time, which counts only if it lasts.
-	case dropped && o.Serial <= closed.serial, e != nil && o.Serial < e.Serial && current:
+	case dropped && o.Serial <= closed.serial, olderThanEntry && current:
 		if current {
 			t.held[id] = regression{*o, since, confirmWithin}
 		}
@@ -165,7 +167,7 @@ func (e *Entry) keepNewer(o *Observation, now time.Time) {
 		if o.AckPending {
 			copyAcknowledgement(&newer, &o.Alert)
 		}
-		if e.Hold != "" && o.Silenced == "" { // nothing will say when that ends
+		if e.held() && o.Silenced == "" { // nothing will say when that ends
 			e.holdEnds = now.Add(confirmWithin)
 		}
 		o.Alert = newer

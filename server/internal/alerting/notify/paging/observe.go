@@ -67,10 +67,14 @@ func (t *Tracker) newEntry(o *Observation, now time.Time) *Entry {
 		e.Doubted = now
 	}
 
-	switch over := !o.Alert.Active; {
+	over := !o.Alert.Active
+	closedUnseen := o.Unseen && o.Closed
+	switch {
 	case over && o.Adopted:
 		e.skip(ReasonBeforeRoute)
-	case over && (o.Unseen && o.Closed || t.endedInTheDark(o)):
+
+	// It came and went while its owner was unreachable.
+	case over && (closedUnseen || t.endedInTheDark(o)):
 		t.miss(e, o)
 	case o.Adopted && o.Alert.AcknowledgedBy != "":
 		e.Phase = PhaseHandled
@@ -101,7 +105,7 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 
 	lacking := func(channel string) bool { return latestFor(e.Sent.Channels, channel) == "" }
 	switch {
-	case e.Hold != "" && hold == "":
+	case e.held() && hold == "":
 		e.outdate(ReasonSuppressionEnded)
 	case o.Adopted && slices.ContainsFunc(t.policy.Channels, lacking):
 		e.outdate(ReasonNewChannel)

@@ -44,11 +44,15 @@ type outage struct {
 
 func (o *outage) gathering() bool { return !o.Due.IsZero() }
 
+// ofDevicesAt reports whether the root causes are devices of a site, rather than links.
+func (o *outage) ofDevicesAt(site model.Path) bool {
+	return !o.Links && len(o.Covers) > 0 && o.Site == site
+}
+
 // includes reports whether an alert is in the outage's scope. The devices behind a dead one are not
 // all known, so the scope of devices has every outage and restart of a device at their site.
 func (o *outage) includes(e *Entry) bool {
-	ofDevices := !o.Links && len(o.Covers) > 0
-	if ofDevices && e.Site == o.Site && (e.ofDevice() || e.restart()) {
+	if o.ofDevicesAt(e.Site) && (e.ofDevice() || e.restart()) {
 		return true
 	}
 

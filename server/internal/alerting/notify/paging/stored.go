@@ -63,7 +63,7 @@ func storedOf(e *Entry) *storedEntry {
 
 		Handled: e.Phase == PhaseHandled, AckSent: e.Phase == PhaseAcknowledged,
 		Done: e.Finished() || e.Phase == PhaseMissed, DoneFor: e.Skipped, Missed: e.Phase == PhaseMissed,
-		Held: e.Hold != "", HeldFor: e.Hold, Hidden: e.Hiding != Shown, Doubtful: e.doubtful(), Doubted: e.Doubted,
+		Held: e.held(), HeldFor: e.Hold, Hidden: e.Hiding != Shown, Doubtful: e.doubtful(), Doubted: e.Doubted,
 
 		Channels: sent.Channels, First: sent.First, Last: sent.Last, Steps: sent.Steps,
 		Told: sent.Severity, ToldWorse: sent.Worsened, Announced: sent.Severities, Chain: sent.Chain,

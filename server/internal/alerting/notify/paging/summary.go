@@ -79,7 +79,9 @@ func (t *Tracker) noteUnknownShown(alerts []message.Alert) {
 // maintenance or left by its route since. The end of that hold sends a reminder.
 func (t *Tracker) dropIfHeld(n *note) bool {
 	e := t.entries[n.Alert.ID]
-	if e == nil || !e.live() || e.Hold == "" || n.Alert.Restart || n.Alert.Settled {
+	held := e != nil && e.live() && e.held()
+	asksToAttend := !n.Alert.Restart && !n.Alert.Settled
+	if !held || !asksToAttend {
 		return false
 	}
 
@@ -105,9 +107,7 @@ func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 	missed := len(m.Alerts)
 
 	for _, e := range t.entries {
-		known := e.live() && e.Hold == "" && !e.Sent.Folded && slices.Contains(e.Sent.Channels, channel)
-		criticalThere := len(o.Covers) > 0 && !o.Links && e.Site == o.Site && e.Alert.Level() == model.SeverityCritical
-		if known && !listed[e.Alert.Series()] && (criticalThere || o.includes(e)) {
+		if e.outstandingOn(channel) && !listed[e.Alert.Series()] && o.mentions(e) {
 			shown := e.Alert
 			shown.Event = e.presentEvent()
 			t.flaps[e.Alert.Series()].mark(&shown)
@@ -126,12 +126,29 @@ func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 	return m
 }
 
+// outstandingOn reports whether a channel was sent an alert that is still active, and not held back.
+func (e *Entry) outstandingOn(channel string) bool {
+	outstanding := e.live() && !e.held() && !e.Sent.Folded
+	return outstanding && slices.Contains(e.Sent.Channels, channel)
+}
+
+// mentions reports whether an outage's summary lists an alert that is still active. That of devices
+// also has whatever else is critical at their site.
+func (o *outage) mentions(e *Entry) bool {
+	criticalThere := o.ofDevicesAt(e.Site) && e.Alert.Level() == model.SeverityCritical
+	return criticalThere || o.includes(e)
+}
+
 // isOrdinary reports whether a summary says no more than a message with one event would.
 func isOrdinary(m *Message) bool {
-	special := func(a message.Alert) bool {
-		return a.Event != m.Alerts[0].Event || a.Missed || a.Restart || a.Occurrences > 1
+	for i := range m.Alerts {
+		a := &m.Alerts[i]
+		hasRemark := a.Missed || a.Restart || a.Occurrences > 1
+		if hasRemark || a.Event != m.Alerts[0].Event {
+			return false
+		}
 	}
-	return !slices.ContainsFunc(m.Alerts, special) && (len(m.Alerts) == 1 || len(m.Summary.Back) == 0)
+	return len(m.Alerts) == 1 || len(m.Summary.Back) == 0
 }
 
 // latest is a note's alert as a summary shows it.
@@ -152,10 +169,17 @@ func (t *Tracker) returns(o *outage) (all []message.Return) {
 		if n := t.notes[key]; n != nil && n.Alert.Event == message.EventWithdrawn {
 			continue
 		}
-		switch live := t.liveOccurrence(key); {
-		case (live != nil) == r.Down:
+
+		live := t.liveOccurrence(key)
+		down := live != nil
+		reportedDown := down && live.Told() && !live.held()
+		switch {
+		// It is still as it was noted.
+		case down == r.Down:
 			all = append(all, r)
-		case live != nil && live.Told() && live.Hold == "" && r.Drops == 0:
+
+		// It came back, and has failed again without flapping.
+		case reportedDown && r.Drops == 0:
 			r.Down = true
 			r.Again = cmp.Or(live.Began, live.Alert.Since)
 			all = append(all, r)
