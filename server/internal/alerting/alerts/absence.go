@@ -67,7 +67,8 @@ func (e *engine) deferUntilCause(d *definition, p *poll, o *series.Outcome) {
 		return true
 	})
 
-	if p.waiting = waiting; len(waiting) > 0 {
+	p.waiting = waiting
+	if len(waiting) > 0 {
 		p.due = min(p.due, e.now+retrySoon)
 	}
 }

@@ -93,7 +93,8 @@ func (a AlarmAlert) Change(apply func(*lifecycle.Machine, lifecycle.Step)) {
 	if restated || r.Alarm != before.Alarm || !slices.Equal(r.Named, before.Named) {
 		e.touch(in)
 	}
-	if e.schedule(in); in.dirty {
+	e.schedule(in)
+	if in.dirty {
 		e.settle(in)
 	}
 	a.editor.unsaved = a.editor.unsaved || in.dirty || e.backlog() > 0
@@ -109,7 +110,8 @@ func (a AlarmAlert) Follow(subject model.Path) {
 		e.relocate(in, subject)
 	}
 	if c, _ := e.Tree.Lookup(in.path); c.ID != in.Record.Subject {
-		in.Record.Subject, in.Record.Label = c.ID, e.labelOf(in.path)
+		in.Record.Subject = c.ID
+		in.Record.Label = e.labelOf(in.path)
 		e.touch(in)
 	}
 }

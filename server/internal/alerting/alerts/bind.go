@@ -41,7 +41,8 @@ type candidate struct {
 func (e *engine) sync() {
 	all := false
 	if d := e.Router.Decider(); d != e.decider {
-		e.decider, all = d, true
+		e.decider = d
+		all = true
 	}
 	if e.Tree.ChangeHead() != e.seen || all {
 		e.applyChanges(all)
@@ -70,6 +71,7 @@ func (e *engine) applyChanges(rightsChanged bool) {
 	for i := range delta.Tombstones {
 		e.forget(delta.Tombstones[i].Path)
 	}
+
 	redo := map[*definition]bool{}
 	for i := range delta.Contexts {
 		if d := e.configure(&delta.Contexts[i]); d != nil {
@@ -85,6 +87,7 @@ func (e *engine) applyChanges(rightsChanged bool) {
 	if missed {
 		e.forgetMissing()
 	}
+
 	e.syncChecks(&delta, missed, redo)
 	e.updateWindows(rightsChanged) // before anything is raised
 	for d := range redo {
@@ -105,6 +108,7 @@ func (e *engine) applyChanges(rightsChanged bool) {
 			e.bindAllChecks(d.path)
 		}
 	}
+
 	e.releaseUnbound()
 	e.publish()
 	controller.Signal(e.reschedule)
@@ -135,7 +139,8 @@ func (e *engine) forget(path model.Path) {
 }
 
 func (e *engine) remove(d *definition) {
-	d.removed, e.candidates = true, nil
+	d.removed = true
+	e.candidates = nil
 	delete(e.definitions, d.path)
 	for _, in := range d.instances {
 		e.unbind(in)
@@ -160,6 +165,7 @@ func (e *engine) configure(c *tree.Context) *definition {
 			e.windows[c.Path] = w
 		}
 	}
+
 	if c.Schema.Kind != KindDefinition {
 		return nil
 	}
@@ -172,11 +178,16 @@ func (e *engine) configure(c *tree.Context) *definition {
 		d = &definition{id: c.ID, path: c.Path, instances: map[string]*instance{}, loaded: e.started == 0}
 		e.definitions[c.Path] = d
 	}
+
 	var err error
-	d.invalid, d.failure, d.reported, d.selected = "", "", nil, 0
+	d.invalid = ""
+	d.failure = ""
+	d.reported = nil
+	d.selected = 0
 	d.stock = changedInBuiltin(c.SettingNamed) == ""
 	if d.spec, err = parseSpec(c.SettingNamed); err != nil { // another version may have accepted it
-		d.spec, d.invalid = &spec{enabled: c.SettingNamed(settingEnabled).Bool(), builtin: c.SettingNamed(settingBuiltin).Text()}, err.Error()
+		d.spec = &spec{enabled: c.SettingNamed(settingEnabled).Bool(), builtin: c.SettingNamed(settingBuiltin).Text()}
+		d.invalid = err.Error()
 	} else if d.rule != nil {
 		d.selected = -1
 	}
@@ -185,7 +196,9 @@ func (e *engine) configure(c *tree.Context) *definition {
 
 // check finds out whether a definition can run.
 func (e *engine) check(d *definition) {
-	d.broken, d.failing, d.limited = d.invalid, nil, false
+	d.broken = d.invalid
+	d.failing = nil
+	d.limited = false
 	if !d.author.present(e.Tree, e.decider, d.path, KindDefinition) {
 		d.broken = "its author no longer has access; set its condition again to take it over"
 	}
@@ -224,7 +237,8 @@ func (e *engine) rebindDefinition(d *definition) {
 		return // its next query applies the new rights
 	}
 	for _, in := range d.instances {
-		if e.unbind(in); in.Record != nil || in.describe != nil {
+		e.unbind(in)
+		if in.Record != nil || in.describe != nil {
 			e.unbound = append(e.unbound, in)
 		}
 	}
@@ -275,26 +289,40 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 		in = &instance{def: d, key: key, path: c.Path, variable: v.Name}
 		d.instances[key] = in
 	}
+
 	if check != nil && in.check != nil && check.Check == in.check.Check {
 		check.reading = in.check.reading // for a device that is down
 		check.lastCount = in.check.lastCount
 	}
-	in.bound, in.slot, in.typ, in.kind, in.check = true, c.Slots.First+tree.Slot(i), v.Type, c.Schema.Kind, check
-	in.mounted, in.device = !controller.Own(c), isDevice(c.Schema)
+
+	in.bound = true
+	in.slot = c.Slots.First + tree.Slot(i)
+	in.typ = v.Type
+	in.kind = c.Schema.Kind
+	in.check = check
+	in.mounted = !controller.Own(c)
+	in.device = isDevice(c.Schema)
+
 	if grow := int(in.slot) + 1 - len(e.bySlot); grow > 0 {
 		e.bySlot = append(e.bySlot, make([]*instance, grow)...)
 	}
-	in.sibling, e.bySlot[in.slot] = e.bySlot[in.slot], in
-	in.index, e.byPath[c.Path] = len(e.byPath[c.Path]), append(e.byPath[c.Path], in)
+	in.sibling = e.bySlot[in.slot]
+	e.bySlot[in.slot] = in
+	in.index = len(e.byPath[c.Path])
+	e.byPath[c.Path] = append(e.byPath[c.Path], in)
 	e.watched++
 	d.watched++
+
 	if why := d.mismatchOn(c.Schema, v.Name); why != "" {
-		in.unfit, d.unfit, d.mismatch = true, d.unfit+1, why
+		in.unfit = true
+		d.unfit++
+		d.mismatch = why
 	}
 	if in.held != "" {
 		in.previous, _ = model.ParseText(in.typ, in.held) // if its type has changed, the delay begins anew
 		in.held = ""
 	}
+
 	if check != nil && in.Active() && in.Record.Labels[labelCheck] == "" { // it takes over from a built-in definition
 		in.Record.Labels = map[string]string{labelCheck: check.Name}
 		e.touch(in)
@@ -334,21 +362,28 @@ func (e *engine) unbind(in *instance) {
 	if !in.bound {
 		return
 	}
+
 	link := &e.bySlot[in.slot]
 	for *link != in {
 		link = &(*link).sibling
 	}
-	*link, in.sibling, in.bound = in.sibling, nil, false
+	*link = in.sibling
+	in.sibling = nil
+	in.bound = false
+
 	list := e.byPath[in.path]
 	last := len(list) - 1
 	list[in.index], list[last].index = list[last], in.index
-	if e.byPath[in.path] = slices.Delete(list, last, last+1); last == 0 {
+	e.byPath[in.path] = slices.Delete(list, last, last+1)
+	if last == 0 {
 		delete(e.byPath, in.path)
 	}
+
 	e.watched--
 	in.def.watched--
 	if in.unfit {
-		in.unfit, in.def.unfit = false, in.def.unfit-1
+		in.unfit = false
+		in.def.unfit--
 	}
 	e.unbound = append(e.unbound, in)
 }

@@ -109,7 +109,8 @@ func (e *engine) parentInDoubt(in *instance) bool {
 func (e *engine) setBehind(in *instance, behind model.Path) {
 	if in.Active() && behind != in.Record.Behind {
 		in.Record.Behind = behind
-		if e.touch(in); e.windowsApplied {
+		e.touch(in)
+		if e.windowsApplied {
 			e.applyWindows(in)
 		}
 	}

@@ -184,7 +184,8 @@ func (e *engine) saveTimers(ctx context.Context, stopping bool) error {
 				changes = append(changes, store.PutRecord{Space: timerSpace, Key: lifecycle.Digest(key), Value: value})
 			}
 		}
-		if done = len(keys) == 0; done { // last, since it lengthens every stored timer
+		done = len(keys) == 0
+		if done { // last, since it lengthens every stored timer
 			value, _ := json.Marshal(now)
 			changes = append(changes, store.PutRecord{Space: timerSpace, Key: keyAlive, Value: value})
 		}
@@ -192,7 +193,8 @@ func (e *engine) saveTimers(ctx context.Context, stopping bool) error {
 			return err
 		}
 		for _, key := range some {
-			if delete(c.stored, key); changed[key] != nil {
+			delete(c.stored, key)
+			if changed[key] != nil {
 				c.stored[key] = changed[key].timerState
 			}
 		}
@@ -232,7 +234,8 @@ func (e *engine) loadTimers(ctx context.Context) error {
 		if t.Verdict != 0 {
 			in.Timer = lifecycle.Timer{Verdict: t.Verdict, Since: t.Since, Paused: cmp.Or(t.Paused, alive)}
 		}
-		if in.held = t.Previous; t.Critical.Verdict != 0 {
+		in.held = t.Previous
+		if t.Critical.Verdict != 0 {
 			in.critical = lifecycle.Timer{Verdict: t.Critical.Verdict, Since: t.Critical.Since, Paused: cmp.Or(t.Critical.Paused, alive)}
 		}
 		if t.Heard != 0 {

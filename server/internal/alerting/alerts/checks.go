@@ -111,7 +111,8 @@ func (e *engine) leftToCheck(d *definition, c *tree.Context, variable string) bo
 func (e *engine) syncChecks(delta *tree.Delta, missed bool, redo map[*definition]bool) {
 	for _, scope := range e.Checks.Sync(delta, missed) {
 		if d := e.checksDefinition(scope); d != nil {
-			redo[d], e.windowsApplied = true, false // its switch may have changed
+			redo[d] = true
+			e.windowsApplied = false // its switch may have changed
 		}
 	}
 	related := slices.DeleteFunc([]*definition{e.checksDefinition(model.Root), e.definitions[diskFullPath], e.definitions[certificatePath]}, func(d *definition) bool { return d == nil })
@@ -164,12 +165,15 @@ func (e *engine) bindChecks(c *tree.Context) {
 		}
 		d, key, k := all, r.Key(c.Path), &checked{Rule: r, reading: rule.Unread, memory: e.Checks.Memory(c.Path, r)}
 		if older, takesOver := e.olderBuiltin(c, r.Variable); takesOver {
-			d, key = older, model.Address{Path: c.Path, Name: r.Variable}.String()
+			d = older
+			key = model.Address{Path: c.Path, Name: r.Variable}.String()
 		} else {
 			k.yields = older
 		}
+
 		k.policy = d.policy
-		k.policy.Delay, k.policy.ClearAfter = r.Wait, r.ClearAfter
+		k.policy.Delay = r.Wait
+		k.policy.ClearAfter = r.ClearAfter
 		if k.remembers() || k.countsLosses() {
 			k.part = e.Checks.Learned.Part(c.Path, r)
 			k.memo = e.Checks.Learned.Of(k.part)
@@ -202,6 +206,7 @@ func (e *engine) releaseCheck(in *instance) (done bool) {
 	if !in.def.running() || !in.Record.Open() && !in.followed() {
 		return false
 	}
+
 	rules, availability := e.Checks.Rules(in.path)
 	at := slices.IndexFunc(rules, func(r *rule.Rule) bool {
 		return r.Variable == in.variable && (in.def.builtin != builtinChecks || r.Key(in.path) == in.key)
@@ -243,7 +248,8 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 		state := checks.State{Rule: c.Rule, Reading: c.reading, Path: in.path, Kind: in.kind, Value: template.Opaque(in.value), State: c.state, Detail: c.detail}
 		state.Lost = c.presence == lost && !e.deviceIsDown(c.Rule)
 		if c.countsLosses() {
-			state.Value, state.Detail = model.Value{}, cmp.Or(state.Detail, c.losses)
+			state.Value = model.Value{}
+			state.Detail = cmp.Or(state.Detail, c.losses)
 		}
 		if c.memo.InUse && in.level > rule.OK {
 			state.InUse, _ = c.InUse(e.inputOf(in, c.Vars, c.Settings))

@@ -24,11 +24,16 @@ const lossesEvery = 5 * time.Second
 // checkVerdict evaluates a check, and notes its state for lists.
 func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason string) {
 	c := in.check
-	in.level, c.judged = rule.OK, e.now
+	in.level = rule.OK
+	c.judged = e.now
 	verdict, reason = e.readCheck(in)
-	c.state, c.detail = checks.StateName(in.level, verdict == lifecycle.Unknown, c.unused()), reason
+
+	c.state = checks.StateName(in.level, verdict == lifecycle.Unknown, c.unused())
+	c.detail = reason
 	if !c.Enabled {
-		in.level, c.state, c.detail = rule.OK, checks.StateDisabled, ""
+		in.level = rule.OK
+		c.state = checks.StateDisabled
+		c.detail = ""
 		return inapplicable, "its check was disabled"
 	}
 	if c.yields != nil {
@@ -177,12 +182,14 @@ func (e *engine) booting(c *checked) bool {
 func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails bool) {
 	for _, other := range slices.Concat(e.byPath[in.path], e.byPath[in.check.Device]) {
 		if other.check != nil && other.check.Name == name {
-			found, fails = other.check.Rule, fails || other.Active() || other.level > rule.OK
+			found = other.check.Rule
+			fails = fails || other.Active() || other.level > rule.OK
 		}
 	}
 	if in.path != in.check.Device || fails {
 		return found, fails
 	}
+
 	var rows []model.Path
 	e.Tree.Walk(in.path, nil, func(c *tree.Context) bool {
 		rows = append(rows, c.Path)

@@ -36,15 +36,19 @@ func (e *engine) expect(in *instance) {
 	row, _ := e.Tree.Lookup(in.path)
 	identity := e.Checks.Identity(in.path, c.Rule)
 	c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) {
-		m.Expected, m.Told = lasting, false
-		m.Kind, m.Label, m.Identity = in.kind, row.Label, identity
+		m.Expected = lasting
+		m.Told = false
+		m.Kind = in.kind
+		m.Label = row.Label
+		m.Identity = identity
 	})
 	e.Checks.Learned.SetLapsed(c.part, false)
 }
 
 // excuse notes that a check has a reason to say nothing about its row.
 func (e *engine) excuse(c *checked) {
-	if c.presence = unsettled; c.memo.Expected {
+	c.presence = unsettled
+	if c.memo.Expected {
 		c.memo = e.Checks.Learned.Change(c.part, checks.Unexpect)
 	}
 }
@@ -57,7 +61,8 @@ func (e *engine) lapse(c *checked) bool {
 	if c.memo.Expected && c.presence != lost {
 		c.memo = e.Checks.Lapse(c.part, c.Rule)
 	}
-	if c.presence = unsettled; c.memo.Expected {
+	c.presence = unsettled
+	if c.memo.Expected {
 		c.presence = lost
 	}
 	return c.memo.Expected
@@ -106,7 +111,8 @@ func (e *engine) goneStates(below model.Path) (states []checks.State) {
 			state.Alert = in.Record.ID
 		}
 		if e.deviceIsDown(state.Rule) {
-			state.Lost, state.Detail = false, "the state of its device is not ok"
+			state.Lost = false
+			state.Detail = "the state of its device is not ok"
 		}
 		states = append(states, state)
 	}
@@ -147,7 +153,8 @@ func lossText(losses []checks.State) string {
 		if state.Path == state.Rule.Device {
 			part.Name = state.Rule.Variable
 		}
-		parts[part], names[state.Rule.Name] = true, true
+		parts[part] = true
+		names[state.Rule.Name] = true
 	}
 	subject := "1 watched part is"
 	if len(parts) > 1 {
@@ -162,12 +169,18 @@ func (e *engine) judgeLosses(in *instance) (lifecycle.Verdict, string) {
 	if e.deviceIsDown(c.Rule) {
 		return lifecycle.Unknown, "the state of its device is not ok"
 	}
+
 	losses := e.losses(in)
-	if c.losses, c.reading.Excluded = "", len(losses) == 0; len(losses) == 0 {
+	c.losses = ""
+	c.reading.Excluded = len(losses) == 0
+	if len(losses) == 0 {
 		return lifecycle.Clear, ""
 	}
-	c.losses, in.level = lossText(losses), c.Level(&rule.Reading{Measure: rule.None, State: rule.Warning}, rule.OK)
-	if e.refreshMessage(in); in.Active() {
+
+	c.losses = lossText(losses)
+	in.level = c.Level(&rule.Reading{Measure: rule.None, State: rule.Warning}, rule.OK)
+	e.refreshMessage(in)
+	if in.Active() {
 		e.tellLosses(in, losses)
 	}
 	return lifecycle.Raise, ""
@@ -179,10 +192,13 @@ func (e *engine) tellLosses(in *instance, losses []checks.State) {
 	told, further := max(in.Record.Since, in.Record.WorseAt), false
 	for _, state := range losses {
 		part := e.Checks.Learned.Part(state.Path, state.Rule)
-		if e.Checks.Learned.Of(part).Told || state.LostSince > told && e.within(state.LostSince, in.check.Wait) {
+		isNew := state.LostSince > told
+		delayRuns := isNew && e.within(state.LostSince, in.check.Wait)
+		if e.Checks.Learned.Of(part).Told || delayRuns {
 			continue
 		}
-		further = further || state.LostSince > told
+
+		further = further || isNew
 		e.Checks.Learned.Change(part, func(m *checks.Memo) { m.Told = true })
 	}
 	if further {
@@ -207,7 +223,8 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 		if memo, sure := e.accepted(in); !sure {
 			left[in.path] = true
 		} else if memo != c.memo {
-			if done[in.path] = true; dryRun {
+			done[in.path] = true
+			if dryRun {
 				return
 			}
 			c.presence = unsettled
@@ -221,7 +238,8 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 			left[state.Path] = true
 			continue
 		}
-		if done[state.Path] = true; dryRun {
+		done[state.Path] = true
+		if dryRun {
 			continue
 		}
 		e.Checks.Learned.Change(e.Checks.Learned.Part(state.Path, state.Rule), func(m *checks.Memo) { *m = checks.Memo{} })

@@ -139,12 +139,14 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 // parseTexts reads what a definition tells the readers of its alerts.
 func (s *spec) parseTexts(get func(string) model.Value) error {
 	for name, into := range map[string]*string{settingDescription: &s.description, settingRunbook: &s.runbook} {
-		if *into = strings.TrimSpace(get(name).Text()); len(*into) > lifecycle.MaxMessageBytes {
+		*into = strings.TrimSpace(get(name).Text())
+		if len(*into) > lifecycle.MaxMessageBytes {
 			return model.Errorf(model.KindInvalid, "the %s has %d bytes; the limit is %d", name, len(*into), lifecycle.MaxMessageBytes)
 		}
 	}
 	when, query := get(settingWhen).Text(), get(series.SettingQuery).Text()
-	if s.basis = basisOfEvents; s.onEvents || s.builtin == builtinExternal {
+	s.basis = basisOfEvents
+	if s.onEvents || s.builtin == builtinExternal {
 		return nil
 	}
 	s.basis = lifecycle.Digest(fmt.Sprintf("%q", []any{when, get(settingClear).Text(), query, s.missingFor.String(), get(series.SettingBaseline).String(), get("tolerance").String()}))
@@ -182,7 +184,8 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 		return invalid.Setting(settingWhen, "set it like when='value > 80', or set warning_at or missing_for", "the definition has no condition")
 	}
 	if when == "" {
-		when, usual = "false", "no data from {path}:{variable}"
+		when = "false"
+		usual = "no data from {path}:{variable}"
 	}
 	if s.when, err = condition.ParseOnValue(when); err != nil {
 		return invalid.In(settingWhen, err)
@@ -218,7 +221,8 @@ func (s *spec) parseQuery(get func(string) model.Value) (err error) {
 	if s.rule, err = series.NewRule(get, s.when, s.clear); err != nil {
 		return err
 	}
-	s.policy.Sampled, s.ownMessage = s.rule.Alerting != nil, get(settingMessage).Text() != ""
+	s.policy.Sampled = s.rule.Alerting != nil
+	s.ownMessage = get(settingMessage).Text() != ""
 	s.message, err = template.Parse(cmp.Or(get(settingMessage).Text(), s.rule.Message()), series.Placeholders)
 	return invalid.In(settingMessage, err)
 }
@@ -256,7 +260,8 @@ func (s *spec) parseEvents(get func(string) model.Value) (err error) {
 var actionSettings = [][2]string{{"on_raise", lifecycle.Raised}, {"on_clear", lifecycle.Cleared}, {"on_escalate", lifecycle.Escalated}}
 
 func (s *spec) parseActions(get func(string) model.Value) error {
-	s.actionLimit, s.actionWindow = int(get("action_limit").Int64()), get("action_window").Duration()
+	s.actionLimit = int(get("action_limit").Int64())
+	s.actionWindow = get("action_window").Duration()
 	if s.actionLimit < 1 || s.actionLimit > maxActions {
 		return invalid.Setting("action_limit", "use 1 to 10000", "the limit is out of range")
 	}

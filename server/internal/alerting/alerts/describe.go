@@ -19,23 +19,30 @@ import (
 // describeVariable fills in an occurrence of an alert on a variable.
 func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	c, there := e.Tree.Lookup(in.path)
-	if r.Value = template.Text(in.value); in.def.rootCause && there {
+	r.Value = template.Text(in.value)
+	if in.def.rootCause && there {
 		r.Covers, r.Affected = e.dependents(&c)
 	}
-	r.Behind, r.Missing = e.behind(in, lifecycle.Raise), in.missing
+	r.Behind = e.behind(in, lifecycle.Raise)
+	r.Missing = in.missing
 	reading, _ := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
 	r.Unit = reading.Unit
+
 	message, measure, unit := in.def.message, r.Value, r.Unit
 	if k := in.check; k != nil {
-		message, measure, unit = template.OfCheck(k.Name, k.Message, variableNames, in.device), cmp.Or(k.losses, checks.Rounded(k.reading.Measure), r.Value), cmp.Or(k.Unit, unit)
+		message = template.OfCheck(k.Name, k.Message, variableNames, in.device)
+		measure = cmp.Or(k.losses, checks.Rounded(k.reading.Measure), r.Value)
+		unit = cmp.Or(k.Unit, unit)
 		if k.countsLosses() {
 			r.Value = "" // the state of the device says nothing about them
 		}
-		r.Labels, r.Description = map[string]string{labelCheck: k.Name}, lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
+		r.Labels = map[string]string{labelCheck: k.Name}
+		r.Description = lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
 	if model.TimeOf(e.Now()) < e.newUntil[in.def.builtin] {
 		r.Labels = map[string]string{LabelAfterUpgrade: "true"}
 	}
+
 	quote := func(variable string) { // a summary can name any part of its device
 		if there && access.HasSummaries(c.Schema) && access.IsSummary(c.Schema.Kind, variable) {
 			r.Named = []model.Path{access.NameAllBelow(in.path)}
@@ -72,6 +79,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 			return template.Text(e.neighbours(in, model.EntrySetting, []string{member})[member])
 		}
 	}
+
 	if k := in.check; k == nil {
 		r.Message = message.Render(lookup)
 	} else {
@@ -82,6 +90,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	if in.isEstimate() {
 		r.Message += " (from incomplete data)"
 	}
+
 	if !in.missing {
 		return
 	}
@@ -98,8 +107,10 @@ func (e *engine) refreshMessage(in *instance) {
 		return
 	}
 	r, now := in.Record, *in.Record
-	if e.describeVariable(in, &now); now.Message != r.Message {
-		r.Message, r.Value = now.Message, now.Value
+	e.describeVariable(in, &now)
+	if now.Message != r.Message {
+		r.Message = now.Message
+		r.Value = now.Value
 		e.touch(in)
 	}
 }
@@ -141,12 +152,14 @@ func (e *engine) restate(in *instance) {
 		in.Retire(e.step(in, nil), "its definition was changed")
 		return
 	}
+
 	description, runbook := series.Guidance(r.Annotations, d.description, d.runbook)
 	if in.ofCheck() {
 		description = cmp.Or(description, r.Description)
 	}
 	if r.Description != description || r.Runbook != runbook {
-		r.Description, r.Runbook = description, runbook
+		r.Description = description
+		r.Runbook = runbook
 		e.touch(in)
 	}
 	if t := in.thresholds(); !in.ofCheck() && t != r.Thresholds {

@@ -44,7 +44,8 @@ func (e *engine) discard(in *instance) {
 	in.Record = nil
 	in.def.retained--
 	delete(e.records, in.context())
-	if e.touch(in); !in.bound {
+	e.touch(in)
+	if !in.bound {
 		delete(in.def.instances, in.key)
 	}
 }

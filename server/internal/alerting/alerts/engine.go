@@ -148,7 +148,8 @@ type transition struct {
 func (e *engine) lock() {
 	e.mu.Lock()
 	before := e.now
-	if e.now = model.TimeOf(e.Now()); e.now < before-model.Time(store.ClockStep) {
+	e.now = model.TimeOf(e.Now())
+	if e.now < before-model.Time(store.ClockStep) {
 		e.wakeAll()
 	}
 }
@@ -184,12 +185,22 @@ func (e *engine) step(in *instance, describe func(*lifecycle.Record)) lifecycle.
 // Describe fills in a new occurrence.
 func (h host) Describe(r *lifecycle.Record) {
 	e, in := h.e, h.in
-	r.ID, r.Definition, r.Path, r.Variable, r.Key = lifecycle.NewID(e.now), in.def.path, in.path, in.variable, in.key
+	r.ID = lifecycle.NewID(e.now)
+	r.Definition = in.def.path
+	r.Path = in.path
+	r.Variable = in.variable
+	r.Key = in.key
 	subject, _ := e.Tree.Lookup(in.path)
-	r.Subject, r.Identity = subject.ID, in.identity
+	r.Subject = subject.ID
+	r.Identity = in.identity
+
 	r.Severity = e.severity(in)
-	r.Local, r.Label = in.def.local, e.labelOf(in.path)
-	r.Description, r.Runbook, r.Limit, r.Basis = in.def.description, in.def.runbook, in.limit(), in.basis()
+	r.Local = in.def.local
+	r.Label = e.labelOf(in.path)
+	r.Description = in.def.description
+	r.Runbook = in.def.runbook
+	r.Limit = in.limit()
+	r.Basis = in.basis()
 	r.Thresholds = in.thresholds()
 	switch {
 	case h.describe != nil:
@@ -199,9 +210,11 @@ func (h host) Describe(r *lifecycle.Record) {
 	default:
 		e.describeVariable(in, r)
 	}
+
 	at := in.context()
 	r.Maintenance, r.QuietInWindow = e.windowOf(in, e.openWindows.Load())
-	r.MaintenanceEnd, e.records[at] = e.endOfWindow(r.Maintenance), in
+	r.MaintenanceEnd = e.endOfWindow(r.Maintenance)
+	e.records[at] = in
 }
 
 // Transition queues a transition for the event log, and its corrective action.
@@ -224,7 +237,8 @@ func (e *engine) touch(in *instance) {
 // touchLater has an instance committed with the next one, or by the next sweep.
 func (e *engine) touchLater(in *instance) {
 	if !in.dirty {
-		in.dirty, e.dirty = true, append(e.dirty, in)
+		in.dirty = true
+		e.dirty = append(e.dirty, in)
 	}
 }
 
@@ -298,7 +312,8 @@ func (t *timers) Push(x any)        { *t = append(*t, x.(timer)) }
 func (t *timers) Pop() any {
 	n := len(*t) - 1
 	last := (*t)[n]
-	(*t)[n], *t = timer{}, (*t)[:n]
+	(*t)[n] = timer{}
+	*t = (*t)[:n]
 	return last
 }
 

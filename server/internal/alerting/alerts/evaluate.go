@@ -129,10 +129,14 @@ func valueAt(run *tree.Run, i int, t model.Type) model.Value {
 // sample applies a sample from the ring.
 func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
 	same := q == in.quality && v.Equal(in.value) && !in.missing
-	in.value, in.previous, in.quality = v, in.baseline(v), q
+	in.previous = in.baseline(v)
+	in.value = v
+	in.quality = q
 	if q.Level == model.Good {
-		in.heard, in.missing = e.now, false
+		in.heard = e.now
+		in.missing = false
 	}
+
 	if !same || in.everySample() {
 		e.judge(in)
 	}
@@ -160,20 +164,25 @@ func (e *engine) read(in *instance) {
 	if !there {
 		return // its tombstone comes with the next pass
 	}
-	in.from, in.cut = from, false
+
+	in.from = from
+	in.cut = false
 	if in.mounted {
 		overlay, stale := e.Tree.Staleness(in.path)
 		in.cut = stale && overlay.Before == 0
 	}
 	if v := r.Sample.Value; !v.Equal(in.value) {
-		in.value, in.previous = v, in.baseline(v)
+		in.previous = in.baseline(v)
+		in.value = v
 	}
 	in.quality = r.Sample.Quality
+
 	if in.heard == 0 { // the time without data counts from when it could have arrived
 		in.heard = e.now
 	}
 	if in.quality.Level == model.Good && e.within(r.Received, in.def.missingFor) {
-		in.heard, in.missing = max(in.heard, r.Received), false
+		in.heard = max(in.heard, r.Received)
+		in.missing = false
 	}
 	e.judge(in)
 }
@@ -198,6 +207,7 @@ func (e *engine) sweep() {
 			}
 		}
 	}
+
 	var closed []*instance
 	for _, in := range e.records {
 		if in.NoteSetBack(e.now) {
@@ -220,6 +230,7 @@ func (e *engine) sweep() {
 			closed = append(closed, in)
 		}
 	}
+
 	e.dispose(closed)
 	if len(e.dirty) > 0 {
 		controller.Signal(e.write)

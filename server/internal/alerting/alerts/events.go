@@ -94,17 +94,20 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 	if after >= last {
 		return false, false, nil
 	}
+
 	page, err := e.Logs.All[log].Kept.Read(ctx, store.EventQuery{After: after, Wanted: func(event *model.KeptEvent) bool { return !lifecycle.IsTransition(event.Name) }})
 	if err != nil {
 		return false, true, err
 	}
+
 	var matches []match
 	for i := range page.Events {
 		event := &page.Events[i]
 		c, there := e.Tree.Lookup(cmp.Or(e.Tree.ByID(event.Context)...))
 		subject, kind := &condition.Subject{KeptEvent: event, Shown: template.Opaque}, ""
 		if there {
-			subject.Path, kind = c.Path.String(), c.Schema.Kind
+			subject.Path = c.Path.String()
+			kind = c.Schema.Kind
 		}
 		for d, s := range specs {
 			if !s.mounted && event.Origin != e.ID {
@@ -180,7 +183,8 @@ func (m *match) group() *instance {
 	parts, stored := make([]string, len(d.by)), make([]string, len(d.by))
 	for i, name := range d.by {
 		parts[i] = m.part(name)
-		if stored[i] = parts[i]; name == "message" || strings.HasPrefix(name, "fields.") {
+		stored[i] = parts[i]
+		if name == "message" || strings.HasPrefix(name, "fields.") {
 			stored[i] = lifecycle.Digest(parts[i])
 		}
 	}
@@ -208,9 +212,11 @@ func (e *engine) applyEvent(m match) {
 	}
 
 	step := e.step(in, func(r *lifecycle.Record) {
-		r.Severity, r.Clearable = cmp.Or(d.severity, event.Severity, model.SeverityWarning), true
+		r.Severity = cmp.Or(d.severity, event.Severity, model.SeverityWarning)
+		r.Clearable = true
 		m.describe(in, r)
 	})
+
 	if m.raises {
 		count := int(min(max(event.Count, 1), 1<<30))
 		recovering := in.Active() && in.Record.Recovered != ""
@@ -236,7 +242,9 @@ func (e *engine) applyEvent(m match) {
 	} else {
 		in.Resolve(step, lifecycle.Shorten(event.Message, lifecycle.MaxValueBytes))
 	}
-	in.Record.Event, in.Record.Log = event.Key, d.log
+
+	in.Record.Event = event.Key
+	in.Record.Log = d.log
 	e.touchLater(in) // a repetition only counts, and is replayed after a crash
 	e.settle(in)
 }
@@ -255,7 +263,8 @@ func (e *engine) listen(in *instance) {
 		e.setBehind(in, in.path)
 	case !cut && (v == lifecycle.Unknown || v == 0):
 		in.Listen(e.step(in, nil))
-		if e.setBehind(in, model.Root); in.Active() && in.Record.Expires != 0 {
+		e.setBehind(in, model.Root)
+		if in.Active() && in.Record.Expires != 0 {
 			e.touchLater(in)
 		}
 	default:
@@ -275,7 +284,8 @@ func (d *definition) group(identity string, path model.Path, create bool) *insta
 		return in
 	}
 	if len(d.instances)-d.retained >= maxGroups {
-		key, path = overflowKey, controller.EventsPath
+		key = overflowKey
+		path = controller.EventsPath
 	}
 	if d.instances[key] == nil {
 		d.instances[key] = &instance{def: d, key: key, path: path}
@@ -317,9 +327,13 @@ func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path,
 
 func (e *engine) applyExternal(in *instance, a *External) {
 	describe := func(r *lifecycle.Record) {
-		r.Severity, r.Message, r.Clearable = cmp.Or(a.Severity, in.def.severity), lifecycle.Shorten(strings.ToValidUTF8(a.Message, "?"), lifecycle.MaxMessageBytes), true
-		r.Named, r.Label = a.Named, cmp.Or(a.Label, r.Label)
-		r.Expires, r.Labels = a.Expires, make(map[string]string, len(a.Labels))
+		r.Severity = cmp.Or(a.Severity, in.def.severity)
+		r.Message = lifecycle.Shorten(strings.ToValidUTF8(a.Message, "?"), lifecycle.MaxMessageBytes)
+		r.Clearable = true
+		r.Named = a.Named
+		r.Label = cmp.Or(a.Label, r.Label)
+		r.Expires = a.Expires
+		r.Labels = make(map[string]string, len(a.Labels))
 		for name, value := range a.Labels {
 			r.Labels[lifecycle.Shorten(name, maxLabelBytes)] = lifecycle.Shorten(value, maxLabelBytes)
 		}
@@ -329,16 +343,19 @@ func (e *engine) applyExternal(in *instance, a *External) {
 			r.Since = min(a.Since, r.Since)
 		}
 		if in.key == overflowKey {
-			r.Message, r.Labels = overflowMessage(in.def), nil
+			r.Message = overflowMessage(in.def)
+			r.Labels = nil
 		}
 	}
+
 	var before lifecycle.Record
 	if in.Active() {
 		before = *in.Record
 	}
 	switch step := e.step(in, describe); {
 	case !a.Active:
-		if in.Resolve(step, ""); in.Active() {
+		in.Resolve(step, "")
+		if in.Active() {
 			e.touch(in)
 		}
 	case !in.Occur(step):

@@ -94,12 +94,15 @@ func (e *engine) observe(in *instance, verdict lifecycle.Verdict, reason string)
 			}
 			in.Retire(e.step(in, nil), what)
 		} else {
-			r.Basis, r.Limit, r.Thresholds = in.basis(), in.limit(), in.thresholds()
+			r.Basis = in.basis()
+			r.Limit = in.limit()
+			r.Thresholds = in.thresholds()
 			e.touch(in)
 		}
 	}
 	if verdict != lifecycle.Unknown {
-		in.restored, in.lost = false, 0
+		in.restored = false
+		in.lost = 0
 	}
 	in.Observe(e.step(in, nil), verdict, reason)
 }

@@ -61,13 +61,15 @@ func (s *spec) parseLevels(get func(string) model.Value) (func(string) model.Val
 	at := lowest.Float64()
 	when, ends := fmt.Sprintf("value >= %g", at), fmt.Sprintf("value < %g", at-l.Hysteresis)
 	if l.Below {
-		when, ends = fmt.Sprintf("value <= %g", at), fmt.Sprintf("value > %g", at+l.Hysteresis)
+		when = fmt.Sprintf("value <= %g", at)
+		ends = fmt.Sprintf("value > %g", at+l.Hysteresis)
 	}
 	if selects := get(settingWhen).Text(); selects != "" {
 		if _, err := condition.ParseOnValue(selects); err != nil { // so that the position is right
 			return nil, invalid.In(settingWhen, err)
 		}
-		when, ends = "("+selects+") && "+when, "!("+selects+") || "+ends
+		when = "(" + selects + ") && " + when
+		ends = "!(" + selects + ") || " + ends
 	}
 	s.levels = l
 	written := values{settingWhen: model.String(when), settingClear: model.String(ends)}
@@ -143,7 +145,8 @@ func (in *instance) threshold() string {
 		if c.Severity != 0 {
 			level = max(limits.Level(c.reading.Measure, rule.OK), rule.Warning)
 		}
-		if l = &limits; l.Level(c.reading.Measure, level) < level {
+		l = &limits
+		if l.Level(c.reading.Measure, level) < level {
 			return ""
 		}
 	}

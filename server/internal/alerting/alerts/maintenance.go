@@ -166,7 +166,8 @@ func (e *engine) applyWindows(in *instance) {
 		end = 0
 	}
 	if end != r.MaintenanceEnd || hidden != r.QuietInWindow {
-		r.MaintenanceEnd, r.QuietInWindow = end, hidden
+		r.MaintenanceEnd = end
+		r.QuietInWindow = hidden
 		e.touch(in)
 	}
 	if by != r.Maintenance {

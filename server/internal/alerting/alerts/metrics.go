@@ -9,7 +9,8 @@ func (s *Service) figures() metrics.Figures {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	f.Transitions, f.Watched = e.serial, e.watched
+	f.Transitions = e.serial
+	f.Watched = e.watched
 	for _, d := range e.definitions {
 		f.Failing += min(len(d.problem()), 1)
 	}

@@ -63,11 +63,21 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	e.unbind(in)
 	delete(d.instances, in.key)
 	delete(e.records, in.context())
-	in.path, in.key, in.identity, in.labels = to, key, identity, relabel(in.labels, move)
-	r.Path, r.Key, r.Identity = to, key, identity
+
+	in.path = to
+	in.key = key
+	in.identity = identity
+	in.labels = relabel(in.labels, move)
+
+	r.Path = to
+	r.Key = key
+	r.Identity = identity
 	r.Named = moveNamed(r.Named, move)
-	r.Labels, r.Series = relabel(r.Labels, move), relabel(r.Series, move)
-	d.instances[key], e.records[in.context()] = in, in
+	r.Labels = relabel(r.Labels, move)
+	r.Series = relabel(r.Series, move)
+
+	d.instances[key] = in
+	e.records[in.context()] = in
 	in.moving = e.now
 	d.moves++
 

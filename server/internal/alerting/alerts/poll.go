@@ -67,7 +67,8 @@ func (e *engine) runQueries(ctx context.Context) error {
 				d.poll = &poll{spec: d.spec, Observer: series.Observer{Evaluator: series.NewEvaluator(d.rule, e.rangeOf(who, d.rule.Query)), Query: e.Query, Records: e.Records, Who: who}}
 			}
 			if p := d.poll; e.now >= p.due || time.Duration(p.due-e.now) > d.rule.Every { // or the clock was set back
-				p.running, p.due = true, e.now+model.Time(d.rule.Every)
+				p.running = true
+				p.due = e.now + model.Time(d.rule.Every)
 				path, now, clock := d.path, e.now.Std(), p.Clock(e.Now)
 				if d.rule.Alerting != nil {
 					p.due = model.TimeOf(series.Tick(now, d.rule.Every).Add(d.rule.Every))
@@ -96,25 +97,34 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		}
 	}
 	e.mu.Unlock()
+
 	began := time.Now()
 	o, err := p.Observe(ctx, clock, followed)
 	e.lock()
 	defer e.mu.Unlock()
-	if p.running = false; ctx.Err() != nil || d.spec != p.spec || !d.running() {
+
+	p.running = false
+	if ctx.Err() != nil || d.spec != p.spec || !d.running() {
 		return
 	}
-	if e.sync(); d.moves != moves { // the result may have the old paths
+	e.sync()
+	if d.moves != moves { // the result may have the old paths
 		p.due = e.now
 		return
 	}
-	d.selected, d.failure, p.latest = o.Selected, "", series.Evaluation{Time: p.Time, Took: time.Since(began)}
+
+	d.selected = o.Selected
+	d.failure = ""
+	p.latest = series.Evaluation{Time: p.Time, Took: time.Since(began)}
 	if d.policy.Sampled {
 		e.observed = model.TimeOf(p.Time)
 		defer func() { e.observed = 0 }()
 	}
 	if err != nil {
-		o.Samples, d.failure = nil, lifecycle.Shorten(series.WithoutLabels(err), lifecycle.MaxValueBytes)
+		o.Samples = nil
+		d.failure = lifecycle.Shorten(series.WithoutLabels(err), lifecycle.MaxValueBytes)
 	}
+
 	judged := map[*instance]*series.Sample{}
 	deferred := e.deferPremature(d, p, &o)
 	e.deferUntilCause(d, p, &o)
@@ -125,12 +135,17 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			subject = d.path // a query can forge the label, and notifications carry the subject's tags
 		}
 		if in := d.group(s.Name, cmp.Or(subject, d.path), s.Verdict == lifecycle.Raise); in != nil {
-			if judged[in] = s; o.Good != nil && s.Verdict == lifecycle.Raise && !in.followed() {
-				in.inputs, in.ended, in.began = o.Good.Agreeing(s.Labels), o.Ended, model.TimeOf(p.Time)
+			judged[in] = s
+			if o.Good != nil && s.Verdict == lifecycle.Raise && !in.followed() {
+				in.inputs = o.Good.Agreeing(s.Labels)
+				in.ended = o.Ended
+				in.began = model.TimeOf(p.Time)
 			}
 			outage, _ := e.outageOf(s)
 			e.followSources(in, &o, s)
-			in.describe, in.labels, in.sample = describeSeries(p.spec, s, in.inputs, outage, in.sources), s.Labels, s
+			in.describe = describeSeries(p.spec, s, in.inputs, outage, in.sources)
+			in.labels = s.Labels
+			in.sample = s
 			hasSeverity := s.Texts != nil && s.Texts.Severity != 0
 			if hasSeverity && in.Active() && s.Texts.Severity != in.Record.Severity {
 				e.regrade(in, s.Texts.Severity)
@@ -144,7 +159,8 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		} else if waits := deferred[key] || judged[in] == nil && e.isMoving(in); !waits {
 			e.judgeSeries(in, p, &o, judged[in])
 		}
-		if e.settle(in); in.Record == nil && !in.followed() {
+		e.settle(in)
+		if in.Record == nil && !in.followed() {
 			delete(d.instances, key)
 		}
 	}
@@ -163,7 +179,8 @@ func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample
 	if len(sources) == 0 {
 		return
 	}
-	if in.sources = sources; !in.Active() {
+	in.sources = sources
+	if !in.Active() {
 		return
 	}
 
@@ -206,17 +223,21 @@ func (in *instance) followed() bool { return in.Active() || in.Timer.Verdict == 
 func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series.Sample) {
 	verdict, reason := lifecycle.Clear, ""
 	if s != nil {
-		verdict, reason = s.Verdict, s.Reason
+		verdict = s.Verdict
+		reason = s.Reason
 	}
 	if verdict == lifecycle.Clear && in.followed() && in.key != overflowKey {
-		if reason = e.doubtRecovery(in, p, o, s != nil); reason != "" {
+		reason = e.doubtRecovery(in, p, o, s != nil)
+		if reason != "" {
 			verdict = lifecycle.Unknown
 		}
 	}
+
 	if in.Active() && verdict != lifecycle.Unknown {
 		value, known := o.Values[in.key]
 		if s != nil {
-			value, known = s.Value, true
+			value = s.Value
+			known = true
 		}
 		e.noteCurrent(in, value, known, verdict == lifecycle.Clear)
 	}
@@ -225,6 +246,7 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 	} else {
 		e.grade(in, verdict, math.NaN())
 	}
+
 	e.observe(in, verdict, reason)
 	switch {
 	case !in.Active(), verdict == lifecycle.Clear:
@@ -242,7 +264,8 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 func (e *engine) doubtRecovery(in *instance, p *poll, o *series.Outcome, inResult bool) string {
 	needed, edited := in.inputs, false
 	if in.Active() {
-		needed, edited = in.Record.Inputs, in.Record.Basis != "" && in.Record.Basis != in.def.basis
+		needed = in.Record.Inputs
+		edited = in.Record.Basis != "" && in.Record.Basis != in.def.basis
 	}
 	inputs := o.Inputs.Agreeing(in.labels)
 	measured := inResult || o.Measured.Agreeing(in.labels) > 0
@@ -292,7 +315,8 @@ func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 
 	recent := e.within(in.noted, time.Minute) || e.within(r.Since, time.Minute)
 	if text != r.Current && (ending || !recent) {
-		r.Current, in.noted = text, e.now
+		r.Current = text
+		in.noted = e.now
 		e.touchLater(in)
 	}
 }
@@ -300,13 +324,15 @@ func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 func describeSeries(s *spec, sample *series.Sample, inputs int, outage model.Path, sources []model.Path) func(*lifecycle.Record) {
 	return func(r *lifecycle.Record) {
 		sample.Describe(r, s.message, s.ownMessage, s.description, s.runbook)
-		r.Inputs, r.Behind = inputs, outage
+		r.Inputs = inputs
+		r.Behind = outage
 		if sources != nil {
 			r.Named = sources
 		}
 		if r.Key == overflowKey {
 			r.Behind = model.Root
-			r.Message, r.Labels = fmt.Sprintf("%s has more than %d alerts", r.Definition, maxGroups), nil
+			r.Message = fmt.Sprintf("%s has more than %d alerts", r.Definition, maxGroups)
+			r.Labels = nil
 		}
 	}
 }

@@ -48,7 +48,8 @@ func (t *transition) event(node string) model.Event {
 	}
 	switch {
 	case t.Kind == lifecycle.Raised:
-		e.Severity, e.Message = r.Severity, r.Message
+		e.Severity = r.Severity
+		e.Message = r.Message
 		e.Fields = append(e.Fields, lifecycle.TextFields(lifecycle.FieldDefinition, r.Definition.String(), lifecycle.FieldNode, node, lifecycle.FieldValue, r.Value,
 			lifecycle.FieldLimit, r.Limit, lifecycle.FieldWarningAt, r.Thresholds.Warning, lifecycle.FieldCriticalAt, r.Thresholds.Critical)...)
 	case t.Kind == lifecycle.Worsened:

@@ -111,7 +111,8 @@ func (e *engine) flush(ctx context.Context) error {
 	e.lock()
 	e.sync()
 	f, position, marked := e.next, mark{e.serial, e.cursors}, e.marked
-	e.next, e.marked = &flush{done: make(chan struct{})}, false
+	e.next = &flush{done: make(chan struct{})}
+	e.marked = false
 
 	batch := make([]snapshot, 0, len(e.dirty))
 	for _, in := range e.dirty {
@@ -168,7 +169,8 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 			p.Changes = slices.Insert(p.Changes, 0, store.Change(store.PutSchema{Schema: schema}))
 		}
 		if _, problem := e.Commits.Do(ctx, p.Commit); problem != nil {
-			failed, err = append(failed, p.of...), problem
+			failed = append(failed, p.of...)
+			err = problem
 		} else {
 			for _, s := range p.of {
 				s.in.storedAt = s.at
@@ -184,7 +186,8 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 				to.Changes = append(to.Changes, store.Remove{Target: store.ByID(c.ID)})
 			}
 			to.Changes = append(to.Changes, store.Move{Target: store.ByID(former.ID), Path: at})
-			c, there = former, true
+			c = former
+			there = true
 		}
 		state, _ := json.Marshal(s.record) // a record always encodes
 		settings := []store.Setting{{Name: lifecycle.SettingState, Value: model.String(string(state))}}
@@ -202,7 +205,9 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 				to.Conditions = append(to.Conditions, parent)
 			}
 		}
-		if to.of, to.bytes = append(to.of, s), to.bytes+len(state); len(to.of) >= batchCount || to.bytes >= batchBytes {
+		to.of = append(to.of, s)
+		to.bytes += len(state)
+		if len(to.of) >= batchCount || to.bytes >= batchBytes {
 			send(to)
 		}
 	}
@@ -234,7 +239,9 @@ func (e *engine) log(ctx context.Context, journal []transition, position mark) e
 		}
 		journal = journal[n:]
 		e.lock()
-		if e.journal, e.logged = e.journal[n:], reached.Serial; len(e.journal) == 0 {
+		e.journal = e.journal[n:]
+		e.logged = reached.Serial
+		if len(e.journal) == 0 {
 			e.journal = nil
 		}
 		e.mu.Unlock()
@@ -259,10 +266,13 @@ func (e *engine) load(ctx context.Context) error {
 		e.marked = true
 		controller.Signal(e.write)
 	}
-	e.serial, e.logged = position.Serial, position.Serial
+
+	e.serial = position.Serial
+	e.logged = position.Serial
 	for log := range e.cursors {
 		e.cursors[log] = min(position.Cursors[log], e.Logs.All[log].Kept.Last())
 	}
+
 	var own []tree.Context
 	e.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		if controller.Own(c) && (c.Schema.Kind == KindDefinition || c.Schema.Kind == KindOpen) {
@@ -275,12 +285,15 @@ func (e *engine) load(ctx context.Context) error {
 			e.restore(&own[i])
 		}
 	}
-	e.started, e.swept = e.now, e.now
+
+	e.started = e.now
+	e.swept = e.now
 	if err := e.loadTimers(ctx); err != nil {
 		return err
 	}
 	slices.SortFunc(e.journal, func(a, b transition) int { return cmp.Compare(a.Serial, b.Serial) })
-	e.committed, e.start = e.serial, e.Tree.Head()
+	e.committed = e.serial
+	e.start = e.Tree.Head()
 	e.followSubjects()
 	e.sync()
 	controller.Signal(e.write)
@@ -296,7 +309,8 @@ func (e *engine) restore(c *tree.Context) {
 		return
 	}
 	in := &instance{Machine: lifecycle.Machine{Record: r}, def: d, key: r.Key, path: r.Path, variable: r.Variable, restored: true, labels: r.Labels}
-	in.identity, in.storedAt = r.Identity, c.Path
+	in.identity = r.Identity
+	in.storedAt = c.Path
 	if subject, there := e.Tree.Lookup(r.Path); there && r.Subject.IsZero() { // stored by a release up to 0.3.0
 		r.Subject = subject.ID
 	}
@@ -304,7 +318,9 @@ func (e *engine) restore(c *tree.Context) {
 		in.labels = r.Series
 	}
 	in.missing = r.Open() && r.Active && r.Missing
-	d.instances[r.Key], e.records[c.Path] = in, in
+
+	d.instances[r.Key] = in
+	e.records[c.Path] = in
 	for _, entry := range r.Timeline {
 		e.serial = max(e.serial, entry.Serial)
 		if entry.Serial > e.logged {

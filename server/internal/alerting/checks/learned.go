@@ -112,14 +112,20 @@ func (l *Learned) Change(p Part, edit func(*Memo)) Memo {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	m := l.parts[p]
-	if edit(&m); !m.Expected {
-		m.Kind, m.Label, m.Identity, m.Told = "", "", "", false
+	edit(&m)
+	if !m.Expected {
+		m.Kind = ""
+		m.Label = ""
+		m.Identity = ""
+		m.Told = false
 		l.setLapsed(p, false)
 	}
 	if m == l.parts[p] {
 		return m
 	}
-	if l.parts[p], l.unsaved[p] = m, true; m == (Memo{}) {
+	l.parts[p] = m
+	l.unsaved[p] = true
+	if m == (Memo{}) {
 		delete(l.parts, p)
 	}
 	controller.Signal(l.wake)
@@ -131,7 +137,8 @@ func (l *Learned) SetLapsed(p Part, lapsed bool) (changed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lapsed = lapsed && l.parts[p].Expected
-	if changed = (l.lapsed[p.Device][p] != 0) != lapsed; changed {
+	changed = (l.lapsed[p.Device][p] != 0) != lapsed
+	if changed {
 		l.setLapsed(p, lapsed)
 	}
 	return changed
@@ -145,7 +152,8 @@ func (l *Learned) setLapsed(p Part, lapsed bool) {
 	case lapsed:
 		of[p] = model.TimeOf(l.env.Now())
 	default:
-		if delete(of, p); len(of) == 0 {
+		delete(of, p)
+		if len(of) == 0 {
 			delete(l.lapsed, p.Device)
 		}
 	}
@@ -217,7 +225,8 @@ func (l *Learned) prune() {
 		if row || device && l.Of(p).Expected {
 			continue
 		}
-		if absent[p] = cmp.Or(l.absent[p], time.Now()); !device || time.Since(absent[p]) >= absentFor {
+		absent[p] = cmp.Or(l.absent[p], time.Now())
+		if !device || time.Since(absent[p]) >= absentFor {
 			l.Change(p, func(m *Memo) { *m = Memo{} })
 		}
 	}

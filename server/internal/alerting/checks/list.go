@@ -70,7 +70,8 @@ func (s *Service) list(by access.Principal, path model.Path, offset int, problem
 			next = i
 		default:
 			row := s.row(state)
-			table.Rows, size = append(table.Rows, row), size+2*len(state.Path.String())
+			table.Rows = append(table.Rows, row)
+			size += 2 * len(state.Path.String())
 			for _, cell := range row {
 				size += 8 + len(cell.Text())
 			}
@@ -118,7 +119,8 @@ func (s *Service) row(state *State) []model.Value {
 	case !math.IsNaN(state.Reading.Measure):
 		value = Rounded(state.Reading.Measure)
 	default:
-		if value = controller.Clip(state.Value.String(), 200); r.Measure != "" {
+		value = controller.Clip(state.Value.String(), 200)
+		if r.Measure != "" {
 			unit = "" // the unit is that of the measure, which is missing
 		}
 	}

@@ -182,7 +182,8 @@ func (s *Service) fits(in controller.View, o *override) error {
 	}
 	var l rule.Limits
 	for _, c := range named {
-		if l = (rule.Limits{Warning: o.Warning.Float64(), Critical: o.Critical.Float64(), Below: c.Below}); !l.Reversed() {
+		l = (rule.Limits{Warning: o.Warning.Float64(), Critical: o.Critical.Float64(), Below: c.Below})
+		if !l.Reversed() {
 			return nil
 		}
 	}

@@ -113,11 +113,13 @@ func (s *Service) apply(c *tree.Context) {
 			delete(s.upgraded, c.Path)
 		}
 		if was, known := s.quiet[scope]; !known || was != quiet {
-			s.quiet[scope], s.scopes[scope] = quiet, true
+			s.quiet[scope] = quiet
+			s.scopes[scope] = true
 		}
 	case c.Schema.Kind == KindOverride:
 		o, err := parseOverride(c.Path, c.SettingNamed)
-		if s.setOverride(c.Path, o); err != nil {
+		s.setOverride(c.Path, o)
+		if err != nil {
 			s.cfg.Log.Error("an override cannot be used", "path", c.Path, "error", err)
 		}
 	case s.cfg.IsDevice(c.Schema.Kind) && Beside(c.Path, controller.DevicesPath).Contains(c.Path):
@@ -125,7 +127,8 @@ func (s *Service) apply(c *tree.Context) {
 		if d == nil || d.id != c.ID {
 			delete(s.awaited, d)
 			d = &device{id: c.ID, path: c.Path, disabled: disabled}
-			s.devices[c.Path], s.awaited[d] = d, true
+			s.devices[c.Path] = d
+			s.awaited[d] = true
 		}
 		d.noteSettings(c, time.Now())
 		if disabled != d.disabled {
@@ -144,7 +147,8 @@ func (r *resolver) setOverride(path model.Path, o *override) {
 			r.affect(changed.target)
 		}
 	}
-	if delete(r.overrides, path); o != nil {
+	delete(r.overrides, path)
+	if o != nil {
 		r.overrides[path] = o
 	}
 }
@@ -153,7 +157,8 @@ func (r *resolver) setTags(path model.Path, extra string) {
 	if r.tagged[path] == extra {
 		return
 	}
-	if r.tagged[path] = extra; extra == "" {
+	r.tagged[path] = extra
+	if extra == "" {
 		delete(r.tagged, path)
 	}
 	if r.byTags {
@@ -184,9 +189,12 @@ func (r *resolver) deviceAt(path model.Path) (d *device) {
 
 // order sorts the overrides of each check: the deeper target first, then the one with more conditions.
 func (r *resolver) order() {
-	r.byCheck, r.byTags, r.byFacts = map[string][]*override{}, false, false
+	r.byCheck = map[string][]*override{}
+	r.byTags = false
+	r.byFacts = false
 	for _, o := range r.overrides {
-		r.byCheck[o.check], r.byTags = append(r.byCheck[o.check], o), r.byTags || o.tagsText != ""
+		r.byCheck[o.check] = append(r.byCheck[o.check], o)
+		r.byTags = r.byTags || o.tagsText != ""
 		r.byFacts = r.byFacts || o.byFacts()
 	}
 	for _, list := range r.byCheck {
@@ -226,7 +234,9 @@ func (s *Service) Changed(all bool) (paths []model.Path) {
 			return
 		}
 
-		d.declared, d.byTable, s.affected[d.path] = declared, map[string][]*rule.Rule{}, true
+		d.declared = declared
+		d.byTable = map[string][]*rule.Rule{}
+		s.affected[d.path] = true
 		delete(s.awaited, d)
 		for i := range declared {
 			c := &declared[i]

@@ -104,7 +104,8 @@ func (s *Service) factsOf(d *device, path model.Path) facts {
 func (s *Service) readFacts(d *device, path model.Path) bool {
 	k := d.rows[path]
 	c, there := s.cfg.Tree.Lookup(path)
-	k.name, k.segment = c.Label, path.Base()
+	k.name = c.Label
+	k.segment = path.Base()
 	if alias, _ := s.cfg.Tree.Read(model.Address{Path: path, Name: settingAlias}); !alias.Sample.Value.IsNone() {
 		k.alias = alias.Sample.Value.Text()
 	}

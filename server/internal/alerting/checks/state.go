@@ -20,7 +20,8 @@ func StateName(level rule.Level, unknown, unused bool) string {
 // why a level that is delayed does not count yet.
 func (s State) Listed(quality model.Quality, delayed bool) State {
 	if quality.Level != model.Good {
-		s.Value, s.Reading.Measure = model.Value{}, rule.None
+		s.Value = model.Value{}
+		s.Reading.Measure = rule.None
 	}
 	if s.Detail == "" && delayed {
 		s.Detail = "it counts after a delay of " + s.Rule.Wait.String()

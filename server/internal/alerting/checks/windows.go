@@ -121,7 +121,8 @@ func (w *windows) save(ctx context.Context) error {
 	parts := slices.SortedFunc(maps.Keys(sizes), func(a, b Part) int { return sizes[a] - sizes[b] })
 	for i, p := range parts {
 		if key, data := p.key(), memories[p].Save(); data != nil && len(key) <= store.MaxRecordKeyBytes && len(data) <= store.MaxRecordBytes {
-			changes, batch = append(changes, store.PutRecord{Space: windowSpace, Key: key, Value: data}), batch+len(data)
+			changes = append(changes, store.PutRecord{Space: windowSpace, Key: key, Value: data})
+			batch += len(data)
 		}
 
 		full := len(changes) >= learnedBatch || batch >= windowBatchBytes
@@ -130,13 +131,15 @@ func (w *windows) save(ctx context.Context) error {
 			continue
 		}
 
-		if total += batch; total > windowBytes {
+		total += batch
+		if total > windowBytes {
 			return model.Errorf(model.KindExhausted, "they have more than %d bytes", windowBytes)
 		}
 		if _, err := w.env.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes}); err != nil {
 			return err
 		}
-		changes, batch = nil, 0
+		changes = nil
+		batch = 0
 	}
 	return nil
 }

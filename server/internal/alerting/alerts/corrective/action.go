@@ -28,7 +28,8 @@ type Action struct {
 func Parse(text string) (*Action, error) {
 	const hint = `write it like set {path}:setpoint 20 or call /devices/fan:start speed=3; put "double quotes" around a whole word with spaces`
 	reader := csv.NewReader(strings.NewReader(strings.TrimSpace(text)))
-	reader.Comma, reader.TrimLeadingSpace = ' ', true
+	reader.Comma = ' '
+	reader.TrimLeadingSpace = true
 	lines, err := reader.ReadAll()
 	if err != nil {
 		return nil, invalid.Input(hint, "%s", err.Error())
@@ -39,7 +40,8 @@ func Parse(text string) (*Action, error) {
 	words := lines[0]
 	a := &Action{Text: strings.TrimSpace(text), Op: controller.OpCall, operands: words[2:]}
 	address, relative := strings.CutPrefix(words[1], subjectPlaceholder)
-	if a.Relative = relative; relative && strings.HasPrefix(address, ":") {
+	a.Relative = relative
+	if relative && strings.HasPrefix(address, ":") {
 		address = "/" + address
 	}
 	if a.Address, err = model.ParseAddress(address); err != nil || a.Address.Name == "" {

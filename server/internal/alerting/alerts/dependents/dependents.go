@@ -42,7 +42,8 @@ func (c Children) Descendants(device model.Path) int {
 	for queue := []model.Path{device}; len(queue) > 0; queue = queue[1:] {
 		for _, child := range c[queue[0]] {
 			if !seen[child] {
-				seen[child], queue = true, append(queue, child)
+				seen[child] = true
+				queue = append(queue, child)
 			}
 		}
 	}

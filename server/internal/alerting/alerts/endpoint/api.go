@@ -82,7 +82,8 @@ func (f *filter) message(a *index.Alert) *apiv1.Alert {
 	m := messageOf(a)
 	m.Affected = int64(a.AffectedFor(f.tree, f.decider, f.who))
 	if !a.SuppressedFor(f.decider, f.who) {
-		m.Suppressed, m.Cause = "", ""
+		m.Suppressed = ""
+		m.Cause = ""
 	}
 	if a.InMaintenance() {
 		window, _ := model.ParsePath(a.Cause)
@@ -201,7 +202,9 @@ func (s *Server) ListAlerts(ctx context.Context, q *apiv1.ListAlertsRequest) (*a
 		switch page.Total++; {
 		case after.ID != "" && index.Compare(a, &after) <= 0:
 		case len(page.Alerts) < limit && size < pageBytes:
-			page.Alerts, last, size = append(page.Alerts, f.message(a)), a, size+sizeOf(a)
+			page.Alerts = append(page.Alerts, f.message(a))
+			last = a
+			size += sizeOf(a)
 		case page.Next == "":
 			page.Next = fmt.Sprintf(cursorForm, last.Severity, last.Since, last.ID)
 		}
@@ -296,7 +299,8 @@ func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*a
 	request := s.RequestOf(a, &action)
 	if len(a.Via) > 0 {
 		overlay, stale := s.Tree.Staleness(a.Context)
-		request.Until, request.Async = model.TimeOf(now.Add(retryFor)), stale && overlay.Before == 0
+		request.Until = model.TimeOf(now.Add(retryFor))
+		request.Async = stale && overlay.Before == 0
 	}
 	who := auth.CallerOf(ctx).Principal
 	done, err := s.Router.Execute(ctx, who, request)
@@ -345,7 +349,8 @@ func (s *Server) StreamAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, 
 		rights := s.Commits.Pulse.Next()
 		batch := changes.Next()
 		if d := s.Router.Decider(); d != f.decider { // other alerts may be visible now
-			f.decider, batch = d, slices.DeleteFunc(batch, func(c index.Change) bool { return !c.Closed })
+			f.decider = d
+			batch = slices.DeleteFunc(batch, func(c index.Change) bool { return !c.Closed })
 			for _, a := range s.Index.List(ctx) {
 				batch = append(batch, index.Change{After: a})
 			}
@@ -356,16 +361,20 @@ func (s *Server) StreamAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, 
 				if err := send(part); err != nil {
 					return err
 				}
-				part, size = &apiv1.WatchAlertsResponse{Synced: synced}, 0
+				part = &apiv1.WatchAlertsResponse{Synced: synced}
+				size = 0
 			}
 			if a := c.After; !c.Closed && f.selects(a) {
-				part.Alerts, shown[a.ID], size = append(part.Alerts, f.message(a)), true, size+sizeOf(a)
+				part.Alerts = append(part.Alerts, f.message(a))
+				shown[a.ID] = true
+				size += sizeOf(a)
 			} else if shown[a.ID] {
 				part.Closed = append(part.Closed, a.ID)
 				delete(shown, a.ID)
 			}
 		}
-		if part.Synced = true; !synced || len(part.Alerts)+len(part.Closed) > 0 {
+		part.Synced = true
+		if !synced || len(part.Alerts)+len(part.Closed) > 0 {
 			if err := send(part); err != nil {
 				return err
 			}

@@ -56,7 +56,8 @@ func (s *Server) search(ctx context.Context, filter *apiv1.EventFilter, from, un
 			h.lacks(s.Name)
 		}
 		h.moreMissing = max(h.moreMissing, page.GetMoreMissing())
-		if q.After = page.GetCursor(); q.GetAfter() == "" {
+		q.After = page.GetCursor()
+		if q.GetAfter() == "" {
 			return h, nil
 		}
 		if len(h.events) >= limit || time.Since(began) > 3*timeout {
@@ -176,12 +177,15 @@ func reconstruct(id string, events []*apiv1.Event, nodes owners) *index.Alert {
 		switch a.Updated = at; kind {
 		case lifecycle.Raised:
 			a.Severity, _ = model.ParseSeverity(e.GetSeverity())
-			a.Since, a.Value, a.Limit = at, field(e, lifecycle.FieldValue), field(e, lifecycle.FieldLimit)
+			a.Since = at
+			a.Value = field(e, lifecycle.FieldValue)
+			a.Limit = field(e, lifecycle.FieldLimit)
 			a.Thresholds = lifecycle.Thresholds{Warning: field(e, lifecycle.FieldWarningAt), Critical: field(e, lifecycle.FieldCriticalAt)}
 		case lifecycle.Cleared:
 			a.ClearedAt = at
 		case lifecycle.Acknowledged:
-			a.AcknowledgedBy, a.AcknowledgedAt = field(e, lifecycle.FieldBy), at
+			a.AcknowledgedBy = field(e, lifecycle.FieldBy)
+			a.AcknowledgedAt = at
 		case lifecycle.Withdrawn:
 			a.EndReason = field(e, lifecycle.FieldText)
 		case lifecycle.Worsened:
@@ -190,7 +194,8 @@ func reconstruct(id string, events []*apiv1.Event, nodes owners) *index.Alert {
 			}
 			fallthrough
 		case lifecycle.Unacknowledged:
-			a.AcknowledgedBy, a.AcknowledgedAt = "", 0
+			a.AcknowledgedBy = ""
+			a.AcknowledgedAt = 0
 		}
 	}
 	return a

@@ -32,7 +32,8 @@ func (s *Server) owners(f *filter) owners {
 		o := all[s.ID.String()]
 		if n := len(c.Route); n > 0 {
 			hop, root := c.Route[n-1], rootOf(c.Path)
-			if o = all[hop.Node.String()]; o == nil {
+			o = all[hop.Node.String()]
+			if o == nil {
 				o = &owner{name: hop.Name, root: root}
 				all[hop.Node.String()] = o
 			} else if len(root.String()) < len(o.root.String()) {
@@ -71,7 +72,8 @@ func (all owners) locate(e *apiv1.Event) (node string, subject, definition model
 		path, _ = o.root.Join(path)
 		return path
 	}
-	node, subject = cmp.Or(field(e, lifecycle.FieldNode), o.name), here(lifecycle.FieldPath)
+	node = cmp.Or(field(e, lifecycle.FieldNode), o.name)
+	subject = here(lifecycle.FieldPath)
 	definition, _ = model.ParsePath(e.GetPath())
 	switch named := field(e, lifecycle.FieldDefinition); {
 	case named == "":

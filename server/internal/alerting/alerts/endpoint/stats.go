@@ -75,14 +75,17 @@ func (s *Server) GetAlertStats(ctx context.Context, q *apiv1.GetAlertStatsReques
 		}
 		stats.Summary = summarize(&f, all, page)
 	}
-	stats.Missing, stats.MoreMissing, stats.Truncated = h.missing, h.moreMissing, h.truncated
+	stats.Missing = h.missing
+	stats.MoreMissing = h.moreMissing
+	stats.Truncated = h.truncated
 	s.noteCoverage(stats, &f, period, nodes)
 	var stale []*index.Alert
 	for _, a := range s.Index.List(ctx) {
 		if !f.selects(a) {
 			continue
 		}
-		if stats.Open++; a.Active && now.Sub(a.Since.Std()) > staleAfter {
+		stats.Open++
+		if a.Active && now.Sub(a.Since.Std()) > staleAfter {
 			stale = append(stale, a)
 		}
 	}
@@ -106,7 +109,8 @@ func periodOf(q *apiv1.GetAlertStatsRequest, now time.Time) (p period, err error
 	if p.until, err = instant("until", cmp.Or(q.GetUntil(), "0s"), now, -1); err != nil {
 		return p, err
 	}
-	if p.current = !p.until.Std().Before(now); p.current {
+	p.current = !p.until.Std().Before(now)
+	if p.current {
 		p.until = model.TimeOf(now)
 	}
 	switch {
@@ -159,9 +163,11 @@ func statsOf(events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
 	}
 	stats.PerHour = float64(stats.GetRaised()) / max(time.Duration(until-from), time.Second).Hours()
 	stats.Floods, stats.PeakPerTenMinutes = floodsOf(intervals)
-	if slices.Sort(waits); len(waits) > 0 {
+	slices.Sort(waits)
+	if len(waits) > 0 {
 		rank := func(share float64) float64 { return waits[int(math.Ceil(share*float64(len(waits))))-1].Seconds() }
-		stats.AcknowledgeMedianSeconds, stats.AcknowledgeP90Seconds = rank(0.5), rank(0.9)
+		stats.AcknowledgeMedianSeconds = rank(0.5)
+		stats.AcknowledgeP90Seconds = rank(0.9)
 	}
 	for _, of := range slices.SortedFunc(maps.Keys(raises), func(a, b source) int {
 		return cmp.Or(len(raises[b])-len(raises[a]), cmp.Compare(a.path, b.path), cmp.Compare(a.variable, b.variable), cmp.Compare(a.definition, b.definition))
@@ -201,7 +207,9 @@ func floodsOf(intervals map[int64]int64) (floods []*apiv1.AlertFlood, peak int64
 			floods = append(floods, &apiv1.AlertFlood{From: start(interval)})
 		}
 		flood := floods[len(floods)-1]
-		flood.Until, flood.Raised, last = start(interval+1), flood.GetRaised()+n, interval
+		flood.Until = start(interval + 1)
+		flood.Raised = flood.GetRaised() + n
+		last = interval
 	}
 	return floods, peak
 }

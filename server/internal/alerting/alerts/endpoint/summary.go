@@ -79,7 +79,8 @@ func (s *Server) occurrences(ctx context.Context, f *filter, p period, h *histor
 	for _, a := range s.Index.List(ctx) {
 		if f.selects(a) && (p.current || a.Since < p.until) {
 			o := of(a.ID)
-			o.alert, o.open = a, true
+			o.alert = a
+			o.open = true
 			note(o, lifecycle.Raised, a.Since)
 			for _, entry := range a.Timeline {
 				note(o, entry.Kind, entry.Time)
@@ -158,7 +159,8 @@ type summaryPage struct {
 }
 
 func pageOf(q *apiv1.GetAlertStatsRequest) (p summaryPage, err error) {
-	if p.list = q.GetList(); p.list != "" && p.list != listAll && p.list != listClosed {
+	p.list = q.GetList()
+	if p.list != "" && p.list != listAll && p.list != listClosed {
 		return p, invalid.Input("use all or closed", "%.64q is not a list", p.list)
 	}
 	if _, err := fmt.Sscanf(q.GetAfter(), positionForm, &p.after.time, &p.after.id); err != nil && q.GetAfter() != "" {
@@ -199,7 +201,9 @@ func summarize(f *filter, all []*occurrence, page summaryPage) *apiv1.AlertSumma
 			summary.Next = fmt.Sprintf(positionForm, last.time, last.id)
 			break
 		}
-		summary.Alerts, last, size = append(summary.Alerts, o.message(f)), places[o], size+sizeOf(o.alert)
+		summary.Alerts = append(summary.Alerts, o.message(f))
+		last = places[o]
+		size += sizeOf(o.alert)
 	}
 	return summary
 }

@@ -22,8 +22,10 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 	if subject := x.Subjects.Of(s.context); subject != nil {
 		a.unwatched = subject.Patterns
 	}
+
 	end := s.End()
-	a.Active, a.EndReason = s.Active || end.Withdrawn, lifecycle.Shorten(end.Reason, lifecycle.MaxMessageBytes)
+	a.Active = s.Active || end.Withdrawn
+	a.EndReason = lifecycle.Shorten(end.Reason, lifecycle.MaxMessageBytes)
 	if s.AcknowledgedBy != "" {
 		a.Comment = lifecycle.Shorten(s.Latest(lifecycle.Acknowledged).Text, lifecycle.MaxCommentBytes)
 	}
@@ -35,11 +37,13 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 			a.Timeline = append(a.Timeline, Entry{e.Time, e.Kind, e.By, e.Via, e.Text})
 		}
 	}
+
 	behind, window := s.Behind, s.Maintenance
 	if len(a.Via) > 0 {
 		a.Node = a.Via[len(a.Via)-1]
 		if overlay, stale := x.Tree.Staleness(s.context); stale && overlay.Before == 0 {
-			a.UnknownReason, behind = a.Node+" is unreachable since "+overlay.Since.Std().Format(time.RFC3339), overlay.Path
+			a.UnknownReason = a.Node + " is unreachable since " + overlay.Since.Std().Format(time.RFC3339)
+			behind = overlay.Path
 			a.Unreachable = true
 			if end := s.MaintenanceEnd; end > now {
 				x.expiry = min(cmp.Or(x.expiry, end), end)
@@ -49,19 +53,25 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 		}
 		window = cmp.Or(x.ownWindowOf(s), window)
 	}
-	a.Unknown, a.Blind = a.UnknownReason != "", !behind.IsRoot()
+
+	a.Unknown = a.UnknownReason != ""
+	a.Blind = !behind.IsRoot()
 	realWindow := !window.IsRoot() && !a.isQuietSwitch(window)
 	hiddenWindow := s.QuietInWindow && !a.Unreachable
 	a.InWindow = realWindow || hiddenWindow
 
 	switch cause := x.causeOf(s, behind); {
 	case s.ShelvedUntil > now:
-		a.Suppressed, a.ShelvedUntil = SuppressedShelved, s.ShelvedUntil
+		a.Suppressed = SuppressedShelved
+		a.ShelvedUntil = s.ShelvedUntil
 		x.expiry = min(cmp.Or(x.expiry, s.ShelvedUntil), s.ShelvedUntil)
 	case !window.IsRoot():
-		a.Suppressed, a.Cause = SuppressedMaintenance, window.String()
+		a.Suppressed = SuppressedMaintenance
+		a.Cause = window.String()
 	case cause != nil:
-		a.Suppressed, a.Cause, a.cause = SuppressedRootCause, cause.id, cause
+		a.Suppressed = SuppressedRootCause
+		a.Cause = cause.id
+		a.cause = cause
 	}
 	return a
 }
@@ -126,7 +136,8 @@ func (x *Index) noteEnds(path model.Path, s *stored) {
 		x.ends[s.Previous.ID] = s
 	}
 	if !s.Open() {
-		x.closed[path], x.ends[s.ID] = s, s
+		x.closed[path] = s
+		x.ends[s.ID] = s
 	}
 }
 
@@ -182,22 +193,35 @@ func (x *Index) endOf(id string) (End, bool) {
 // final is the last state of an alert that is no longer open. It has recovered only if its own
 // context says so; otherwise it is withdrawn.
 func (x *Index) final(last *Alert, now model.Time) *Alert {
-	end, told := x.endOf(last.record.ID)
-	if told = told && x.ends[last.record.ID].contextID == last.record.contextID; told && x.ends[last.record.ID].ID == last.record.ID {
-		a := x.derive(x.ends[last.record.ID], now)
+	id, contextID := last.record.ID, last.record.contextID
+	end, told := x.endOf(id)
+	told = told && x.ends[id].contextID == contextID
+	if told && x.ends[id].ID == id { // its own closed record is there
+		a := x.derive(x.ends[id], now)
 		a.ID = last.ID
 		return a
 	}
-	if later := cmp.Or(x.entries[last.Context], x.closed[last.Context]); !told && later != nil && later.contextID == last.record.contextID {
-		end.End, told = later.EndOfEarlier(last.record.ID)
+
+	if later := cmp.Or(x.entries[last.Context], x.closed[last.Context]); !told && later != nil && later.contextID == contextID {
+		end.End, told = later.EndOfEarlier(id)
 	}
+
 	final := *last
 	switch _, defined := x.Tree.Lookup(last.Definition); {
+	// It had cleared before it closed.
 	case !last.Active:
+
+	// A later occurrence says how it ended.
 	case told && !end.Withdrawn:
-		final.Active, final.Unknown, final.UnknownReason, final.ClearedAt, final.EndReason = false, false, "", end.At, end.Reason
+		final.Active = false
+		final.Unknown = false
+		final.UnknownReason = ""
+		final.ClearedAt = end.At
+		final.EndReason = end.Reason
 	case told:
 		final.EndReason = end.Reason
+
+	// No record tells, so it is withdrawn.
 	case !defined && len(last.Via) == 0:
 		final.EndReason = "its definition was removed"
 	case !defined:

@@ -126,7 +126,9 @@ func (x *Index) refresh(ctx context.Context) {
 	current := basis{x.Tree.OverlayGeneration(), x.Windows(), x.Router.Decider()}
 	x.noteGaps(now)
 	all := current != x.basis || x.expiry != 0 && now >= x.expiry
-	x.basis, x.mounts = current, nil
+	x.basis = current
+	x.mounts = nil
+
 	touched := map[string]bool{}
 	replace := func(path model.Path, next *stored) {
 		for _, s := range []*stored{x.entries[path], next} {
@@ -148,6 +150,7 @@ func (x *Index) refresh(ctx context.Context) {
 		}
 		x.noteEnds(path, next)
 	}
+
 	delta := x.Tree.ChangesSince(x.seen, math.MaxInt32, func(c *tree.Context) bool { return c.Schema.Kind == access.KindOpenAlert })
 	if x.seen+1 < delta.Horizon {
 		for _, path := range slices.AppendSeq(slices.Collect(maps.Keys(x.entries)), maps.Keys(x.closed)) {
@@ -166,6 +169,7 @@ func (x *Index) refresh(ctx context.Context) {
 	for i := range delta.Contexts {
 		replace(delta.Contexts[i].Path, x.load(&delta.Contexts[i]))
 	}
+
 	x.queued.update(ctx, x.Router, now, touched)
 	if all {
 		x.expiry = 0
@@ -191,10 +195,14 @@ func (x *Index) load(c *tree.Context) *stored {
 		return nil
 	}
 
-	s.id, s.Severity = s.ID, min(max(s.Severity, model.SeverityDebug), model.SeverityCritical)
+	s.id = s.ID
+	s.Severity = min(max(s.Severity, model.SeverityDebug), model.SeverityCritical)
 	s.Message = lifecycle.Shorten(s.Message, lifecycle.MaxMessageBytes)
-	s.Description, s.Runbook = lifecycle.Shorten(s.Description, lifecycle.MaxMessageBytes), lifecycle.Shorten(s.Runbook, lifecycle.MaxMessageBytes)
-	s.Label, s.Unit, s.Limit = lifecycle.Shorten(s.Label, lifecycle.MaxValueBytes), lifecycle.Shorten(s.Unit, lifecycle.MaxValueBytes), lifecycle.Shorten(s.Limit, lifecycle.MaxValueBytes)
+	s.Description = lifecycle.Shorten(s.Description, lifecycle.MaxMessageBytes)
+	s.Runbook = lifecycle.Shorten(s.Runbook, lifecycle.MaxMessageBytes)
+	s.Label = lifecycle.Shorten(s.Label, lifecycle.MaxValueBytes)
+	s.Unit = lifecycle.Shorten(s.Unit, lifecycle.MaxValueBytes)
+	s.Limit = lifecycle.Shorten(s.Limit, lifecycle.MaxValueBytes)
 	if controller.Own(c) || fault.Planted(fault.AlertKeepsOwnersPath) && x.Now().Sub(x.Started) < time.Second {
 		return s
 	}
@@ -232,7 +240,9 @@ func (s *stored) translate(point model.Path) {
 		}
 		return s.context
 	}
-	if s.Path, s.Definition = below(s.Path), definition; !point.Contains(definition) {
+	s.Path = below(s.Path)
+	s.Definition = definition
+	if !point.Contains(definition) {
 		s.Definition = point
 	}
 	for _, path := range []*model.Path{&s.Behind, &s.Maintenance} {
@@ -252,7 +262,8 @@ func (x *Index) link(s *stored) {
 	if others := x.byID[s.id]; len(others) > 0 && others[0].contextID != s.contextID {
 		s.id += "-" + lifecycle.Digest(s.context.String())
 	}
-	x.entries[s.context], x.byID[s.id] = s, append(x.byID[s.id], s)
+	x.entries[s.context] = s
+	x.byID[s.id] = append(x.byID[s.id], s)
 	for i := 0; i < len(s.Covers) && s.Active; i++ {
 		x.covering[s.Covers[i]] = append(x.covering[s.Covers[i]], s)
 	}
@@ -272,7 +283,8 @@ func (x *Index) unlink(path model.Path) *stored {
 }
 
 func drop[K, V comparable](lists map[K][]V, key K, v V) {
-	if lists[key] = slices.DeleteFunc(lists[key], func(other V) bool { return other == v }); len(lists[key]) == 0 {
+	lists[key] = slices.DeleteFunc(lists[key], func(other V) bool { return other == v })
+	if len(lists[key]) == 0 {
 		delete(lists, key)
 	}
 }

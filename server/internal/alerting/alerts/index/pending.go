@@ -34,7 +34,8 @@ type queuedAction struct {
 func (q *queuedActions) update(ctx context.Context, r *router.Router, now model.Time, touched map[string]bool) {
 	waiting := map[store.RequestID]bool{}
 	for _, row := range r.QueuedCalls(lifecycle.Actions) {
-		if waiting[row.ID] = true; q.requests[row.ID] != nil {
+		waiting[row.ID] = true
+		if q.requests[row.ID] != nil {
 			continue
 		}
 		request, err := r.QueuedRequest(context.WithoutCancel(ctx), &row)
@@ -46,7 +47,9 @@ func (q *queuedActions) update(ctx context.Context, r *router.Router, now model.
 			Pending: Pending{row.Name, row.Person, row.Made, router.IDText(row.ID), given[lifecycle.ParameterComment].Text()},
 			alert:   given[lifecycle.ParameterID].Text(), token: given[lifecycle.ParameterToken].Text(), stage: int(given[lifecycle.ParameterStage].Int64()),
 		}
-		q.requests[row.ID], q.byAlert[a.alert], touched[a.alert] = a, append(q.byAlert[a.alert], a), true
+		q.requests[row.ID] = a
+		q.byAlert[a.alert] = append(q.byAlert[a.alert], a)
+		touched[a.alert] = true
 	}
 	for id, a := range q.requests {
 		if waiting[id] {

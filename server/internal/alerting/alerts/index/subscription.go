@@ -37,7 +37,8 @@ func (s *subscription) add(id string, c Change) {
 		c.Before = earlier.Before
 		c.Unseen = c.Unseen || earlier.Unseen
 	}
-	if s.changes[id] = c; c.Closed && c.Before == nil && len(s.changes) > maxUnseen {
+	s.changes[id] = c
+	if c.Closed && c.Before == nil && len(s.changes) > maxUnseen {
 		delete(s.changes, id)
 	}
 	controller.Signal(s.wake)

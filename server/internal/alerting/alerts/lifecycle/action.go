@@ -89,6 +89,7 @@ func (m *Machine) Act(s Step, a Action) error {
 	if !r.Open() || r.ID != a.Alert && !fault.Planted(fault.AckAnyOccurrence) {
 		return ErrOver()
 	}
+
 	e := Entry{Kind: Commented, By: a.By, Via: a.Via, Text: a.Comment, Token: a.Token}
 	switch {
 	case a.Outdated(r) && a.Name == Shelve:
@@ -103,6 +104,7 @@ func (m *Machine) Act(s Step, a Action) error {
 	case !r.apply(s.Now, &a, &e) && (a.Comment == "" || a.Name == Escalate):
 		return nil
 	}
+
 	r.Note(s, e)
 	if !r.Active && r.AcknowledgedBy != "" {
 		m.close(s, "")
@@ -114,28 +116,40 @@ func (m *Machine) Act(s Step, a Action) error {
 // nothing: the first acknowledgement stands, and only the comment of a later one is recorded.
 func (r *Record) apply(now model.Time, a *Action, e *Entry) bool {
 	describe := func(what string) {
-		if e.Text = what; a.Comment != "" {
+		e.Text = what
+		if a.Comment != "" {
 			e.Text += ": " + a.Comment
 		}
 	}
 	switch {
 	case a.Name == Acknowledge && r.AcknowledgedBy == "":
-		e.Kind, r.AcknowledgedBy, r.AcknowledgedAt = Acknowledged, a.By, now
+		e.Kind = Acknowledged
+		r.AcknowledgedBy = a.By
+		r.AcknowledgedAt = now
 	case a.Name == Unacknowledge && r.AcknowledgedBy != "":
-		e.Kind, r.AcknowledgedBy, r.AcknowledgedAt = Unacknowledged, "", 0
+		e.Kind = Unacknowledged
+		r.AcknowledgedBy = ""
+		r.AcknowledgedAt = 0
 	case a.Name == Shelve:
-		e.Kind, r.ShelvedAt, r.ShelvedUntil = Shelved, now, a.Until
+		e.Kind = Shelved
+		r.ShelvedAt = now
+		r.ShelvedUntil = a.Until
 		r.Shelf = Shelf{Severity: r.Severity, Missing: r.Missing, Until: a.Until}
 		describe("until " + a.Until.Std().Format(time.RFC3339))
 	case a.Name == Unshelve && (r.ShelvedUntil != 0 || r.Shelf.Until > now):
-		e.Kind, r.ShelvedUntil, r.Shelf = Unshelved, 0, Shelf{}
+		e.Kind = Unshelved
+		r.ShelvedUntil = 0
+		r.Shelf = Shelf{}
 	case a.Name == Assign && r.AssignedTo != a.Assignee:
-		e.Kind, r.AssignedTo = Assigned, a.Assignee
-		if describe("to " + a.Assignee); a.Assignee == "" {
+		e.Kind = Assigned
+		r.AssignedTo = a.Assignee
+		describe("to " + a.Assignee)
+		if a.Assignee == "" {
 			describe("to nobody")
 		}
 	case a.Name == Escalate && !r.Escalated:
-		e.Kind, r.Escalated = Escalated, true
+		e.Kind = Escalated
+		r.Escalated = true
 	default:
 		return false
 	}

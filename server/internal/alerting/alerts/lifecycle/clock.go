@@ -14,7 +14,8 @@ const clockStep = model.Time(time.Minute)
 func (m *Machine) followClock(s Step) {
 	m.now = s.Now
 	if t := &m.Timer; m.isAhead(t.Since) {
-		t.Since, t.Paused = s.Now, min(t.Paused, s.Now)
+		t.Since = s.Now
+		t.Paused = min(t.Paused, s.Now)
 	}
 	expiry := after(s.Now, s.Policy.ClearAfter)
 	if m.Active() && s.Policy.ClearAfter > 0 && m.Record.Expires > expiry+clockStep {
@@ -26,7 +27,8 @@ func (m *Machine) followClock(s Step) {
 // that has changed the record. Those times stay: they are right if it is the clock that is wrong now.
 func (m *Machine) NoteSetBack(now model.Time) bool {
 	r := m.Record
-	if m.now = now; r == nil {
+	m.now = now
+	if r == nil {
 		return false
 	}
 

@@ -58,7 +58,8 @@ type Timer struct {
 
 // see applies a verdict to the timers.
 func (m *Machine) see(now model.Time, v Verdict) {
-	m.verdict, m.seen = v, now
+	m.verdict = v
+	m.seen = now
 	if gap := m.Timer.See(now, v); m.Active() && m.Record.Expires != 0 {
 		m.Record.Expires += gap
 	}
@@ -72,7 +73,8 @@ func (t *Timer) See(now model.Time, v Verdict) (gap model.Time) {
 	}
 	if t.Paused != 0 {
 		gap = max(now-t.Paused, 0)
-		t.Since, t.Paused = t.Since+gap, 0
+		t.Since += gap
+		t.Paused = 0
 		if fault.Planted(fault.GapResetsDelay) {
 			t.Since = now
 		}
@@ -111,7 +113,8 @@ func (m *Machine) Observe(s Step, v Verdict, reason string) {
 // Occur raises the alert at once, for an event. It reports false if the alert was active already.
 func (m *Machine) Occur(s Step) bool {
 	if m.Active() {
-		m.Record.Recovered, m.Record.Expires = "", 0 // the caller sets a new expiry
+		m.Record.Recovered = ""
+		m.Record.Expires = 0 // the caller sets a new expiry
 		m.Observe(s, occurred, "")
 		return false
 	}
@@ -144,7 +147,8 @@ func (m *Machine) Listen(s Step) {
 // Retire closes an alert that its definition no longer watches. One that is active is withdrawn,
 // not cleared: nothing says that the problem has ended.
 func (m *Machine) Retire(s Step, why string) {
-	m.verdict, m.Timer = 0, Timer{}
+	m.verdict = 0
+	m.Timer = Timer{}
 	if m.Record != nil {
 		m.Record.Alarm.Listed = false
 	}

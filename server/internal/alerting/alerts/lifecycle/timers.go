@@ -41,7 +41,8 @@ func (m *Machine) Timing(p *Policy) bool {
 func (m *Machine) next(p *Policy) (first timer, at model.Time) {
 	consider := func(t timer, from model.Time, d time.Duration) {
 		if end := after(from, d); first == noTimer || end < at {
-			first, at = t, end
+			first = t
+			at = end
 		}
 	}
 

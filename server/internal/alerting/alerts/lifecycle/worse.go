@@ -96,7 +96,8 @@ func (m *Machine) worsen(s Step, text string) {
 		r.ShelvedUntil = 0
 	}
 	if !fault.Planted(fault.AckCoversWorse) {
-		r.AcknowledgedBy, r.AcknowledgedAt = "", 0
+		r.AcknowledgedBy = ""
+		r.AcknowledgedAt = 0
 	}
 
 	r.Note(s, Entry{Kind: Worsened, Text: text})

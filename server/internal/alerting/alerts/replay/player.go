@@ -43,7 +43,8 @@ func (t *track) Transition(_ *lifecycle.Record, e lifecycle.Entry) (serial, logg
 	switch {
 	case len(p.found) > maxAlerts:
 	case e.Kind == lifecycle.Raised:
-		t.open, p.found = len(p.found), append(p.found, occurrence{subject: t.subject, raised: e.Time, value: t.value})
+		t.open = len(p.found)
+		p.found = append(p.found, occurrence{subject: t.subject, raised: e.Time, value: t.value})
 	case e.Kind == lifecycle.Cleared:
 		p.found[t.open].cleared = e.Time
 	}

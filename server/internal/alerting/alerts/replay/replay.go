@@ -144,14 +144,16 @@ func (r *run) missing(node string) {
 func (r *run) query(ctx context.Context) error {
 	step := r.Rule.Every
 	if coarse := (r.until.Sub(r.from) / series.MaxSteps).Truncate(time.Second) + time.Second; coarse > step {
-		step, r.notes[fmt.Sprintf("the period is long, so the query ran every %s instead of every %s", coarse, r.Rule.Every)] = coarse, true
+		step = coarse
+		r.notes[fmt.Sprintf("the period is long, so the query ran every %s instead of every %s", coarse, r.Rule.Every)] = true
 	}
 	e, learning := series.NewEvaluator(r.Rule, r.Query), map[string]bool{}
 	err := e.Replay(ctx, r.from, r.until, step, func(at time.Time, s *series.Sample) {
 		learning[s.Name] = learning[s.Name] || s.Reason == series.Learning
 		r.observe(s.Name, model.TimeOf(at), s.Verdict, model.Float64(s.Value))
 	})
-	if maps.DeleteFunc(learning, func(_ string, is bool) bool { return !is }); len(learning) > 0 {
+	maps.DeleteFunc(learning, func(_ string, is bool) bool { return !is })
+	if len(learning) > 0 {
 		r.notes[fmt.Sprintf("%d series could not be judged at times: a baseline needs three seasons of history", len(learning))] = true
 	}
 	for reason := range e.Lacks {

@@ -44,7 +44,8 @@ func (r *run) variables(ctx context.Context, s *Source) error {
 			at := model.Address{Path: c.Path, Name: v.Name}
 			covered := r.Mounted || controller.Own(c)
 			if covered && !seen[at] && archive.Recordable(v.Type) {
-				seen[at], all = true, append(all, &watched{at: at, context: *c})
+				seen[at] = true
+				all = append(all, &watched{at: at, context: *c})
 			}
 		})
 	}
@@ -59,7 +60,8 @@ func (r *run) variables(ctx context.Context, s *Source) error {
 		if err := r.load(ctx, s, w); err != nil {
 			return err
 		}
-		if samples += len(w.past.Points); samples > maxSamples {
+		samples += len(w.past.Points)
+		if samples > maxSamples {
 			return model.Errorf(model.KindExhausted, "a test covers at most %d samples: try a shorter period or a narrower watch", maxSamples)
 		}
 		r.play(w)
@@ -78,7 +80,8 @@ func (r *run) load(ctx context.Context, s *Source, w *watched) (err error) {
 	if len(w.past.Warnings) > 0 {
 		r.notes["some variables lack samples for a part of the period: `banyan history` says why"] = true
 	}
-	w.vars, w.settings = map[string]*history.Past{}, map[string]model.Value{}
+	w.vars = map[string]*history.Past{}
+	w.settings = map[string]model.Value{}
 	for _, c := range []*condition.OnValue{r.When, r.Clear} {
 		if c == nil {
 			continue
@@ -138,14 +141,18 @@ func (r *run) play(w *watched) {
 		now := model.TimeOf(time.UnixMilli(at))
 		missing := silent(now)
 		p, good := heldAt(w.past, at)
-		if in.Now = now; good && p.Time != current {
+		in.Now = now
+		if good && p.Time != current {
 			if !r.pending(subject, now) { // as in the engine, previous stays while a delay runs
 				in.Previous = in.Value
 			}
-			if current, in.Value = p.Time, p.Value(w.past.Type); in.Previous.IsNone() {
+			current = p.Time
+			in.Value = p.Value(w.past.Type)
+			if in.Previous.IsNone() {
 				in.Previous = in.Value
 			}
-			heard, missing = now, false
+			heard = now
+			missing = false
 		}
 		switch {
 		case missing:

@@ -46,7 +46,8 @@ func (s *Schedule) setRecurrence(at string, get func(string) model.Value) error 
 	if err != nil {
 		return invalid.Setting("at", "write it like 02:00 or 22:30", "%.32q is not a time of day", at)
 	}
-	s.hour, s.minute = clock.Hour(), clock.Minute()
+	s.hour = clock.Hour()
+	s.minute = clock.Minute()
 	if s.length <= 0 || s.length > maxLength {
 		return invalid.Setting("duration", "set it like duration=2h", "a recurring window lasts more than 0 and at most 168h")
 	}

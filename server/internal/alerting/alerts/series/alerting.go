@@ -132,17 +132,22 @@ type Texts struct {
 // Describe fills in the record of the sample's alert. What is set in the definition comes before an
 // annotation; own says whether the message is.
 func (s *Sample) Describe(r *lifecycle.Record, message template.Template, own bool, description, runbook string) {
-	r.Value, r.Labels, r.Clearable = template.Text(model.Float64(s.Value)), s.Labels, true
+	r.Value = template.Text(model.Float64(s.Value))
+	r.Labels = s.Labels
+	r.Clearable = true
 	r.Message = message.Render(func(name string) string {
 		known := map[string]string{"series": s.Name, "value": r.Value, "name": r.Path.Base(), "expected": template.Text(model.Float64(s.Expected))}
 		return cmp.Or(known[name], s.Labels[strings.TrimPrefix(name, "labels.")])
 	})
 	if t := s.Texts; t != nil {
 		a := t.Annotations
-		r.Series, r.Labels, r.Severity = map[string]string{}, t.Labels, cmp.Or(t.Severity, r.Severity)
+		r.Series = map[string]string{}
+		r.Labels = t.Labels
+		r.Severity = cmp.Or(t.Severity, r.Severity)
 		maps.Copy(r.Series, s.Labels)
 		r.Description, r.Runbook = Guidance(a, description, runbook)
-		if r.Annotations = a; !own {
+		r.Annotations = a
+		if !own {
 			text := cmp.Or(a["summary"], a["title"], a["message"], a["description"], t.Labels[SettingAlertName]+": "+r.Message)
 			r.Message = lifecycle.Shorten(strings.TrimSpace(text), lifecycle.MaxMessageBytes)
 		}
@@ -161,11 +166,14 @@ func (a *Alerting) name(samples []Sample, filter bool) error {
 	seen := map[string]bool{}
 	for i := range samples {
 		s := &samples[i]
-		if s.Name = identity(s.Labels); seen[s.Name] {
+		s.Name = identity(s.Labels)
+		if seen[s.Name] {
 			return model.Errorf(model.KindInvalid, "several series of the result differ only in their names: %s", s.Name)
 		}
-		if seen[s.Name] = true; filter && math.IsNaN(s.Value) {
-			s.Verdict, s.Reason = lifecycle.Raise, ""
+		seen[s.Name] = true
+		if filter && math.IsNaN(s.Value) {
+			s.Verdict = lifecycle.Raise
+			s.Reason = ""
 		}
 	}
 	return nil
@@ -192,7 +200,7 @@ func (a *Alerting) expand(ctx context.Context, samples []Sample, at time.Time, r
 	}
 	for i := range samples {
 		s := &samples[i]
-		if s.Verdict != lifecycle.Raise && s.Verdict != lifecycle.Hold || ctx.Err() != nil {
+		if !s.Verdict.Persists() || ctx.Err() != nil {
 			continue
 		}
 		in := promrules.Input{Labels: s.Labels, Value: s.Value, At: at, Query: ask}
@@ -203,7 +211,9 @@ func (a *Alerting) expand(ctx context.Context, samples []Sample, at time.Time, r
 		for name, text := range a.annotations {
 			t.Annotations[name] = lifecycle.Shorten(text.Expand(ctx, in), lifecycle.MaxMessageBytes)
 		}
-		if s.Texts, t.Labels = t, b.Set(SettingAlertName, a.Name).Labels().Map(); a.Grades() {
+		s.Texts = t
+		t.Labels = b.Set(SettingAlertName, a.Name).Labels().Map()
+		if a.Grades() {
 			t.Severity = severity.OfAlert(t.Labels["severity"])
 		}
 	}

@@ -54,7 +54,8 @@ func exceedsLimits(err error) bool {
 
 // scan runs the query over a period, in as few parts as its limits allow, and visits each step.
 func (e *Evaluator) scan(ctx context.Context, from, until time.Time, step time.Duration, visit func(time.Time, []Sample) error) error {
-	from, step = from.Truncate(time.Millisecond), step.Truncate(time.Millisecond)
+	from = from.Truncate(time.Millisecond)
+	step = step.Truncate(time.Millisecond)
 	for chunk := maxChunk; !from.After(until); {
 		n := min(chunk, int(until.Sub(from)/step)+1)
 		answer, err := e.query(ctx, from, from.Add(time.Duration(n-1)*step), step)
@@ -99,14 +100,17 @@ func (e *Evaluator) baselineOf(name string) (*baseline, error) {
 		if len(e.baselines) >= maxBaselines {
 			return nil, model.Errorf(model.KindExhausted, "a baseline covers at most %d series: narrow the query", maxBaselines)
 		}
-		e.baselines[name], e.gaps = newBaseline(gridOf(e.rule.season)), true
+		e.baselines[name] = newBaseline(gridOf(e.rule.season))
+		e.gaps = true
 	}
 	return e.baselines[name], nil
 }
 
 // learn reads the seasons before a time, unless the baselines are complete or that was done lately.
 func (e *Evaluator) learn(ctx context.Context, now time.Time) error {
-	if e.Missing, e.Lacks = map[string]string{}, map[string]bool{}; e.rule.season == 0 || !e.gaps || now.Sub(e.learned) < relearnAfter {
+	e.Missing = map[string]string{}
+	e.Lacks = map[string]bool{}
+	if e.rule.season == 0 || !e.gaps || now.Sub(e.learned) < relearnAfter {
 		return nil
 	}
 	g := gridOf(e.rule.season)
@@ -123,7 +127,8 @@ func (e *Evaluator) learn(ctx context.Context, now time.Time) error {
 		return nil
 	})
 	if err == nil {
-		e.learned, e.gaps = now, len(e.Missing) > 0
+		e.learned = now
+		e.gaps = len(e.Missing) > 0
 	}
 	return err
 }
@@ -152,7 +157,8 @@ func (e *Evaluator) Evaluate(ctx context.Context, clock func() time.Time, trace 
 
 	e.At = clock().Truncate(time.Millisecond) // learning can take minutes
 	answer, lacks, err := trace(ctx, e.At)
-	e.gapsNow, e.lacksNow = answer.GetGaps(), lacks
+	e.gapsNow = answer.GetGaps()
+	e.lacksNow = lacks
 	if err := cmp.Or(err, CheckSize(answer)); err != nil {
 		return nil, err
 	}

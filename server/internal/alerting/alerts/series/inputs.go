@@ -76,7 +76,10 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 		return err
 	}
 
-	o.Inputs, o.Good, o.Measured, o.left = Set{}, Set{}, Set{}, Set{}
+	o.Inputs = Set{}
+	o.Good = Set{}
+	o.Measured = Set{}
+	o.left = Set{}
 	f, rules := feeder{routes: routes}, v.Records.Behind(selectors)
 	if v.rule.Alerting != nil {
 		f.rules = rules
@@ -107,7 +110,8 @@ func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.In
 	recorded := map[string]bool{}
 	for _, r := range rules {
 		more, _ := v.Query.AllInputs(v.Who, r.Selectors) // an aggregate of too many is taken as it is
-		inputs, recorded[r.Name] = append(inputs, more...), true
+		inputs = append(inputs, more...)
+		recorded[r.Name] = true
 		if text, _, err := v.Query.Unfiltered(r.Query); err == nil && filters(r.Query) {
 			found, err := v.instant(ctx, text)
 			if err != nil {
@@ -136,7 +140,8 @@ func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.In
 		}
 	}
 
-	o.notGood, o.Ended = nil, Names{}
+	o.notGood = nil
+	o.Ended = Names{}
 	for i := range inputs {
 		in := &inputs[i]
 		name, own := in.Labels[labelName], withoutOrigin(in.Labels)
@@ -150,7 +155,8 @@ func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.In
 				in.Quality = qualityLeft
 			}
 		default:
-			o.notGood, o.Ended[fullName(in.Labels)] = append(o.notGood, missed{labels: in.Labels, failed: in.Failed()}), true
+			o.notGood = append(o.notGood, missed{labels: in.Labels, failed: in.Failed()})
+			o.Ended[fullName(in.Labels)] = true
 		}
 	}
 	return inputs, nil

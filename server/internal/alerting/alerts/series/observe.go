@@ -100,7 +100,9 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 		for i := range inputs {
 			o.notGood = append(o.notGood, missed{labels: inputs[i].Labels, failed: inputs[i].Failed()})
 		}
-		if o.Selected, err = n, failed; round == 0 && err == nil {
+		o.Selected = n
+		err = failed
+		if round == 0 && err == nil {
 			o.Samples, err = v.evaluate(ctx, clock, selectors)
 		}
 	}
@@ -181,7 +183,8 @@ func (v *Observer) measure(ctx context.Context, o *Outcome, text string, sameVal
 			meaningless, err = v.notNumbers(ctx, selectors)
 		}
 		if !math.IsNaN(value) || alerting && meaningless.Agreeing(s.GetLabels()) == 0 {
-			if o.Measured.Add(s.GetLabels()); sameValues {
+			o.Measured.Add(s.GetLabels())
+			if sameValues {
 				o.Values[lifecycle.Digest(names[i])] = value
 			}
 		}
@@ -217,7 +220,8 @@ func (o *Outcome) Subject(of map[string]string, isDevice func(model.Path) bool) 
 	for _, inputs := range []Set{o.Good, o.Inputs} {
 		inputs.each(of, func(input map[string]string) {
 			if source, _ := model.ParsePath(input[labelSource]); input["instance"] != "" && !sources[source] && isDevice(source) {
-				subject, sources[source] = source, true
+				subject = source
+				sources[source] = true
 			}
 		})
 		if len(sources) > 1 {

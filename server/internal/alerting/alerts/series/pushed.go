@@ -49,7 +49,8 @@ func (v *Observer) findLeft(ctx context.Context, inputs []query.Input, rules []R
 	for _, in := range ended {
 		const rounding = 0.5 // seconds
 		if scraped[targetOf(in.Labels)] > float64(in.Time)/1e9+rounding {
-			in.Quality, left[fullName(in.Labels)] = qualityLeft, true
+			in.Quality = qualityLeft
+			left[fullName(in.Labels)] = true
 		}
 	}
 	return left

@@ -182,17 +182,21 @@ func NamesOf(all []*apiv1.QuerySeries) []string {
 func (r *Rule) judge(s *Sample, at time.Time, b *baseline) error {
 	path, _ := model.ParsePath(s.Labels["path"])
 	in := &condition.Input{Value: model.Float64(s.Value), Path: path, Kind: s.Labels["kind"], Now: model.TimeOf(at)}
-	if s.Verdict, s.Reason = lifecycle.Unknown, "its value is not a number"; math.IsNaN(s.Value) {
+	s.Verdict = lifecycle.Unknown
+	s.Reason = "its value is not a number"
+	if math.IsNaN(s.Value) {
 		return nil
 	}
 	raise := true
 	if b != nil {
 		expected, deviation, known := b.compare(at, s.Value)
-		if b.add(at, s.Value); !known {
+		b.add(at, s.Value)
+		if !known {
 			s.Reason = Learning
 			return nil
 		}
-		s.Expected, raise = expected, math.Abs(deviation) > r.tolerance
+		s.Expected = expected
+		raise = math.Abs(deviation) > r.tolerance
 		in.Vars = map[string]model.Value{"expected": model.Float64(expected), "deviation": model.Float64(deviation)}
 	}
 	var err error

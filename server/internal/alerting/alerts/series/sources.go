@@ -7,7 +7,6 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/timeseries/query"
 )
 
@@ -22,7 +21,7 @@ const (
 // costs as much as a query, so it waits a minute unless an alert changes or the number of inputs does.
 func (v *Observer) findSources(o *Outcome, selectors query.Selectors, changes bool) error {
 	aggregates := slices.ContainsFunc(o.Samples, func(s Sample) bool {
-		return (s.Verdict == lifecycle.Raise || s.Verdict == lifecycle.Hold) && pathOf(s.Labels) == ""
+		return s.Verdict.Persists() && pathOf(s.Labels) == ""
 	})
 	due := changes || o.Selected != v.listed.selected || v.Time.Sub(v.listed.at).Abs() >= time.Minute
 	if !aggregates || !due {
@@ -33,7 +32,8 @@ func (v *Observer) findSources(o *Outcome, selectors query.Selectors, changes bo
 	if err != nil {
 		return err
 	}
-	v.listed.at, v.listed.selected = v.Time, o.Selected
+	v.listed.at = v.Time
+	v.listed.selected = o.Selected
 	o.sources = Set{}
 	for i := range inputs {
 		labels := maps.Clone(inputs[i].Labels)
@@ -55,7 +55,8 @@ func (o *Outcome) Sources(of map[string]string, seesWhole func(model.Path) bool)
 		path, _ := model.ParsePath(input[labelContext]) // findSources wrote it
 		named[path] = true
 	}
-	if o.sources.each(of, add); len(named) == 0 { // the query has rewritten its labels
+	o.sources.each(of, add)
+	if len(named) == 0 { // the query has rewritten its labels
 		o.sources.each(nil, add)
 	}
 	return Condense(slices.Collect(maps.Keys(named)), seesWhole)

@@ -42,7 +42,9 @@ type Alert struct {
 func (r *Rule) Status(path model.Path, p *lifecycle.Policy) Status {
 	s := Status{Path: path, Group: r.Group, Name: path.Base(), Query: r.Query, Every: r.Every, For: p.Delay, Keep: p.ClearDelay}
 	if a := r.Alerting; a != nil {
-		s.Name, s.Labels, s.Annotations = a.Name, a.Labels, a.Annotations
+		s.Name = a.Name
+		s.Labels = a.Labels
+		s.Annotations = a.Annotations
 	}
 	return s
 }
@@ -51,13 +53,18 @@ func (r *Rule) Status(path model.Path, p *lifecycle.Policy) Status {
 func AlertOf(name string, m *lifecycle.Machine, began model.Time, labels map[string]string, latest *Sample) Alert {
 	a := Alert{Firing: m.Active(), Since: cmp.Or(began, m.Timer.Since).Std(), Texts: Texts{Labels: labels}}
 	if r := m.Record; a.Firing {
-		a.Since, a.Value, a.Unknown, a.Labels, a.Annotations = cmp.Or(began, r.Since).Std(), cmp.Or(r.Current, r.Value), r.Unknown, r.Labels, r.Annotations
+		a.Since = cmp.Or(began, r.Since).Std()
+		a.Value = cmp.Or(r.Current, r.Value)
+		a.Unknown = r.Unknown
+		a.Labels = r.Labels
+		a.Annotations = r.Annotations
 		if r.Series == nil {
 			a.Annotations = map[string]string{"summary": r.Message}
 		}
 	}
 	if latest != nil {
-		a.Value, a.Texts = latest.Text(), *cmp.Or(latest.Texts, &a.Texts)
+		a.Value = latest.Text()
+		a.Texts = *cmp.Or(latest.Texts, &a.Texts)
 	}
 	all := map[string]string{SettingAlertName: name}
 	maps.Copy(all, a.Labels)
@@ -73,7 +80,8 @@ func Readable(d *access.Decider, who access.Principal, path model.Path, kind str
 		if i == len(settings) {
 			return true
 		}
-		entity.Sort, entity.Name = model.EntrySetting, settings[i]
+		entity.Sort = model.EntrySetting
+		entity.Name = settings[i]
 	}
 	return false
 }

@@ -38,7 +38,8 @@ func Parse(text string, names []string) (Template, error) {
 			return t, nil
 		}
 		if escaped, isBrace := strings.CutPrefix(after, "{"); isBrace {
-			t[len(t)-1], rest = t[len(t)-1]+"{", escaped
+			t[len(t)-1] += "{"
+			rest = escaped
 			continue
 		}
 		position := utf8.RuneCountInString(text[:len(text)-len(after)])
@@ -49,7 +50,8 @@ func Parse(text string, names []string) (Template, error) {
 		case !Known(name, names):
 			return nil, invalid.Input(hint, "unknown placeholder %.64q at character %d", name, position)
 		}
-		t, rest = append(t, name, ""), after
+		t = append(t, name, "")
+		rest = after
 	}
 }
 

@@ -47,17 +47,27 @@ func (k *Compiler) Compile(declared *profiles.DeviceCheck) *Check {
 	if k.cache == nil || len(k.cache) > maxCached {
 		k.cache = map[expression]*condition.OnValue{}
 	}
+
 	c := &Check{DeviceCheck: declared}
-	c.where, c.learn, c.measure = k.parse(c, c.Where, false), k.parse(c, c.Learn, false), k.parse(c, c.Measure, true)
-	c.warningWhen, c.warningMax = k.parse(c, c.Warning.When, false), k.parse(c, c.Warning.Limit, true)
-	c.criticalWhen, c.criticalMax = k.parse(c, c.Critical.When, false), k.parse(c, c.Critical.Limit, true)
-	c.clearWhen, c.unless = k.parse(c, c.ClearWhen, false), k.parse(c, c.Unless, false)
+	c.where = k.parse(c, c.Where, false)
+	c.learn = k.parse(c, c.Learn, false)
+	c.measure = k.parse(c, c.Measure, true)
+	c.warningWhen = k.parse(c, c.Warning.When, false)
+	c.warningMax = k.parse(c, c.Warning.Limit, true)
+	c.criticalWhen = k.parse(c, c.Critical.When, false)
+	c.criticalMax = k.parse(c, c.Critical.Limit, true)
+	c.clearWhen = k.parse(c, c.ClearWhen, false)
+	c.unless = k.parse(c, c.Unless, false)
+
 	var apart Check // it is evaluated only once for a row
 	c.transient = k.parse(&apart, c.Transient, false)
-	c.TransientVars, c.invalid = apart.Vars, cmp.Or(c.invalid, apart.invalid)
+	c.TransientVars = apart.Vars
+	c.invalid = cmp.Or(c.invalid, apart.invalid)
+
 	slices.Sort(c.Vars)
 	slices.Sort(c.Settings)
-	c.Vars, c.Settings = slices.Compact(c.Vars), slices.Compact(c.Settings)
+	c.Vars = slices.Compact(c.Vars)
+	c.Settings = slices.Compact(c.Settings)
 	return c
 }
 
@@ -78,8 +88,11 @@ func (k *Compiler) parse(c *Check, text string, measure bool) *condition.OnValue
 		}
 		k.cache[expression{text, measure}] = e
 	}
-	c.Vars, c.Settings = append(c.Vars, e.Vars...), append(c.Settings, e.Settings...)
-	c.Previous, c.Clock = c.Previous || e.Previous, c.Clock || e.Clock
+
+	c.Vars = append(c.Vars, e.Vars...)
+	c.Settings = append(c.Settings, e.Settings...)
+	c.Previous = c.Previous || e.Previous
+	c.Clock = c.Clock || e.Clock
 	c.Windows = append(c.Windows, e.Windows...)
 	return e
 }
@@ -120,7 +133,8 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 	}
 	if c.unless != nil {
 		if suspended, err := c.unless.Holds(in); err != nil || suspended {
-			r.Excluded, r.Suspended = err == nil, err == nil
+			r.Excluded = err == nil
+			r.Suspended = err == nil
 			return r, err
 		}
 	}
@@ -142,7 +156,8 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 	}
 	if c.clearWhen != nil {
 		clears, err := c.clearWhen.Holds(in)
-		r.Held, r.Unsure = !clears, err
+		r.Held = !clears
+		r.Unsure = err
 	}
 	var err error
 	if c.measure != nil {

@@ -57,7 +57,8 @@ func (r *Rule) Evaluate(m *Memory, at model.Time, in *condition.Input, active bo
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.of != nil && m.of != r.DeviceCheck && !reflect.DeepEqual(m.of, r.DeviceCheck) {
-		m.recent, m.failingSince = condition.Recent{}, 0
+		m.recent = condition.Recent{}
+		m.failingSince = 0
 	}
 	m.of = r.DeviceCheck
 	m.recent.Record(r.Windows, at, in)

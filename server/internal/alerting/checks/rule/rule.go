@@ -35,7 +35,8 @@ func New(c *Check, device model.Path, overrides []*Override) *Rule {
 		decides := false
 		take := func(into *model.Value, v model.Value) {
 			if into.IsNone() && !v.IsNone() {
-				*into, decides = v, true
+				*into = v
+				decides = true
 			}
 		}
 		if HasNumber(c.DeviceCheck) {
@@ -45,9 +46,11 @@ func New(c *Check, device model.Path, overrides []*Override) *Rule {
 		}
 		take(&r.set.Delay, o.Delay)
 		if r.Severity == 0 && o.Severity != 0 {
-			r.Severity, decides = o.Severity, true
+			r.Severity = o.Severity
+			decides = true
 		}
-		if take(&r.set.Enabled, o.Enabled); decides {
+		take(&r.set.Enabled, o.Enabled)
+		if decides {
 			r.Overrides = append(r.Overrides, o.Name)
 		}
 	}
@@ -71,9 +74,11 @@ func (r *Rule) Limits(of *Reading) (l Limits, warning, critical Source) {
 	// A default must not contradict what the device says of itself: a part that is specified to warn
 	// at 95 is not critical at a general 90.
 	if l.Reversed() && critical == FromDefault && warning != FromDefault {
-		l.Critical, critical = None, ""
+		l.Critical = None
+		critical = ""
 	} else if l.Reversed() && warning == FromDefault && critical != FromDefault {
-		l.Warning, warning = None, ""
+		l.Warning = None
+		warning = ""
 	}
 	// Most measures cannot fall below zero, so an alert could never leave a level whose threshold is
 	// no larger than the hysteresis.

@@ -22,7 +22,8 @@ func (t *Tracker) touchOutage(o *outage) { t.changed["outage "+o.ID] = true }
 
 // touchFlap stores nothing for a single occurrence, which most alerts are.
 func (t *Tracker) touchFlap(f *flap) {
-	if f.stored = f.stored || f.recurring(); f.stored {
+	f.stored = f.stored || f.recurring()
+	if f.stored {
 		t.changed["flap "+f.Key] = true
 	}
 }
