@@ -57,7 +57,7 @@ var alertActions = []alertAction{
 	},
 }
 
-func alertActionCommands(c *cli) []*cobra.Command {
+func alertActionCommands(c *Invocation) []*cobra.Command {
 	commands := make([]*cobra.Command, len(alertActions))
 	for i, a := range alertActions {
 		commands[i] = newAlertAction(c, a)
@@ -65,20 +65,20 @@ func alertActionCommands(c *cli) []*cobra.Command {
 	return commands
 }
 
-func newAlertAction(c *cli, a alertAction) *cobra.Command {
+func newAlertAction(c *Invocation, a alertAction) *cobra.Command {
 	q := &apiv1.ActOnAlertRequest{Action: a.action}
 	cmd := &cobra.Command{
 		Use: a.use, Short: a.short, Long: a.long + pendingHelp, Example: "  banyan alerts " + a.example,
-		Args: cobra.MinimumNArgs(1), ValidArgsFunction: c.completeAlert,
+		Args: cobra.MinimumNArgs(1), ValidArgsFunction: c.CompleteAlert,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			if a.action == "shelve" && cmd.Flags().Changed("for") == cmd.Flags().Changed("until") {
-				return usagef(cmd, "give either --for or --until")
+				return Usagef(cmd, "give either --for or --until")
 			}
 			if a.operand != nil {
 				a.operand(q, ids[1])
 				ids = ids[:1]
 			}
-			return c.actOnAlerts(cmd, q, ids, a.done)
+			return actOnAlerts(c, cmd, q, ids, a.done)
 		},
 	}
 	if a.operand != nil {
@@ -95,30 +95,30 @@ func newAlertAction(c *cli, a alertAction) *cobra.Command {
 }
 
 // actOnAlerts applies an action to each alert. One that fails does not stop the others.
-func (c *cli) actOnAlerts(cmd *cobra.Command, q *apiv1.ActOnAlertRequest, ids []string, done string) error {
-	ctx, at, stop, err := c.connect(cmd.Context())
+func actOnAlerts(c *Invocation, cmd *cobra.Command, q *apiv1.ActOnAlertRequest, ids []string, done string) error {
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	code := exitOK
+	code := ExitOK
 	for _, q.Id = range ids {
-		outcome, err := ask(ctx, at, "alerts "+cmd.Name(), model.Address{}, at.alerts.ActOnAlert, q)
+		outcome, err := Ask(ctx, at, "alerts "+cmd.Name(), model.Address{}, at.Alerts.ActOnAlert, q)
 		a := outcome.GetAlert()
 		switch {
 		case err != nil:
-			code = report(c.errs, err)
+			code = Report(c.Errs, err)
 			continue
-		case c.json:
-			err = c.printJSON(rest.AlertOf(a))
+		case c.JSON:
+			err = c.PrintJSON(rest.AlertOf(a))
 		case outcome.GetPending():
-			err = c.printf("pending: %s will be %s when %s is reachable\n", clean(a.GetId()), done, clean(a.GetNode()))
+			err = c.Printf("pending: %s will be %s when %s is reachable\n", Clean(a.GetId()), done, Clean(a.GetNode()))
 		default:
-			err = c.printf("%s %s: %s\n", done, clean(a.GetId()), clean(a.GetMessage()))
+			err = c.Printf("%s %s: %s\n", done, Clean(a.GetId()), Clean(a.GetMessage()))
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return endedWith{code: code}.orNil()
+	return EndedWith{Code: code}.OrNil()
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newAlertsTest(c *cli) *cobra.Command {
+func newAlertsTest(c *Invocation) *cobra.Command {
 	var since, until string
 	cmd := &cobra.Command{
 		Use:   "test DEFINITION [SETTING=VALUE...]",
@@ -23,37 +23,37 @@ is incomplete and the exit code is 5.`,
   banyan alerts test /alerts/hot --since 7d 'when=value > 85' delay=5m
   banyan alerts test /alerts/unusual --since 30d tolerance=4 --json`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args[:1])
+			path, err := ParsePath(cmd, args[:1])
 			if err != nil {
 				return err
 			}
-			given := texts("changes", strings.ReplaceAll(strings.ReplaceAll(strings.Join(args[1:], "\x00"), "\n", " "), "\x00", "\n"))
+			given := Texts("changes", strings.ReplaceAll(strings.ReplaceAll(strings.Join(args[1:], "\x00"), "\n", " "), "\x00", "\n"))
 			for _, flag := range [][3]string{{"since", since, "from"}, {"until", until, "until"}} {
 				if flag[1] == "" {
 					continue
 				}
-				if given[flag[2]], err = pastTime(cmd, flag[0], flag[1]); err != nil {
+				if given[flag[2]], err = PastTime(cmd, flag[0], flag[1]); err != nil {
 					return err
 				}
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.call(ctx, model.Address{Path: path, Name: "test"}, named{texts: given})
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "test"}, Named{Texts: given})
 			if err != nil {
 				return err
 			}
-			rows := tableOf(answer, "alerts")
-			if c.json {
-				err = c.printRows(&rows)
+			rows := TableOf(answer, "alerts")
+			if c.JSON {
+				err = c.PrintRows(&rows)
 			} else {
-				err = rows.print("raised", "cleared", "subject", "value").write(c.out)
+				err = rows.Print("raised", "cleared", "subject", "value").Write(c.Out)
 			}
-			c.note("alerts: %d, series with data: %s", len(rows.rows), result(answer, "series"))
+			c.Note("alerts: %d, series with data: %s", len(rows.Rows), Result(answer, "series"))
 			missing := ""
 			for _, r := range answer.GetResults() {
 				if r.GetName() == "missing" {
@@ -61,11 +61,11 @@ is incomplete and the exit code is 5.`,
 				}
 				for note := range strings.Lines(r.GetValue().GetStringValue()) {
 					if r.GetName() == "notes" {
-						c.note("%s", clean(strings.TrimSpace(note)))
+						c.Note("%s", Clean(strings.TrimSpace(note)))
 					}
 				}
 			}
-			return cmp.Or(err, incomplete("alerts test", missing))
+			return cmp.Or(err, Incomplete("alerts test", missing))
 		},
 	}
 	cmd.Flags().StringVar(&since, "since", "", "start of the period: a duration ago such as 7d, or an RFC 3339 `TIME` (default a day before the end)")

@@ -23,7 +23,7 @@ func alertPeriodFlags(cmd *cobra.Command, q *apiv1.GetAlertStatsRequest, since s
 	cmd.Flags().StringVar(&q.Path, "path", "", "only alerts about contexts, or of definitions, at or below this `PATH`")
 }
 
-func newAlertsClosed(c *cli) *cobra.Command {
+func newAlertsClosed(c *Invocation) *cobra.Command {
 	q := &apiv1.GetAlertStatsRequest{List: "closed"}
 	cmd := &cobra.Command{
 		Use:     "closed",
@@ -32,38 +32,38 @@ func newAlertsClosed(c *cli) *cobra.Command {
 		Example: "  banyan alerts closed\n  banyan alerts closed --since 48h --until 24h --path /sites/berlin --json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			stats, err := c.alertSummary(cmd.Context(), "alerts closed", q)
+			stats, err := alertSummary(cmd.Context(), c, "alerts closed", q)
 			if err != nil {
 				return err
 			}
-			return c.printClosedAlerts(cmd, stats.GetSummary().GetAlerts())
+			return printClosedAlerts(c, cmd, stats.GetSummary().GetAlerts())
 		},
 	}
 	alertPeriodFlags(cmd, q, "24h")
-	c.sortable(cmd)
+	c.Sortable(cmd)
 	return cmd
 }
 
-func (c *cli) printClosedAlerts(cmd *cobra.Command, closed []*apiv1.AlertOccurrence) error {
-	if c.json {
+func printClosedAlerts(c *Invocation, cmd *cobra.Command, closed []*apiv1.AlertOccurrence) error {
+	if c.JSON {
 		for _, o := range closed {
-			if err := c.printJSON(rest.AlertOccurrenceOf(o)); err != nil {
+			if err := c.PrintJSON(rest.AlertOccurrenceOf(o)); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 	if len(closed) == 0 {
-		c.note("no closed alerts were found in this period")
+		c.Note("no closed alerts were found in this period")
 		return nil
 	}
-	t := &table{}
-	t.add("ID", "SEVERITY", "RAISED", "CLOSED", "NODE", "PATH", "MESSAGE", "NOTES")
+	t := &Table{}
+	t.Add("ID", "SEVERITY", "RAISED", "CLOSED", "NODE", "PATH", "MESSAGE", "NOTES")
 	for _, o := range closed {
 		a := o.GetAlert()
-		t.add(a.GetId(), orDash(a.GetSeverity()), wholeSeconds(a.GetSince()), wholeSeconds(o.GetClosedAt()), a.GetNode(), a.GetPath(), a.GetMessage(), occurrenceNotes(o))
+		t.Add(a.GetId(), OrDash(a.GetSeverity()), WholeSeconds(a.GetSince()), WholeSeconds(o.GetClosedAt()), a.GetNode(), a.GetPath(), a.GetMessage(), occurrenceNotes(o))
 	}
-	return c.printListing(cmd, t)
+	return c.PrintListing(cmd, t)
 }
 
 func occurrenceNotes(o *apiv1.AlertOccurrence) string {
@@ -72,10 +72,10 @@ func occurrenceNotes(o *apiv1.AlertOccurrence) string {
 	if a.GetEndReason() != "" && a.GetClearedAt() == "" {
 		notes = strings.TrimSuffix("withdrawn: "+a.GetEndReason()+", "+notes, ", ")
 	}
-	return orDash(notes)
+	return OrDash(notes)
 }
 
-func newAlertsSummary(c *cli) *cobra.Command {
+func newAlertsSummary(c *Invocation) *cobra.Command {
 	q := &apiv1.GetAlertStatsRequest{List: "all"}
 	cmd := &cobra.Command{
 		Use:   "summary",
@@ -86,14 +86,14 @@ withdrawn, shelved or closed in a period, and those that were raised before its 
 		Example: "  banyan alerts summary\n  banyan alerts summary --since 2030-01-02T06:00:00Z --until 2030-01-02T14:00:00Z",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			stats, err := c.alertSummary(cmd.Context(), "alerts summary", q)
+			stats, err := alertSummary(cmd.Context(), c, "alerts summary", q)
 			switch {
 			case err != nil:
 				return err
-			case c.json:
-				return c.printJSON(rest.AlertStatsOf(stats))
+			case c.JSON:
+				return c.PrintJSON(rest.AlertStatsOf(stats))
 			}
-			return c.printAlertSummary(stats)
+			return printAlertSummary(c, stats)
 		},
 	}
 	alertPeriodFlags(cmd, q, "8h")
@@ -101,20 +101,20 @@ withdrawn, shelved or closed in a period, and those that were raised before its 
 }
 
 // alertSummary fetches all pages of a summary, and reports what they lack.
-func (c *cli) alertSummary(ctx context.Context, what string, q *apiv1.GetAlertStatsRequest) (*apiv1.AlertStats, error) {
-	ctx, at, stop, err := c.connect(ctx)
+func alertSummary(ctx context.Context, c *Invocation, what string, q *apiv1.GetAlertStatsRequest) (*apiv1.AlertStats, error) {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
 	q.Limit = 10_000
-	all, err := ask(ctx, at, what, model.Address{}, at.alerts.GetAlertStats, q)
+	all, err := Ask(ctx, at, what, model.Address{}, at.Alerts.GetAlertStats, q)
 	if err != nil {
 		return nil, err
 	}
 	for summary := all.GetSummary(); summary.GetNext() != ""; {
 		q.Since, q.Until, q.After = all.GetFrom(), all.GetUntil(), summary.GetNext()
-		page, err := ask(ctx, at, what, model.Address{}, at.alerts.GetAlertStats, q)
+		page, err := Ask(ctx, at, what, model.Address{}, at.Alerts.GetAlertStats, q)
 		if err != nil {
 			return nil, err
 		}
@@ -131,22 +131,22 @@ func (c *cli) alertSummary(ctx context.Context, what string, q *apiv1.GetAlertSt
 	if all.GetSummary() == nil {
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "the node is too old to summarize alerts", Remedy: "upgrade it, or use `banyan alerts stats`"}
 	}
-	c.noteAlertCoverage(all)
+	noteAlertCoverage(c, all)
 	return all, nil
 }
 
-func (c *cli) printAlertSummary(s *apiv1.AlertStats) error {
-	period, counts := &table{}, &table{}
-	period.add("period", wholeSeconds(s.GetFrom())+" to "+wholeSeconds(s.GetUntil()))
-	counts.add("NODE", "RAISED", "CLEARED", "WITHDRAWN", "SHELVED", "STILL OPEN", "SHELVED NOW", "IN MAINTENANCE")
+func printAlertSummary(c *Invocation, s *apiv1.AlertStats) error {
+	period, counts := &Table{}, &Table{}
+	period.Add("period", WholeSeconds(s.GetFrom())+" to "+WholeSeconds(s.GetUntil()))
+	counts.Add("NODE", "RAISED", "CLEARED", "WITHDRAWN", "SHELVED", "STILL OPEN", "SHELVED NOW", "IN MAINTENANCE")
 	for _, n := range append(s.GetSummary().GetNodes(), s.GetSummary().GetTotal()) {
-		counts.add(cmp.Or(n.GetNode(), "(all)"), number(n.GetRaised()), number(n.GetCleared()), number(n.GetWithdrawn()), number(n.GetShelved()),
-			number(n.GetOpen()), number(n.GetOpenShelved()), number(n.GetOpenInMaintenance()))
+		counts.Add(cmp.Or(n.GetNode(), "(all)"), Number(n.GetRaised()), Number(n.GetCleared()), Number(n.GetWithdrawn()), Number(n.GetShelved()),
+			Number(n.GetOpen()), Number(n.GetOpenShelved()), Number(n.GetOpenInMaintenance()))
 	}
-	tables := []*table{period, counts}
+	tables := []*Table{period, counts}
 	for _, title := range []string{"STILL OPEN", "NOT OPEN"} {
-		t := &table{}
-		t.add(title, "SEVERITY", "STATE", "RAISED", "IN THE PERIOD", "NODE", "MESSAGE", "NOTES")
+		t := &Table{}
+		t.Add(title, "SEVERITY", "STATE", "RAISED", "IN THE PERIOD", "NODE", "MESSAGE", "NOTES")
 		for _, o := range s.GetSummary().GetAlerts() {
 			a, state := o.GetAlert(), o.GetState()
 			if (state == "open") != (title == "STILL OPEN") {
@@ -154,31 +154,31 @@ func (c *cli) printAlertSummary(s *apiv1.AlertStats) error {
 			} else if state == "open" {
 				state = alertState(a)
 			}
-			t.add(a.GetId(), orDash(a.GetSeverity()), state, wholeSeconds(a.GetSince()), orDash(strings.Join(o.GetTransitions(), ", ")), a.GetNode(), a.GetMessage(), occurrenceNotes(o))
+			t.Add(a.GetId(), OrDash(a.GetSeverity()), state, WholeSeconds(a.GetSince()), OrDash(strings.Join(o.GetTransitions(), ", ")), a.GetNode(), a.GetMessage(), occurrenceNotes(o))
 		}
-		if len(t.rows) > 1 {
+		if len(t.Rows) > 1 {
 			tables = append(tables, t)
 		}
 	}
-	return c.printSections(tables...)
+	return c.PrintSections(tables...)
 }
 
 // noteAlertCoverage reports what the figures of a period lack.
-func (c *cli) noteAlertCoverage(s *apiv1.AlertStats) {
+func noteAlertCoverage(c *Invocation, s *apiv1.AlertStats) {
 	if s.GetTruncated() {
-		c.note("there were too many transitions: the period is shorter than requested, and begins at %s", wholeSeconds(s.GetFrom()))
+		c.Note("there were too many transitions: the period is shorter than requested, and begins at %s", WholeSeconds(s.GetFrom()))
 	}
-	c.noteUnsearched(s.GetMissing())
+	c.NoteUnsearched(s.GetMissing())
 	if s.GetMoreMissing() > 0 {
-		c.note("%d more nodes did not answer", s.GetMoreMissing())
+		c.Note("%d more nodes did not answer", s.GetMoreMissing())
 	}
 	for _, e := range s.GetExpired() {
-		c.note("this may be incomplete: %s has deleted its events from before %s", clean(e.GetNode()), wholeSeconds(e.GetBefore()))
+		c.Note("this may be incomplete: %s has deleted its events from before %s", Clean(e.GetNode()), WholeSeconds(e.GetBefore()))
 	}
 	if nodes := s.GetRetentionUnknown(); len(nodes) > 0 {
-		c.note("cannot tell whether the event logs cover the whole period: /events is not readable for %s", clean(strings.Join(nodes, ", ")))
+		c.Note("cannot tell whether the event logs cover the whole period: /events is not readable for %s", Clean(strings.Join(nodes, ", ")))
 	}
 	if s.GetRestricted() {
-		c.note("this may be incomplete: an export or your rules leave out the alerts of some devices")
+		c.Note("this may be incomplete: an export or your rules leave out the alerts of some devices")
 	}
 }

@@ -4,10 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
-	"path/filepath"
-	"strings"
 
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -25,16 +21,16 @@ const (
 	maxApplyAttempts = 8
 )
 
-// applyFlags are what diff and apply have in common.
-type applyFlags struct {
+// ApplyFlags are what diff and apply have in common.
+type ApplyFlags struct {
 	secrets string
 	renew   bool
 	prune   bool
 	dryRun  bool
-	keep    keeping
+	keep    QueueFlags
 }
 
-func (f *applyFlags) register(cmd *cobra.Command) {
+func (f *ApplyFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.secrets, "secrets", "", "a YAML `FILE` of secrets by name")
 	cmd.Flags().BoolVar(&f.renew, "renew-secrets", false, "also replace secrets that are already set")
 	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove contexts below the file's path that the file does not list")
@@ -46,8 +42,8 @@ listed context does not name are reset to their defaults. {secret: NAME} is look
 BANYAN_SECRET_USERS_ALICE_PASSWORD. Secrets that are already set are left unchanged, and so is
 a {secret: NAME, optional: true} that is not found.`
 
-func newDiff(c *cli) *cobra.Command {
-	f := &applyFlags{}
+func newDiff(c *Invocation) *cobra.Command {
+	f := &ApplyFlags{}
 	cmd := &cobra.Command{
 		Use:   "diff FILE",
 		Short: "Show what applying a settings file would change",
@@ -59,16 +55,16 @@ func newDiff(c *cli) *cobra.Command {
   banyan diff site.yaml --prune --json`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, _, plan, stop, err := c.plan(cmd.Context(), args[0], f)
+			_, _, plan, stop, err := Plan(cmd.Context(), c, args[0], f)
 			if err != nil {
-				return endedWith{2, err}
+				return EndedWith{Code: 2, Err: err}
 			}
 			defer stop()
-			if err := c.printPlan(plan); err != nil {
-				return endedWith{2, err}
+			if err := printPlan(c, plan); err != nil {
+				return EndedWith{Code: 2, Err: err}
 			}
 			if !plan.Empty() {
-				return endedWith{1, nil}
+				return EndedWith{Code: 1, Err: nil}
 			}
 			return nil
 		},
@@ -77,8 +73,8 @@ func newDiff(c *cli) *cobra.Command {
 	return cmd
 }
 
-func newApply(c *cli) *cobra.Command {
-	f := &applyFlags{}
+func newApply(c *Invocation) *cobra.Command {
+	f := &ApplyFlags{}
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
 		Short: "Apply a settings file to a node",
@@ -92,134 +88,105 @@ applied and the command reports the conflict.
   banyan export /devices | banyan --profile other apply -`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.keep.check(cmd); err != nil {
+			if err := f.keep.Check(cmd); err != nil {
 				return err
 			}
-			ctx, at, plan, stop, err := c.plan(cmd.Context(), args[0], f)
+			ctx, at, plan, stop, err := Plan(cmd.Context(), c, args[0], f)
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return c.apply(cmd.Context(), ctx, at, plan, f)
+			return Apply(cmd.Context(), ctx, c, at, plan, f)
 		},
 	}
 	f.register(cmd)
-	f.keep.register(cmd)
+	f.keep.Register(cmd)
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "validate the changes on the node without applying them")
 	return cmd
 }
 
-// plan reads a file and compares it with the node.
-func (c *cli) plan(ctx context.Context, name string, f *applyFlags) (context.Context, *client, *settings.Plan, func(), error) {
-	refuse := func(err error) (context.Context, *client, *settings.Plan, func(), error) {
+// Plan reads a file and compares it with the node.
+func Plan(ctx context.Context, c *Invocation, name string, f *ApplyFlags) (context.Context, *Client, *settings.Plan, func(), error) {
+	refuse := func(err error) (context.Context, *Client, *settings.Plan, func(), error) {
 		var problems yamlfile.Problems
 		if errors.As(err, &problems) {
 			err = &model.Error{Kind: model.KindInvalid, Detail: "the settings file", Err: problems}
 		}
 		return ctx, nil, nil, nil, err
 	}
-	source, err := c.readFile(name)
+	source, err := c.ReadFile(name)
 	if err != nil {
 		return refuse(err)
 	}
-	file, err := settings.Read(name, source, beside(name))
+	file, err := settings.Read(name, source, Beside(name))
 	if err != nil {
 		return refuse(err)
 	}
 	for _, note := range file.Notes {
-		c.note("%s", clean(note))
+		c.Note("%s", Clean(note))
 	}
 	secrets, err := readSecretsFile(f.secrets)
 	if err != nil {
 		return refuse(err)
 	}
-	ctx, at, stop, err := c.connect(ctx)
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return refuse(err)
 	}
-	state, err := at.state(ctx, file.Scope)
+	state, err := fetchState(ctx, at, file.Scope)
 	if model.KindOf(err) == model.KindNotFound { // the path does not exist yet; its ancestors show who will own it
-		state, err = at.state(ctx, model.Root)
+		state, err = fetchState(ctx, at, model.Root)
 	}
 	var plan *settings.Plan
 	if err == nil {
-		plan, err = c.compare(ctx, at, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune})
+		plan, err = compareFile(ctx, c, at, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune})
 	}
 	if err != nil {
 		stop()
 		return refuse(err)
 	}
-	c.noteUnusedSecrets(secrets, plan)
-	c.warnOfPlan(ctx, at, plan)
+	noteUnusedSecrets(c, secrets, plan)
+	warnOfPlan(ctx, c, at, plan)
 	return ctx, at, plan, stop, nil
 }
 
-// readFile reads a settings file, or standard input.
-func (c *cli) readFile(name string) ([]byte, error) {
-	from := c.in
-	if name != "-" {
-		file, err := os.Open(name)
-		if err != nil {
-			return nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a settings file; `banyan export` writes one"}
-		}
-		defer func() { _ = file.Close() }()
-		from = file
-	}
-	return io.ReadAll(io.LimitReader(from, settings.MaxFileBytes+1))
-}
-
-// beside opens files whose names are relative to the folder of another file.
-func beside(name string) settings.Open {
-	return func(other string) ([]byte, error) {
-		if !filepath.IsAbs(other) {
-			other = filepath.Join(filepath.Dir(name), other)
-		}
-		file, err := os.Open(other)
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = file.Close() }()
-		return io.ReadAll(io.LimitReader(file, settings.MaxFileBytes+1))
-	}
-}
-
-// apply sends a plan, one batch per owning node. Several batches are dry-run first, unless --until
+// Apply sends a plan, one batch per owning node. Several batches are dry-run first, unless --until
 // queues them, since an owner may be offline. forever has no deadline and is used for --wait.
-func (c *cli) apply(forever, ctx context.Context, at *client, plan *settings.Plan, f *applyFlags) error { //nolint:revive // one of them has no deadline
+func Apply(forever, ctx context.Context, c *Invocation, at *Client, plan *settings.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
 	dryRun := f.dryRun
 	for i := range plan.Batches { // if one node would refuse, change none
-		if !dryRun && (len(plan.Batches) == 1 || f.keep.until != "") {
+		if !dryRun && (len(plan.Batches) == 1 || f.keep.Until != "") {
 			break
 		}
-		if _, err := at.applyRenewing(ctx, plan.Scope, &plan.Batches[i], true, ""); err != nil {
+		if _, err := applyRenewing(ctx, at, plan.Scope, &plan.Batches[i], true, ""); err != nil {
 			return err
 		}
 	}
 	if dryRun || plan.Empty() {
-		return c.printPlan(plan)
+		return printPlan(c, plan)
 	}
 	var kept error
 	for i := range plan.Batches {
 		b := &plan.Batches[i]
-		done, err := at.applyRenewing(ctx, plan.Scope, b, false, f.keep.until)
+		done, err := applyRenewing(ctx, at, plan.Scope, b, false, f.keep.Until)
 		if err != nil {
 			if i > 0 {
-				c.note("The changes for earlier nodes were applied. Fix this error, then apply the file again.")
+				c.Note("The changes for earlier nodes were applied. Fix this error, then apply the file again.")
 			}
 			return err
 		}
 		if i == 0 {
-			if err := c.printLines(plan.Heading()); err != nil {
+			if err := printLines(c, plan.Heading()); err != nil {
 				return err
 			}
 		}
-		if err := c.printBatch(b); err != nil {
+		if err := printBatch(c, b); err != nil {
 			return err
 		}
-		finished, err := c.settled(forever, at, &f.keep, done.GetRequest())
-		var left endedWith
+		finished, err := c.Settled(forever, at, &f.keep, done.GetRequest())
+		var left EndedWith
 		switch {
-		case errors.As(err, &left) && left.code == exitQueued:
+		case errors.As(err, &left) && left.Code == ExitQueued:
 			kept = err // the batch was queued; continue with the other owners
 			continue
 		case err != nil:
@@ -228,7 +195,7 @@ func (c *cli) apply(forever, ctx context.Context, at *client, plan *settings.Pla
 			continue
 		}
 		what := fmt.Sprintf("%d done", len(b.Edits))
-		if err := c.printDone(what, doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}); err != nil {
+		if err := c.PrintDone(what, DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}); err != nil {
 			return err
 		}
 	}
@@ -236,13 +203,13 @@ func (c *cli) apply(forever, ctx context.Context, at *client, plan *settings.Pla
 }
 
 // applyRenewing sends a batch again if it was refused only because drivers have changed revisions.
-func (at *client) applyRenewing(ctx context.Context, scope model.Path, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
+func applyRenewing(ctx context.Context, at *Client, scope model.Path, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
 	for attempt := 1; ; attempt++ {
-		done, err := at.applyBatch(ctx, b, dryRun, until)
+		done, err := applyBatch(ctx, at, b, dryRun, until)
 		if model.KindOf(err) != model.KindConflict || attempt == maxApplyAttempts {
 			return done, err
 		}
-		later, unread := at.state(ctx, scope)
+		later, unread := fetchState(ctx, at, scope)
 		if unread != nil {
 			return done, err
 		}
@@ -252,14 +219,14 @@ func (at *client) applyRenewing(ctx context.Context, scope model.Path, b *settin
 				paths = append(paths, e.Path)
 			}
 		}
-		if at.askSecrets(ctx, later, paths); !b.Renew(later) {
+		if askSecrets(ctx, at, later, paths); !b.Renew(later) {
 			return done, err
 		}
 	}
 }
 
 // applyBatch sends the edits of one node. Errors name their positions in the file.
-func (at *client) applyBatch(ctx context.Context, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
+func applyBatch(ctx context.Context, at *Client, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
 	request := &apiv1.ApplyRequest{DryRun: dryRun, Until: until}
 	for _, e := range b.Edits {
 		wire, err := editOf(e)
@@ -274,7 +241,7 @@ func (at *client) applyBatch(ctx context.Context, b *settings.Batch, dryRun bool
 			Remedy: "split the file, and give each part a path of its own",
 		}
 	}
-	done, err := ask(ctx, at, "apply", model.Address{}, at.trees.Apply, request)
+	done, err := Ask(ctx, at, "apply", model.Address{}, at.Trees.Apply, request)
 	var refused *model.Error
 	if errors.As(err, &refused) && refused.Edit > 0 {
 		return nil, refusedEdits(b, refused)
@@ -291,7 +258,7 @@ func editOf(e *settings.Edit) (*apiv1.Edit, error) {
 	for _, a := range e.Settings {
 		values[a.Name] = structpb.NewNullValue()
 		if !a.Value.IsNone() {
-			value, err := parseJSON(string(a.Value.JSON()))
+			value, err := ParseJSON(string(a.Value.JSON()))
 			if err != nil {
 				return nil, model.Errorf(model.KindInvalid, "setting %s of %s cannot be sent", a.Name, e.Path)
 			}
@@ -316,28 +283,33 @@ func editOf(e *settings.Edit) (*apiv1.Edit, error) {
 // refusedEdits turns a node's errors into one line each, with the position in the file.
 func refusedEdits(b *settings.Batch, refused *model.Error) error {
 	all := append([]*model.Error{refused}, refused.Also...)
-	told := refusals{kind: refused.Kind}
+	told := Refusals{Kind: refused.Kind}
 	for _, e := range all {
 		line := *e
 		line.Edit, line.Also = 0, nil
-		text := errorText(&line)
+		text := ErrorText(&line)
 		if e.Edit >= 1 && e.Edit <= len(b.Edits) {
 			if at, stands := b.Edits[e.Edit-1].Place(e.Name); stands {
 				text = fmt.Sprintf("%s:%d:%d: %s", at.File, at.Line, at.Column, text)
 			}
 		}
-		told.lines = append(told.lines, text)
+		told.Lines = append(told.Lines, text)
 	}
 	return told
 }
 
-// refusals are the reasons why a batch was rejected.
-type refusals struct {
-	kind  model.ErrorKind
-	lines []string
+// warnOfPlan is WarnOfLosses for a settings file.
+func warnOfPlan(ctx context.Context, c *Invocation, at *Client, plan *settings.Plan) {
+	var edits []*apiv1.Edit
+	for i := range plan.Batches {
+		for _, e := range plan.Batches[i].Edits {
+			if !IsOwnLinkOrExport(e.Path) {
+				continue
+			}
+			if wire, err := editOf(e); err == nil {
+				edits = append(edits, wire)
+			}
+		}
+	}
+	c.WarnOfLosses(ctx, at, edits...)
 }
-
-func (r refusals) Error() string { return strings.Join(r.lines, "\n") }
-
-// Unwrap exposes the error kind.
-func (r refusals) Unwrap() error { return &model.Error{Kind: r.kind} }

@@ -23,9 +23,9 @@ const (
 	ownersAtOnce    = 16
 )
 
-// compare plans a file, and says what the plan could not find out about mounted contexts.
-func (c *cli) compare(ctx context.Context, at *client, file *settings.File, state *settings.State, options settings.Options) (*settings.Plan, error) {
-	reasons := at.askSecrets(ctx, state, file.MountedSecrets(state))
+// compareFile plans a file, and says what the plan could not find out about mounted contexts.
+func compareFile(ctx context.Context, c *Invocation, at *Client, file *settings.File, state *settings.State, options settings.Options) (*settings.Plan, error) {
+	reasons := askSecrets(ctx, at, state, file.MountedSecrets(state))
 	plan, err := file.Plan(state, options)
 	if err != nil {
 		return nil, err
@@ -35,9 +35,9 @@ func (c *cli) compare(ctx context.Context, at *client, file *settings.File, stat
 	for _, secret := range plan.Unchecked {
 		unchecked = append(unchecked, secret.Path)
 	}
-	c.noteUnknownSecrets(state, slices.Compact(unchecked), reasons, "they are left as they are, unless you give them with --renew-secrets")
+	noteUnknownSecrets(c, state, slices.Compact(unchecked), reasons, "they are left as they are, unless you give them with --renew-secrets")
 	for _, owner := range plan.Unpruned {
-		c.note("Nothing is pruned at %s: --prune covers only the node that owns the file's path, %s.", clean(cmp.Or(owner, state.Node)), plan.Scope)
+		c.Note("Nothing is pruned at %s: --prune covers only the node that owns the file's path, %s.", Clean(cmp.Or(owner, state.Node)), plan.Scope)
 	}
 
 	owners := []string{state.OwnerOf(file.Scope)}
@@ -46,13 +46,13 @@ func (c *cli) compare(ctx context.Context, at *client, file *settings.File, stat
 			owners = append(owners, present.Owner)
 		}
 	}
-	c.noteUnreachable(ctx, at, owners)
+	noteUnreachable(ctx, c, at, owners)
 	return plan, nil
 }
 
 // askSecrets asks the owners of mounted contexts which secrets are set, and adds the answers to the
 // state. It returns the errors by owner.
-func (at *client) askSecrets(ctx context.Context, state *settings.State, paths []model.Path) map[string]error {
+func askSecrets(ctx context.Context, at *Client, state *settings.State, paths []model.Path) map[string]error {
 	owned := map[string][]*apiv1.Edit{}
 	for _, path := range paths {
 		if c := state.Contexts[path]; c != nil && c.Owner != "" {
@@ -62,10 +62,10 @@ func (at *client) askSecrets(ctx context.Context, state *settings.State, paths [
 
 	var mu sync.Mutex // guards reasons and the state
 	reasons := map[string]error{}
-	at.eachOwner(slices.Collect(maps.Keys(owned)), func(at *client, owner string) {
+	eachOwner(at, slices.Collect(maps.Keys(owned)), func(at *Client, owner string) {
 		for edits := range slices.Chunk(owned[owner], editsPerRequest) {
-			ctx, stop := at.limited(ctx, secretsTimeout)
-			answer, err := ask(ctx, at, "export", model.Address{}, at.trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true, ListSecrets: true})
+			ctx, stop := withTimeout(ctx, at, secretsTimeout)
+			answer, err := Ask(ctx, at, "export", model.Address{}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true, ListSecrets: true})
 			stop()
 
 			mu.Lock()
@@ -86,7 +86,7 @@ func (at *client) askSecrets(ctx context.Context, state *settings.State, paths [
 
 // eachOwner calls do for several owners at once, so that one that does not answer holds back no
 // other. Each call has its own copy of the client.
-func (at *client) eachOwner(owners []string, do func(at *client, owner string)) {
+func eachOwner(at *Client, owners []string, do func(at *Client, owner string)) {
 	var running sync.WaitGroup
 	slots := make(chan struct{}, ownersAtOnce)
 	for _, owner := range owners {
@@ -100,17 +100,17 @@ func (at *client) eachOwner(owners []string, do func(at *client, owner string)) 
 	running.Wait()
 }
 
-// limited starts a new timeout for one request; 0 waits indefinitely.
-func (at *client) limited(ctx context.Context, timeout time.Duration) (context.Context, func()) {
-	at.limit, at.until = timeout, time.Time{}
+// withTimeout starts a new timeout for one request; 0 waits indefinitely.
+func withTimeout(ctx context.Context, at *Client, timeout time.Duration) (context.Context, func()) {
+	at.Limit, at.Until = timeout, time.Time{}
 	if timeout > 0 {
-		at.until = time.Now().Add(timeout)
+		at.Until = time.Now().Add(timeout)
 	}
-	return at.bound(ctx)
+	return at.Bound(ctx)
 }
 
 // noteUnknownSecrets names the owners that have not said whether the secrets of some contexts are set.
-func (c *cli) noteUnknownSecrets(state *settings.State, paths []model.Path, reasons map[string]error, consequence string) {
+func noteUnknownSecrets(c *Invocation, state *settings.State, paths []model.Path, reasons map[string]error, consequence string) {
 	owned := map[string][]model.Path{}
 	for _, path := range paths {
 		owner := state.Contexts[path].Owner
@@ -125,7 +125,7 @@ func (c *cli) noteUnknownSecrets(state *settings.State, paths []model.Path, reas
 		if more := len(owned[owner]) - 1; more > 0 {
 			which += " and " + strconv.Itoa(more) + " more"
 		}
-		c.note("%s has not said whether the secrets of %s are set (%s); %s.", clean(owner), which, clean(reason), consequence)
+		c.Note("%s has not said whether the secrets of %s are set (%s); %s.", Clean(owner), which, Clean(reason), consequence)
 	}
 }
 
@@ -137,26 +137,26 @@ func causeText(err error) string {
 	}
 	bare := *known
 	bare.Op, bare.Path, bare.Name, bare.Edit, bare.Also = "", model.Root, "", 0, nil
-	return errorText(&bare)
+	return ErrorText(&bare)
 }
 
 // noteUnreachable names the owners whose settings are only the last known.
-func (c *cli) noteUnreachable(ctx context.Context, at *client, owners []string) {
+func noteUnreachable(ctx context.Context, c *Invocation, at *Client, owners []string) {
 	if !slices.ContainsFunc(owners, func(owner string) bool { return owner != "" }) {
 		return
 	}
-	c.noteStaleSites(ctx, at, "its settings are the last known", func(site *apiv1.SiteStatus) bool { return slices.Contains(owners, route(site.GetVia())) })
+	noteStaleSites(ctx, c, at, "its settings are the last known", func(site *apiv1.SiteStatus) bool { return slices.Contains(owners, Route(site.GetVia())) })
 }
 
 // noteStaleSites names the unreachable sites that matter, with what follows from that.
-func (c *cli) noteStaleSites(ctx context.Context, at *client, consequence string, matters func(*apiv1.SiteStatus) bool) {
-	status, err := ask(ctx, at, "status", model.Address{}, at.status.Status, &apiv1.StatusRequest{Limit: 1})
+func noteStaleSites(ctx context.Context, c *Invocation, at *Client, consequence string, matters func(*apiv1.SiteStatus) bool) {
+	status, err := Ask(ctx, at, "status", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Limit: 1})
 	if err != nil {
-		c.note("It is not known whether all sites are reachable: %s", clean(causeText(err)))
+		c.Note("It is not known whether all sites are reachable: %s", Clean(causeText(err)))
 	}
 	for _, site := range status.GetSites() {
 		if site.GetStale() != "" && matters(site) {
-			c.note("%s has not answered for %s; %s.", clean(site.GetName()), age(site.GetStale(), time.Now()), consequence)
+			c.Note("%s has not answered for %s; %s.", Clean(site.GetName()), Age(site.GetStale(), time.Now()), consequence)
 		}
 	}
 }

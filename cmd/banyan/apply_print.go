@@ -11,16 +11,16 @@ import (
 )
 
 // printPlan prints what changes.
-func (c *cli) printPlan(plan *settings.Plan) error {
+func printPlan(c *Invocation, plan *settings.Plan) error {
 	if plan.Empty() {
-		c.note("Nothing differs.")
+		c.Note("Nothing differs.")
 		return nil
 	}
-	if err := c.printLines(plan.Heading()); err != nil {
+	if err := printLines(c, plan.Heading()); err != nil {
 		return err
 	}
 	for i := range plan.Batches {
-		if err := c.printBatch(&plan.Batches[i]); err != nil {
+		if err := printBatch(c, &plan.Batches[i]); err != nil {
 			return err
 		}
 	}
@@ -28,46 +28,46 @@ func (c *cli) printPlan(plan *settings.Plan) error {
 }
 
 // printBatch prints what a batch changes: in JSON an object for each context.
-func (c *cli) printBatch(b *settings.Batch) error {
-	if !c.json {
-		return c.printLines(b.Lines())
+func printBatch(c *Invocation, b *settings.Batch) error {
+	if !c.JSON {
+		return printLines(c, b.Lines())
 	}
 	for _, e := range b.Edits {
-		if err := c.printJSON(editJSON(e)); err != nil {
+		if err := c.PrintJSON(editJSON(e)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *cli) printLines(lines []settings.Line) error {
-	if c.json {
+func printLines(c *Invocation, lines []settings.Line) error {
+	if c.JSON {
 		return nil
 	}
-	colours := c.colours()
+	colours := diffColours(c)
 	for _, line := range lines {
-		text := clean(line.Text)
+		text := Clean(line.Text)
 		if line.Sign != ' ' && line.Sign != '@' {
 			text = string(line.Sign) + text
 		}
 		if colour := colours[line.Sign]; colour != "" {
 			text = colour + text + "\x1b[0m"
 		}
-		if err := c.printf("%s\n", text); err != nil {
+		if err := c.Printf("%s\n", text); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *cli) onTerminal() bool {
-	file, is := c.out.(*os.File)
+func onTerminal(c *Invocation) bool {
+	file, is := c.Out.(*os.File)
 	return is && term.IsTerminal(int(file.Fd()))
 }
 
-// colours returns the escape codes of diff lines, or nil without a terminal or with NO_COLOR.
-func (c *cli) colours() map[rune]string {
-	if !c.onTerminal() || os.Getenv("NO_COLOR") != "" || os.Getenv("TERM") == "dumb" {
+// diffColours returns the escape codes of diff lines, or nil without a terminal or with NO_COLOR.
+func diffColours(c *Invocation) map[rune]string {
+	if !onTerminal(c) || os.Getenv("NO_COLOR") != "" || os.Getenv("TERM") == "dumb" {
 		return nil
 	}
 	return map[rune]string{'-': "\x1b[31m", '+': "\x1b[32m", '@': "\x1b[36m"}
@@ -93,7 +93,7 @@ func editJSON(e *settings.Edit) editForm {
 			continue
 		}
 		form.Settings[a.Name] = structpb.NewNullValue()
-		if value, err := parseJSON(string(a.Value.JSON())); err == nil {
+		if value, err := ParseJSON(string(a.Value.JSON())); err == nil {
 			form.Settings[a.Name] = value
 		}
 	}

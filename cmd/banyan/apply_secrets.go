@@ -21,7 +21,7 @@ func readSecretsFile(name string) (secretsFile, error) {
 	if err != nil {
 		return nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a YAML file of secrets by name"}
 	}
-	return settings.ReadSecrets(name, source, beside(name))
+	return settings.ReadSecrets(name, source, Beside(name))
 }
 
 // lookup tries the file first, then the environment.
@@ -33,7 +33,7 @@ func (f secretsFile) lookup(name string) (string, bool) {
 }
 
 // noteUnusedSecrets names the secrets that a plan does not set, and the contexts that get none.
-func (c *cli) noteUnusedSecrets(secrets secretsFile, plan *settings.Plan) {
+func noteUnusedSecrets(c *Invocation, secrets secretsFile, plan *settings.Plan) {
 	var unnamed, kept, without []string
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		switch set, named := plan.Secrets[name]; {
@@ -47,16 +47,16 @@ func (c *cli) noteUnusedSecrets(secrets secretsFile, plan *settings.Plan) {
 		without = append(without, path.String())
 	}
 
-	c.noteList("These secrets are not used, because the settings file does not refer to them:", unnamed)
-	c.noteList("These secrets are not used, because only --renew-secrets replaces one that may be set:", kept)
-	c.noteList("These contexts are created without any of their optional secrets:", without)
+	noteList(c, "These secrets are not used, because the settings file does not refer to them:", unnamed)
+	noteList(c, "These secrets are not used, because only --renew-secrets replaces one that may be set:", kept)
+	noteList(c, "These contexts are created without any of their optional secrets:", without)
 }
 
-func (c *cli) noteList(heading string, items []string) {
+func noteList(c *Invocation, heading string, items []string) {
 	if len(items) > 0 {
-		c.note("%s", heading)
+		c.Note("%s", heading)
 	}
 	for _, item := range items {
-		c.note("  %s", clean(item))
+		c.Note("  %s", Clean(item))
 	}
 }

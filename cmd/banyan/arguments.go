@@ -22,15 +22,15 @@ import (
 // maxTypedBytes limits a value on standard input. It fits the JSON form of the largest value.
 const maxTypedBytes = 8 << 20
 
-// named holds the named values of a command line: NAME=TEXT or NAME:=JSON.
-type named struct {
-	texts  map[string]string
-	values map[string]*structpb.Value
+// Named holds the named values of a command line: NAME=TEXT or NAME:=JSON.
+type Named struct {
+	Texts  map[string]string
+	Values map[string]*structpb.Value
 }
 
-// parseNamed reads NAME=TEXT and NAME:=JSON.
-func parseNamed(args []string) (named, error) {
-	n := named{texts: map[string]string{}, values: map[string]*structpb.Value{}}
+// ParseNamed reads NAME=TEXT and NAME:=JSON.
+func ParseNamed(args []string) (Named, error) {
+	n := Named{Texts: map[string]string{}, Values: map[string]*structpb.Value{}}
 	for _, arg := range args {
 		name, text, found := strings.Cut(arg, "=")
 		if !found {
@@ -40,92 +40,94 @@ func parseNamed(args []string) (named, error) {
 		if err := model.CheckName(name); err != nil {
 			return n, err
 		}
-		if n.has(name) {
+		if n.Has(name) {
 			return n, fmt.Errorf("%s is given twice", name)
 		}
 		if err := validtext.Plain(text); err != nil {
 			return n, fmt.Errorf("%s: %w", name, err)
 		}
 		if !asJSON {
-			n.texts[name] = text
+			n.Texts[name] = text
 			continue
 		}
-		value, err := parseJSON(text)
+		value, err := ParseJSON(text)
 		if err != nil {
 			return n, fmt.Errorf("%s: %w", name, err)
 		}
-		n.values[name] = value
+		n.Values[name] = value
 	}
 	return n, nil
 }
 
-func (n *named) has(name string) bool {
-	_, typed := n.texts[name]
-	_, valued := n.values[name]
+// Has reports whether a value of that name was given.
+func (n *Named) Has(name string) bool {
+	_, typed := n.Texts[name]
+	_, valued := n.Values[name]
 	return typed || valued
 }
 
-// names returns all names, sorted.
-func (n *named) names() []string {
-	return slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(n.texts)), slices.Collect(maps.Keys(n.values)))))
+// Names returns all names, sorted.
+func (n *Named) Names() []string {
+	return slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(n.Texts)), slices.Collect(maps.Keys(n.Values)))))
 }
 
-// revealing returns the names whose value is not null.
-func (n *named) revealing() []string {
-	return slices.DeleteFunc(n.names(), func(name string) bool { return n.values[name] != nil && n.values[name].AsInterface() == nil })
+// Revealing returns the names whose value is not null.
+func (n *Named) Revealing() []string {
+	return slices.DeleteFunc(n.Names(), func(name string) bool { return n.Values[name] != nil && n.Values[name].AsInterface() == nil })
 }
 
-// namedFlags are --values and --stdin, which give values outside the arguments.
-type namedFlags struct {
-	values, secret string
-	verbatim       bool // standard input is not converted from another encoding
+// NamedFlags are --values and --stdin, which give values outside the arguments.
+type NamedFlags struct {
+	Values, Secret string
+	Verbatim       bool // standard input is not converted from another encoding
 }
 
-func (f *namedFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.values, "values", "", "all values as one JSON object; - reads it from standard input")
-	cmd.Flags().StringVar(&f.secret, "stdin", "", "name of a value to read from standard input, which keeps it out of the process list")
+// Register adds the flags to a command.
+func (f *NamedFlags) Register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.Values, "values", "", "all values as one JSON object; - reads it from standard input")
+	cmd.Flags().StringVar(&f.Secret, "stdin", "", "name of a value to read from standard input, which keeps it out of the process list")
 }
 
-// read merges the values of arguments and flags.
-func (f *namedFlags) read(c *cli, cmd *cobra.Command, args []string) (named, error) {
-	n, err := parseNamed(args)
+// Read merges the values of arguments and flags.
+func (f *NamedFlags) Read(c *Invocation, cmd *cobra.Command, args []string) (Named, error) {
+	n, err := ParseNamed(args)
 	if err != nil {
-		return n, usagef(cmd, "%v", err)
+		return n, Usagef(cmd, "%v", err)
 	}
-	if f.values != "" {
-		text := f.values
+	if f.Values != "" {
+		text := f.Values
 		if text == "-" {
-			if text, err = c.readText(f.verbatim); err != nil {
+			if text, err = c.readText(f.Verbatim); err != nil {
 				return n, err
 			}
 		}
-		object, err := parseJSON(text)
+		object, err := ParseJSON(text)
 		if err != nil || object.GetStructValue() == nil {
-			return n, usagef(cmd, "--values is not a JSON object: %v", err)
+			return n, Usagef(cmd, "--values is not a JSON object: %v", err)
 		}
 		for name, value := range object.GetStructValue().GetFields() {
-			if n.has(name) {
-				return n, usagef(cmd, "%s is given twice", name)
+			if n.Has(name) {
+				return n, Usagef(cmd, "%s is given twice", name)
 			}
-			n.values[name] = value
+			n.Values[name] = value
 		}
 	}
-	if f.secret != "" {
-		if n.has(f.secret) || f.values == "-" {
-			return n, usagef(cmd, "%s is given twice", f.secret)
+	if f.Secret != "" {
+		if n.Has(f.Secret) || f.Values == "-" {
+			return n, Usagef(cmd, "%s is given twice", f.Secret)
 		}
-		if n.texts[f.secret], err = c.readText(f.verbatim); err != nil {
+		if n.Texts[f.Secret], err = c.readText(f.Verbatim); err != nil {
 			return n, err
 		}
 	}
 	return n, nil
 }
 
-// readInput reads all of standard input as text, without its final line break.
-func (c *cli) readInput() (string, error) { return c.readText(false) }
+// ReadInput reads all of standard input as text, without its final line break.
+func (c *Invocation) ReadInput() (string, error) { return c.readText(false) }
 
-func (c *cli) readText(verbatim bool) (string, error) {
-	raw, err := io.ReadAll(io.LimitReader(c.in, maxTypedBytes+1))
+func (c *Invocation) readText(verbatim bool) (string, error) {
+	raw, err := io.ReadAll(io.LimitReader(c.In, maxTypedBytes+1))
 	if err != nil {
 		return "", err
 	}
@@ -153,10 +155,10 @@ func (c *cli) readText(verbatim bool) (string, error) {
 	return strings.TrimSuffix(text, "\r"), nil
 }
 
-// parseJSON reads one JSON value. Protobuf carries numbers as float64, so an integer that would lose
+// ParseJSON reads one JSON value. Protobuf carries numbers as float64, so an integer that would lose
 // digits is sent as a string: an int64 accepts that form, and a float64 rejects it instead of
 // rounding silently.
-func parseJSON(text string) (*structpb.Value, error) {
+func ParseJSON(text string) (*structpb.Value, error) {
 	if err := validtext.JSON(text); err != nil {
 		return nil, err
 	}
@@ -194,26 +196,37 @@ func exact(decoded any) any {
 	return decoded
 }
 
-// parseAddress reads PATH:NAME.
-func parseAddress(cmd *cobra.Command, text string) (model.Address, error) {
+// ParseAddress reads PATH:NAME.
+func ParseAddress(cmd *cobra.Command, text string) (model.Address, error) {
 	address, err := model.ParseAddress(text)
 	if err != nil {
-		return address, usagef(cmd, "%v", err)
+		return address, Usagef(cmd, "%v", err)
 	}
 	if address.Name == "" {
-		return address, usagef(cmd, "%s names only a context: write PATH:NAME", address)
+		return address, Usagef(cmd, "%s names only a context: write PATH:NAME", address)
 	}
 	return address, nil
 }
 
-// parsePath reads an optional path, which defaults to the root.
-func parsePath(cmd *cobra.Command, args []string) (model.Path, error) {
+// ParsePath reads an optional path, which defaults to the root.
+func ParsePath(cmd *cobra.Command, args []string) (model.Path, error) {
 	if len(args) == 0 {
 		return model.Root, nil
 	}
 	path, err := model.ParsePath(args[0])
 	if err != nil {
-		return path, usagef(cmd, "%v", err)
+		return path, Usagef(cmd, "%v", err)
 	}
 	return path, nil
+}
+
+// Texts makes a map of name and value pairs, and omits empty values.
+func Texts(pairs ...string) map[string]string {
+	given := map[string]string{}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			given[pairs[i]] = pairs[i+1]
+		}
+	}
+	return given
 }

@@ -23,7 +23,7 @@ func TestParseNamed(t *testing.T) {
 		{"a:=NaN", "", "", "not JSON"},
 	}
 	for _, test := range tests {
-		n, err := parseNamed([]string{test.in})
+		n, err := ParseNamed([]string{test.in})
 		if (err == nil) != (test.problem == "") || err != nil && !strings.Contains(err.Error(), test.problem) {
 			t.Errorf("%q: error %v, want %q", test.in, err, test.problem)
 			continue
@@ -32,11 +32,11 @@ func TestParseNamed(t *testing.T) {
 			continue
 		}
 		var texts, values []string
-		for name, text := range n.texts {
+		for name, text := range n.Texts {
 			texts = append(texts, name+"="+text)
 		}
-		for name, value := range n.values {
-			values = append(values, name+"="+string(valueJSON("", value)))
+		for name, value := range n.Values {
+			values = append(values, name+"="+string(ValueJSON("", value)))
 		}
 		if got := strings.Join(texts, " "); got != test.texts {
 			t.Errorf("%q: texts %q, want %q", test.in, got, test.texts)
@@ -45,26 +45,26 @@ func TestParseNamed(t *testing.T) {
 			t.Errorf("%q: values %q, want %q", test.in, got, test.values)
 		}
 	}
-	if _, err := parseNamed([]string{"a=1", "a:=2"}); err == nil {
+	if _, err := ParseNamed([]string{"a=1", "a:=2"}); err == nil {
 		t.Error("one name given twice is taken")
 	}
 }
 
 func TestParseRules(t *testing.T) {
-	rules, err := parseRules([]string{"/sites/**=operate", "/a=b=view"})
+	rules, err := ParseRules([]string{"/sites/**=operate", "/a=b=view"})
 	if err == nil {
 		t.Errorf("a pattern with = in it is taken: %v", rules)
 	}
-	rules, err = parseRules([]string{"/sites/**=operate", "/**=none"})
+	rules, err = ParseRules([]string{"/sites/**=operate", "/**=none"})
 	if err != nil || len(rules) != 2 || rules[0].Pattern.String() != "/sites/**" || rules[0].Right.String() != "operate" {
 		t.Errorf("got %v, %v", rules, err)
 	}
-	rules, err = parseRules([]string{"/sites/** operate", " /a  view "})
+	rules, err = ParseRules([]string{"/sites/** operate", " /a  view "})
 	if err != nil || len(rules) != 2 || rules[0].Pattern.String() != "/sites/**" || rules[1].Pattern.String() != "/a" || rules[1].Right.String() != "view" {
 		t.Errorf("with blanks: got %v, %v", rules, err)
 	}
 	for _, wrong := range []string{"", "/a", "/a=", "/a=everything", "a=view"} {
-		if _, err := parseRules([]string{wrong}); err == nil {
+		if _, err := ParseRules([]string{wrong}); err == nil {
 			t.Errorf("%q is taken", wrong)
 		}
 	}
@@ -75,7 +75,7 @@ func TestAPIURL(t *testing.T) {
 		"127.0.0.1:8443": "https://127.0.0.1:8443", "https://hq.example": "https://hq.example", "https://hq/base/": "https://hq/base",
 		"http://hq": "", "https://": "", "https://user:password@hq": "", "https://hq?x": "", "ftp://hq": "", "": "", "a b": "",
 	} {
-		got, err := apiURL(in)
+		got, err := APIURL(in)
 		if got != want || (err == nil) != (want != "") {
 			t.Errorf("apiURL(%q) = %q, %v; want %q", in, got, err, want)
 		}
@@ -83,24 +83,12 @@ func TestAPIURL(t *testing.T) {
 }
 
 func TestInputIsText(t *testing.T) {
-	c := &cli{in: strings.NewReader("address,owner\n10.0.0.7,M\xFCller\n")} // as a spreadsheet may save it
-	if text, err := c.readInput(); err != nil || text != "address,owner\n10.0.0.7,Müller" {
+	c := &Invocation{In: strings.NewReader("address,owner\n10.0.0.7,M\xFCller\n")} // as a spreadsheet may save it
+	if text, err := c.ReadInput(); err != nil || text != "address,owner\n10.0.0.7,Müller" {
 		t.Error(text, err)
 	}
-	c.in = strings.NewReader("M\xFCller\n") // a password
-	if _, err := c.readInput(); err == nil || !strings.Contains(err.Error(), "line 1 of standard input is not UTF-8") {
+	c.In = strings.NewReader("M\xFCller\n") // a password
+	if _, err := c.ReadInput(); err == nil || !strings.Contains(err.Error(), "line 1 of standard input is not UTF-8") {
 		t.Error(err)
-	}
-}
-
-func TestPutRefusesWhatIsNotUTF8(t *testing.T) {
-	for _, given := range []string{"body=\xff", "body:=\"\xff\"", `body:="\udcff"`, "--stdin=body", "--values=-"} {
-		cmd := newCall(&cli{in: strings.NewReader("{\n\"body\": \"M\xfcller\"}")})
-		if err := cmd.ParseFlags([]string{"/queues/q:put", given}); err != nil {
-			t.Fatal(err)
-		}
-		if err := cmd.RunE(cmd, cmd.Flags().Args()); err == nil || !strings.Contains(err.Error(), "UTF-8") {
-			t.Errorf("%q: got %v", given, err)
-		}
 	}
 }

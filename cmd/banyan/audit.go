@@ -2,19 +2,16 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/yamlfile"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/types/known/structpb"
 )
 
 // auditFlags filter the audit log.
@@ -36,7 +33,7 @@ var (
 // maxWhatWidth is the width of the WHAT column; --json is not truncated.
 const maxWhatWidth = 60
 
-func newAudit(c *cli) *cobra.Command {
+func newAudit(c *Invocation) *cobra.Command {
 	var f auditFlags
 	cmd := &cobra.Command{
 		Use:   "audit",
@@ -50,14 +47,14 @@ A request that arrived over a link names the user and the node that vouched for 
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if _, err := f.texts(time.Now()); err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return c.showAudit(ctx, at, &f)
+			return showAudit(ctx, c, at, &f)
 		},
 	}
 	flags := cmd.Flags()
@@ -71,18 +68,18 @@ A request that arrived over a link names the user and the node that vouched for 
 	flags.Int64Var(&f.after, "after", 0, "show the first rows after this row number")
 	flags.Int64Var(&f.before, "before", 0, "show rows before this row number")
 	flags.BoolVar(&f.wide, "decisions", false, "also show the deciding rule and the origin of each request")
-	completeWords(cmd, "operation", auditOperations...)
-	completeWords(cmd, "outcome", auditOutcomes...)
+	CompleteWords(cmd, "operation", auditOperations...)
+	CompleteWords(cmd, "outcome", auditOutcomes...)
 	cmd.AddCommand(newAuditVerify(c))
 	return cmd
 }
 
 // texts returns the arguments for /system:audit.
 func (f *auditFlags) texts(now time.Time) (map[string]string, error) {
-	given := texts("who", f.who, "operation", f.operation, "path", f.path, "outcome", f.outcome, "limit", number(f.limit))
+	given := Texts("who", f.who, "operation", f.operation, "path", f.path, "outcome", f.outcome, "limit", Number(f.limit))
 	for name, n := range map[string]int64{"after": f.after, "before": f.before} {
 		if n > 0 {
-			given[name] = number(n)
+			given[name] = Number(n)
 		}
 	}
 	if f.operation != "" && !slices.Contains(auditOperations, f.operation) {
@@ -92,7 +89,7 @@ func (f *auditFlags) texts(now time.Time) (map[string]string, error) {
 		return nil, fmt.Errorf("--outcome: unknown outcome %q (%s)", f.outcome, yamlfile.DidYouMean(f.outcome, auditOutcomes))
 	}
 	for name, text := range map[string]string{"since": f.since, "until": f.until} {
-		at, err := instantOrAgo(name, text, now)
+		at, err := InstantOrAgo(name, text, now)
 		if err != nil {
 			return nil, err
 		}
@@ -103,77 +100,47 @@ func (f *auditFlags) texts(now time.Time) (map[string]string, error) {
 	return given, nil
 }
 
-// instantOrAgo converts a flag that is a timestamp or an age to a timestamp. Empty stays empty.
-func instantOrAgo(flag, text string, now time.Time) (string, error) {
-	if text == "" {
-		return "", nil
-	}
-	if ago, err := parseDays(text); err == nil {
-		return model.TimeOf(now.Add(-ago)).String(), nil
-	}
-	if _, err := model.ParseTime(text); err != nil {
-		return "", fmt.Errorf("--%s: %q is neither a timestamp like 2026-01-02T15:04:05Z nor a duration like 2h or 7d", flag, text)
-	}
-	return text, nil
-}
-
-func (c *cli) showAudit(ctx context.Context, at *client, f *auditFlags) error {
+func showAudit(ctx context.Context, c *Invocation, at *Client, f *auditFlags) error {
 	given, err := f.texts(time.Now())
 	if err != nil {
 		return err
 	}
-	answer, err := at.system(ctx, "audit", given)
+	answer, err := at.System(ctx, "audit", given)
 	if err != nil {
 		return err
 	}
-	rows := tableOf(answer, "rows")
-	if c.json {
-		return c.printRows(&rows)
+	rows := TableOf(answer, "rows")
+	if c.JSON {
+		return c.PrintRows(&rows)
 	}
-	t := &table{}
+	t := &Table{}
 	heads := []string{"ROW", "TIME", "WHO", "DID", "TO", "WHAT", "OUTCOME"}
 	if f.wide {
 		heads = append(heads, "FROM", "DECISION")
 	}
-	t.add(heads...)
-	for i := range rows.rows {
-		cell := func(name string) string { return rows.cell(i, name) }
+	t.Add(heads...)
+	for i := range rows.Rows {
+		cell := func(name string) string { return rows.Cell(i, name) }
 		to := cell("path")
 		if cell("name") != "" {
 			to += ":" + cell("name")
 		}
-		cells := []string{cell("seq"), wholeSeconds(cell("time")), orDash(cell("who")), cell("operation"), orDash(to), orDash(cut(cell("what"), maxWhatWidth)), cell("outcome")}
+		cells := []string{cell("seq"), WholeSeconds(cell("time")), OrDash(cell("who")), cell("operation"), OrDash(to), OrDash(Cut(cell("what"), maxWhatWidth)), cell("outcome")}
 		if f.wide {
-			cells = append(cells, orDash(cell("from")), orDash(cell("decision")))
+			cells = append(cells, OrDash(cell("from")), OrDash(cell("decision")))
 		}
-		t.add(cells...)
+		t.Add(cells...)
 	}
-	if err := t.write(c.out); err != nil {
+	if err := t.Write(c.Out); err != nil {
 		return err
 	}
-	if result(answer, "more") == "true" {
-		c.note("There are more rows: use --limit, --before or --after.")
+	if Result(answer, "more") == "true" {
+		c.Note("There are more rows: use --limit, --before or --after.")
 	}
 	return nil
 }
 
-// printRows prints each row of a table as a JSON object keyed by column name.
-func (c *cli) printRows(rows *resultTable) error {
-	for _, row := range rows.rows {
-		form := map[string]json.RawMessage{}
-		for i, cell := range row.GetListValue().GetValues() {
-			if _, none := cell.GetKind().(*structpb.Value_NullValue); i < len(rows.names) && !none {
-				form[rows.names[i]] = valueJSON(rows.types[i], cell)
-			}
-		}
-		if err := c.printJSON(form); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func newAuditVerify(c *cli) *cobra.Command {
+func newAuditVerify(c *Invocation) *cobra.Command {
 	var head string
 	cmd := &cobra.Command{
 		Use:   "verify",
@@ -186,44 +153,44 @@ verification fails.`,
 		Example: "  banyan audit verify\n  banyan audit verify --head 4711:9f2c...",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.system(ctx, "verify_audit", texts("head", head))
+			answer, err := at.System(ctx, "verify_audit", Texts("head", head))
 			if err != nil {
 				return err
 			}
-			return c.printVerified(answer)
+			return printVerified(c, answer)
 		},
 	}
 	cmd.Flags().StringVar(&head, "head", "", "a head recorded earlier, as NUMBER:HASH")
 	return cmd
 }
 
-func (c *cli) printVerified(answer *apiv1.CallResponse) error {
-	whole := result(answer, "whole") == "true"
-	last, _, _ := strings.Cut(result(answer, "head"), ":")
+func printVerified(c *Invocation, answer *apiv1.CallResponse) error {
+	whole := Result(answer, "whole") == "true"
+	last, _, _ := strings.Cut(Result(answer, "head"), ":")
 	var err error
 	switch {
-	case c.json:
-		first, _ := strconv.ParseInt(result(answer, "first"), 10, 64)
-		broken, _ := strconv.ParseInt(result(answer, "broken"), 10, 64)
-		err = c.printJSON(struct {
+	case c.JSON:
+		first, _ := strconv.ParseInt(Result(answer, "first"), 10, 64)
+		broken, _ := strconv.ParseInt(Result(answer, "broken"), 10, 64)
+		err = c.PrintJSON(struct {
 			Whole   bool   `json:"whole"`
 			First   int64  `json:"first"`
 			Head    string `json:"head"`
 			Broken  int64  `json:"broken,omitempty"`
 			Problem string `json:"problem,omitempty"`
-		}{whole, first, result(answer, "head"), broken, result(answer, "problem")})
+		}{whole, first, Result(answer, "head"), broken, Result(answer, "problem")})
 	case whole:
-		err = c.printf("intact from row %s to row %s\nhead %s\n", clean(result(answer, "first")), clean(last), clean(result(answer, "head")))
+		err = c.Printf("intact from row %s to row %s\nhead %s\n", Clean(Result(answer, "first")), Clean(last), Clean(Result(answer, "head")))
 	default:
-		err = c.printf("broken at row %s: %s\n", clean(result(answer, "broken")), clean(result(answer, "problem")))
+		err = c.Printf("broken at row %s: %s\n", Clean(Result(answer, "broken")), Clean(Result(answer, "problem")))
 	}
 	if err == nil && !whole {
-		return endedWith{code: exitFailed}
+		return EndedWith{Code: ExitFailed}
 	}
 	return err
 }

@@ -14,8 +14,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-var systemPath = model.MustPath("/system")
-
 // backupJSON describes a backup in --json output.
 type backupJSON struct {
 	File      string         `json:"file"`
@@ -33,7 +31,7 @@ type backupJSON struct {
 	Audit    string        `json:"audit_problem,omitempty"`
 }
 
-func newBackup(c *cli) *cobra.Command {
+func newBackup(c *Invocation) *cobra.Command {
 	var out string
 	var force, events, history bool
 	cmd := &cobra.Command{
@@ -54,13 +52,13 @@ The backup is encrypted to the node's recovery key, which "banyan init" and
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if out == "" {
-				return usagef(cmd, "give --out FILE, or `banyan backup now` for the node's own directory")
+				return Usagef(cmd, "give --out FILE, or `banyan backup now` for the node's own directory")
 			}
 			if err := mayReplace("backup", "backup", out, force); err != nil {
 				return err
 			}
-			c.takeTime(cmd)
-			return c.backup(cmd.Context(), out, events, history)
+			takeTime(c, cmd)
+			return saveBackup(cmd.Context(), c, out, events, history)
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write the backup to")
@@ -89,25 +87,25 @@ func mayReplace(op, what, out string, force bool) error {
 }
 
 // takeTime removes the default timeout from a long-running command. An explicit --timeout stays.
-func (c *cli) takeTime(cmd *cobra.Command) {
+func takeTime(c *Invocation, cmd *cobra.Command) {
 	if !cmd.Flags().Changed("timeout") {
-		c.timeout = 0
+		c.Timeout = 0
 	}
 }
 
-func (c *cli) backup(ctx context.Context, out string, events, history bool) error {
-	ctx, at, stop, err := c.connect(ctx)
+func saveBackup(ctx context.Context, c *Invocation, out string, events, history bool) error {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	shown := c.progress()
+	shown := c.Progress()
 	watched, stopWatching := context.WithCancel(ctx)
 	done := make(chan struct{})
 	taking := make(chan struct{})
 	go func() { // show the node's progress until the first byte of the backup arrives
 		defer close(done)
-		at.followBackup(watched, taking, shown)
+		followBackup(watched, at, taking, shown)
 	}()
 	began := false
 	route := "/backup"
@@ -117,17 +115,17 @@ func (c *cli) backup(ctx context.Context, out string, events, history bool) erro
 	if history {
 		route += map[bool]string{true: "&", false: "?"}[events] + "history"
 	}
-	err = at.download(ctx, "backup", route, out, func(n, total int64) {
+	err = at.Download(ctx, "backup", route, out, func(n, total int64) {
 		if !began {
 			began = true
 			close(taking)
 			<-done
 		}
-		shown.of(backup.Progress{Doing: "taking", Done: n, Total: total})
+		shown.Of(backup.Progress{Doing: "taking", Done: n, Total: total})
 	})
 	stopWatching()
 	<-done
-	shown.end()
+	shown.End()
 	if err != nil {
 		return err
 	}
@@ -135,12 +133,12 @@ func (c *cli) backup(ctx context.Context, out string, events, history bool) erro
 	if err != nil {
 		return err
 	}
-	return c.printBackup("backed up", out, header, nil)
+	return printBackup(c, "backed up", out, header, nil)
 }
 
 // followBackup shows the progress of the node's backup, until ctx ends or taking is closed.
-func (at *client) followBackup(ctx context.Context, taking <-chan struct{}, shown *progress) {
-	if shown.to == nil {
+func followBackup(ctx context.Context, at *Client, taking <-chan struct{}, shown *Progress) {
+	if shown.To == nil {
 		return
 	}
 	follower := *at // copy the client, so that the progress requests have their own login state
@@ -154,16 +152,16 @@ func (at *client) followBackup(ctx context.Context, taking <-chan struct{}, show
 			return
 		case <-ticker.C:
 		}
-		address := model.Address{Path: systemPath, Name: "backup_detail"}
-		r, err := ask(ctx, &follower, "get", address, follower.trees.Get, &apiv1.GetRequest{Address: address.String()})
+		address := model.Address{Path: SystemPath, Name: "backup_detail"}
+		r, err := Ask(ctx, &follower, "get", address, follower.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 		if err == nil && r.GetValue().GetStringValue() != "" {
-			shown.show(r.GetValue().GetStringValue())
+			shown.Show(r.GetValue().GetStringValue())
 		}
 	}
 }
 
 // printBackup prints a summary of a backup file. whole is nil if only its header was read.
-func (c *cli) printBackup(done, file string, h backup.Header, whole *backup.Manifest) error {
+func printBackup(c *Invocation, done, file string, h backup.Header, whole *backup.Manifest) error {
 	info, err := os.Stat(file)
 	if err != nil {
 		return err
@@ -175,23 +173,23 @@ func (c *cli) printBackup(done, file string, h backup.Header, whole *backup.Mani
 	if whole != nil {
 		form.Verified, form.Parts, form.Audit = "whole", whole.Parts, whole.AuditProblem
 	}
-	if c.json {
-		return c.printJSON(form)
+	if c.JSON {
+		return c.PrintJSON(form)
 	}
-	t := &table{}
-	t.add(done, h.Name+" ("+h.Node.Short()+") in "+file)
-	t.add("size", bytesText(info.Size()))
-	t.add("made", h.Made.Std().Format(time.RFC3339))
-	t.add("revision", h.Revision.String())
-	t.add("contexts", model.Int64(int64(h.Contexts)).String())
-	t.add("opens with", "the key of "+h.Recipient)
+	t := &Table{}
+	t.Add(done, h.Name+" ("+h.Node.Short()+") in "+file)
+	t.Add("size", BytesText(info.Size()))
+	t.Add("made", h.Made.Std().Format(time.RFC3339))
+	t.Add("revision", h.Revision.String())
+	t.Add("contexts", model.Int64(int64(h.Contexts)).String())
+	t.Add("opens with", "the key of "+h.Recipient)
 	if form.Audit != "" {
-		t.add("audit log", "is incomplete or damaged: "+form.Audit)
+		t.Add("audit log", "is incomplete or damaged: "+form.Audit)
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
-func newBackupNow(c *cli) *cobra.Command {
+func newBackupNow(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "now",
 		Short: "Create a backup in the node's backup directory",
@@ -200,23 +198,23 @@ scheduled backup does.`,
 		Example: "  banyan set /system:backup_dir /var/backups/banyan\n  banyan backup now",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c.takeTime(cmd)
-			ctx, at, stop, err := c.connect(cmd.Context())
+			takeTime(c, cmd)
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			address := model.Address{Path: systemPath, Name: "backup"}
-			answer, err := at.call(ctx, address, named{})
+			address := model.Address{Path: SystemPath, Name: "backup"}
+			answer, err := at.Call(ctx, address, Named{})
 			if err != nil {
 				return err
 			}
-			return c.printResults(address, answer)
+			return c.PrintResults(address, answer)
 		},
 	}
 }
 
-func newBackupVerify(c *cli) *cobra.Command {
+func newBackupVerify(c *Invocation) *cobra.Command {
 	var keyFile string
 	cmd := &cobra.Command{
 		Use:   "verify FILE",
@@ -231,33 +229,33 @@ This needs space for the node's data and keys in TMPDIR; they are removed afterw
 			if keyFile == "" {
 				header, err := backup.ReadHeader(file)
 				if err != nil {
-					return about("verify "+file, err)
+					return WithOp("verify "+file, err)
 				}
-				c.note("Only the header was read. Give --key-file to decrypt and check the whole backup.")
-				return c.printBackup("backup of", file, header, nil)
+				c.Note("Only the header was read. Give --key-file to decrypt and check the whole backup.")
+				return printBackup(c, "backup of", file, header, nil)
 			}
 			key, err := readKeyFile(keyFile)
 			if err != nil {
 				return err
 			}
-			shown := c.progress()
+			shown := c.Progress()
 			// Do not unpack next to the backup: that may be another machine's disk or a USB stick, which
 			// must not hold unencrypted keys, or it may be read-only.
 			var whole backup.Manifest
-			err = exposed.while(cmd.Context(), func() (err error) {
-				whole, err = backup.Verify(cmd.Context(), file, key, os.TempDir(), shown.of)
+			err = ExposedKeys.While(cmd.Context(), func() (err error) {
+				whole, err = backup.Verify(cmd.Context(), file, key, os.TempDir(), shown.Of)
 				return err
 			})
-			shown.end()
+			shown.End()
 			if errors.Is(err, syscall.ENOSPC) {
 				return &model.Error{
 					Kind: model.KindExhausted, Op: "verify " + file, Detail: "there is not enough space to unpack it in " + os.TempDir(), Remedy: "set TMPDIR to a directory with more free space",
 				}
 			}
 			if err != nil {
-				return about("verify "+file, err)
+				return WithOp("verify "+file, err)
 			}
-			return c.printBackup("whole", file, whole.Header, &whole)
+			return printBackup(c, "whole", file, whole.Header, &whole)
 		},
 	}
 	cmd.Flags().StringVar(&keyFile, "key-file", "", "`FILE` with the recovery key")

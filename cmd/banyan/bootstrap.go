@@ -17,20 +17,20 @@ import (
 
 const bootstrapPrefix = "BANYAN_INIT_"
 
-// bootstrap is one run of `banyan bootstrap`.
-type bootstrap struct {
-	*cli
+// Bootstrap is one run of `banyan bootstrap`.
+type Bootstrap struct {
+	*Invocation
 	dir, config, recipient  string
 	passwordFile, tokenFile string
 	password, token         string
 	node                    newNode
 	link                    firstLink
-	cluster                 firstCluster
+	Cluster                 firstCluster
 	file                    server.File
 }
 
-func newBootstrap(c *cli) *cobra.Command {
-	b := &bootstrap{cli: c}
+func newBootstrap(c *Invocation) *cobra.Command {
+	b := &Bootstrap{Invocation: c}
 	cmd := &cobra.Command{
 		Use:   "bootstrap --dir DIR | bootstrap --config FILE",
 		Short: "Run a node, creating it unattended on the first start",
@@ -58,7 +58,7 @@ lost its data replaces its earlier self.`,
 	flags.StringVar(&b.recipient, "recovery-recipient", "", "public half (age1...) of the recovery key for backups")
 	b.node.add(cmd, "0.0.0.0")
 	b.link.add(cmd)
-	b.cluster.add(cmd)
+	b.Cluster.add(cmd)
 	return cmd
 }
 
@@ -67,7 +67,7 @@ func flagsFromEnvironment(cmd *cobra.Command) (err error) {
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		name := bootstrapPrefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
 		if value := os.Getenv(name); value != "" && !f.Changed && f.Value.Set(value) != nil {
-			err = usagef(cmd, "%s: %q is not a valid %s", name, value, f.Value.Type())
+			err = Usagef(cmd, "%s: %q is not a valid %s", name, value, f.Value.Type())
 		}
 	})
 	return err
@@ -89,12 +89,12 @@ func secretFrom(file, variable string) (string, error) {
 	return strings.TrimPrefix(string(raw), "\uFEFF"), nil
 }
 
-func (b *bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
+func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 	if err := flagsFromEnvironment(cmd); err != nil {
 		return err
 	}
 	if b.config == "" && b.dir == "" {
-		return usagef(cmd, "give --dir DIR or --config FILE")
+		return Usagef(cmd, "give --dir DIR or --config FILE")
 	}
 	ctx := cmd.Context()
 	b.file, err = server.LoadFile(cmp.Or(b.config, filepath.Join(b.dir, configName)))
@@ -102,7 +102,7 @@ func (b *bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 		return err
 	}
 	if err == nil && setup.Finished(b.file.Data) {
-		return serve(ctx, b.file)
+		return serve(ctx, b.Version, b.file)
 	}
 	if err := b.check(cmd); err != nil {
 		return err
@@ -112,10 +112,10 @@ func (b *bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 			return err
 		}
 	}
-	b.cluster.Invite = b.inviteSelf
+	b.Cluster.Invite = b.InviteSelf
 	first := &setup.FirstStart{
 		File: b.file, Hosts: b.node.hosts, Password: b.password, Recipient: b.recipient, Token: b.token, Join: b.link.texts(), Secrets: b.link.secrets,
-		Cluster: b.cluster.Cluster, Log: server.NewLogger(b.file.Log, b.file.Name).Named("bootstrap"),
+		Cluster: b.Cluster.Cluster, Log: server.NewLogger(b.file.Log, b.file.Name).Named("bootstrap"),
 	}
 	if err := first.CreateNode(ctx); err != nil {
 		if ctx.Err() != nil {
@@ -123,10 +123,10 @@ func (b *bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 		}
 		return err
 	}
-	return serveAnd(ctx, b.file, first.Finish)
+	return serveAnd(ctx, b.Version, b.file, first.Finish)
 }
 
-func (b *bootstrap) check(cmd *cobra.Command) (err error) {
+func (b *Bootstrap) check(cmd *cobra.Command) (err error) {
 	if b.password, err = secretFrom(b.passwordFile, bootstrapPrefix+"PASSWORD"); err != nil {
 		return err
 	}
@@ -137,16 +137,16 @@ func (b *bootstrap) check(cmd *cobra.Command) (err error) {
 	b.password, b.token = strings.TrimSpace(b.password), strings.TrimSpace(b.token)
 	switch {
 	case b.password == "":
-		return usagef(cmd, "the first start needs a password for admin: set %[1]sPASSWORD_FILE or %[1]sPASSWORD", bootstrapPrefix)
+		return Usagef(cmd, "the first start needs a password for admin: set %[1]sPASSWORD_FILE or %[1]sPASSWORD", bootstrapPrefix)
 	case b.token == "" && b.tokenFile != "":
-		return usagef(cmd, "the token in %s is empty", b.tokenFile)
-	case b.token != "" && len(b.cluster.Members) > 0:
-		return usagef(cmd, "a cluster cannot redeem a token on its first start: run `banyan join` afterwards")
+		return Usagef(cmd, "the token in %s is empty", b.tokenFile)
+	case b.token != "" && len(b.Cluster.Members) > 0:
+		return Usagef(cmd, "a cluster cannot redeem a token on its first start: run `banyan join` afterwards")
 	}
 	if b.recipient != "" {
 		if err := backup.CheckRecipient(b.recipient); err != nil {
 			return err
 		}
 	}
-	return cmp.Or(b.node.check(cmd), b.link.check(cmd, b.token, cmp.Or(b.file.Listeners.Links, b.node.links)), b.cluster.check(cmd))
+	return cmp.Or(b.node.check(cmd), b.link.check(cmd, b.token, cmp.Or(b.file.Listeners.Links, b.node.links)), b.Cluster.check(cmd))
 }

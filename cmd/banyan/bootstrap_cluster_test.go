@@ -42,12 +42,12 @@ func TestBootstrapGoesOnWhenItsRemovalHasJustEnded(t *testing.T) {
 	}))
 	cluster := httptest.NewTLSServer(routes)
 	defer cluster.Close()
-	b := &bootstrap{cli: &cli{}}
-	b.cluster.Member, b.cluster.url, b.cluster.caFile = "a", cluster.URL, filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(b.cluster.caFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cluster.Certificate().Raw}), 0o600); err != nil {
+	b := &Bootstrap{Invocation: &Invocation{}}
+	b.Cluster.Member, b.Cluster.URL, b.Cluster.CAFile = "a", cluster.URL, filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(b.Cluster.CAFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cluster.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.inviteSelf(t.Context()); model.KindOf(err) != model.KindConflict {
+	if _, err := b.InviteSelf(t.Context()); model.KindOf(err) != model.KindConflict {
 		t.Errorf("got %v, want a conflict", err)
 	}
 	if len(removals) != 1 || <-removals != "cluster_remove a" {

@@ -16,7 +16,7 @@ import (
 // maxCheckNodes limits the nodes, and the overrides, that one command looks for.
 const maxCheckNodes = 100_000
 
-func newChecks(c *cli) *cobra.Command {
+func newChecks(c *Invocation) *cobra.Command {
 	var problems bool
 	cmd := &cobra.Command{
 		Use:   "checks [PATH]",
@@ -29,59 +29,59 @@ For a device, a note names the classes of parts that nothing watches.`,
   banyan checks --problems
   banyan checks set /devices/sw1 temperature warning=60 critical=70`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			t, listed, unwatched := &table{}, 0, ""
-			t.add("PATH", "CHECK", "STATE", "VALUE", "WARNING", "CRITICAL", "SOURCE", "NOTES")
-			err := c.atCheckNodes(cmd, args, func(ctx context.Context, at *client, node checkNode) error {
-				c.noteQuiet(ctx, at, node)
+			t, listed, unwatched := &Table{}, 0, ""
+			t.Add("PATH", "CHECK", "STATE", "VALUE", "WARNING", "CRITICAL", "SOURCE", "NOTES")
+			err := atCheckNodes(c, cmd, args, func(ctx context.Context, at *Client, node checkNode) error {
+				noteQuiet(ctx, c, at, node)
 				for offset := "0"; ; {
-					answer, err := node.call(ctx, at, "list", texts("offset", offset, "problems", map[bool]string{true: "true"}[problems]))
+					answer, err := node.call(ctx, at, "list", Texts("offset", offset, "problems", map[bool]string{true: "true"}[problems]))
 					if err != nil {
 						return err
 					}
-					page := tableOf(answer, "checks")
-					if listed += len(page.rows); !c.json {
+					page := TableOf(answer, "checks")
+					if listed += len(page.Rows); !c.JSON {
 						addChecks(t, &page)
-					} else if err := c.printChecks(&page); err != nil {
+					} else if err := printChecks(c, &page); err != nil {
 						return err
 					}
-					unwatched = result(answer, "unwatched")
-					if offset = result(answer, "next"); offset == "0" || offset == "" {
+					unwatched = Result(answer, "unwatched")
+					if offset = Result(answer, "next"); offset == "0" || offset == "" {
 						return nil
 					}
 				}
 			})
 			switch {
 			case listed == 0 && err == nil && problems:
-				c.note("No check has a problem.")
+				c.Note("No check has a problem.")
 			case listed == 0 && err == nil:
-				c.note("There are no checks. They come with the drivers and profiles of devices.")
-			case listed > 0 && !c.json:
-				err = cmp.Or(c.printListing(cmd, t), err)
+				c.Note("There are no checks. They come with the drivers and profiles of devices.")
+			case listed > 0 && !c.JSON:
+				err = cmp.Or(c.PrintListing(cmd, t), err)
 			}
 			if unwatched != "" {
-				c.note("Not watched on this device: %s.", clean(unwatched))
+				c.Note("Not watched on this device: %s.", Clean(unwatched))
 			}
 			return err
 		},
 	}
 	cmd.Flags().BoolVar(&problems, "problems", false, "only the states warning, critical and unknown")
-	c.sortable(cmd)
+	c.Sortable(cmd)
 	cmd.AddCommand(newChecksSet(c), newChecksUnset(c), newChecksAccept(c), newChecksOverrides(c))
 	return cmd
 }
 
 // addChecks adds a line for each check. A value gets its variable's name if it is a boolean, or if its
 // row has several checks of that name.
-func addChecks(t *table, page *resultTable) {
+func addChecks(t *Table, page *ResultTable) {
 	sameName := map[[2]string]int{}
-	for i := range page.rows {
-		sameName[[2]string{page.cell(i, "path"), page.cell(i, "check")}]++
+	for i := range page.Rows {
+		sameName[[2]string{page.Cell(i, "path"), page.Cell(i, "check")}]++
 	}
 
-	for i := range page.rows {
-		cell := func(name string) string { return page.cell(i, name) }
+	for i := range page.Rows {
+		cell := func(name string) string { return page.Cell(i, name) }
 		value, source := cell("value"), cell("source")
 		if value != "" {
 			value = strings.TrimSpace(value + " " + cell("unit"))
@@ -101,18 +101,18 @@ func addChecks(t *table, page *resultTable) {
 			notes = append(notes, "new; notifies nobody yet")
 		}
 		detail := strings.TrimPrefix(strings.Join(notes, "; "), "; ")
-		t.add(cell("path"), orDash(cell("check")), cell("state"), orDash(value), orDash(cell("warning")), orDash(cell("critical")), source, orDash(detail))
+		t.Add(cell("path"), OrDash(cell("check")), cell("state"), OrDash(value), OrDash(cell("warning")), OrDash(cell("critical")), source, OrDash(detail))
 	}
 }
 
 // printChecks prints a JSON object for each check. A threshold that it lacks is null.
-func (c *cli) printChecks(page *resultTable) error {
-	for _, row := range page.rows {
+func printChecks(c *Invocation, page *ResultTable) error {
+	for _, row := range page.Rows {
 		form := map[string]any{}
-		for i, cell := range row.GetListValue().GetValues()[:min(len(page.names), len(row.GetListValue().GetValues()))] {
-			form[page.names[i]] = cell.AsInterface()
+		for i, cell := range row.GetListValue().GetValues()[:min(len(page.Names), len(row.GetListValue().GetValues()))] {
+			form[page.Names[i]] = cell.AsInterface()
 		}
-		if err := c.printJSON(form); err != nil {
+		if err := c.PrintJSON(form); err != nil {
 			return err
 		}
 	}
@@ -125,17 +125,17 @@ type checkNode struct {
 	path   string     // what the command selects there; empty for all its devices
 }
 
-func (n checkNode) call(ctx context.Context, at *client, function string, given map[string]string) (*apiv1.CallResponse, error) {
+func (n checkNode) call(ctx context.Context, at *Client, function string, given map[string]string) (*apiv1.CallResponse, error) {
 	if n.path != "" {
 		given["path"] = n.path
 	}
-	return at.call(ctx, model.Address{Path: n.checks, Name: function}, named{texts: given})
+	return at.Call(ctx, model.Address{Path: n.checks, Name: function}, Named{Texts: given})
 }
 
 // checkNodes returns the node that owns a path, and the nodes below the path. It notes those that
 // have to be left out.
-func (c *cli) checkNodes(ctx context.Context, at *client, path model.Path) ([]checkNode, error) {
-	found, err := at.find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"checks", "node"}}, maxCheckNodes)
+func checkNodes(ctx context.Context, c *Invocation, at *Client, path model.Path) ([]checkNode, error) {
+	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"checks", "node"}}, maxCheckNodes)
 	if err != nil {
 		return nil, err
 	}
@@ -157,11 +157,11 @@ func (c *cli) checkNodes(ctx context.Context, at *client, path model.Path) ([]ch
 	for _, n := range nodes {
 		has[n.checks.Parent()] = true
 	}
-	roots = append(roots, at.rootsWithDevices(ctx, path)...)
+	roots = append(roots, rootsWithDevices(ctx, at, path)...)
 	slices.SortFunc(roots, model.Path.Compare)
 	for _, root := range slices.Compact(roots) {
 		if path.Contains(root) && !has[root] {
-			c.note("The node at %s is left out: it has no checks in its release, or does not show you its /checks. See \"related\" in its export and your rules.", root)
+			c.Note("The node at %s is left out: it has no checks in its release, or does not show you its /checks. See \"related\" in its export and your rules.", root)
 		}
 	}
 	below, _ := owner.checks.Parent().Below(path)
@@ -177,11 +177,11 @@ func (c *cli) checkNodes(ctx context.Context, at *client, path model.Path) ([]ch
 
 // rootsWithDevices returns the roots of the nodes that have devices at or below a path. An export of
 // chosen devices has no other trace of its node. Tenants have checks of their own.
-func (at *client) rootsWithDevices(ctx context.Context, path model.Path) (roots []model.Path) {
-	status, _ := askPage(ctx, at, "checks", model.Address{}, at.status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: 1}) // the calls that follow report errors
+func rootsWithDevices(ctx context.Context, at *Client, path model.Path) (roots []model.Path) {
+	status, _ := AskPage(ctx, at, "checks", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: 1}) // the calls that follow report errors
 	for _, site := range status.GetSites() {
 		root, _ := model.ParsePath(rootOfSite(site)) // the node wrote it
-		ofTenant := strings.Contains(site.GetPath(), "/tenants") && !probeRoot.MatchString(site.GetPath())
+		ofTenant := strings.Contains(site.GetPath(), "/tenants") && !ProbeRoot.MatchString(site.GetPath())
 		if site.GetDevices() > 0 && !ofTenant {
 			roots = append(roots, root)
 		}
@@ -190,34 +190,34 @@ func (at *client) rootsWithDevices(ctx context.Context, path model.Path) (roots 
 }
 
 // atCheckNodes runs do for each node of the path in args. One that fails does not stop the others.
-func (c *cli) atCheckNodes(cmd *cobra.Command, args []string, do func(context.Context, *client, checkNode) error) error {
-	path, err := parsePath(cmd, args)
+func atCheckNodes(c *Invocation, cmd *cobra.Command, args []string, do func(context.Context, *Client, checkNode) error) error {
+	path, err := ParsePath(cmd, args)
 	if err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	nodes, err := c.checkNodes(ctx, at, path)
+	nodes, err := checkNodes(ctx, c, at, path)
 	for _, node := range nodes {
 		failure := do(ctx, at, node)
 		if errors.Is(failure, context.Canceled) {
 			return failure
 		} else if failure != nil && err != nil {
-			c.note("%s", clean(failure.Error()))
+			c.Note("%s", Clean(failure.Error()))
 		}
 		err = cmp.Or(err, failure)
 	}
 	return err
 }
 
-func (c *cli) noteQuiet(ctx context.Context, at *client, node checkNode) {
-	info, err := at.describe(ctx, node.checks)
+func noteQuiet(ctx context.Context, c *Invocation, at *Client, node checkNode) {
+	info, err := at.Describe(ctx, node.checks)
 	for _, which := range [][2]string{{"notify", "These checks"}, {"notify_new", "The checks that came with the upgrade"}} {
-		if notify, has := readingOf(info, which[0]); err == nil && has && !notify.GetValue().GetBoolValue() {
-			c.note("%s notify nobody. To switch that on, run `banyan set %s:%s true`.", which[1], node.checks, which[0])
+		if notify, has := ReadingOf(info, which[0]); err == nil && has && !notify.GetValue().GetBoolValue() {
+			c.Note("%s notify nobody. To switch that on, run `banyan set %s:%s true`.", which[1], node.checks, which[0])
 		}
 	}
 }

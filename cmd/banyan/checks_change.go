@@ -47,21 +47,21 @@ func splitSelection(cmd *cobra.Command, args []string, selection checkSelection)
 	}
 	switch {
 	case len(path) == 0 && len(selection.given()) == 0:
-		return nil, "", nil, usagef(cmd, "give a path or --tags, --name, --alias or --neighbour; /devices is all devices of this node")
+		return nil, "", nil, Usagef(cmd, "give a path or --tags, --name, --alias or --neighbour; /devices is all devices of this node")
 	case len(args) == 0 || strings.Contains(args[0], "="):
-		return nil, "", nil, usagef(cmd, "name a check, such as temperature")
+		return nil, "", nil, Usagef(cmd, "name a check, such as temperature")
 	}
 	return path, args[0], args[1:], nil
 }
 
-func (c *cli) printOverride(verb string, answer *apiv1.CallResponse) error {
-	if c.json {
-		return c.printJSON(map[string]string{"override": result(answer, "override")})
+func printOverride(c *Invocation, verb string, answer *apiv1.CallResponse) error {
+	if c.JSON {
+		return c.PrintJSON(map[string]string{"override": Result(answer, "override")})
 	}
-	return c.printf("%s %s\n", verb, clean(result(answer, "override")))
+	return c.Printf("%s %s\n", verb, Clean(Result(answer, "override")))
 }
 
-func newChecksSet(c *cli) *cobra.Command {
+func newChecksSet(c *Invocation) *cobra.Command {
 	var selection checkSelection
 	cmd := &cobra.Command{
 		Use:   "set [PATH] CHECK NAME=VALUE...",
@@ -75,7 +75,7 @@ several nodes or tenants, each of them gets it.`,
   banyan checks set --alias '*uplink*' port-down severity=critical
   banyan checks set /sites/berlin/devices/sw1 temperature warning=default`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, check, pairs, err := splitSelection(cmd, args, selection)
 			if err != nil {
@@ -86,19 +86,19 @@ several nodes or tenants, each of them gets it.`,
 			for _, pair := range pairs {
 				name, value, _ := strings.Cut(pair, "=")
 				if !slices.Contains(checkParameters, name) || value == "" || given[name] != "" {
-					return usagef(cmd, "%q: write NAME=VALUE once for any of %s", pair, strings.Join(checkParameters, ", "))
+					return Usagef(cmd, "%q: write NAME=VALUE once for any of %s", pair, strings.Join(checkParameters, ", "))
 				}
 				given[name] = value
 			}
 			if len(pairs) == 0 {
-				return usagef(cmd, "give NAME=VALUE for any of %s", strings.Join(checkParameters, ", "))
+				return Usagef(cmd, "give NAME=VALUE for any of %s", strings.Join(checkParameters, ", "))
 			}
-			return c.atCheckNodes(cmd, path, func(ctx context.Context, at *client, node checkNode) error {
+			return atCheckNodes(c, cmd, path, func(ctx context.Context, at *Client, node checkNode) error {
 				answer, err := node.call(ctx, at, "set", maps.Clone(given))
 				if err != nil {
 					return err
 				}
-				return c.printOverride("set", answer)
+				return printOverride(c, "set", answer)
 			})
 		},
 	}
@@ -106,7 +106,7 @@ several nodes or tenants, each of them gets it.`,
 	return cmd
 }
 
-func newChecksUnset(c *cli) *cobra.Command {
+func newChecksUnset(c *Invocation) *cobra.Command {
 	var selection checkSelection
 	cmd := &cobra.Command{
 		Use:               "unset [PATH] CHECK",
@@ -114,18 +114,18 @@ func newChecksUnset(c *cli) *cobra.Command {
 		Long:              "Remove the override that was set with the same path, flags and check.",
 		Example:           "  banyan checks unset /devices/sw1 temperature\n  banyan checks unset --tags role=access port-down",
 		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, check, rest, err := splitSelection(cmd, args, selection)
 			if err != nil {
 				return err
 			}
 			if len(rest) > 0 {
-				return usagef(cmd, "to take back one value, use `banyan checks set` with NAME=default")
+				return Usagef(cmd, "to take back one value, use `banyan checks set` with NAME=default")
 			}
 			var absent error // at a node that has no such override; it counts only if none has
 			removed := false
-			err = c.atCheckNodes(cmd, path, func(ctx context.Context, at *client, node checkNode) error {
+			err = atCheckNodes(c, cmd, path, func(ctx context.Context, at *Client, node checkNode) error {
 				given := selection.given()
 				given["check"] = check
 				answer, err := node.call(ctx, at, "unset", given)
@@ -136,7 +136,7 @@ func newChecksUnset(c *cli) *cobra.Command {
 					return err
 				}
 				removed = true
-				return c.printOverride("removed", answer)
+				return printOverride(c, "removed", answer)
 			})
 			if err == nil && !removed {
 				return absent
@@ -148,7 +148,7 @@ func newChecksUnset(c *cli) *cobra.Command {
 	return cmd
 }
 
-func newChecksAccept(c *cli) *cobra.Command {
+func newChecksAccept(c *Invocation) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "accept PATH",
@@ -159,17 +159,17 @@ of ports that are down or slower and of parts that are lost end. Those parts are
 they are back.`,
 		Example:           "  banyan checks accept /devices/sw1 --dry-run\n  banyan checks accept /devices/sw1/interfaces/Gi1-0-7",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			counts, answered := map[string]int{"accepted": 0, "unknown": 0}, false
-			err := c.atCheckNodes(cmd, args, func(ctx context.Context, at *client, node checkNode) error {
-				answer, err := node.call(ctx, at, "accept", texts("dry_run", map[bool]string{true: "true"}[dryRun]))
-				parts := tableOf(answer, "parts")
-				for i := range parts.rows {
-					c.note("%s %s", map[bool]string{false: "Accepted", true: "Would accept"}[dryRun], clean(parts.cell(i, "path")))
+			err := atCheckNodes(c, cmd, args, func(ctx context.Context, at *Client, node checkNode) error {
+				answer, err := node.call(ctx, at, "accept", Texts("dry_run", map[bool]string{true: "true"}[dryRun]))
+				parts := TableOf(answer, "parts")
+				for i := range parts.Rows {
+					c.Note("%s %s", map[bool]string{false: "Accepted", true: "Would accept"}[dryRun], Clean(parts.Cell(i, "path")))
 				}
 				for name := range counts {
-					n, _ := strconv.Atoi(result(answer, name))
+					n, _ := strconv.Atoi(Result(answer, name))
 					counts[name] += n
 				}
 				answered = answered || err == nil
@@ -179,22 +179,22 @@ they are back.`,
 				return err
 			}
 			if counts["unknown"] > 0 {
-				c.note("Left as they were, because they have no good value now: %d", counts["unknown"])
+				c.Note("Left as they were, because they have no good value now: %d", counts["unknown"])
 			}
-			if c.json {
-				return cmp.Or(err, c.printJSON(counts))
+			if c.JSON {
+				return cmp.Or(err, c.PrintJSON(counts))
 			}
 			if dryRun {
-				return cmp.Or(err, c.printf("parts that would be accepted: %d\n", counts["accepted"]))
+				return cmp.Or(err, c.Printf("parts that would be accepted: %d\n", counts["accepted"]))
 			}
-			return cmp.Or(err, c.printf("parts no longer expected to be in use: %d\n", counts["accepted"]))
+			return cmp.Or(err, c.Printf("parts no longer expected to be in use: %d\n", counts["accepted"]))
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only list the parts that would be accepted")
 	return cmd
 }
 
-func newChecksOverrides(c *cli) *cobra.Command {
+func newChecksOverrides(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:     "overrides",
 		Short:   "List the overrides of all nodes",
@@ -202,49 +202,49 @@ func newChecksOverrides(c *cli) *cobra.Command {
 		Example: "  banyan checks overrides",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			found, err := at.find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"check-override"}}, maxCheckNodes)
+			found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"check-override"}}, maxCheckNodes)
 			if err != nil {
 				return err
 			}
 			if len(found.GetEntries()) == 0 {
-				c.note(`There are no overrides. Make one with "banyan checks set".`)
+				c.Note(`There are no overrides. Make one with "banyan checks set".`)
 				return nil
 			}
-			return c.printOverrides(ctx, at, found.GetEntries())
+			return printOverrides(ctx, c, at, found.GetEntries())
 		},
 	}
 }
 
-func (c *cli) printOverrides(ctx context.Context, at *client, entries []*apiv1.Entry) error {
-	names, t := slices.Concat([]string{"check", "target", "tags"}, checkParameters, []string{"name", "alias", "neighbour"}), &table{}
-	t.add(strings.Fields(strings.ToUpper("override " + strings.Join(names, " ")))...)
+func printOverrides(ctx context.Context, c *Invocation, at *Client, entries []*apiv1.Entry) error {
+	names, t := slices.Concat([]string{"check", "target", "tags"}, checkParameters, []string{"name", "alias", "neighbour"}), &Table{}
+	t.Add(strings.Fields(strings.ToUpper("override " + strings.Join(names, " ")))...)
 	for _, e := range entries {
 		path, _ := model.ParsePath(e.GetPath()) // the node wrote it
-		info, err := at.describe(ctx, path)
+		info, err := at.Describe(ctx, path)
 		if err != nil {
 			return err
 		}
 		cells, form := []string{e.GetPath()}, map[string]any{"override": e.GetPath()}
 		for _, name := range names {
-			r, _ := readingOf(info, name)
-			text := cellText(r.GetType(), r.GetValue())
-			if cells = append(cells, orDash(text)); text != "" {
-				form[name] = valueJSON(r.GetType(), r.GetValue())
+			r, _ := ReadingOf(info, name)
+			text := CellText(r.GetType(), r.GetValue())
+			if cells = append(cells, OrDash(text)); text != "" {
+				form[name] = ValueJSON(r.GetType(), r.GetValue())
 			}
 		}
-		if t.add(cells...); c.json {
-			if err := c.printJSON(form); err != nil {
+		if t.Add(cells...); c.JSON {
+			if err := c.PrintJSON(form); err != nil {
 				return err
 			}
 		}
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

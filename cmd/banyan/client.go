@@ -27,72 +27,73 @@ const (
 	// grace is how long the command waits beyond --timeout. The node gives up at --timeout, and its
 	// error says more than "no answer".
 	grace = 300 * time.Millisecond
-	// maxAnswerBytes bounds one message from a node.
-	maxAnswerBytes = 64 << 20
+	// MaxAnswerBytes bounds one message from a node.
+	MaxAnswerBytes = 64 << 20
 )
 
-// target is a node's address, with the CA and credentials to use for it.
-type target struct {
-	what    string // for messages: "node hq of D", "profile default"
-	url     string
+// Target is a node's address, with the CA and credentials to use for it.
+type Target struct {
+	What    string // for messages: "node hq of D", "profile default"
+	URL     string
 	members []string // HOST:PORT of the members of a cluster
-	ca      []byte   // CA certificates in PEM; nil for the system's
-	caFrom  string   // the CA's file, for messages
-	hint    string   // what to do when the node does not answer
-	logins  logins
+	CA      []byte   // CA certificates in PEM; nil for the system's
+	CAFrom  string   // the CA's file, for messages
+	Hint    string   // what to do when the node does not answer
+	Logins  Logins
 }
 
-// logins stores the session token for a node.
-type logins interface {
-	// token returns the stored token, or "" if there is none.
-	token() string
-	// renew logs in again, or returns an error that tells the user how to.
-	renew(ctx context.Context, at *client) (string, error)
+// Logins stores the session token for a node.
+type Logins interface {
+	// Token returns the stored token, or "" if there is none.
+	Token() string
+	// Renew logs in again, or returns an error that tells the user how to.
+	Renew(ctx context.Context, at *Client) (string, error)
 }
 
-// client calls the API of one node.
-type client struct {
-	target    *target
-	over      *http.Client
-	trees     apiv1connect.TreeServiceClient
-	events    apiv1connect.EventServiceClient
-	alerts    apiv1connect.AlertServiceClient
-	status    apiv1connect.StatusServiceClient
-	session   apiv1connect.SessionServiceClient
+// Client calls the API of one node.
+type Client struct {
+	Target    *Target
+	HTTP      *http.Client
+	Trees     apiv1connect.TreeServiceClient
+	Events    apiv1connect.EventServiceClient
+	Alerts    apiv1connect.AlertServiceClient
+	Status    apiv1connect.StatusServiceClient
+	Session   apiv1connect.SessionServiceClient
 	nodes     apiv1connect.NodeServiceClient
-	catalog   apiv1connect.CatalogServiceClient
-	incidents apiv1connect.IncidentServiceClient
-	sites     apiv1connect.SiteServiceClient
-	account   apiv1connect.AccountServiceClient
-	until     time.Time // deadline for the node's response; zero for none
-	limit     time.Duration
-	bearer    string
+	Catalog   apiv1connect.CatalogServiceClient
+	Incidents apiv1connect.IncidentServiceClient
+	Sites     apiv1connect.SiteServiceClient
+	Account   apiv1connect.AccountServiceClient
+	Until     time.Time // deadline for the node's response; zero for none
+	Limit     time.Duration
+	Bearer    string
 }
 
-var errOverdue = errors.New("no answer in time")
+// ErrOverdue is the cause with which a context from Bound ends after the deadline.
+var ErrOverdue = errors.New("no answer in time")
 
-// connect returns a client for the node that the flags select. The returned context ends just after
+// Connect returns a client for the node that the flags select. The returned context ends just after
 // --timeout; call stop when done.
-func (c *cli) connect(ctx context.Context) (context.Context, *client, func(), error) {
-	to, err := c.resolve()
+func (c *Invocation) Connect(ctx context.Context) (context.Context, *Client, func(), error) {
+	to, err := c.Resolve()
 	if err != nil {
 		return ctx, nil, nil, err
 	}
-	at, err := c.dial(to)
+	at, err := c.Dial(to)
 	if err != nil {
 		return ctx, nil, nil, err
 	}
-	ctx, stop := at.bound(ctx)
+	ctx, stop := at.Bound(ctx)
 	return ctx, at, stop, nil
 }
 
-// dial makes a client; it connects with the first request.
-func (c *cli) dial(to *target) (*client, error) {
+// Dial makes a client; it connects with the first request.
+func (c *Invocation) Dial(to *Target) (*Client, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13}
-	if to.ca != nil {
+	if to.CA != nil {
 		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(to.ca) {
-			return nil, model.Errorf(model.KindInvalid, "%s holds no certificate", to.caFrom)
+		if !config.RootCAs.AppendCertsFromPEM(to.CA) {
+			return nil, model.Errorf(model.KindInvalid, "%s holds no certificate", to.CAFrom)
 		}
 	}
 	transport := httpclient.Transport(httpclient.Config{TLS: config, Dial: to.dialAny, HTTP2: true, KeepAlive: time.Hour})
@@ -101,38 +102,38 @@ func (c *cli) dial(to *target) (*client, error) {
 	// A watch can be idle for a long time, so use pings to tell an idle node from a dead one.
 	transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 10 * time.Second}
 	over := &http.Client{Transport: transport}
-	limit := connect.WithClientOptions(connect.WithReadMaxBytes(maxAnswerBytes), connect.WithInterceptors(rateLimitRetry{}))
-	at := &client{
-		target: to, over: over, trees: apiv1connect.NewTreeServiceClient(over, to.url, limit),
-		catalog: apiv1connect.NewCatalogServiceClient(over, to.url, limit), account: apiv1connect.NewAccountServiceClient(over, to.url, limit),
-		incidents: apiv1connect.NewIncidentServiceClient(over, to.url, limit),
-		sites:     apiv1connect.NewSiteServiceClient(over, to.url, limit),
-		events:    apiv1connect.NewEventServiceClient(over, to.url, limit),
-		alerts:    apiv1connect.NewAlertServiceClient(over, to.url, limit),
-		status:    apiv1connect.NewStatusServiceClient(over, to.url, limit),
-		session:   apiv1connect.NewSessionServiceClient(over, to.url, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.url, limit),
+	limit := connect.WithClientOptions(connect.WithReadMaxBytes(MaxAnswerBytes), connect.WithInterceptors(RateLimitRetry{}))
+	at := &Client{
+		Target: to, HTTP: over, Trees: apiv1connect.NewTreeServiceClient(over, to.URL, limit),
+		Catalog: apiv1connect.NewCatalogServiceClient(over, to.URL, limit), Account: apiv1connect.NewAccountServiceClient(over, to.URL, limit),
+		Incidents: apiv1connect.NewIncidentServiceClient(over, to.URL, limit),
+		Sites:     apiv1connect.NewSiteServiceClient(over, to.URL, limit),
+		Events:    apiv1connect.NewEventServiceClient(over, to.URL, limit),
+		Alerts:    apiv1connect.NewAlertServiceClient(over, to.URL, limit),
+		Status:    apiv1connect.NewStatusServiceClient(over, to.URL, limit),
+		Session:   apiv1connect.NewSessionServiceClient(over, to.URL, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.URL, limit),
 	}
-	if c.timeout > 0 {
-		at.limit, at.until = c.timeout, c.began.Add(c.timeout)
+	if c.Timeout > 0 {
+		at.Limit, at.Until = c.Timeout, c.Began.Add(c.Timeout)
 	}
 	return at, nil
 }
 
-// bound returns a context that ends just after the client's deadline.
-func (at *client) bound(ctx context.Context) (context.Context, func()) {
+// Bound returns a context that ends just after the client's deadline.
+func (at *Client) Bound(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	if at.until.IsZero() {
+	if at.Until.IsZero() {
 		return ctx, func() { cancel(nil) }
 	}
-	timer := time.AfterFunc(time.Until(at.until)+grace, func() { cancel(errOverdue) })
-	return earlyDeadline{ctx, at.until}, func() { timer.Stop(); cancel(nil) }
+	timer := time.AfterFunc(time.Until(at.Until)+grace, func() { cancel(ErrOverdue) })
+	return earlyDeadline{ctx, at.Until}, func() { timer.Stop(); cancel(nil) }
 }
 
-// within gives one of several requests its own timeout; together they may exceed --timeout.
-func (at *client) within(ctx context.Context, answer time.Duration) (context.Context, func()) {
-	at.limit = answer + transitAllowance
-	at.until = time.Now().Add(at.limit)
-	return at.bound(ctx)
+// Within gives one of several requests its own timeout; together they may exceed --timeout.
+func (at *Client) Within(ctx context.Context, answer time.Duration) (context.Context, func()) {
+	at.Limit = answer + transitAllowance
+	at.Until = time.Now().Add(at.Limit)
+	return at.Bound(ctx)
 }
 
 // transitAllowance is the allowance for network transit and a preceding login.
@@ -148,32 +149,32 @@ type earlyDeadline struct {
 // Deadline is the time by which the node must respond.
 func (p earlyDeadline) Deadline() (time.Time, bool) { return p.until, true }
 
-// ask makes an authenticated request, and logs in again if the session has expired. Errors name op
+// Ask makes an authenticated request, and logs in again if the session has expired. Errors name op
 // and address.
-func ask[Q, S any](
-	ctx context.Context, at *client, op string, address model.Address,
+func Ask[Q, S any](
+	ctx context.Context, at *Client, op string, address model.Address,
 	method func(context.Context, *Q) (*S, error), q *Q,
 ) (*S, error) {
-	if err := at.authenticate(ctx, false); err != nil {
-		return nil, loginError(op, address, err)
+	if err := at.Authenticate(ctx, false); err != nil {
+		return nil, LoginError(op, address, err)
 	}
-	response, err := method(at.prove(ctx), q)
+	response, err := method(at.Prove(ctx), q)
 	if connect.CodeOf(err) == connect.CodeUnauthenticated && err != nil {
 		// Authentication fails before anything is executed, so the retry is safe.
-		if err := at.authenticate(ctx, true); err != nil {
-			return nil, loginError(op, address, err)
+		if err := at.Authenticate(ctx, true); err != nil {
+			return nil, LoginError(op, address, err)
 		}
-		response, err = method(at.prove(ctx), q)
+		response, err = method(at.Prove(ctx), q)
 	}
 	if err != nil {
-		return nil, at.failure(ctx, op, address, err)
+		return nil, at.Failure(ctx, op, address, err)
 	}
 	return response, nil
 }
 
-// loginError attributes the error of an implicit login: to the request if the node is unreachable, and
+// LoginError attributes the error of an implicit login: to the request if the node is unreachable, and
 // otherwise to the login.
-func loginError(op string, address model.Address, err error) error {
+func LoginError(op string, address model.Address, err error) error {
 	var e *model.Error
 	if errors.As(err, &e) && (e.Kind == model.KindUnavailable || e.Kind == model.KindTimeout) {
 		e.Op, e.Path, e.Name = op, address.Path, address.Name
@@ -181,52 +182,52 @@ func loginError(op string, address model.Address, err error) error {
 	return err
 }
 
-// prove adds the bearer token to the request's context.
-func (at *client) prove(ctx context.Context) context.Context {
+// Prove adds the bearer token to the request's context.
+func (at *Client) Prove(ctx context.Context) context.Context {
 	ctx, call := connect.NewClientContext(ctx)
-	if at.bearer != "" {
-		call.RequestHeader().Set("Authorization", "Bearer "+at.bearer)
+	if at.Bearer != "" {
+		call.RequestHeader().Set("Authorization", "Bearer "+at.Bearer)
 	}
 	return ctx
 }
 
-// authenticate uses the stored token, or logs in if there is none or renew is set.
-func (at *client) authenticate(ctx context.Context, renew bool) error {
-	if at.bearer != "" && !renew {
+// Authenticate uses the stored token, or logs in if there is none or renew is set.
+func (at *Client) Authenticate(ctx context.Context, renew bool) error {
+	if at.Bearer != "" && !renew {
 		return nil
 	}
-	if at.bearer = at.target.logins.token(); at.bearer != "" && !renew {
+	if at.Bearer = at.Target.Logins.Token(); at.Bearer != "" && !renew {
 		return nil
 	}
-	at.bearer = ""
-	token, err := at.target.logins.renew(ctx, at)
-	at.bearer = token
+	at.Bearer = ""
+	token, err := at.Target.Logins.Renew(ctx, at)
+	at.Bearer = token
 	return err
 }
 
-// login opens a session.
-func (at *client) login(ctx context.Context, name, password string) (*apiv1.LoginResponse, error) {
-	response, err := at.session.Login(at.prove(ctx), &apiv1.LoginRequest{Name: name, Password: password})
+// Login opens a session.
+func (at *Client) Login(ctx context.Context, name, password string) (*apiv1.LoginResponse, error) {
+	response, err := at.Session.Login(at.Prove(ctx), &apiv1.LoginRequest{Name: name, Password: password})
 	if err != nil {
-		return nil, at.failure(ctx, "login", model.Address{}, err)
+		return nil, at.Failure(ctx, "login", model.Address{}, err)
 	}
 	return response, nil
 }
 
-// failure converts the error of a request: the node's own if it responded, otherwise the reason why
+// Failure converts the error of a request: the node's own if it responded, otherwise the reason why
 // it did not.
-func (at *client) failure(ctx context.Context, op string, address model.Address, err error) error {
+func (at *Client) Failure(ctx context.Context, op string, address model.Address, err error) error {
 	var e *model.Error
 	var sent *connect.Error
 	switch {
 	case errors.As(err, &sent) && connect.IsWireError(err):
 		e = told(sent)
-	case errors.Is(context.Cause(ctx), errOverdue):
+	case errors.Is(context.Cause(ctx), ErrOverdue):
 		e = &model.Error{
-			Kind: model.KindTimeout, Detail: fmt.Sprintf("no answer from %s within %s", at.target.what, at.limit), Remedy: "it may still have been done",
+			Kind: model.KindTimeout, Detail: fmt.Sprintf("no answer from %s within %s", at.Target.What, at.Limit), Remedy: "it may still have been done",
 		}
 		if op == "get" || op == "ls" || op == "watch" || op == "login" {
-			e.Remedy = at.target.hint
+			e.Remedy = at.Target.Hint
 		}
 	case ctx.Err() != nil:
 		e = &model.Error{Kind: model.KindCanceled, Detail: "interrupted"}
@@ -270,21 +271,21 @@ var kindOf = map[connect.Code]model.ErrorKind{
 }
 
 // unreachable explains why a request got no response, with a hint.
-func (at *client) unreachable(err error) *model.Error {
-	e := &model.Error{Kind: model.KindUnavailable, Detail: at.target.what + " does not answer at " + at.target.url, Remedy: at.target.hint}
+func (at *Client) unreachable(err error) *model.Error {
+	e := &model.Error{Kind: model.KindUnavailable, Detail: at.Target.What + " does not answer at " + at.Target.URL, Remedy: at.Target.Hint}
 	var authority x509.UnknownAuthorityError
 	var host x509.HostnameError
 	var certificate x509.CertificateInvalidError
 	var name *net.DNSError
 	switch {
 	case errors.As(err, &authority):
-		e.Detail = fmt.Sprintf("the certificate of %s is not signed by %s", at.target.url, at.trusted())
+		e.Detail = fmt.Sprintf("the certificate of %s is not signed by %s", at.Target.URL, at.trusted())
 		e.Remedy = "give the ca.pem from the node's data directory with `banyan login URL --ca FILE`; that file changes some weeks after the node's root CA is rotated"
 	case errors.As(err, &host):
-		e.Detail = fmt.Sprintf("the certificate of %s is for other names: %v", at.target.url, host)
+		e.Detail = fmt.Sprintf("the certificate of %s is for other names: %v", at.Target.URL, host)
 		e.Remedy = "add the host to /system:api_hosts, and restart the node"
 	case errors.As(err, &certificate):
-		e.Detail = fmt.Sprintf("the certificate of %s is not valid: %v", at.target.url, certificate)
+		e.Detail = fmt.Sprintf("the certificate of %s is not valid: %v", at.Target.URL, certificate)
 		e.Remedy = "compare the clocks of this machine and the node's"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		e.Detail += ": nothing listens there"
@@ -306,15 +307,15 @@ func (at *client) unreachable(err error) *model.Error {
 	return e
 }
 
-func (at *client) trusted() string {
-	if at.target.ca == nil {
+func (at *Client) trusted() string {
+	if at.Target.CA == nil {
 		return "a CA that this machine trusts"
 	}
-	return at.target.caFrom
+	return at.Target.CAFrom
 }
 
-// apiURL normalises https://HOST:PORT or HOST:PORT to the URL of an API.
-func apiURL(text string) (string, error) {
+// APIURL normalises https://HOST:PORT or HOST:PORT to the URL of an API.
+func APIURL(text string) (string, error) {
 	if !strings.Contains(text, "://") {
 		text = "https://" + text
 	}

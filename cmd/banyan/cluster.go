@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newCluster(c *cli) *cobra.Command {
+func newCluster(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
 		Short: "Run a node on several servers, with automatic failover",
@@ -27,7 +27,7 @@ this shows the status.`,
   banyan cluster join - --dir /var/lib/banyan --member b --address 10.0.0.2:7444 < token.txt
   banyan cluster status`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.showCluster(cmd.Context()) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return showCluster(cmd.Context(), c) },
 	}
 	cmd.AddCommand(newClusterInit(c), newClusterInvite(c), newClusterJoin(c), newClusterStatus(c), newClusterRemove(c), newClusterReplace(c),
 		newClusterTransfer(c), newClusterRecover(c), newClusterRebuild(c), newClusterReaddress(c))
@@ -35,27 +35,27 @@ this shows the status.`,
 }
 
 // changeCluster calls a function of /system, and waits until the status shows its effect.
-func (c *cli) changeCluster(ctx context.Context, function string, given map[string]string, done func(before, now *clusterStatus) bool) (*clusterStatus, error) {
-	ctx, at, stop, err := c.connect(ctx)
+func changeCluster(ctx context.Context, c *Invocation, function string, given map[string]string, done func(before, now *ClusterStatus) bool) (*ClusterStatus, error) {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	before, err := at.clusterStatus(ctx)
+	before, err := at.ClusterStatus(ctx)
 	if err != nil {
 		return nil, err
 	}
 	// The change itself may end the leadership, and with it the request.
-	if _, err := at.system(ctx, function, given); err != nil && !slices.Contains(interrupted, model.KindOf(err)) {
+	if _, err := at.System(ctx, function, given); err != nil && !slices.Contains(interrupted, model.KindOf(err)) {
 		return nil, err
 	}
 	for {
-		now, err := at.clusterStatus(ctx)
+		now, err := at.ClusterStatus(ctx)
 		switch {
 		case err == nil && done(before, now):
 			return now, nil
 		case model.KindOf(err) == model.KindUnauthenticated && len(before.Members) == 1 && function == "cluster_remove":
-			return &clusterStatus{}, nil // a single node does not keep sessions
+			return &ClusterStatus{}, nil // a single node does not keep sessions
 		}
 		select {
 		case <-time.After(100 * time.Millisecond):
@@ -69,7 +69,7 @@ func (c *cli) changeCluster(ctx context.Context, function string, given map[stri
 
 var interrupted = []model.ErrorKind{model.KindUnavailable, model.KindUnknownFate, model.KindCanceled}
 
-func newClusterInit(c *cli) *cobra.Command {
+func newClusterInit(c *Invocation) *cobra.Command {
 	var member, address, listen string
 	var timeout time.Duration
 	cmd := &cobra.Command{
@@ -82,15 +82,15 @@ other members reach this one.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if member == "" || address == "" {
-				return usagef(cmd, "give --member NAME and --address HOST:PORT")
+				return Usagef(cmd, "give --member NAME and --address HOST:PORT")
 			}
-			given := texts("member", member, "address", address, "listen", listen, "election_timeout", timeout.String())
-			status, err := c.changeCluster(cmd.Context(), "cluster_init", given, func(_, now *clusterStatus) bool { return len(now.Members) > 0 })
+			given := Texts("member", member, "address", address, "listen", listen, "election_timeout", timeout.String())
+			status, err := changeCluster(cmd.Context(), c, "cluster_init", given, func(_, now *ClusterStatus) bool { return len(now.Members) > 0 })
 			if err != nil {
 				return err
 			}
-			c.note("The node is now a cluster. Add members with `banyan cluster invite`.")
-			return c.printCluster(status)
+			c.Note("The node is now a cluster. Add members with `banyan cluster invite`.")
+			return printCluster(c, status)
 		},
 	}
 	addMemberFlags(cmd, &member, &address, &listen)
@@ -104,7 +104,7 @@ func addMemberFlags(cmd *cobra.Command, member, address, listen *string) {
 	cmd.Flags().StringVar(listen, "listen", "", "`HOST:PORT` to listen on for members (default --address)")
 }
 
-func newClusterInvite(c *cli) *cobra.Command {
+func newClusterInvite(c *Invocation) *cobra.Command {
 	var standby bool
 	cmd := &cobra.Command{
 		Use:   "invite",
@@ -113,30 +113,30 @@ func newClusterInvite(c *cli) *cobra.Command {
 gets all of the node's data and keys, so treat it like the administrator's password.`,
 		Example: "  banyan cluster invite > token.txt\n  banyan cluster invite --standby",
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return c.inviteMember(cmd.Context(), standby) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return inviteMember(cmd.Context(), c, standby) },
 	}
 	cmd.Flags().BoolVar(&standby, "standby", false, "the member copies everything, but does not vote")
 	return cmd
 }
 
-func (c *cli) inviteMember(ctx context.Context, standby bool) error {
-	ctx, at, stop, err := c.connect(ctx)
+func inviteMember(ctx context.Context, c *Invocation, standby bool) error {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	answer, err := at.system(ctx, "cluster_invite", texts("standby", strconv.FormatBool(standby)))
+	answer, err := at.System(ctx, "cluster_invite", Texts("standby", strconv.FormatBool(standby)))
 	if err != nil {
 		return err
 	}
-	if c.json {
-		return c.printJSON(map[string]string{"token": result(answer, "token"), "expires": result(answer, "expires")})
+	if c.JSON {
+		return c.PrintJSON(map[string]string{"token": Result(answer, "token"), "expires": Result(answer, "expires")})
 	}
-	c.note("Run `banyan cluster join` with this token on the new server, before %s:", wholeSeconds(result(answer, "expires")))
-	return c.printf("%s\n", clean(result(answer, "token")))
+	c.Note("Run `banyan cluster join` with this token on the new server, before %s:", WholeSeconds(Result(answer, "expires")))
+	return c.Printf("%s\n", Clean(Result(answer, "token")))
 }
 
-func newClusterRemove(c *cli) *cobra.Command {
+func newClusterRemove(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove MEMBER",
 		Short: "Remove a member",
@@ -148,26 +148,26 @@ data.`,
 		Example: "  banyan cluster remove c",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			status, err := c.removeMember(cmd.Context(), args[0])
+			status, err := removeMember(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
 			}
-			return c.printCluster(status)
+			return printCluster(c, status)
 		},
 	}
 }
 
-func (c *cli) removeMember(ctx context.Context, name string) (*clusterStatus, error) {
-	status, err := c.changeCluster(ctx, "cluster_remove", texts("member", name), func(_, now *clusterStatus) bool {
-		return !slices.ContainsFunc(now.Members, func(m memberJSON) bool { return m.Member == name })
+func removeMember(ctx context.Context, c *Invocation, name string) (*ClusterStatus, error) {
+	status, err := changeCluster(ctx, c, "cluster_remove", Texts("member", name), func(_, now *ClusterStatus) bool {
+		return !slices.ContainsFunc(now.Members, func(m MemberJSON) bool { return m.Member == name })
 	})
 	if err == nil && len(status.Members) > 0 {
-		c.note("Member %s is removed. Its directory still holds the node's data and keys: delete it.", clean(name))
+		c.Note("Member %s is removed. Its directory still holds the node's data and keys: delete it.", Clean(name))
 	}
 	return status, err
 }
 
-func newClusterReplace(c *cli) *cobra.Command {
+func newClusterReplace(c *Invocation) *cobra.Command {
 	var standby bool
 	cmd := &cobra.Command{
 		Use:   "replace MEMBER",
@@ -177,24 +177,24 @@ name and address. Removing first means that a dead member never counts against t
 		Example: "  banyan cluster replace c > token.txt",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			before, err := c.fetchCluster(cmd.Context())
+			before, err := fetchCluster(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
 			if len(before.Members) == 1 {
 				return &model.Error{Kind: model.KindConflict, Detail: "the only member cannot be replaced", Remedy: "add another with `banyan cluster invite`, then remove this one"}
 			}
-			if _, err := c.removeMember(cmd.Context(), args[0]); err != nil {
+			if _, err := removeMember(cmd.Context(), c, args[0]); err != nil {
 				return err
 			}
-			return c.inviteMember(cmd.Context(), standby)
+			return inviteMember(cmd.Context(), c, standby)
 		},
 	}
 	cmd.Flags().BoolVar(&standby, "standby", false, "the successor copies everything, but does not vote")
 	return cmd
 }
 
-func newClusterTransfer(c *cli) *cobra.Command {
+func newClusterTransfer(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "transfer [MEMBER]",
 		Short: "Pass the leadership to another member",
@@ -204,13 +204,13 @@ roles with the leader. Nothing is lost; clients and links reconnect.`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := append(args, "")[0]
-			status, err := c.changeCluster(cmd.Context(), "cluster_transfer", texts("member", name), func(before, now *clusterStatus) bool {
+			status, err := changeCluster(cmd.Context(), c, "cluster_transfer", Texts("member", name), func(before, now *ClusterStatus) bool {
 				return now.Leader == name || name == "" && now.Leader != before.Leader
 			})
 			if err != nil {
 				return err
 			}
-			return c.printCluster(status)
+			return printCluster(c, status)
 		},
 	}
 }

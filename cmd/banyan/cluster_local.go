@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newClusterJoin(c *cli) *cobra.Command {
+func newClusterJoin(c *Invocation) *cobra.Command {
 	var j server.JoinConfig
 	cmd := &cobra.Command{
 		Use:   "join TOKEN --dir DIR --member NAME --address HOST:PORT",
@@ -33,7 +33,7 @@ caught up. By default, the member listens for clients and peers on the host of -
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			host, _, problem := net.SplitHostPort(j.Address)
 			if j.Dir == "" || j.Member == "" || problem != nil {
-				return usagef(cmd, "give --dir DIR, --member NAME and --address HOST:PORT")
+				return Usagef(cmd, "give --dir DIR, --member NAME and --address HOST:PORT")
 			}
 			if listen, _, err := net.SplitHostPort(j.Listen); err == nil {
 				host = listen
@@ -44,11 +44,11 @@ caught up. By default, the member listens for clients and peers on the host of -
 				}
 			}
 			if j.Token = args[0]; j.Token == "-" {
-				if j.Token, err = c.readInput(); err != nil {
+				if j.Token, err = c.ReadInput(); err != nil {
 					return err
 				}
 			}
-			return c.joinCluster(cmd.Context(), j)
+			return joinCluster(cmd.Context(), c, j)
 		},
 	}
 	addMemberFlags(cmd, &j.Member, &j.Address, &j.Listen)
@@ -60,10 +60,10 @@ caught up. By default, the member listens for clients and peers on the host of -
 	return cmd
 }
 
-func (c *cli) joinCluster(ctx context.Context, j server.JoinConfig) error {
-	if c.timeout > 0 {
+func joinCluster(ctx context.Context, c *Invocation, j server.JoinConfig) error {
+	if c.Timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.timeout)
+		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
 	node, err := server.JoinCluster(ctx, j)
@@ -74,13 +74,13 @@ func (c *cli) joinCluster(ctx context.Context, j server.JoinConfig) error {
 	if err := durable.Create(file, setup.NodeFile(node, j.Listeners.API, j.Listeners.Links), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
 		return model.Errorf(model.KindInternal, "the member has joined, but has no configuration file: %w", err)
 	}
-	if c.json {
-		return c.printJSON(map[string]string{"node": node, "member": j.Member, "config": file})
+	if c.JSON {
+		return c.PrintJSON(map[string]string{"node": node, "member": j.Member, "config": file})
 	}
-	return c.printf("%s\n", clean("member "+j.Member+" has joined "+node+"; start it with: banyan serve --dir "+j.Dir))
+	return c.Printf("%s\n", Clean("member "+j.Member+" has joined "+node+"; start it with: banyan serve --dir "+j.Dir))
 }
 
-func newClusterRecover(c *cli) *cobra.Command {
+func newClusterRecover(c *Invocation) *cobra.Command {
 	var dir string
 	var yes bool
 	cmd := &cobra.Command{
@@ -96,7 +96,7 @@ clients would not. Rebuild the cluster with "banyan cluster init" and empty dire
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" {
-				return usagef(cmd, "give --dir DIR")
+				return Usagef(cmd, "give --dir DIR")
 			}
 			file, err := server.LoadFile(filepath.Join(dir, configName))
 			if err != nil {
@@ -112,19 +112,19 @@ clients would not. Rebuild the cluster with "banyan cluster init" and empty dire
 			}
 			if plan.WithoutLog {
 				through = "the last one that it applied"
-				c.note("This member has lost its folder cluster, so it cannot check whether the others still work.")
+				c.Note("This member has lost its folder cluster, so it cannot check whether the others still work.")
 			}
-			c.note("Member %s has the cluster's writes up to %s. Later ones are lost by recovering it.", clean(plan.Member), through)
+			c.Note("Member %s has the cluster's writes up to %s. Later ones are lost by recovering it.", Clean(plan.Member), through)
 			if len(plan.Ahead) > 0 {
-				c.note("These running members have more, and are the better choice: %s.", clean(strings.Join(plan.Ahead, ", ")))
+				c.Note("These running members have more, and are the better choice: %s.", Clean(strings.Join(plan.Ahead, ", ")))
 			}
 			if !yes {
 				return &model.Error{Kind: model.KindConflict, Detail: "nothing was changed", Remedy: "make sure that the other members stay off, then repeat with --yes"}
 			}
-			if c.json {
-				return c.printJSON(map[string]string{"member": plan.Member, "through": through})
+			if c.JSON {
+				return c.PrintJSON(map[string]string{"member": plan.Member, "through": through})
 			}
-			return c.printf("%s\n", clean(file.Name+" is now a single node; start it with: banyan serve --dir "+dir))
+			return c.Printf("%s\n", Clean(file.Name+" is now a single node; start it with: banyan serve --dir "+dir))
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "", "data directory of the stopped member")

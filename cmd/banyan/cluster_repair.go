@@ -26,7 +26,7 @@ type rebuildJSON struct {
 	Folder      string           `json:"folder,omitempty"` // where the member's old files are kept, once the rebuild has begun
 }
 
-func newClusterRebuild(c *cli) *cobra.Command {
+func newClusterRebuild(c *Invocation) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "rebuild MEMBER",
@@ -40,59 +40,59 @@ copies the leader's. It votes again once it has caught up. Without --yes, the co
 reports and exits with 1.`,
 		Example: "  banyan cluster rebuild c\n  banyan cluster rebuild c --yes",
 		Args:    cobra.ExactArgs(1),
-		RunE:    func(cmd *cobra.Command, args []string) error { return c.rebuildMember(cmd.Context(), args[0], yes) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return rebuildMember(cmd.Context(), c, args[0], yes) },
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "replace the member's data with the leader's")
 	return cmd
 }
 
-func (c *cli) rebuildMember(ctx context.Context, name string, yes bool) error {
-	ctx, at, stop, err := c.connect(ctx)
+func rebuildMember(ctx context.Context, c *Invocation, name string, yes bool) error {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	answer, err := at.system(ctx, "cluster_difference", texts("member", name))
+	answer, err := at.System(ctx, "cluster_difference", Texts("member", name))
 	if err != nil {
 		return err
 	}
-	found, rows := rebuildJSON{Member: name, Differences: []differenceJSON{}}, tableOf(answer, "differences")
-	found.Total, _ = strconv.Atoi(result(answer, "total"))
-	for i := range rows.rows {
-		found.Differences = append(found.Differences, differenceJSON{rows.cell(i, "kind"), rows.cell(i, "name"), rows.cell(i, "member"), rows.cell(i, "leader")})
+	found, rows := rebuildJSON{Member: name, Differences: []differenceJSON{}}, TableOf(answer, "differences")
+	found.Total, _ = strconv.Atoi(Result(answer, "total"))
+	for i := range rows.Rows {
+		found.Differences = append(found.Differences, differenceJSON{rows.Cell(i, "kind"), rows.Cell(i, "name"), rows.Cell(i, "member"), rows.Cell(i, "leader")})
 	}
 	if yes {
-		if answer, err = at.system(ctx, "cluster_rebuild", texts("member", name)); err != nil {
+		if answer, err = at.System(ctx, "cluster_rebuild", Texts("member", name)); err != nil {
 			return err
 		}
-		found.Folder = result(answer, "folder")
+		found.Folder = Result(answer, "folder")
 	}
-	if err := c.printDifferences(&found); err != nil {
+	if err := printDifferences(c, &found); err != nil {
 		return err
 	}
 	if !yes {
 		return &model.Error{Kind: model.KindConflict, Detail: "nothing was changed", Remedy: "repeat the writes that you need, then rebuild the member with --yes"}
 	}
-	c.note("Member %s is being rebuilt; `banyan cluster status` shows when it is up. Its former files are in %s of its directory.", clean(name), clean(found.Folder))
+	c.Note("Member %s is being rebuilt; `banyan cluster status` shows when it is up. Its former files are in %s of its directory.", Clean(name), Clean(found.Folder))
 	return nil
 }
 
-func (c *cli) printDifferences(found *rebuildJSON) error {
-	if c.json {
-		return c.printJSON(found)
+func printDifferences(c *Invocation, found *rebuildJSON) error {
+	if c.JSON {
+		return c.PrintJSON(found)
 	}
 	if found.Total == 0 {
-		return c.printf("no difference in events, contexts, settings or records\n")
+		return c.Printf("no difference in events, contexts, settings or records\n")
 	}
-	out := &table{}
-	out.add("KIND", "NAME", "ON "+found.Member, "ON THE LEADER")
+	out := &Table{}
+	out.Add("KIND", "NAME", "ON "+found.Member, "ON THE LEADER")
 	for _, d := range found.Differences {
-		out.add(d.Kind, d.Name, orDash(d.Member), orDash(d.Leader))
+		out.Add(d.Kind, d.Name, OrDash(d.Member), OrDash(d.Leader))
 	}
-	return andMore(out, found.Total-len(found.Differences)).write(c.out)
+	return AndMore(out, found.Total-len(found.Differences)).Write(c.Out)
 }
 
-func newClusterReaddress(c *cli) *cobra.Command {
+func newClusterReaddress(c *Invocation) *cobra.Command {
 	var dir string
 	var move server.MoveConfig
 	cmd := &cobra.Command{
@@ -108,13 +108,13 @@ The API certificate gets the new hosts once there is a leader.`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dir == "" {
-				return usagef(cmd, "give --dir DIR")
+				return Usagef(cmd, "give --dir DIR")
 			}
 			move.File, move.Addresses = filepath.Join(dir, configName), map[string]string{}
 			for _, arg := range args {
 				name, address, paired := strings.Cut(arg, "=")
 				if _, twice := move.Addresses[name]; !paired || twice {
-					return usagef(cmd, "%q: give each member once, as MEMBER=HOST:PORT", arg)
+					return Usagef(cmd, "%q: give each member once, as MEMBER=HOST:PORT", arg)
 				}
 				move.Addresses[name] = address
 			}
@@ -122,10 +122,10 @@ The API certificate gets the new hosts once there is a leader.`,
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(map[string]string{"member": m.Name, "address": m.Address, "api": m.API, "links": m.Links})
+			if c.JSON {
+				return c.PrintJSON(map[string]string{"member": m.Name, "address": m.Address, "api": m.API, "links": m.Links})
 			}
-			return c.printf("%s\n", clean("member "+m.Name+" is now at "+m.Address+", with its API at "+m.API+"; start it with: banyan serve --dir "+dir))
+			return c.Printf("%s\n", Clean("member "+m.Name+" is now at "+m.Address+", with its API at "+m.API+"; start it with: banyan serve --dir "+dir))
 		},
 	}
 	flags := cmd.Flags()

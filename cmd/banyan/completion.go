@@ -14,7 +14,8 @@ import (
 // completionWait bounds how long a press of the tab key may take.
 const completionWait = 2 * time.Second
 
-func newCompletion() *cobra.Command {
+// NewCompletion returns "banyan completion".
+func NewCompletion() *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish|powershell",
 		Short: "Print a shell completion script",
@@ -41,56 +42,56 @@ paths and names. For bash, install the bash-completion package.`,
 	}
 }
 
-// complete is cobra's completion function.
-type complete = func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective)
+// Complete is cobra's completion function.
+type Complete = func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective)
 
-// completeWords completes a flag that takes one of some words.
-func completeWords(cmd *cobra.Command, flag string, words ...string) {
+// CompleteWords completes a flag that takes one of some words.
+func CompleteWords(cmd *cobra.Command, flag string, words ...string) {
 	// Registration fails only if the command does not have the flag.
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // completeFlags completes the global flags.
-func (c *cli) completeFlags(root *cobra.Command) {
+func (c *Invocation) completeFlags(root *cobra.Command) {
 	_ = root.MarkPersistentFlagDirname("net") // cannot fail: the flag exists
 	_ = root.RegisterFlagCompletionFunc("node", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		n, err := openNetwork(c.net)
+		n, err := OpenNetwork(c.Net)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return n.names(), cobra.ShellCompDirectiveNoFileComp
+		return n.Names(), cobra.ShellCompDirectiveNoFileComp
 	})
 	_ = root.RegisterFlagCompletionFunc("profile", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return profileNames(), cobra.ShellCompDirectiveNoFileComp
 	})
 }
 
-// completing connects for a completion. Errors cannot be shown there, so they yield no completions.
-func (c *cli) completing(ctx context.Context) (context.Context, *client, func(), bool) {
-	c.timeout = completionWait
+// Completing connects for a completion. Errors cannot be shown there, so they yield no completions.
+func (c *Invocation) Completing(ctx context.Context) (context.Context, *Client, func(), bool) {
+	c.Timeout = completionWait
 	if ctx == nil {
 		ctx = context.Background()
 	}
-	ctx, at, stop, err := c.connect(ctx)
+	ctx, at, stop, err := c.Connect(ctx)
 	return ctx, at, stop, err == nil
 }
 
-// completePath completes the first argument as a path.
-func (c *cli) completePath(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+// CompletePath completes the first argument as a path.
+func (c *Invocation) CompletePath(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	const without = cobra.ShellCompDirectiveNoSpace | cobra.ShellCompDirectiveNoFileComp
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	ctx, at, stop, ok := c.completing(cmd.Context())
+	ctx, at, stop, ok := c.Completing(cmd.Context())
 	if !ok {
 		return nil, without
 	}
 	defer stop()
-	return at.pathsFor(ctx, typed), without
+	return at.PathsFor(ctx, typed), without
 }
 
-// pathsFor returns the paths that start with the typed text, one level deep.
-func (at *client) pathsFor(ctx context.Context, typed string) []cobra.Completion {
+// PathsFor returns the paths that start with the typed text, one level deep.
+func (at *Client) PathsFor(ctx context.Context, typed string) []cobra.Completion {
 	above := model.Root
 	if last := strings.LastIndexByte(typed, '/'); last > 0 {
 		var err error
@@ -98,42 +99,42 @@ func (at *client) pathsFor(ctx context.Context, typed string) []cobra.Completion
 			return nil
 		}
 	}
-	entries, _, err := at.list(ctx, above, "", pageSize)
+	entries, _, err := at.List(ctx, above, "", PageSize)
 	if err != nil {
 		return nil
 	}
 	var found []cobra.Completion
 	for _, e := range entries {
 		if strings.HasPrefix(e.GetPath(), typed) {
-			found = append(found, cobra.CompletionWithDesc(e.GetPath(), clean(strings.TrimSpace(e.GetKind()+" "+e.GetLabel()))))
+			found = append(found, cobra.CompletionWithDesc(e.GetPath(), Clean(strings.TrimSpace(e.GetKind()+" "+e.GetLabel()))))
 		}
 	}
 	return found
 }
 
-// nameKind selects which names of a context a command accepts.
-type nameKind int
+// NameKind selects which names of a context a command accepts.
+type NameKind int
 
 const (
-	nameReadable nameKind = iota // settings and variables
-	nameSettable                 // settings, and variables that can be written
-	nameCallable                 // functions
+	NameReadable NameKind = iota // settings and variables
+	NameSettable                 // settings, and variables that can be written
+	NameCallable                 // functions
 )
 
-// completeAddress completes PATH:NAME: paths until there is a colon, then names.
-func (c *cli) completeAddress(kind nameKind) complete {
+// CompleteAddress completes PATH:NAME: paths until there is a colon, then names.
+func (c *Invocation) CompleteAddress(kind NameKind) Complete {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		if len(args) > 0 && kind != nameReadable {
-			return c.completeParameters(cmd, args, kind)
+		if len(args) > 0 && kind != NameReadable {
+			return c.CompleteParameters(cmd, args, kind)
 		}
-		ctx, at, stop, ok := c.completing(cmd.Context())
+		ctx, at, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer stop()
 		context, name, named := strings.Cut(typed, ":")
 		if !named {
-			found := at.pathsFor(ctx, typed)
+			found := at.PathsFor(ctx, typed)
 			// If the typed path is complete, also offer the names of its entries.
 			for _, one := range found {
 				if text, _, _ := strings.Cut(one, "\t"); text == typed {
@@ -147,22 +148,22 @@ func (c *cli) completeAddress(kind nameKind) complete {
 }
 
 // namesFor returns the completions PATH:NAME for a context's names that begin with typed.
-func (at *client) namesFor(ctx context.Context, context, typed string, kind nameKind) []cobra.Completion {
+func (at *Client) namesFor(ctx context.Context, context, typed string, kind NameKind) []cobra.Completion {
 	path, err := model.ParsePath(context)
 	if err != nil {
 		return nil
 	}
-	info, err := at.describe(ctx, path)
+	info, err := at.Describe(ctx, path)
 	if err != nil {
 		return nil
 	}
 	var found []cobra.Completion
 	add := func(name, description string) {
 		if strings.HasPrefix(name, typed) {
-			found = append(found, cobra.CompletionWithDesc(path.String()+":"+name, clean(description)))
+			found = append(found, cobra.CompletionWithDesc(path.String()+":"+name, Clean(description)))
 		}
 	}
-	if kind == nameCallable {
+	if kind == NameCallable {
 		for _, f := range info.GetFunctions() {
 			add(f.GetName(), f.GetDescription())
 		}
@@ -172,25 +173,25 @@ func (at *client) namesFor(ctx context.Context, context, typed string, kind name
 		add(s.GetReading().GetName(), s.GetDescription())
 	}
 	for _, v := range info.GetVariables() {
-		if kind == nameReadable || v.GetWritable() {
+		if kind == NameReadable || v.GetWritable() {
 			add(v.GetReading().GetName(), v.GetDescription())
 		}
 	}
 	return found
 }
 
-// completeParameters completes NAME= of a function's parameters.
-func (c *cli) completeParameters(cmd *cobra.Command, args []string, kind nameKind) ([]cobra.Completion, cobra.ShellCompDirective) {
+// CompleteParameters completes NAME= of a function's parameters.
+func (c *Invocation) CompleteParameters(cmd *cobra.Command, args []string, kind NameKind) ([]cobra.Completion, cobra.ShellCompDirective) {
 	address, err := model.ParseAddress(args[0])
-	if kind != nameCallable || err != nil {
+	if kind != NameCallable || err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	ctx, at, stop, ok := c.completing(cmd.Context())
+	ctx, at, stop, ok := c.Completing(cmd.Context())
 	if !ok {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	defer stop()
-	info, err := at.describe(ctx, address.Path)
+	info, err := at.Describe(ctx, address.Path)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -206,30 +207,51 @@ func (c *cli) completeParameters(cmd *cobra.Command, args []string, kind nameKin
 func parameters(f *apiv1.FunctionInfo) []cobra.Completion {
 	var found []cobra.Completion
 	for _, p := range f.GetParameters() {
-		found = append(found, cobra.CompletionWithDesc(p.GetName()+"=", clean(p.GetType()+": "+p.GetDescription())))
+		found = append(found, cobra.CompletionWithDesc(p.GetName()+"=", Clean(p.GetType()+": "+p.GetDescription())))
 	}
 	return found
 }
 
-// completeChild completes the name of a context directly below a path.
-func (c *cli) completeChild(above model.Path) complete {
+// CompleteChild completes the name of a context directly below a path.
+func (c *Invocation) CompleteChild(above model.Path) Complete {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		ctx, at, stop, ok := c.completing(cmd.Context())
+		ctx, at, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer stop()
-		entries, _, err := at.list(ctx, above, "", pageSize)
+		entries, _, err := at.List(ctx, above, "", PageSize)
 		var found []cobra.Completion
 		for _, e := range entries {
 			name := strings.TrimPrefix(e.GetPath(), above.String()+"/")
 			if err == nil && strings.HasPrefix(name, typed) {
-				found = append(found, cobra.CompletionWithDesc(name, clean(e.GetLabel())))
+				found = append(found, cobra.CompletionWithDesc(name, Clean(e.GetLabel())))
 			}
 		}
 		return found, cobra.ShellCompDirectiveNoFileComp
 	}
+}
+
+// CompleteAlert completes the ID of an open alert.
+func (c *Invocation) CompleteAlert(cmd *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	const no = cobra.ShellCompDirectiveNoFileComp
+	ctx, at, stop, ok := c.Completing(cmd.Context())
+	if !ok {
+		return nil, no
+	}
+	defer stop()
+	page, err := Ask(ctx, at, "alerts", model.Address{}, at.Alerts.ListAlerts, &apiv1.ListAlertsRequest{})
+	if err != nil {
+		return nil, no
+	}
+	var found []cobra.Completion
+	for _, a := range page.GetAlerts() {
+		if strings.HasPrefix(a.GetId(), typed) {
+			found = append(found, cobra.CompletionWithDesc(Clean(a.GetId()), Clean(a.GetMessage())))
+		}
+	}
+	return found, no
 }

@@ -14,52 +14,52 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// maxListed is the maximum number of rows in a listing.
-const maxListed = 10_000
+// MaxListed is the maximum number of rows in a listing.
+const MaxListed = 10_000
 
-// listing is a table of the children of a path that have certain kinds, with selected settings and
+// Listing is a table of the children of a path that have certain kinds, with selected settings and
 // variables as columns.
-type listing struct {
-	path    model.Path
-	kinds   []string
-	head    string
-	columns []column
+type Listing struct {
+	Path    model.Path
+	Kinds   []string
+	Head    string
+	Columns []Column
 }
 
-// column shows a setting or a variable. A time is shown as how long ago it was, or how far ahead it is.
-type column struct {
-	head, name string
-	text       func(r reading, now time.Time) string // nil: value with unit
-	whole      func(info *apiv1.ContextInfo) string  // replaces name and text: a summary of several values
+// Column shows a setting or a variable. A time is shown as how long ago it was, or how far ahead it is.
+type Column struct {
+	Head, Name string
+	Text       func(r Reading, now time.Time) string // nil: value with unit
+	Whole      func(info *apiv1.ContextInfo) string  // replaces name and text: a summary of several values
 }
 
-// since shows a time as how long ago it was.
-func since(r reading, now time.Time) string { return age(valueText(r.GetType(), r.GetValue()), now) }
+// Since shows a time as how long ago it was.
+func Since(r Reading, now time.Time) string { return Age(ValueText(r.GetType(), r.GetValue()), now) }
 
-// lag shows a duration rounded to 0.1 ms.
-func lag(r reading, _ time.Time) string {
-	text := valueText(r.GetType(), r.GetValue())
+// Lag shows a duration rounded to 0.1 ms.
+func Lag(r Reading, _ time.Time) string {
+	text := ValueText(r.GetType(), r.GetValue())
 	if took, err := time.ParseDuration(text); err == nil {
 		return took.Round(100 * time.Microsecond).String()
 	}
 	return text
 }
 
-// size shows a byte count with a decimal prefix.
-func size(r reading, _ time.Time) string {
+// Size shows a byte count with a decimal prefix.
+func Size(r Reading, _ time.Time) string {
 	if r.GetValue() == nil {
 		return ""
 	}
-	n, err := strconv.ParseInt(valueText(r.GetType(), r.GetValue()), 10, 64)
+	n, err := strconv.ParseInt(ValueText(r.GetType(), r.GetValue()), 10, 64)
 	if err != nil {
 		return ""
 	}
-	return bytesText(n)
+	return BytesText(n)
 }
 
-// until shows the time remaining.
-func until(r reading, now time.Time) string {
-	text := age(valueText(r.GetType(), r.GetValue()), now)
+// Until shows the time remaining.
+func Until(r Reading, now time.Time) string {
+	text := Age(ValueText(r.GetType(), r.GetValue()), now)
 	if ahead, is := strings.CutPrefix(text, "-"); is {
 		return "in " + ahead
 	}
@@ -69,62 +69,63 @@ func until(r reading, now time.Time) string {
 	return text
 }
 
-// command is the command that shows a listing.
-func (l listing) command(c *cli, use, short, long, example string) *cobra.Command {
+// Command is the command that shows a listing.
+func (l Listing) Command(c *Invocation, use, short, long, example string) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return l.show(ctx, c, at)
+			return l.Show(ctx, c, at)
 		},
 	}
 }
 
-func (l listing) show(ctx context.Context, c *cli, at *client) error {
-	infos, err := l.read(ctx, at)
+// Show fetches the listing and prints it.
+func (l Listing) Show(ctx context.Context, c *Invocation, at *Client) error {
+	infos, err := l.Read(ctx, at)
 	if err != nil {
 		return err
 	}
-	if c.json {
+	if c.JSON {
 		for _, info := range infos {
-			if err := c.printJSON(l.form(info)); err != nil {
+			if err := c.PrintJSON(l.Form(info)); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	t, now := &table{}, time.Now()
-	heads := []string{l.head}
-	for _, column := range l.columns {
-		heads = append(heads, column.head)
+	t, now := &Table{}, time.Now()
+	heads := []string{l.Head}
+	for _, column := range l.Columns {
+		heads = append(heads, column.Head)
 	}
-	t.add(heads...)
+	t.Add(heads...)
 	for _, info := range infos {
-		t.add(l.row(info, now)...)
+		t.Add(l.row(info, now)...)
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
-// read fetches all contexts of the listing.
-func (l listing) read(ctx context.Context, at *client) ([]*apiv1.ContextInfo, error) {
-	entries, _, err := at.list(ctx, l.path, "", maxListed)
+// Read fetches all contexts of the listing.
+func (l Listing) Read(ctx context.Context, at *Client) ([]*apiv1.ContextInfo, error) {
+	entries, _, err := at.List(ctx, l.Path, "", MaxListed)
 	if err != nil {
 		return nil, err
 	}
 	var infos []*apiv1.ContextInfo
 	for _, e := range entries {
-		if !slices.Contains(l.kinds, e.GetKind()) {
+		if !slices.Contains(l.Kinds, e.GetKind()) {
 			continue
 		}
 		path, err := model.ParsePath(e.GetPath())
 		if err != nil {
 			return nil, err
 		}
-		info, err := at.describe(ctx, path)
+		info, err := at.Describe(ctx, path)
 		if model.KindOf(err) == model.KindNotFound {
 			continue // removed in the meantime
 		}
@@ -136,32 +137,32 @@ func (l listing) read(ctx context.Context, at *client) ([]*apiv1.ContextInfo, er
 	return infos, nil
 }
 
-func (l listing) row(info *apiv1.ContextInfo, now time.Time) []string {
+func (l Listing) row(info *apiv1.ContextInfo, now time.Time) []string {
 	row := []string{info.GetPath()}
 	if path, err := model.ParsePath(info.GetPath()); err == nil {
 		row[0] = path.Base()
 	}
-	for _, column := range l.columns {
-		r, there := readingOf(info, column.name)
+	for _, column := range l.Columns {
+		r, there := ReadingOf(info, column.Name)
 		switch {
-		case column.whole != nil:
-			row = append(row, orDash(column.whole(info)))
+		case column.Whole != nil:
+			row = append(row, OrDash(column.Whole(info)))
 		case !there || r.GetType() == model.TypeNone.String():
 			row = append(row, "-")
-		case column.text != nil:
-			row = append(row, orDash(column.text(r, now)))
+		case column.Text != nil:
+			row = append(row, OrDash(column.Text(r, now)))
 		default:
-			row = append(row, orDash(r.short(60)))
+			row = append(row, OrDash(r.Short(60)))
 		}
 	}
 	return row
 }
 
-// form is a context of the listing in JSON: its path, its kind, and its settings and variables by name, secrets left out.
-func (l listing) form(info *apiv1.ContextInfo) any {
+// Form is a context of the listing in JSON: its path, its kind, and its settings and variables by name, secrets left out.
+func (l Listing) Form(info *apiv1.ContextInfo) any {
 	values := map[string]json.RawMessage{}
 	for _, r := range readingsOf(info) {
-		values[r.GetName()] = valueJSON(r.GetType(), r.GetValue())
+		values[r.GetName()] = ValueJSON(r.GetType(), r.GetValue())
 	}
 	return struct {
 		Path   string                     `json:"path"`
@@ -171,24 +172,25 @@ func (l listing) form(info *apiv1.ContextInfo) any {
 	}{info.GetPath(), info.GetKind(), info.GetLabel(), values}
 }
 
-func readingsOf(info *apiv1.ContextInfo) []reading {
-	var all []reading
+func readingsOf(info *apiv1.ContextInfo) []Reading {
+	var all []Reading
 	for _, s := range info.GetSettings() {
 		if !s.GetSecret() {
-			all = append(all, reading{s.GetReading()})
+			all = append(all, Reading{s.GetReading()})
 		}
 	}
 	for _, v := range info.GetVariables() {
-		all = append(all, reading{v.GetReading()})
+		all = append(all, Reading{v.GetReading()})
 	}
 	return all
 }
 
-func readingOf(info *apiv1.ContextInfo, name string) (reading, bool) {
+// ReadingOf returns the named setting or variable of a context.
+func ReadingOf(info *apiv1.ContextInfo, name string) (Reading, bool) {
 	for _, r := range readingsOf(info) {
 		if r.GetName() == name {
 			return r, true
 		}
 	}
-	return reading{}, false
+	return Reading{}, false
 }

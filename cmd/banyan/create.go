@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newCreate(c *cli) *cobra.Command {
-	var flags namedFlags
+func newCreate(c *Invocation) *cobra.Command {
+	var flags NamedFlags
 	var label string
-	var keep keeping
+	var keep QueueFlags
 	cmd := &cobra.Command{
 		Use:   "create PATH KIND [NAME=VALUE]...",
 		Short: "Create a context",
@@ -22,39 +22,39 @@ one setting from standard input, such as a table in CSV. Other settings take the
   banyan create /rules/owners processor when=true match=source --stdin table < owners.csv
   banyan create /roles/viewers role --values '{"rules":{"columns":[{"name":"pattern","type":"string"},{"name":"right","type":"string"}],"rows":[["/**","view"]]}}'`,
 		Args:              cobra.MinimumNArgs(2),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err == nil {
-				err = keep.check(cmd)
+				err = keep.Check(cmd)
 			}
 			if err != nil {
 				return err
 			}
-			given, err := flags.read(c, cmd, args[2:])
+			given, err := flags.Read(c, cmd, args[2:])
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			done, err := ask(ctx, at, "create", model.Address{Path: path}, at.trees.Create, &apiv1.CreateRequest{
-				Path: path.String(), Kind: args[1], Label: label, Texts: given.texts, Settings: given.values, Until: keep.until,
+			done, err := Ask(ctx, at, "create", model.Address{Path: path}, at.Trees.Create, &apiv1.CreateRequest{
+				Path: path.String(), Kind: args[1], Label: label, Texts: given.Texts, Settings: given.Values, Until: keep.Until,
 			})
 			if err != nil {
 				return err
 			}
-			if ended, err := c.settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
-			c.warnOfRoute(ctx, at, path)
-			return c.printDone("created "+path.String(), doneJSON{done.GetId(), done.GetRevision(), done.GetMirrored(), done.GetVia()})
+			warnOfRoute(ctx, c, at, path)
+			return c.PrintDone("created "+path.String(), DoneJSON{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
-	flags.register(cmd)
-	keep.register(cmd)
+	flags.Register(cmd)
+	keep.Register(cmd)
 	cmd.Flags().StringVar(&label, "label", "", "display name (any Unicode text)")
 	return cmd
 }

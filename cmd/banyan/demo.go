@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newDemo(c *cli) *cobra.Command {
+func newDemo(c *Invocation) *cobra.Command {
 	var dir, file string
 	var every time.Duration
 	var refreshes int
@@ -30,11 +30,11 @@ network's live tree is shown instead.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if every < 0 || refreshes < 0 {
-				return usagef(cmd, "--every and --refreshes must not be negative")
+				return Usagef(cmd, "--every and --refreshes must not be negative")
 			}
 			return topologies.Demo(cmd.Context(), topologies.DemoConfig{
-				Config: topologies.Config{Dir: dir, Progress: func(line string) { c.note("%s", clean(line)) }},
-				File:   file, Program: os.Args[0], Node: c.node, Out: c.out, Every: every, Refreshes: refreshes,
+				Config: topologies.Config{Dir: dir, Progress: func(line string) { c.Note("%s", Clean(line)) }},
+				File:   file, Program: os.Args[0], Node: c.Node, Out: c.Out, Every: every, Refreshes: refreshes,
 			})
 		},
 	}

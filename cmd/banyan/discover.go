@@ -28,7 +28,7 @@ type discoverFlags struct {
 	each   time.Duration
 }
 
-func newDiscover(c *cli) *cobra.Command {
+func newDiscover(c *Invocation) *cobra.Command {
 	var d discoverFlags
 	cmd := &cobra.Command{
 		Use:   "discover SUBNET",
@@ -46,9 +46,9 @@ of the process list. --create adds each new device to the tree. When interrupted
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("timeout") {
-				c.timeout = discoverTimeout
+				c.Timeout = discoverTimeout
 			}
-			at, err := parsePath(cmd, []string{d.at})
+			at, err := ParsePath(cmd, []string{d.at})
 			if err != nil {
 				return err
 			}
@@ -56,8 +56,8 @@ of the process list. --create adds each new device to the tree. When interrupted
 			if err != nil {
 				return err
 			}
-			if err = c.discover(cmd.Context(), at, given); err == nil && d.kinds == "" && !c.json {
-				c.note("To find building controllers, which takes a broadcast, add --kinds bacnet.")
+			if err = discover(cmd.Context(), c, at, given); err == nil && d.kinds == "" && !c.JSON {
+				c.Note("To find building controllers, which takes a broadcast, add --kinds bacnet.")
 			}
 			return err
 		},
@@ -73,70 +73,70 @@ of the process list. --create adds each new device to the tree. When interrupted
 }
 
 // arguments returns the arguments for the function discover.
-func (d *discoverFlags) arguments(c *cli, cmd *cobra.Command, subnet string) (named, error) {
-	given := named{texts: map[string]string{"subnet": subnet}, values: map[string]*structpb.Value{}}
+func (d *discoverFlags) arguments(c *Invocation, cmd *cobra.Command, subnet string) (Named, error) {
+	given := Named{Texts: map[string]string{"subnet": subnet}, Values: map[string]*structpb.Value{}}
 	if d.kinds != "" {
-		given.texts["kinds"] = d.kinds
+		given.Texts["kinds"] = d.kinds
 	}
 	if d.each != 0 {
-		given.texts["timeout"] = d.each.String()
+		given.Texts["timeout"] = d.each.String()
 	}
 	if d.create != "" {
-		given.texts["create"], given.texts["under"] = "true", d.create
+		given.Texts["create"], given.Texts["under"] = "true", d.create
 	}
-	hints, err := parseNamed(d.hints)
-	if err != nil || len(hints.values) > 0 {
-		return given, usagef(cmd, "--hint is NAME=VALUE")
+	hints, err := ParseNamed(d.hints)
+	if err != nil || len(hints.Values) > 0 {
+		return given, Usagef(cmd, "--hint is NAME=VALUE")
 	}
 	if d.stdin != "" {
-		if hints.has(d.stdin) {
-			return given, usagef(cmd, "the hint %s is given twice", d.stdin)
+		if hints.Has(d.stdin) {
+			return given, Usagef(cmd, "the hint %s is given twice", d.stdin)
 		}
-		if hints.texts[d.stdin], err = c.readInput(); err != nil {
+		if hints.Texts[d.stdin], err = c.ReadInput(); err != nil {
 			return given, err
 		}
 	}
-	if len(hints.texts) == 0 {
+	if len(hints.Texts) == 0 {
 		return given, nil
 	}
 	var rows []any
-	for name, text := range hints.texts {
+	for name, text := range hints.Texts {
 		rows = append(rows, []any{name, text})
 	}
 	column := func(name string) any { return map[string]any{"name": name, "type": "string"} }
-	given.values["hints"], err = structpb.NewValue(map[string]any{"columns": []any{column("name"), column("value")}, "rows": rows})
+	given.Values["hints"], err = structpb.NewValue(map[string]any{"columns": []any{column("name"), column("value")}, "rows": rows})
 	return given, err
 }
 
-func (c *cli) discover(interrupted context.Context, at model.Path, given named) error {
+func discover(interrupted context.Context, c *Invocation, at model.Path, given Named) error {
 	// The first interrupt cancels the scan but waits for its results; a second one ends the program.
-	ctx, node, stop, err := c.connect(context.WithoutCancel(interrupted))
+	ctx, node, stop, err := c.Connect(context.WithoutCancel(interrupted))
 	if err != nil {
 		return err
 	}
 	defer stop()
 	address := model.Address{Path: at, Name: "discover"}
 	defer context.AfterFunc(interrupted, func() {
-		_, _ = node.call(ctx, model.Address{Path: at, Name: "cancel_discovery"}, named{})
+		_, _ = node.Call(ctx, model.Address{Path: at, Name: "cancel_discovery"}, Named{})
 	})()
-	if err := node.authenticate(ctx, false); err != nil {
-		return loginError("call", address, err)
+	if err := node.Authenticate(ctx, false); err != nil {
+		return LoginError("call", address, err)
 	}
-	clear := c.showProgress(ctx, node, at)
-	answer, err := node.call(ctx, address, given)
+	clear := showProgress(ctx, c, node, at)
+	answer, err := node.Call(ctx, address, given)
 	clear()
 	if err != nil {
 		return err
 	}
-	if c.json {
-		return c.printResults(address, answer)
+	if c.JSON {
+		return c.PrintResults(address, answer)
 	}
-	return c.printDiscovered(answer)
+	return printDiscovered(c, answer)
 }
 
 // showProgress shows a progress line on a terminal. The returned function stops and clears it.
-func (c *cli) showProgress(ctx context.Context, node *client, at model.Path) (clear func()) {
-	file, isFile := c.errs.(*os.File)
+func showProgress(ctx context.Context, c *Invocation, node *Client, at model.Path) (clear func()) {
+	file, isFile := c.Errs.(*os.File)
 	if !isFile || !term.IsTerminal(int(file.Fd())) {
 		return func() {}
 	}
@@ -148,7 +148,7 @@ func (c *cli) showProgress(ctx context.Context, node *client, at model.Path) (cl
 		for _, name := range []string{"done", "total", "found"} {
 			addresses = append(addresses, model.Address{Path: at, Name: "discovery_" + name}.String())
 		}
-		stream, err := node.trees.Watch(node.prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
+		stream, err := node.Trees.Watch(node.Prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
 		if err != nil {
 			return
 		}
@@ -156,9 +156,9 @@ func (c *cli) showProgress(ctx context.Context, node *client, at model.Path) (cl
 		now := map[string]string{}
 		for stream.Receive() {
 			for _, r := range stream.Msg().GetReadings() {
-				now[r.GetName()] = valueText(r.GetType(), r.GetValue())
+				now[r.GetName()] = ValueText(r.GetType(), r.GetValue())
 			}
-			_, _ = fmt.Fprintf(file, "\r\x1b[K%s of %s addresses scanned, %s found ", clean(now["discovery_done"]), clean(now["discovery_total"]), clean(now["discovery_found"]))
+			_, _ = fmt.Fprintf(file, "\r\x1b[K%s of %s addresses scanned, %s found ", Clean(now["discovery_done"]), Clean(now["discovery_total"]), Clean(now["discovery_found"]))
 		}
 	}()
 	return func() {
@@ -169,42 +169,42 @@ func (c *cli) showProgress(ctx context.Context, node *client, at model.Path) (cl
 }
 
 // printDiscovered prints the devices that were found, and why the scan ended if it is incomplete.
-func (c *cli) printDiscovered(answer *apiv1.CallResponse) error {
-	found := tableOf(answer, "found")
-	t := &table{}
-	if len(found.rows) > 0 {
-		t.add("ADDRESS", "KIND", "PROFILE", "NAME", "DEVICE", "DESCRIPTION")
+func printDiscovered(c *Invocation, answer *apiv1.CallResponse) error {
+	found := TableOf(answer, "found")
+	t := &Table{}
+	if len(found.Rows) > 0 {
+		t.Add("ADDRESS", "KIND", "PROFILE", "NAME", "DEVICE", "DESCRIPTION")
 	}
 
-	place := func(row int) string { return found.cell(row, "kind") + " " + found.cell(row, "address") }
+	place := func(row int) string { return found.Cell(row, "kind") + " " + found.Cell(row, "address") }
 	devicesAt := map[string]int{}
-	for row := range found.rows {
+	for row := range found.Rows {
 		devicesAt[place(row)]++
 	}
 
-	for row := range found.rows {
-		description := found.cell(row, "description")
-		switch problem := found.cell(row, "problem"); {
+	for row := range found.Rows {
+		description := found.Cell(row, "description")
+		switch problem := found.Cell(row, "problem"); {
 		case problem != "" && devicesAt[place(row)] > 1: // only the description tells them apart
 			description += ": " + problem
 		case problem != "":
 			description = problem
 		}
-		t.add(found.cell(row, "address"), found.cell(row, "kind"), found.cell(row, "profile"), found.cell(row, "name"), found.cell(row, "device"), description)
+		t.Add(found.Cell(row, "address"), found.Cell(row, "kind"), found.Cell(row, "profile"), found.Cell(row, "name"), found.Cell(row, "device"), description)
 	}
-	if err := t.write(c.out); err != nil {
+	if err := t.Write(c.Out); err != nil {
 		return err
 	}
-	if problems := result(answer, "problems"); problems != "" {
-		c.note("The scan was incomplete: %s", clean(problems))
+	if problems := Result(answer, "problems"); problems != "" {
+		c.Note("The scan was incomplete: %s", Clean(problems))
 	}
-	switch ended := result(answer, "ended"); ended {
+	switch ended := Result(answer, "ended"); ended {
 	case "complete":
-		c.note("Scanned %s addresses and found %d devices.", clean(result(answer, "done")), len(found.rows))
+		c.Note("Scanned %s addresses and found %d devices.", Clean(Result(answer, "done")), len(found.Rows))
 	case "deadline":
-		c.note("Timed out after %s of %s addresses; raise --timeout.", clean(result(answer, "done")), clean(result(answer, "total")))
+		c.Note("Timed out after %s of %s addresses; raise --timeout.", Clean(Result(answer, "done")), Clean(Result(answer, "total")))
 	default:
-		c.note("Ended after %s of %s addresses: %s.", clean(result(answer, "done")), clean(result(answer, "total")), clean(ended))
+		c.Note("Ended after %s of %s addresses: %s.", Clean(Result(answer, "done")), Clean(Result(answer, "total")), Clean(ended))
 	}
 	return nil
 }

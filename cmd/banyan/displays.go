@@ -14,12 +14,12 @@ import (
 
 var displaysPath = model.MustPath("/displays")
 
-func newDisplays(c *cli) *cobra.Command {
-	list := listing{displaysPath, []string{"display"}, "DISPLAY", []column{
-		{head: "CREDENTIAL", name: "credential"}, {head: "CONNECTED", name: "connected"}, {head: "ISSUER", name: "issuer"},
-		{head: "PATHS", name: "paths"}, {head: "PLAYLIST", name: "playlist"},
+func newDisplays(c *Invocation) *cobra.Command {
+	list := Listing{Path: displaysPath, Kinds: []string{"display"}, Head: "DISPLAY", Columns: []Column{
+		{Head: "CREDENTIAL", Name: "credential"}, {Head: "CONNECTED", Name: "connected"}, {Head: "ISSUER", Name: "issuer"},
+		{Head: "PATHS", Name: "paths"}, {Head: "PLAYLIST", Name: "playlist"},
 	}}
-	cmd := list.command(c, "displays", "List and manage wall displays",
+	cmd := list.Command(c, "displays", "List and manage wall displays",
 		`List the wall displays, which show a playlist without a user and can only view. Change one
 with "banyan set", and remove it with "banyan remove".`,
 		"  banyan displays\n  banyan displays add lobby --path /sites/berlin\n  banyan set /displays/lobby:playlist 'situation 1m, alerts'")
@@ -27,7 +27,7 @@ with "banyan set", and remove it with "banyan remove".`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
 		if model.KindOf(err) == model.KindNotFound { // the folder is created with the first display
-			c.note("There are no displays: `banyan displays add NAME --path PATH` adds one.")
+			c.Note("There are no displays: `banyan displays add NAME --path PATH` adds one.")
 			return nil
 		}
 		return err
@@ -36,30 +36,32 @@ with "banyan set", and remove it with "banyan remove".`,
 		Use: "link NAME", Short: "Print a new link for a display",
 		Long:    "Generate a new credential for a display, and print its link once. The previous link stops working.",
 		Example: "  banyan displays link lobby",
-	}, c.printDisplayLink)
+	}, func(ctx context.Context, at *Client, display model.Path) error {
+		return printDisplayLink(ctx, c, at, display)
+	})
 	revoke := onDisplay(c, &cobra.Command{
 		Use: "revoke NAME", Short: "Revoke a display's link",
 		Long:    "Revoke a display's credential. Its screen goes blank within a second. Its settings are kept.",
 		Example: "  banyan displays revoke lobby",
-	}, func(ctx context.Context, at *client, display model.Path) error {
-		if _, err := at.call(ctx, model.Address{Path: display, Name: "revoke"}, named{}); err != nil {
+	}, func(ctx context.Context, at *Client, display model.Path) error {
+		if _, err := at.Call(ctx, model.Address{Path: display, Name: "revoke"}, Named{}); err != nil {
 			return err
 		}
-		return c.printDone("revoked the link of "+display.String(), doneJSON{Mirrored: true})
+		return c.PrintDone("revoked the link of "+display.String(), DoneJSON{Mirrored: true})
 	})
 	cmd.AddCommand(newDisplayAdd(c), link, revoke)
 	return cmd
 }
 
 // onDisplay makes a command whose argument is a display.
-func onDisplay(c *cli, cmd *cobra.Command, run func(ctx context.Context, at *client, display model.Path) error) *cobra.Command {
-	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), c.completeChild(displaysPath)
+func onDisplay(c *Invocation, cmd *cobra.Command, run func(ctx context.Context, at *Client, display model.Path) error) *cobra.Command {
+	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), c.CompleteChild(displaysPath)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		display, err := displaysPath.Child(args[0])
 		if err != nil {
-			return usagef(cmd, "%v", err)
+			return Usagef(cmd, "%v", err)
 		}
-		ctx, at, stop, err := c.connect(cmd.Context())
+		ctx, at, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -69,7 +71,7 @@ func onDisplay(c *cli, cmd *cobra.Command, run func(ctx context.Context, at *cli
 	return cmd
 }
 
-func newDisplayAdd(c *cli) *cobra.Command {
+func newDisplayAdd(c *Invocation) *cobra.Command {
 	var label, dwell string
 	var paths, show []string
 	cmd := onDisplay(c, &cobra.Command{
@@ -77,11 +79,11 @@ func newDisplayAdd(c *cli) *cobra.Command {
 		Long: `Add a display and print its link once, on standard output. Open the link in the display's
 browser. The display sees what is below its paths, and never more than you may see.`,
 		Example: "  banyan displays add lobby --path /\n  banyan displays add hall --path /sites/berlin --show 'situation 1m' --show /dashboards/plant",
-	}, func(ctx context.Context, at *client, display model.Path) error {
+	}, func(ctx context.Context, at *Client, display model.Path) error {
 		for _, entry := range show {
 			if end := strings.IndexAny(entry+" ", "? "); strings.HasPrefix(entry, "/") && end > 1 {
 				paths = append(paths, entry[:end])
-				paths = append(paths, at.picturesOutside(ctx, entry[:end])...)
+				paths = append(paths, picturesOutside(ctx, at, entry[:end])...)
 			}
 		}
 		settings := map[string]string{"paths": strings.Join(paths, ", "), "dwell": dwell}
@@ -89,12 +91,12 @@ browser. The display sees what is below its paths, and never more than you may s
 			settings["playlist"] = strings.Join(show, ", ")
 		}
 		request := &apiv1.CreateRequest{Path: display.String(), Kind: "display", Label: label, Texts: settings}
-		if _, err := ask(ctx, at, "create", model.Address{Path: display}, at.trees.Create, request); err != nil {
+		if _, err := Ask(ctx, at, "create", model.Address{Path: display}, at.Trees.Create, request); err != nil {
 			return err
 		}
-		err := c.printDisplayLink(ctx, at, display)
+		err := printDisplayLink(ctx, c, at, display)
 		if err != nil {
-			c.note("The display was added without a link: `banyan displays link %s` prints one.", display.Base())
+			c.Note("The display was added without a link: `banyan displays link %s` prints one.", display.Base())
 		}
 		return err
 	})
@@ -110,9 +112,9 @@ browser. The display sees what is below its paths, and never more than you may s
 // picturesOutside returns the paths of the pictures that a dashboard shows, but that are not stored
 // below it. Only site plans count, so that a dashboard's author cannot open more to a display. A
 // dashboard that cannot be read has none: it need not exist yet.
-func (at *client) picturesOutside(ctx context.Context, dashboard string) (paths []string) {
+func picturesOutside(ctx context.Context, at *Client, dashboard string) (paths []string) {
 	own, _ := model.ParsePath(dashboard)
-	info, err := at.describe(ctx, own)
+	info, err := at.Describe(ctx, own)
 	if err != nil {
 		return nil
 	}
@@ -131,23 +133,23 @@ func (at *client) picturesOutside(ctx context.Context, dashboard string) (paths 
 		if err != nil || w.Type != "plan" || own.Contains(path) || slices.Contains(paths, path.String()) {
 			continue
 		}
-		if found, err := at.describe(ctx, path); err == nil && found.GetKind() == "site-plan" {
+		if found, err := at.Describe(ctx, path); err == nil && found.GetKind() == "site-plan" {
 			paths = append(paths, path.String())
 		}
 	}
 	return paths
 }
 
-func (c *cli) printDisplayLink(ctx context.Context, at *client, display model.Path) error {
-	answer, err := at.call(ctx, model.Address{Path: display, Name: "issue"}, named{})
+func printDisplayLink(ctx context.Context, c *Invocation, at *Client, display model.Path) error {
+	answer, err := at.Call(ctx, model.Address{Path: display, Name: "issue"}, Named{})
 	if err != nil {
 		return err
 	}
-	token := result(answer, "token")
-	link := strings.TrimSuffix(at.target.url, "/") + "/#display=" + token
-	if c.json {
-		return c.printJSON(map[string]string{"path": display.String(), "token": token, "link": link})
+	token := Result(answer, "token")
+	link := strings.TrimSuffix(at.Target.URL, "/") + "/#display=" + token
+	if c.JSON {
+		return c.PrintJSON(map[string]string{"path": display.String(), "token": token, "link": link})
 	}
-	c.note("Open this link on the display. It is shown only once:")
-	return c.printf("%s\n", clean(link))
+	c.Note("Open this link on the display. It is shown only once:")
+	return c.Printf("%s\n", Clean(link))
 }

@@ -14,7 +14,7 @@ import (
 // errCheckFailed makes the exit code 1 after the findings have been printed.
 var errCheckFailed = errors.New("a check failed: see above")
 
-func newDoctor(c *cli) *cobra.Command {
+func newDoctor(c *Invocation) *cobra.Command {
 	var dir, config, probed string
 	cmd := &cobra.Command{
 		Use:   "doctor [PATH | --dir DIR | --config FILE]",
@@ -31,35 +31,35 @@ its node is running. The exit code is 1 if a check fails; warnings leave it at 0
   banyan doctor /regions/north/sites/berlin
   banyan doctor --dir /var/lib/banyan`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if probed != "" {
 				writeProbe(probed)
 				return nil
 			}
 			if dir != "" && config != "" {
-				return usagef(cmd, "give --dir or --config, not both")
+				return Usagef(cmd, "give --dir or --config, not both")
 			}
 			if len(args) > 0 && dir+config != "" {
-				return usagef(cmd, "PATH names a running node; it cannot be combined with --dir or --config")
+				return Usagef(cmd, "PATH names a running node; it cannot be combined with --dir or --config")
 			}
-			node, err := parsePath(cmd, args)
+			node, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
 			var found []doctor.Finding
 			switch {
 			case dir != "":
-				found, err = checkLocal(cmd.Context(), filepath.Join(dir, configName), probeDisk)
+				found, err = CheckLocal(cmd.Context(), filepath.Join(dir, configName), probeDisk)
 			case config != "":
-				found, err = checkLocal(cmd.Context(), config, probeDisk)
+				found, err = CheckLocal(cmd.Context(), config, probeDisk)
 			default:
-				found, err = c.checkRemote(cmd.Context(), node)
+				found, err = checkRemote(cmd.Context(), c, node)
 			}
 			if err != nil {
 				return err
 			}
-			return c.printFindings(found)
+			return printFindings(c, found)
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "", "data directory created by banyan init")
@@ -70,23 +70,23 @@ its node is running. The exit code is 1 if a check fails; warnings leave it at 0
 }
 
 // checkRemote runs the checks on the node that is mounted at root.
-func (c *cli) checkRemote(ctx context.Context, root model.Path) ([]doctor.Finding, error) {
+func checkRemote(ctx context.Context, c *Invocation, root model.Path) ([]doctor.Finding, error) {
 	system, err := root.Child("system")
 	if err != nil {
 		return nil, err
 	}
-	ctx, at, stop, err := c.connect(ctx)
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	answer, err := at.call(ctx, model.Address{Path: system, Name: "doctor"}, named{})
+	answer, err := at.Call(ctx, model.Address{Path: system, Name: "doctor"}, Named{})
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range answer.GetResults() {
 		if r.GetName() == "checks" {
-			return findingsOf(valueJSON(r.GetType(), r.GetValue()))
+			return findingsOf(ValueJSON(r.GetType(), r.GetValue()))
 		}
 	}
 	return nil, model.Errorf(model.KindUnsupported, "the node returned no health checks")
@@ -109,36 +109,29 @@ func findingsOf(raw []byte) ([]doctor.Finding, error) {
 	return found, nil
 }
 
-type findingJSON struct {
-	Check  string `json:"check"`
-	State  string `json:"state"`
-	Detail string `json:"detail"`
-	Remedy string `json:"remedy,omitempty"`
-}
-
-func (c *cli) printFindings(found []doctor.Finding) error {
+func printFindings(c *Invocation, found []doctor.Finding) error {
 	worst := doctor.Worst(found)
-	if c.json {
+	if c.JSON {
 		form := struct {
 			State  string        `json:"state"`
-			Checks []findingJSON `json:"checks"`
-		}{State: string(worst), Checks: []findingJSON{}}
+			Checks []FindingJSON `json:"checks"`
+		}{State: string(worst), Checks: []FindingJSON{}}
 		for _, f := range found {
-			form.Checks = append(form.Checks, findingJSON{f.Check, string(f.State), f.Detail, f.Remedy})
+			form.Checks = append(form.Checks, FindingJSON{Check: f.Check, State: string(f.State), Detail: f.Detail, Remedy: f.Remedy})
 		}
-		if err := c.printJSON(form); err != nil {
+		if err := c.PrintJSON(form); err != nil {
 			return err
 		}
 	} else {
-		t := &table{}
+		t := &Table{}
 		for _, f := range found {
 			detail := f.Detail
 			if f.Remedy != "" {
 				detail += ": " + f.Remedy
 			}
-			t.add(string(f.State), f.Check, detail)
+			t.Add(string(f.State), f.Check, detail)
 		}
-		if err := t.write(c.out); err != nil {
+		if err := t.Write(c.Out); err != nil {
 			return err
 		}
 	}

@@ -20,16 +20,18 @@ const (
 // programKey is the context key of this program's path. It is absent where run is not called by main.
 type programKey struct{}
 
-func withProgram(ctx context.Context) context.Context {
+// WithProgram adds the path of this program to ctx, so that doctor can probe a disk in a child
+// process.
+func WithProgram(ctx context.Context) context.Context {
 	if path, err := os.Executable(); err == nil {
 		return context.WithValue(ctx, programKey{}, path)
 	}
 	return ctx
 }
 
-// checkLocal examines a node's directory. A large database may take any time, so the limit applies to
+// CheckLocal examines a node's directory. A large database may take any time, so the limit applies to
 // test writes before and during the checks.
-func checkLocal(ctx context.Context, config string, probe func(context.Context, string)) ([]doctor.Finding, error) {
+func CheckLocal(ctx context.Context, config string, probe func(context.Context, string)) ([]doctor.Finding, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var file server.File

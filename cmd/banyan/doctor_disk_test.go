@@ -4,60 +4,23 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"testing/synctest"
 
+	"banyan/cmd/banyan/internal/setup"
 	"banyan/doctor"
-	"banyan/proto/apiv1"
 )
 
 func TestDoctorReportsAHungDisk(t *testing.T) {
 	t.Parallel()
-	config := filepath.Join(t.TempDir(), configName)
+	config := filepath.Join(t.TempDir(), setup.ConfigName)
 	if err := os.WriteFile(config, []byte("name: hq\ndata: .\nlisteners: {api: '127.0.0.1:8443', links: '127.0.0.1:7443'}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		found, err := checkLocal(t.Context(), config, func(ctx context.Context, _ string) { <-ctx.Done() })
+		found, err := CheckLocal(t.Context(), config, func(ctx context.Context, _ string) { <-ctx.Done() })
 		if err != nil || len(found) != 1 || found[0].Check != "disk" || found[0].State != doctor.Failed {
 			t.Errorf("%+v, %v", found, err)
 		}
 	})
-}
-
-func TestStatusOfANodeThatCannotWrite(t *testing.T) {
-	t.Parallel()
-	for asJSON, want := range map[bool]string{false: "hq: cannot write", true: `"cannot_write":true`} {
-		for _, cannotWrite := range []bool{false, true} {
-			var out strings.Builder
-			c := &cli{out: &out, json: asJSON}
-			err := c.printOverview(&apiv1.StatusResponse{Node: "hq", Status: "ok"}, &apiv1.ListAlertsResponse{}, 15, cannotWrite, diskWrites{})
-			if err != nil || strings.Contains(out.String(), want) != cannotWrite {
-				t.Errorf("cannot write: %v: %s, %v", cannotWrite, &out, err)
-			}
-		}
-	}
-}
-
-func TestStatusShowsOnlyKnownDiskWrites(t *testing.T) {
-	t.Parallel()
-	total := new(int64(5e6))
-	for _, test := range []struct {
-		writes     diskWrites
-		text, json string
-	}{
-		{diskWrites{}, "no open alerts", `"open_total":0}`},
-		{diskWrites{Total: total}, "5.0 MB to disk since it started; too early for a daily rate", `"disk_written":5000000}`},
-		{diskWrites{total, new(int64(12e8))}, "hq writes 1.2 GB a day to disk", `"disk_written_per_day":1200000000}`},
-	} {
-		for asJSON, want := range map[bool]string{false: test.text, true: test.json} {
-			var out strings.Builder
-			c := &cli{out: &out, json: asJSON}
-			err := c.printOverview(&apiv1.StatusResponse{Node: "hq", Status: "ok"}, &apiv1.ListAlertsResponse{}, 15, false, test.writes)
-			if err != nil || !strings.HasSuffix(out.String(), want+"\n") {
-				t.Errorf("got %q and %v, want it to end with %q", &out, err, want)
-			}
-		}
-	}
 }

@@ -3,38 +3,38 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
-
-	"crypto/sha256"
 
 	"banyan/backup"
 	"banyan/model"
 	"banyan/rest"
 )
 
-// download saves the response of a route in a file. The file gets its name only after its length and
+// Download saves the response of a route in a file. The file gets its name only after its length and
 // digest have been verified.
-func (at *client) download(ctx context.Context, op, route, name string, tell func(done, total int64)) error {
-	if err := at.authenticate(ctx, false); err != nil {
-		return loginError(op, model.Address{}, err)
+func (at *Client) Download(ctx context.Context, op, route, name string, tell func(done, total int64)) error {
+	if err := at.Authenticate(ctx, false); err != nil {
+		return LoginError(op, model.Address{}, err)
 	}
 	answer, err := at.fetch(ctx, route)
 	if err == nil && answer.StatusCode == http.StatusUnauthorized {
 		_ = answer.Body.Close()
-		if err := at.authenticate(ctx, true); err != nil {
-			return loginError(op, model.Address{}, err)
+		if err := at.Authenticate(ctx, true); err != nil {
+			return LoginError(op, model.Address{}, err)
 		}
 		answer, err = at.fetch(ctx, route)
 	}
 	if err != nil {
-		return at.failure(ctx, op, model.Address{}, err)
+		return at.Failure(ctx, op, model.Address{}, err)
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
@@ -56,24 +56,24 @@ func (at *client) download(ctx context.Context, op, route, name string, tell fun
 	if body.failed != nil {
 		return at.downloadError(ctx, op, body.failed)
 	}
-	return explainFile(op, name, err)
+	return ExplainFile(op, name, err)
 }
 
 // downloadError explains a download that ended early because of the connection, not the file.
-func (at *client) downloadError(ctx context.Context, op string, err error) error {
+func (at *Client) downloadError(ctx context.Context, op string, err error) error {
 	switch {
-	case errors.Is(context.Cause(ctx), errOverdue):
+	case errors.Is(context.Cause(ctx), ErrOverdue):
 		return &model.Error{
-			Kind: model.KindTimeout, Op: op, Detail: fmt.Sprintf("the download from %s did not finish within %s: nothing was saved", at.target.what, at.limit), Remedy: "give it more time with --timeout",
+			Kind: model.KindTimeout, Op: op, Detail: fmt.Sprintf("the download from %s did not finish within %s: nothing was saved", at.Target.What, at.Limit), Remedy: "give it more time with --timeout",
 		}
 	case ctx.Err() != nil:
 		return &model.Error{Kind: model.KindCanceled, Op: op, Detail: "interrupted"}
 	}
-	return &model.Error{Kind: model.KindUnavailable, Op: op, Detail: "the connection to " + at.target.what + " was lost: nothing was saved", Err: err, Remedy: "try again"}
+	return &model.Error{Kind: model.KindUnavailable, Op: op, Detail: "the connection to " + at.Target.What + " was lost: nothing was saved", Err: err, Remedy: "try again"}
 }
 
-// explainFile explains a failed download or file write.
-func explainFile(op, name string, err error) error {
+// ExplainFile explains a failed download or file write.
+func ExplainFile(op, name string, err error) error {
 	var known *model.Error
 	switch {
 	case err == nil:
@@ -86,17 +86,17 @@ func explainFile(op, name string, err error) error {
 	return backup.RoomError(&model.Error{Kind: model.KindOf(err), Op: op, Detail: "writing " + name + " failed", Err: err}, op, err)
 }
 
-func (at *client) fetch(ctx context.Context, route string) (*http.Response, error) {
+func (at *Client) fetch(ctx context.Context, route string) (*http.Response, error) {
 	return at.sendHTTP(ctx, http.MethodGet, route, nil)
 }
 
-func (at *client) sendHTTP(ctx context.Context, method, route string, body []byte) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, method, at.target.url+route, bytes.NewReader(body))
+func (at *Client) sendHTTP(ctx context.Context, method, route string, body []byte) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, at.Target.URL+route, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	request.Header.Set("Authorization", "Bearer "+at.bearer)
-	return at.over.Do(request)
+	request.Header.Set("Authorization", "Bearer "+at.Bearer)
+	return at.HTTP.Do(request)
 }
 
 // refusedBy decodes the error response of a route.
@@ -142,4 +142,36 @@ func (t *progressReader) Read(b []byte) (int, error) {
 		t.failed = err
 	}
 	return n, err
+}
+
+// FetchRoute returns the response to a GET request.
+func (c *Invocation) FetchRoute(ctx context.Context, op, route string, query url.Values) ([]byte, http.Header, error) {
+	ctx, at, stop, err := c.Connect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer stop()
+	return at.Exchange(ctx, op, http.MethodGet, route+"?"+query.Encode(), nil)
+}
+
+// Exchange makes a request to a plain HTTP route, and logs in again if the session has ended.
+func (at *Client) Exchange(ctx context.Context, op, method, route string, body []byte) ([]byte, http.Header, error) {
+	for renew := false; ; renew = true {
+		if err := at.Authenticate(ctx, renew); err != nil {
+			return nil, nil, LoginError(op, model.Address{}, err)
+		}
+		answer, err := at.sendHTTP(ctx, method, route, body)
+		if err != nil {
+			return nil, nil, at.Failure(ctx, op, model.Address{}, err)
+		}
+		var content []byte
+		if answer.StatusCode != http.StatusOK {
+			err = refusedBy(op, answer)
+		} else if content, err = io.ReadAll(answer.Body); err != nil {
+			err = at.downloadError(ctx, op, err)
+		}
+		if _ = answer.Body.Close(); renew || answer.StatusCode != http.StatusUnauthorized {
+			return content, answer.Header, err
+		}
+	}
 }

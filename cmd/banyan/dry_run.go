@@ -12,61 +12,61 @@ import (
 
 // dryRunCommand makes a command that dry-runs a rule or a processor on stored events. Its arguments are an
 // existing name, settings that override it, and a time range.
-func (c *cli) dryRunCommand(cmd *cobra.Command, kind, function string, show func(*apiv1.CallResponse) error) *cobra.Command {
+func dryRunCommand(c *Invocation, cmd *cobra.Command, kind, function string, show func(*apiv1.CallResponse) error) *cobra.Command {
 	var since, until string
-	var flags namedFlags
+	var flags NamedFlags
 	address := model.Address{Path: rulesPath, Name: function}
-	cmd.ValidArgsFunction = c.completeDryRun(address)
+	cmd.ValidArgsFunction = completeDryRun(c, address)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 && !strings.Contains(args[0], "=") {
 			args = append([]string{kind + "=" + args[0]}, args[1:]...)
 		}
 		for _, given := range [][2]string{{"since", since}, {"until", until}} {
-			at, err := instantOrAgo(given[0], given[1], time.Now())
+			at, err := InstantOrAgo(given[0], given[1], time.Now())
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			if at != "" {
 				args = append(args, given[0]+"="+at)
 			}
 		}
-		given, err := flags.read(c, cmd, args)
+		given, err := flags.Read(c, cmd, args)
 		if err != nil {
 			return err
 		}
-		ctx, at, stop, err := c.connect(cmd.Context())
+		ctx, at, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer stop()
-		answer, err := at.call(ctx, address, given)
+		answer, err := at.Call(ctx, address, given)
 		if err != nil {
 			return err
 		}
-		if c.json {
-			return c.printResults(address, answer)
+		if c.JSON {
+			return c.PrintResults(address, answer)
 		}
 		return show(answer)
 	}
-	flags.register(cmd)
+	flags.Register(cmd)
 	cmd.Flags().StringVar(&since, "since", "24h", "use events received at or after this time")
 	cmd.Flags().StringVar(&until, "until", "", "use events received before this time")
 	return cmd
 }
 
 // completeDryRun completes the name of a rule or processor, and then its settings.
-func (c *cli) completeDryRun(function model.Address) cobra.CompletionFunc {
+func completeDryRun(c *Invocation, function model.Address) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) > 0 {
-			return c.completeParameters(cmd, []string{function.String()}, nameCallable)
+			return c.CompleteParameters(cmd, []string{function.String()}, NameCallable)
 		}
-		ctx, at, stop, ok := c.completing(cmd.Context())
+		ctx, at, stop, ok := c.Completing(cmd.Context())
 		if !ok {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer stop()
 		var found []cobra.Completion
-		for _, path := range at.pathsFor(ctx, rulesPath.String()+"/"+typed) {
+		for _, path := range at.PathsFor(ctx, rulesPath.String()+"/"+typed) {
 			found = append(found, strings.TrimPrefix(path, rulesPath.String()+"/"))
 		}
 		return found, cobra.ShellCompDirectiveNoFileComp

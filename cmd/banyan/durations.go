@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// acceptDays lets all duration flags of a command and its subcommands take days and weeks.
-func acceptDays(cmd *cobra.Command) {
+// AcceptDays lets all duration flags of a command and its subcommands take days and weeks.
+func AcceptDays(cmd *cobra.Command) {
 	widen := func(f *pflag.Flag) {
 		if f.Value.Type() != "duration" {
 			return
@@ -21,7 +21,7 @@ func acceptDays(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(widen)
 	cmd.PersistentFlags().VisitAll(widen)
 	for _, sub := range cmd.Commands() {
-		acceptDays(sub)
+		AcceptDays(sub)
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 func TestDurationFlagsTakeDays(t *testing.T) {
 	for command, flag := range map[string]string{"queue put": "delay", "queue take": "reserve", "events count": "every", "get": "timeout"} {
-		cmd, _, err := newRoot(&cli{}).Find(strings.Fields(command))
+		cmd, _, err := newRoot(&Invocation{}).Find(strings.Fields(command))
 		if err == nil {
 			err = cmd.ParseFlags([]string{"--" + flag, "2d"})
 		}

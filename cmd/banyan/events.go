@@ -33,7 +33,7 @@ type eventFlags struct {
 // severities are the values of --severity, lowest first.
 var severities = []string{"debug", "info", "notice", "warning", "error", "critical"}
 
-func newEvents(c *cli) *cobra.Command {
+func newEvents(c *Invocation) *cobra.Command {
 	var f eventFlags
 	cmd := &cobra.Command{
 		Use:   "events",
@@ -52,14 +52,14 @@ Retention is configured at /events: "banyan get /events:keep_for".`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q, err := f.request(time.Now())
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return c.showEvents(ctx, at, q, f.limit)
+			return showEvents(ctx, c, at, q, f.limit)
 		},
 	}
 	f.add(cmd)
@@ -87,7 +87,7 @@ func (f *eventFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.where, "where", "", "filter by a CEL expression, such as 'fields.level < 0.2'")
 	flags.StringVar(&f.text, "text", "", `full-text filter: all terms must occur in the message; link* is a prefix; 10.0.0.1 and "link down" match as written`)
 	flags.BoolVar(&f.anywhere, "anywhere", false, "let the terms of --text also match the host and the program")
-	completeWords(cmd, "severity", severities...)
+	CompleteWords(cmd, "severity", severities...)
 	addLogFlag(cmd, &f.log)
 }
 
@@ -99,19 +99,19 @@ func (f *eventFlags) between(cmd *cobra.Command) {
 }
 
 // searching registers the flags of a search across nodes.
-func (f *eventFlags) searching(c *cli, cmd *cobra.Command) {
+func (f *eventFlags) searching(c *Invocation, cmd *cobra.Command) {
 	f.add(cmd)
 	f.between(cmd)
 	cmd.Flags().StringVar(&f.saved, "saved", "", "use this saved search from /searches; other flags override its settings")
 	cmd.Flags().StringVar(&f.format, "format", "", "export format: csv, or jsonl (one JSON object per line)")
-	completeWords(cmd, "format", formatCSV, formatLines)
-	_ = cmd.RegisterFlagCompletionFunc("saved", c.completeChild(searchesPath)) // cannot fail: the flag exists
+	CompleteWords(cmd, "format", formatCSV, formatLines)
+	_ = cmd.RegisterFlagCompletionFunc("saved", c.CompleteChild(searchesPath)) // cannot fail: the flag exists
 }
 
 // searched builds the request for a search across nodes. Without --log, a saved search chooses the
 // log.
-func (f *eventFlags) searched(c *cli, cmd *cobra.Command) (*apiv1.ReadRequest, error) {
-	if err := c.checkFormat(f.format); err != nil {
+func (f *eventFlags) searched(c *Invocation, cmd *cobra.Command) (*apiv1.ReadRequest, error) {
+	if err := checkFormat(c, f.format); err != nil {
 		return nil, err
 	}
 	q, err := f.request(time.Now())
@@ -124,7 +124,7 @@ func (f *eventFlags) searched(c *cli, cmd *cobra.Command) (*apiv1.ReadRequest, e
 // addLogFlag adds the flag that chooses a log.
 func addLogFlag(cmd *cobra.Command, to *string) {
 	cmd.Flags().StringVar(to, "log", model.LogEvent.String(), "log to use: event or alert")
-	completeWords(cmd, "log", model.LogEvent.String(), model.LogAlert.String())
+	CompleteWords(cmd, "log", model.LogEvent.String(), model.LogAlert.String())
 }
 
 func (f *eventFlags) filter() (*apiv1.EventFilter, error) {
@@ -150,7 +150,7 @@ func (f *eventFlags) request(now time.Time) (*apiv1.ReadRequest, error) {
 		name, text string
 		to         *string
 	}{{"since", f.since, &q.From}, {"until", f.until, &q.Until}} {
-		if *given.to, err = instantOrAgo(given.name, given.text, now); err != nil {
+		if *given.to, err = InstantOrAgo(given.name, given.text, now); err != nil {
 			return nil, err
 		}
 	}
@@ -158,7 +158,7 @@ func (f *eventFlags) request(now time.Time) (*apiv1.ReadRequest, error) {
 }
 
 // showEvents prints the newest matching events, newest last.
-func (c *cli) showEvents(ctx context.Context, at *client, q *apiv1.ReadRequest, limit int) error {
+func showEvents(ctx context.Context, c *Invocation, at *Client, q *apiv1.ReadRequest, limit int) error {
 	const page = 1000
 	var found []*apiv1.Event
 	damaged := uint32(0)
@@ -167,7 +167,7 @@ func (c *cli) showEvents(ctx context.Context, at *client, q *apiv1.ReadRequest, 
 		if limit > 0 {
 			q.Limit = uint32(min(page, limit-len(found)))
 		}
-		answer, err := ask(ctx, at, "events", model.Address{}, at.events.Read, q)
+		answer, err := Ask(ctx, at, "events", model.Address{}, at.Events.Read, q)
 		if err != nil {
 			return err
 		}
@@ -177,28 +177,28 @@ func (c *cli) showEvents(ctx context.Context, at *client, q *apiv1.ReadRequest, 
 		}
 	}
 	slices.Reverse(found)
-	c.noteDamaged(damaged)
-	return c.printEvents(found, true)
+	noteDamaged(c, damaged)
+	return printEvents(c, found, true)
 }
 
 // printEvents prints events as lines of a table, or as JSON.
-func (c *cli) printEvents(events []*apiv1.Event, head bool) error {
-	if c.json {
+func printEvents(c *Invocation, events []*apiv1.Event, head bool) error {
+	if c.JSON {
 		for _, e := range events {
-			if err := c.printJSON(eventOf(e)); err != nil {
+			if err := c.PrintJSON(eventOf(e)); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	t := &table{}
+	t := &Table{}
 	if head {
-		t.add("KEY", "TIME", "SEVERITY", "SOURCE", "PATH", "MESSAGE")
+		t.Add("KEY", "TIME", "SEVERITY", "SOURCE", "PATH", "MESSAGE")
 	}
 	for _, e := range events {
-		t.add(orDash(e.GetKey()), wholeSeconds(happenedAt(e)), e.GetSeverity(), orDash(e.GetSource()), orDash(e.GetPath()), cut(messageOf(e), maxMessageWidth))
+		t.Add(OrDash(e.GetKey()), WholeSeconds(happenedAt(e)), e.GetSeverity(), OrDash(e.GetSource()), OrDash(e.GetPath()), Cut(messageOf(e), maxMessageWidth))
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 // maxMessageWidth is the width of a message in a table; "events show" and --json are not truncated.
@@ -252,12 +252,12 @@ func eventOf(e *apiv1.Event) eventJSON {
 		if form.Fields == nil {
 			form.Fields = map[string]json.RawMessage{}
 		}
-		form.Fields[f.GetName()] = valueJSON(f.GetType(), f.GetValue())
+		form.Fields[f.GetName()] = ValueJSON(f.GetType(), f.GetValue())
 	}
 	return form
 }
 
-func newEventsShow(c *cli) *cobra.Command {
+func newEventsShow(c *Invocation) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:     "show KEY",
@@ -266,30 +266,30 @@ func newEventsShow(c *cli) *cobra.Command {
 		Example: "  banyan events show 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			found, err := at.event(ctx, log, args[0])
+			found, err := fetchEvent(ctx, at, log, args[0])
 			if err != nil {
 				return err
 			}
-			return c.printEvent(found)
+			return printEvent(c, found)
 		},
 	}
 	addLogFlag(cmd, &log)
 	return cmd
 }
 
-// event fetches the event with a key.
-func (at *client) event(ctx context.Context, log, key string) (*apiv1.Event, error) {
+// fetchEvent fetches the event with a key.
+func fetchEvent(ctx context.Context, at *Client, log, key string) (*apiv1.Event, error) {
 	number, err := strconv.ParseInt(key, 10, 64)
 	if err != nil || number < 2 {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: fmt.Sprintf("%.40q is not an event key", key), Remedy: "use the first column of `banyan events`"}
 	}
 	q := &apiv1.ReadRequest{After: strconv.FormatInt(number-1, 10), Limit: 1, Log: log}
-	answer, err := ask(ctx, at, "events show", model.Address{}, at.events.Read, q)
+	answer, err := Ask(ctx, at, "events show", model.Address{}, at.Events.Read, q)
 	if err != nil {
 		return nil, err
 	}
@@ -299,30 +299,30 @@ func (at *client) event(ctx context.Context, log, key string) (*apiv1.Event, err
 	return answer.GetEvents()[0], nil
 }
 
-func (c *cli) printEvent(e *apiv1.Event) error {
-	if c.json {
-		return c.printJSON(eventOf(e))
+func printEvent(c *Invocation, e *apiv1.Event) error {
+	if c.JSON {
+		return c.PrintJSON(eventOf(e))
 	}
-	t := &table{}
+	t := &Table{}
 	for _, row := range [][2]string{
 		{"key", e.GetKey()}, {"happened", e.GetTime()}, {"kept", e.GetCommitted()}, {"severity", e.GetSeverity()}, {"name", e.GetName()}, {"source", e.GetSource()},
 		{"path", e.GetPath()}, {"node", e.GetNode()}, {"position", e.GetPosition()}, {"message", e.GetMessage()}, {"first", e.GetFirst()}, {"last", e.GetLast()},
 		{"raw", string(e.GetRaw())},
 	} {
 		if row[1] != "" {
-			t.add(row[0], row[1])
+			t.Add(row[0], row[1])
 		}
 	}
 	if e.GetCount() > 1 {
-		t.add("count", strconv.FormatUint(e.GetCount(), 10))
+		t.Add("count", strconv.FormatUint(e.GetCount(), 10))
 	}
 	for _, f := range e.GetFields() {
-		t.add("  "+f.GetName(), valueText(f.GetType(), f.GetValue()))
+		t.Add("  "+f.GetName(), ValueText(f.GetType(), f.GetValue()))
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
-func newEventsStats(c *cli) *cobra.Command {
+func newEventsStats(c *Invocation) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:   "stats",
@@ -335,27 +335,27 @@ of /events and, for the alert log, /events/alerts.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path, err := logPath(log)
 			if err != nil {
-				return usagef(cmd, "--log: %v", err)
+				return Usagef(cmd, "--log: %v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := ask(ctx, at, "events stats", model.Address{}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+			answer, err := Ask(ctx, at, "events stats", model.Address{}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 			if err != nil {
 				return err
 			}
-			t, form := &table{}, map[string]json.RawMessage{}
+			t, form := &Table{}, map[string]json.RawMessage{}
 			for _, v := range answer.GetVariables() {
-				r := reading{v.GetReading()}
-				t.add(r.GetName(), r.text())
-				form[r.GetName()] = valueJSON(r.GetType(), r.GetValue())
+				r := Reading{Reading: v.GetReading()}
+				t.Add(r.GetName(), r.Text())
+				form[r.GetName()] = ValueJSON(r.GetType(), r.GetValue())
 			}
-			if c.json {
-				return c.printJSON(form)
+			if c.JSON {
+				return c.PrintJSON(form)
 			}
-			return t.write(c.out)
+			return t.Write(c.Out)
 		},
 	}
 	addLogFlag(cmd, &log)

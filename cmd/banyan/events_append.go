@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-func newEventsAppend(c *cli) *cobra.Command {
+func newEventsAppend(c *Invocation) *cobra.Command {
 	var severity, name, source, happened, log string
 	var fields []string
 	cmd := &cobra.Command{
@@ -34,41 +34,41 @@ Use --log alert for urgent events: the alert log is replicated ahead of the even
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := model.ParseSeverity(severity); err != nil {
-				return usagef(cmd, "--severity: %v", err)
+				return Usagef(cmd, "--severity: %v", err)
 			}
 			if _, err := model.ParsePath(args[0]); err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			to := &apiv1.AppendRequest{Path: args[0], Log: log}
 			pattern := &apiv1.Event{Severity: severity, Name: name, Source: source, Time: happened}
 			for _, text := range fields {
 				field, value, given := strings.Cut(text, "=")
 				if !given || field == "" {
-					return usagef(cmd, "--field %q: write NAME=VALUE", text)
+					return Usagef(cmd, "--field %q: write NAME=VALUE", text)
 				}
 				pattern.Fields = append(pattern.Fields, &apiv1.EventField{Name: field, Value: structpb.NewStringValue(value)})
 			}
 			if args[1] == "-" {
-				return c.appendLines(cmd.Context(), to, pattern, c.in)
+				return appendLines(cmd.Context(), c, to, pattern, c.In)
 			}
 			pattern.Message = args[1]
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.appendEvents(ctx, to, []*apiv1.Event{pattern})
+			answer, err := appendEvents(ctx, at, to, []*apiv1.Event{pattern})
 			if err != nil {
 				return err
 			}
 			position := answer.GetPosition()
-			if c.json {
-				return c.printJSON(map[string]string{"position": position})
+			if c.JSON {
+				return c.PrintJSON(map[string]string{"position": position})
 			}
 			if position == "" {
-				return c.printf("not stored: a processor dropped it; `banyan ls /rules` lists them\n")
+				return c.Printf("not stored: a processor dropped it; `banyan ls /rules` lists them\n")
 			}
-			return c.printf("stored as %s\n", clean(position))
+			return c.Printf("stored as %s\n", Clean(position))
 		},
 	}
 	flags := cmd.Flags()
@@ -77,17 +77,17 @@ Use --log alert for urgent events: the alert log is replicated ahead of the even
 	flags.StringVar(&source, "source", "", "event source, such as a host name or address")
 	flags.StringVar(&happened, "time", "", "time of the event, such as 2026-01-02T15:04:05Z")
 	flags.StringArrayVar(&fields, "field", nil, "a field as NAME=VALUE; may be repeated")
-	completeWords(cmd, "severity", severities...)
+	CompleteWords(cmd, "severity", severities...)
 	addLogFlag(cmd, &log)
 	return cmd
 }
 
-func (at *client) appendEvents(ctx context.Context, to *apiv1.AppendRequest, events []*apiv1.Event) (*apiv1.AppendResponse, error) {
+func appendEvents(ctx context.Context, at *Client, to *apiv1.AppendRequest, events []*apiv1.Event) (*apiv1.AppendResponse, error) {
 	parsed, err := model.ParsePath(to.GetPath())
 	if err != nil {
 		return nil, err
 	}
-	return ask(ctx, at, "events append", model.Address{Path: parsed}, at.events.Append, &apiv1.AppendRequest{Path: to.GetPath(), Log: to.GetLog(), Events: events})
+	return Ask(ctx, at, "events append", model.Address{Path: parsed}, at.Events.Append, &apiv1.AppendRequest{Path: to.GetPath(), Log: to.GetLog(), Events: events})
 }
 
 // keptOf is how many of the sent events were stored. An older node reports only whether any was.
@@ -103,12 +103,12 @@ const maxAppendLines = 1000
 
 // appendLines appends lines until the input ends, batching those that are already available.
 // --timeout applies to each request.
-func (c *cli) appendLines(ctx context.Context, in *apiv1.AppendRequest, pattern *apiv1.Event, from io.Reader) error {
-	to, err := c.resolve()
+func appendLines(ctx context.Context, c *Invocation, in *apiv1.AppendRequest, pattern *apiv1.Event, from io.Reader) error {
+	to, err := c.Resolve()
 	if err != nil {
 		return err
 	}
-	at, err := c.dial(to)
+	at, err := c.Dial(to)
 	if err != nil {
 		return err
 	}
@@ -117,13 +117,13 @@ func (c *cli) appendLines(ctx context.Context, in *apiv1.AppendRequest, pattern 
 		events, ended, err := readLines(lines, pattern)
 		if len(events) > 0 {
 			within, stop := ctx, func() {}
-			if c.timeout > 0 {
-				within, stop = context.WithTimeoutCause(ctx, c.timeout, errOverdue)
+			if c.Timeout > 0 {
+				within, stop = context.WithTimeoutCause(ctx, c.Timeout, ErrOverdue)
 			}
-			answer, problem := at.appendEvents(within, in, events)
+			answer, problem := appendEvents(within, at, in, events)
 			stop()
 			if problem != nil {
-				c.note("%d lines were stored before the error.", kept)
+				c.Note("%d lines were stored before the error.", kept)
 				return problem
 			}
 			sent += len(events)
@@ -133,13 +133,13 @@ func (c *cli) appendLines(ctx context.Context, in *apiv1.AppendRequest, pattern 
 			return fmt.Errorf("reading standard input, after %d lines were stored: %w", kept, err)
 		}
 		if ended {
-			if c.json {
-				return c.printJSON(map[string]int{"kept": kept, "left_out": sent - kept})
+			if c.JSON {
+				return c.PrintJSON(map[string]int{"kept": kept, "left_out": sent - kept})
 			}
 			if sent > kept {
-				c.note("%d lines were not stored: a processor dropped them; `banyan ls /rules` lists them", sent-kept)
+				c.Note("%d lines were not stored: a processor dropped them; `banyan ls /rules` lists them", sent-kept)
 			}
-			return c.printf("%d lines stored\n", kept)
+			return c.Printf("%d lines stored\n", kept)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newEventsBehind(c *cli) *cobra.Command {
+func newEventsBehind(c *Invocation) *cobra.Command {
 	var log string
 	var limit int
 	var after int64
@@ -22,12 +22,12 @@ correlated event's key, the first column of "banyan events".`,
 		Example: "  banyan events --name incident\n  banyan events behind 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			correlated, err := at.event(ctx, log, args[0])
+			correlated, err := fetchEvent(ctx, at, log, args[0])
 			if err != nil {
 				return err
 			}
@@ -35,24 +35,24 @@ correlated event's key, the first column of "banyan events".`,
 			if err != nil {
 				return err
 			}
-			answer, err := at.call(ctx, model.Address{Path: rule, Name: "behind"}, named{texts: texts("position", correlated.GetPosition(), "limit", strconv.Itoa(limit), "after", strconv.FormatInt(after, 10))})
+			answer, err := at.Call(ctx, model.Address{Path: rule, Name: "behind"}, Named{Texts: Texts("position", correlated.GetPosition(), "limit", strconv.Itoa(limit), "after", strconv.FormatInt(after, 10))})
 			if err != nil {
 				return err
 			}
-			if result(answer, "changed") == "true" {
-				c.note("the rule has changed since this correlated event: these events match its current settings")
+			if Result(answer, "changed") == "true" {
+				c.Note("the rule has changed since this correlated event: these events match its current settings")
 			}
-			rows := tableOf(answer, "events")
-			if c.json {
-				return c.printRows(&rows)
+			rows := TableOf(answer, "events")
+			if c.JSON {
+				return c.PrintRows(&rows)
 			}
-			if len(rows.rows) == 0 {
-				return c.printf("the events have expired, or you may not view them\n")
+			if len(rows.Rows) == 0 {
+				return c.Printf("the events have expired, or you may not view them\n")
 			}
-			if n := len(rows.rows); n == limit || result(answer, "more") == "true" {
-				c.note("there may be more: continue with --after %s", rows.cell(n-1, "key"))
+			if n := len(rows.Rows); n == limit || Result(answer, "more") == "true" {
+				c.Note("there may be more: continue with --after %s", rows.Cell(n-1, "key"))
 			}
-			return rows.print("time", "severity", "source", "path", "message").write(c.out)
+			return rows.Print("time", "severity", "source", "path", "message").Write(c.Out)
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 100, "maximum number of events, 1 to 1000")

@@ -15,7 +15,7 @@ import (
 // maxGroups is the maximum number of groups that a node returns.
 const maxGroups = 1000
 
-func newEventsCount(c *cli) *cobra.Command {
+func newEventsCount(c *Invocation) *cobra.Command {
 	var f eventFlags
 	q := &apiv1.CountRequest{}
 	var every time.Duration
@@ -37,26 +37,26 @@ events are counted.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			chosen, err := f.searched(c, cmd)
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			if f.limit == 0 {
 				f.limit = maxGroups
 			}
 			if f.limit > maxGroups {
-				return usagef(cmd, "--limit is %d at most", maxGroups)
+				return Usagef(cmd, "--limit is %d at most", maxGroups)
 			}
 			q.Filter, q.From, q.Until, q.Log, q.Limit, q.Timeout, q.Saved = chosen.GetFilter(), chosen.GetFrom(), chosen.GetUntil(), chosen.GetLog(), uint32(f.limit), f.timeout.String(), f.saved
 			if every != 0 {
 				q.Every = every.String()
 			}
-			_, at, stop, err := c.connect(cmd.Context())
+			_, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			ctx, stop := at.within(cmd.Context(), f.timeout)
+			ctx, stop := at.Within(cmd.Context(), f.timeout)
 			defer stop()
-			return c.countEvents(ctx, at, q, f.format)
+			return countEvents(ctx, c, at, q, f.format)
 		},
 	}
 	f.searching(c, cmd)
@@ -65,7 +65,7 @@ events are counted.`,
 	cmd.Flags().DurationVar(&every, "every", 0, "group into time buckets of this length")
 	cmd.Flags().StringVar(&q.Of, "of", "", "show percentiles of this numeric field, such as fields.level")
 	cmd.Flags().DurationVar(&f.timeout, "timeout", 5*time.Second, "time allowed for nodes to answer; maximum 60s")
-	completeWords(cmd, "by", "severity", "source", "name", "path", "node")
+	CompleteWords(cmd, "by", "severity", "source", "name", "path", "node")
 	return cmd
 }
 
@@ -95,43 +95,43 @@ type sizesJSON struct {
 	Most          float64 `json:"most"`
 }
 
-func (c *cli) countEvents(ctx context.Context, at *client, q *apiv1.CountRequest, format string) error {
-	answer, err := ask(ctx, at, "events count", model.Address{}, at.events.Count, q)
+func countEvents(ctx context.Context, c *Invocation, at *Client, q *apiv1.CountRequest, format string) error {
+	answer, err := Ask(ctx, at, "events count", model.Address{}, at.Events.Count, q)
 	if err != nil {
 		return err
 	}
-	if c.json {
+	if c.JSON {
 		form := countsJSON{answer.GetTotal(), []countJSON{}, answer.GetValues(), answer.GetApproximate(), missingForms(answer.GetMissing()), answer.GetMoreMissing(), answer.GetDamaged()}
 		for _, one := range answer.GetCounts() {
 			form.Counts = append(form.Counts, countForm(one))
 		}
-		return c.printJSON(form)
+		return c.PrintJSON(form)
 	}
 	if format != "" {
-		err = c.saveCounts(q, answer.GetCounts(), format)
+		err = saveCounts(c, q, answer.GetCounts(), format)
 	} else {
-		err = c.printCounts(q, answer.GetCounts())
+		err = printCounts(c, q, answer.GetCounts())
 	}
 	if err != nil {
 		return err
 	}
 	if shown := int(q.GetLimit()); shown > 0 && answer.GetValues() > uint64(shown) {
-		c.note("%d events in all; %d other values are not shown: --limit shows more.", answer.GetTotal(), answer.GetValues()-uint64(shown))
+		c.Note("%d events in all; %d other values are not shown: --limit shows more.", answer.GetTotal(), answer.GetValues()-uint64(shown))
 	}
 	if answer.GetApproximate() {
-		c.note("There are too many groups to count exactly, so some counts may be too low. The total is %d events.", answer.GetTotal())
+		c.Note("There are too many groups to count exactly, so some counts may be too low. The total is %d events.", answer.GetTotal())
 	}
-	c.noteLacking(&lacking{answer.GetMissing(), answer.GetMoreMissing(), answer.GetDamaged()})
+	noteLacking(c, &lacking{answer.GetMissing(), answer.GetMoreMissing(), answer.GetDamaged()})
 	return nil
 }
 
-func (c *cli) printCounts(q *apiv1.CountRequest, counts []*apiv1.EventCount) error {
-	t := &table{}
-	t.add(countRow(q, "COUNT", "TIME", "VALUE", []string{"MIN", "MEDIAN", "90%", "99%", "MAX"})...)
+func printCounts(c *Invocation, q *apiv1.CountRequest, counts []*apiv1.EventCount) error {
+	t := &Table{}
+	t.Add(countRow(q, "COUNT", "TIME", "VALUE", []string{"MIN", "MEDIAN", "90%", "99%", "MAX"})...)
 	for _, one := range counts {
-		t.add(countRow(q, strconv.FormatUint(one.GetCount(), 10), wholeSeconds(one.GetTime()), orDash(one.GetValue()), sizesText(one.GetSizes(), 3))...)
+		t.Add(countRow(q, strconv.FormatUint(one.GetCount(), 10), WholeSeconds(one.GetTime()), OrDash(one.GetValue()), sizesText(one.GetSizes(), 3))...)
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 // sizesText formats percentiles with a number of significant digits, or exactly with -1.

@@ -2,15 +2,11 @@ package main
 
 import (
 	"encoding/base64"
-	"encoding/csv"
 	"encoding/hex"
 	"fmt"
-	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"banyan/model"
@@ -24,23 +20,23 @@ const (
 )
 
 // checkFormat validates --format.
-func (c *cli) checkFormat(format string) error {
+func checkFormat(c *Invocation, format string) error {
 	switch {
 	case format != "" && format != formatCSV && format != formatLines:
 		return fmt.Errorf("--format is %s or %s", formatCSV, formatLines)
-	case format != "" && c.json:
+	case format != "" && c.JSON:
 		return fmt.Errorf("choose --json or --format")
 	}
 	return nil
 }
 
 // saveEvents writes events as a file.
-func (c *cli) saveEvents(events []*apiv1.Event, format string) error {
+func saveEvents(c *Invocation, events []*apiv1.Event, format string) error {
 	if format == formatCSV {
-		return writeSheet(c.out, eventRows(events))
+		return WriteSheet(c.Out, eventRows(events))
 	}
 	for _, e := range events {
-		if err := c.printJSON(eventOf(e)); err != nil {
+		if err := c.PrintJSON(eventOf(e)); err != nil {
 			return err
 		}
 	}
@@ -69,7 +65,7 @@ func eventRows(events []*apiv1.Event) [][]string {
 			sheetTime(e.GetFirst()), sheetTime(e.GetLast()), sheetTime(e.GetCommitted()), e.GetNode(), e.GetPosition(), e.GetKey())
 		row = row[:len(header)]
 		for _, f := range e.GetFields() {
-			text := valueText(f.GetType(), f.GetValue())
+			text := ValueText(f.GetType(), f.GetValue())
 			if f.GetType() == model.TypeTime.String() {
 				text = sheetTime(text)
 			}
@@ -84,10 +80,10 @@ func eventRows(events []*apiv1.Event) [][]string {
 }
 
 // saveCounts writes counts as a file.
-func (c *cli) saveCounts(q *apiv1.CountRequest, counts []*apiv1.EventCount, format string) error {
+func saveCounts(c *Invocation, q *apiv1.CountRequest, counts []*apiv1.EventCount, format string) error {
 	if format == formatLines {
 		for _, one := range counts {
-			if err := c.printJSON(countForm(one)); err != nil {
+			if err := c.PrintJSON(countForm(one)); err != nil {
 				return err
 			}
 		}
@@ -97,44 +93,8 @@ func (c *cli) saveCounts(q *apiv1.CountRequest, counts []*apiv1.EventCount, form
 	for _, one := range counts {
 		rows = append(rows, countRow(q, strconv.FormatUint(one.GetCount(), 10), sheetTime(one.GetTime()), one.GetValue(), sizesText(one.GetSizes(), -1)))
 	}
-	return writeSheet(c.out, rows)
+	return WriteSheet(c.Out, rows)
 }
-
-// writeSheet writes rows as CSV (RFC 4180), the first one as the header.
-func writeSheet(to io.Writer, rows [][]string) error {
-	out := csv.NewWriter(to)
-	for _, row := range rows {
-		cells := make([]string, len(row))
-		for i, text := range row {
-			cells[i] = sheetCell(text)
-		}
-		if err := out.Write(cells); err != nil {
-			return err
-		}
-	}
-	out.Flush()
-	return out.Error()
-}
-
-// sheetCell prevents CSV injection. A spreadsheet evaluates a cell that starts like a formula, which
-// could leak other cells; a leading apostrophe makes it text. Numbers, negative ones included, and
-// line breaks are preserved. Other control characters are escaped.
-func sheetCell(text string) string {
-	lines := strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
-	for i := range lines {
-		lines[i] = clean(lines[i])
-	}
-	shown := strings.Join(lines, "\n")
-	_, notNumber := strconv.ParseFloat(text, 64)
-	if notNumber != nil && strings.IndexAny(strings.TrimSpace(text), "=+-@") == 0 {
-		shown = "'" + shown
-	}
-	return laterFormula.ReplaceAllString(shown, "$1'$2")
-}
-
-// laterFormula matches a formula after a semicolon or line break, where some spreadsheets start a new
-// cell.
-var laterFormula = regexp.MustCompile(`([;\n])(\s*[=+@-])`)
 
 // sheetBytes turns base64 into hexadecimal, in which an address can be recognized. The prefix keeps
 // a spreadsheet from reading it as a number.

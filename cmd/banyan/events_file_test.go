@@ -17,20 +17,6 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// TestSheetCell: no cell is run as a formula, and numbers stay numbers.
-func TestSheetCell(t *testing.T) {
-	for text, want := range map[string]string{
-		"": "", "oil is low": "oil is low", "a=b": "a=b", "-7.5": "-7.5", "+1e9": "+1e9", "-": "'-",
-		`=HYPERLINK("http://x/"&A1)`: `'=HYPERLINK("http://x/"&A1)`, "@SUM(A1)": "'@SUM(A1)", "-1+1|x": "'-1+1|x", "+1+1": "'+1+1", " =1+1": "' =1+1",
-		"\t=1+1": `'\t=1+1`, "\tx": `\tx`, "\r=1+1": `'\r=1+1`, "one\r\n\x1b[2Jtwo": "one\n" + `\x1b[2Jtwo`,
-		"x; =1+1;y=1": "x;' =1+1;y=1", "x\n@SUM(A1)": "x\n'@SUM(A1)",
-	} {
-		if got := sheetCell(text); got != want {
-			t.Errorf("%q becomes %q, not %q", text, got, want)
-		}
-	}
-}
-
 func field(name, typ string, value any) *apiv1.EventField {
 	v, err := structpb.NewValue(value)
 	if err != nil {
@@ -42,8 +28,8 @@ func field(name, typ string, value any) *apiv1.EventField {
 // TestEventsAsSheet: each field has its column, whichever events have it, and what is quoted comes back.
 func TestEventsAsSheet(t *testing.T) {
 	var out bytes.Buffer
-	c := &cli{out: &out}
-	if err := c.saveEvents([]*apiv1.Event{
+	c := &Invocation{Out: &out}
+	if err := saveEvents(c, []*apiv1.Event{
 		{Committed: "2026-01-02T03:04:05.678Z", Severity: "error", Message: "says \"no\",\nand stops", Fields: []*apiv1.EventField{field("level", "float64", -0.5), field("mac", "bytes", "ABEiM0RV")}, Key: "7"},
 		{Time: "2026-01-02T03:04:06Z", Name: "log", Message: "=1+1", Count: 3, Fields: []*apiv1.EventField{field("at", "time", "2026-01-01T00:00:00.5Z"), field("level", "float64", 2)}},
 	}, formatCSV); err != nil {
@@ -69,10 +55,10 @@ func TestEventsAsSheet(t *testing.T) {
 // TestCountsAsSheet has the columns that were asked for.
 func TestCountsAsSheet(t *testing.T) {
 	var out bytes.Buffer
-	c := &cli{out: &out}
+	c := &Invocation{Out: &out}
 	counts := []*apiv1.EventCount{{Value: "press-4", Time: "2026-01-02T00:00:00Z", Count: 2, Sizes: &apiv1.Sizes{Least: 0.125, Median: 0.25, MostOfTen: 0.5, MostOfHundred: 1, Most: 1234.5}}}
 	for _, q := range []*apiv1.CountRequest{{}, {By: "source", Every: "24h"}, {Of: "fields.level"}} {
-		if err := c.saveCounts(q, counts, formatCSV); err != nil {
+		if err := saveCounts(c, q, counts, formatCSV); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -110,8 +96,8 @@ func TestAllPagesAreSaved(t *testing.T) {
 		for _, newest := range []bool{false, true} {
 			var out bytes.Buffer
 			searches := &slowSearches{pages: 30, printed: &out}
-			c, at := &cli{out: &out}, &client{target: &target{what: "the node"}, bearer: "token", events: searches}
-			if err := c.searchEvents(t.Context(), at, &apiv1.SearchRequest{Newest: newest}, &eventFlags{format: formatLines, timeout: 20 * time.Second}); err != nil {
+			c, at := &Invocation{Out: &out}, &Client{Target: &Target{What: "the node"}, Bearer: "token", Events: searches}
+			if err := searchEvents(t.Context(), c, at, &apiv1.SearchRequest{Newest: newest}, &eventFlags{format: formatLines, timeout: 20 * time.Second}); err != nil {
 				t.Fatal(err)
 			}
 			lines := strings.Split(strings.TrimSpace(out.String()), "\n")

@@ -2,7 +2,7 @@ package main
 
 import "github.com/spf13/cobra"
 
-func newEventsGaps(c *cli) *cobra.Command {
+func newEventsGaps(c *Invocation) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:   "gaps",
@@ -15,7 +15,7 @@ on either side of the gap.`,
 		Example: "  banyan events gaps",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.listOfLog(cmd, log, "gaps", "gaps", "nothing is lost", "node", "mount", "events", "critical", "error", "warning", "after", "before")
+			return listOfLog(c, cmd, log, "gaps", "gaps", "nothing is lost", "node", "mount", "events", "critical", "error", "warning", "after", "before")
 		},
 	}
 	addLogFlag(cmd, &log)

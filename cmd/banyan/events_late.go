@@ -15,7 +15,7 @@ const askAgainEvery = 5 * time.Second
 
 // lateSearch retries a search on nodes that did not respond, and passes on the events that are new.
 type lateSearch struct {
-	at    *client
+	at    *Client
 	q     *apiv1.SearchRequest
 	flags *eventFlags
 	found map[[2]string]bool // events, by node and position
@@ -74,7 +74,7 @@ func (l *lateSearch) ask(ctx context.Context, node *apiv1.MissingNode, take func
 		From: l.q.GetFrom(), Until: l.q.GetUntil(), Newest: l.q.GetNewest(), Log: l.q.GetLog(), Timeout: l.q.GetTimeout(), Saved: l.q.GetSaved(),
 	}
 	var all []*apiv1.Event
-	lacks, err := l.at.searchAll(ctx, q, l.flags, func(page []*apiv1.Event) error {
+	lacks, err := searchAll(ctx, l.at, q, l.flags, func(page []*apiv1.Event) error {
 		all = append(all, page...)
 		return nil
 	})
@@ -90,14 +90,14 @@ func (l *lateSearch) ask(ctx context.Context, node *apiv1.MissingNode, take func
 }
 
 // showLate prints the events of a node that responded late, newest last.
-func (c *cli) showLate(f *eventFlags) func(*apiv1.MissingNode, []*apiv1.Event) error {
+func showLate(c *Invocation, f *eventFlags) func(*apiv1.MissingNode, []*apiv1.Event) error {
 	return func(of *apiv1.MissingNode, events []*apiv1.Event) error {
-		c.note("%s has answered: %d more", of.GetName(), len(events))
+		c.Note("%s has answered: %d more", of.GetName(), len(events))
 		slices.SortStableFunc(events, func(a, b *apiv1.Event) int { return cmp.Compare(committedAt(a), committedAt(b)) })
 		if f.format != "" {
-			return c.saveEvents(events, f.format)
+			return saveEvents(c, events, f.format)
 		}
-		return c.printEvents(events, false)
+		return printEvents(c, events, false)
 	}
 }
 
@@ -109,13 +109,13 @@ func committedAt(e *apiv1.Event) model.Time {
 
 // savedFrom resolves the start of a saved search's time range, so that retries use the same one. It
 // is empty if the search has no start.
-func (at *client) savedFrom(ctx context.Context, name string) (string, error) {
+func savedFrom(ctx context.Context, at *Client, name string) (string, error) {
 	path, err := searchesPath.Child(name)
 	if err != nil {
 		return "", err
 	}
 	address := model.Address{Path: path, Name: "since"}
-	got, err := ask(ctx, at, "events search", address, at.trees.Get, &apiv1.GetRequest{Address: address.String()})
+	got, err := Ask(ctx, at, "events search", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 	if err != nil {
 		return "", err
 	}

@@ -43,18 +43,18 @@ func TestLateAnswers(t *testing.T) { synctest.Test(t, lateAnswers) }
 
 func lateAnswers(t *testing.T) {
 	var out, errs bytes.Buffer
-	c := &cli{out: &out, errs: &errs}
+	c := &Invocation{Out: &out, Errs: &errs}
 	f := &eventFlags{late: time.Hour, limit: 100}
-	at := &client{target: &target{what: "the node"}, events: &recovering{asked: map[string]int{}}, bearer: "known"}
+	at := &Client{Target: &Target{What: "the node"}, Events: &recovering{asked: map[string]int{}}, Bearer: "known"}
 	late := lateSearch{at, &apiv1.SearchRequest{Newest: true}, f, map[[2]string]bool{}}
-	lacks, err := at.searchAll(t.Context(), late.q, f, func(page []*apiv1.Event) error {
+	lacks, err := searchAll(t.Context(), at, late.q, f, func(page []*apiv1.Event) error {
 		late.note(page)
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	left, err := late.run(t.Context(), lacks.missing, c.showLate(f))
+	left, err := late.run(t.Context(), lacks.missing, showLate(c, f))
 	if err != nil || len(left) != 1 || left[0].GetName() != "munich" {
 		t.Errorf("%v are left, %v", left, err)
 	}

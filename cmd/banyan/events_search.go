@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newEventsSearch(c *cli) *cobra.Command {
+func newEventsSearch(c *Invocation) *cobra.Command {
 	var f eventFlags
 	var oldest bool
 	cmd := &cobra.Command{
@@ -39,22 +39,22 @@ Create one with "banyan create /searches/NAME search severity=error", change it 
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q, err := f.searched(c, cmd)
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			if f.late > 0 && (c.json || f.format == formatCSV) {
-				return usagef(cmd, "--late appends results, so it works only with tables and --format %s", formatLines)
+			if f.late > 0 && (c.JSON || f.format == formatCSV) {
+				return Usagef(cmd, "--late appends results, so it works only with tables and --format %s", formatLines)
 			}
-			_, at, stop, err := c.connect(cmd.Context())
+			_, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if f.late > 0 && f.saved != "" && q.GetFrom() == "" {
-				if q.From, err = at.savedFrom(cmd.Context(), f.saved); err != nil {
+				if q.From, err = savedFrom(cmd.Context(), at, f.saved); err != nil {
 					return err
 				}
 			}
-			return c.searchEvents(cmd.Context(), at, &apiv1.SearchRequest{
+			return searchEvents(cmd.Context(), c, at, &apiv1.SearchRequest{
 				Filter: q.GetFilter(), From: q.GetFrom(), Until: q.GetUntil(), Newest: !oldest, Log: q.GetLog(), Timeout: f.timeout.String(), Saved: f.saved,
 			}, &f)
 		},
@@ -67,7 +67,7 @@ Create one with "banyan create /searches/NAME search severity=error", change it 
 }
 
 // searchEvents prints the matching events, newest last, and the nodes that did not respond.
-func (c *cli) searchEvents(ctx context.Context, at *client, q *apiv1.SearchRequest, f *eventFlags) error {
+func searchEvents(ctx context.Context, c *Invocation, at *Client, q *apiv1.SearchRequest, f *eventFlags) error {
 	found := []*apiv1.Event{}
 	late := lateSearch{at, q, f, map[[2]string]bool{}}
 	take := func(page []*apiv1.Event) error {
@@ -75,9 +75,9 @@ func (c *cli) searchEvents(ctx context.Context, at *client, q *apiv1.SearchReque
 		return nil
 	}
 	if f.format == formatLines && !q.GetNewest() { // stream them: no line depends on a later one
-		take = func(page []*apiv1.Event) error { return c.saveEvents(page, f.format) }
+		take = func(page []*apiv1.Event) error { return saveEvents(c, page, f.format) }
 	}
-	lacks, err := at.searchAll(ctx, q, f, func(page []*apiv1.Event) error {
+	lacks, err := searchAll(ctx, at, q, f, func(page []*apiv1.Event) error {
 		if f.late > 0 {
 			late.note(page)
 		}
@@ -89,42 +89,42 @@ func (c *cli) searchEvents(ctx context.Context, at *client, q *apiv1.SearchReque
 	if q.GetNewest() {
 		slices.Reverse(found)
 	}
-	if c.json {
+	if c.JSON {
 		form := foundJSON{[]eventJSON{}, missingForms(lacks.missing), lacks.others, lacks.damaged}
 		for _, e := range found {
 			form.Events = append(form.Events, eventOf(e))
 		}
-		return c.printJSON(form)
+		return c.PrintJSON(form)
 	}
 	if f.format != "" {
-		err = c.saveEvents(found, f.format)
+		err = saveEvents(c, found, f.format)
 	} else {
-		err = c.printEvents(found, true)
+		err = printEvents(c, found, true)
 	}
 	if err != nil {
 		return err
 	}
-	c.noteLacking(&lacks)
+	noteLacking(c, &lacks)
 	if f.late <= 0 {
 		return nil
 	}
-	missing, err := late.run(ctx, slices.DeleteFunc(lacks.missing, hasLostFiles), c.showLate(f))
+	missing, err := late.run(ctx, slices.DeleteFunc(lacks.missing, hasLostFiles), showLate(c, f))
 	for _, m := range missing {
-		c.note("%s has not answered", m.GetName())
+		c.Note("%s has not answered", m.GetName())
 	}
 	return err
 }
 
 // searchAll fetches pages until the limit or the end. Each page has its own timeout.
-func (at *client) searchAll(ctx context.Context, q *apiv1.SearchRequest, f *eventFlags, take func([]*apiv1.Event) error) (lacks lacking, err error) {
+func searchAll(ctx context.Context, at *Client, q *apiv1.SearchRequest, f *eventFlags, take func([]*apiv1.Event) error) (lacks lacking, err error) {
 	const page = 1000
 	for found := 0; ; {
 		q.Limit = page
 		if f.limit > 0 {
 			q.Limit = uint32(min(page, f.limit-found))
 		}
-		asking, stop := at.within(ctx, f.timeout)
-		answer, err := ask(asking, at, "events search", model.Address{}, at.events.Search, q)
+		asking, stop := at.Within(ctx, f.timeout)
+		answer, err := Ask(asking, at, "events search", model.Address{}, at.Events.Search, q)
 		stop()
 		if err != nil {
 			return lacks, err
@@ -150,20 +150,20 @@ type lacking struct {
 	damaged uint32 // number of damaged events
 }
 
-func (c *cli) noteLacking(l *lacking) {
+func noteLacking(c *Invocation, l *lacking) {
 	for _, m := range l.missing {
-		c.note("%s", missingText(m))
+		c.Note("%s", missingText(m))
 	}
 	if l.others > 0 {
-		c.note("%d more nodes are missing: narrow the search with --path", l.others)
+		c.Note("%d more nodes are missing: narrow the search with --path", l.others)
 	}
-	c.noteDamaged(l.damaged)
+	noteDamaged(c, l.damaged)
 }
 
 // noteDamaged reports how many corrupt events were skipped.
-func (c *cli) noteDamaged(events uint32) {
+func noteDamaged(c *Invocation, events uint32) {
 	if events > 0 {
-		c.note("%d events were skipped because they are corrupt on disk or their file is missing. Check the disk, and run `banyan doctor`.", events)
+		c.Note("%d events were skipped because they are corrupt on disk or their file is missing. Check the disk, and run `banyan doctor`.", events)
 	}
 }
 
@@ -181,7 +181,7 @@ func missingText(m *apiv1.MissingNode) string {
 	if m.GetKnown() == "" {
 		return text + "; none of its events were copied here"
 	}
-	return text + "; its events are known until " + wholeSeconds(m.GetKnown()) + ", as far as they were copied (by default, only warning and above)"
+	return text + "; its events are known until " + WholeSeconds(m.GetKnown()) + ", as far as they were copied (by default, only warning and above)"
 }
 
 // foundJSON is what --json shows of a search.

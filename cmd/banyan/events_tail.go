@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newEventsTail(c *cli) *cobra.Command {
+func newEventsTail(c *Invocation) *cobra.Command {
 	var f eventFlags
 	var last, count int
 	var period time.Duration
@@ -23,12 +23,12 @@ func newEventsTail(c *cli) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter, err := f.filter()
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			if last < 0 || last > 1000 || count < 0 || period < 0 {
-				return usagef(cmd, "--last is 0 to 1000, --count and --for must not be negative")
+				return Usagef(cmd, "--last is 0 to 1000, --count and --for must not be negative")
 			}
-			return c.tailEvents(cmd.Context(), &apiv1.TailRequest{Filter: filter, Last: uint32(last), Log: f.log}, count, period)
+			return tailEvents(cmd.Context(), c, &apiv1.TailRequest{Filter: filter, Last: uint32(last), Log: f.log}, count, period)
 		},
 	}
 	f.add(cmd)
@@ -38,9 +38,9 @@ func newEventsTail(c *cli) *cobra.Command {
 	return cmd
 }
 
-func (c *cli) tailEvents(ctx context.Context, q *apiv1.TailRequest, count int, period time.Duration) error {
-	return c.stream(ctx, "events tail", period, func(ctx context.Context, at *client, begun func()) error {
-		stream, err := at.events.Tail(at.prove(ctx), q)
+func tailEvents(ctx context.Context, c *Invocation, q *apiv1.TailRequest, count int, period time.Duration) error {
+	return c.Stream(ctx, "events tail", period, func(ctx context.Context, at *Client, begun func()) error {
+		stream, err := at.Events.Tail(at.Prove(ctx), q)
 		if err != nil {
 			return err
 		}
@@ -51,11 +51,11 @@ func (c *cli) tailEvents(ctx context.Context, q *apiv1.TailRequest, count int, p
 			if count > 0 && len(events) > count-shown {
 				events = events[:count-shown]
 			}
-			if err := c.printEvents(events, false); err != nil {
+			if err := printEvents(c, events, false); err != nil {
 				return err
 			}
 			if shown += len(events); count > 0 && shown == count {
-				return errStreamDone
+				return ErrStreamDone
 			}
 		}
 		return stream.Err()

@@ -14,37 +14,37 @@ import (
 
 // The exit codes of the program, as its help lists them.
 const (
-	exitOK          = 0
-	exitFailed      = 1
+	ExitOK          = 0
+	ExitFailed      = 1
 	exitUsage       = 2
 	exitDenied      = 3
 	exitNotFound    = 4
-	exitUnavailable = 5
-	exitQueued      = 6
+	ExitUnavailable = 5
+	ExitQueued      = 6
 )
 
-// endedWith ends a command with a specific exit code. If err is nil, nothing is printed.
-type endedWith struct {
-	code int
-	err  error
+// EndedWith ends a command with a specific exit code. If err is nil, nothing is printed.
+type EndedWith struct {
+	Code int
+	Err  error
 }
 
-func (e endedWith) Error() string { return fmt.Sprintf("exit code %d", e.code) }
+func (e EndedWith) Error() string { return fmt.Sprintf("exit code %d", e.Code) }
 
 // Unwrap returns the error to print.
-func (e endedWith) Unwrap() error { return e.err }
+func (e EndedWith) Unwrap() error { return e.Err }
 
-// usageError is a mistake in the command line. command names the help to consult.
-type usageError struct {
-	text    string
-	command string
+// UsageError is a mistake in the command line. command names the help to consult.
+type UsageError struct {
+	Text    string
+	Command string
 }
 
-func (e usageError) Error() string { return e.text }
+func (e UsageError) Error() string { return e.Text }
 
-// usagef returns a usage error that a command found in its arguments.
-func usagef(cmd *cobra.Command, format string, args ...any) error {
-	return usageError{fmt.Sprintf(format, args...), cmd.CommandPath()}
+// Usagef returns a usage error that a command found in its arguments.
+func Usagef(cmd *cobra.Command, format string, args ...any) error {
+	return UsageError{fmt.Sprintf(format, args...), cmd.CommandPath()}
 }
 
 // explainFlag adds a hint where a value that starts with a minus was taken for a flag.
@@ -53,13 +53,13 @@ func explainFlag(cmd *cobra.Command, err error) error {
 	if strings.HasPrefix(text, "unknown shorthand flag") {
 		text += "; write -- before a value that begins with a minus"
 	}
-	return usageError{text, cmd.CommandPath()}
+	return UsageError{text, cmd.CommandPath()}
 }
 
-// explainArguments makes commands print their usage line when the number of arguments is wrong.
-func explainArguments(cmd *cobra.Command) {
+// ExplainArguments makes commands print their usage line when the number of arguments is wrong.
+func ExplainArguments(cmd *cobra.Command) {
 	for _, below := range cmd.Commands() {
-		explainArguments(below)
+		ExplainArguments(below)
 	}
 	check, line := cmd.Args, cmd.UseLine()
 	if check == nil || !strings.ContainsAny(cmd.Use, " ") {
@@ -70,13 +70,13 @@ func explainArguments(cmd *cobra.Command) {
 		if err == nil || !strings.Contains(err.Error(), "arg(s)") {
 			return err
 		}
-		return usagef(cmd, "usage: %s", line)
+		return Usagef(cmd, "usage: %s", line)
 	}
 }
 
-// exitCode is the exit code for an error.
-func exitCode(err error) int {
-	if _, usage := err.(usageError); usage { //nolint:errorlint // run and usagef never wrap it
+// ExitCode is the exit code for an error.
+func ExitCode(err error) int {
+	if _, usage := err.(UsageError); usage { //nolint:errorlint // Execute and Usagef never wrap it
 		return exitUsage
 	}
 	switch model.KindOf(err) {
@@ -85,18 +85,18 @@ func exitCode(err error) int {
 	case model.KindNotFound:
 		return exitNotFound
 	case model.KindUnavailable, model.KindTimeout, model.KindUnknownFate:
-		return exitUnavailable
+		return ExitUnavailable
 	}
-	return exitFailed
+	return ExitFailed
 }
 
-// report prints an error and returns the exit code. The text may come from other nodes, so it is
+// Report prints an error and returns the exit code. The text may come from other nodes, so it is
 // escaped.
-func report(to io.Writer, err error) int {
+func Report(to io.Writer, err error) int {
 	var problems yamlfile.Problems
 	if errors.As(err, &problems) {
 		for _, problem := range problems { // one per line, in the compiler format that editors can jump to
-			_, _ = fmt.Fprintln(to, clean(problem.String()))
+			_, _ = fmt.Fprintln(to, Clean(problem.String()))
 		}
 		what := "the topology"
 		var e *model.Error
@@ -109,23 +109,23 @@ func report(to io.Writer, err error) int {
 		}
 		err = model.Errorf(model.KindInvalid, "%s has %d %s", what, len(problems), mistakes)
 	}
-	var refused refusals
+	var refused Refusals
 	if errors.As(err, &refused) {
-		for _, line := range refused.lines {
-			_, _ = fmt.Fprintln(to, clean(line))
+		for _, line := range refused.Lines {
+			_, _ = fmt.Fprintln(to, Clean(line))
 		}
-		err = model.Errorf(refused.kind, "nothing was done: %d refused", len(refused.lines))
+		err = model.Errorf(refused.Kind, "nothing was done: %d refused", len(refused.Lines))
 	}
-	_, _ = fmt.Fprintf(to, "banyan: %s\n", clean(errorText(err)))
-	if usage, is := err.(usageError); is { //nolint:errorlint // run and usagef never wrap it
-		_, _ = fmt.Fprintf(to, "Run '%s --help' for usage.\n", usage.command)
+	_, _ = fmt.Fprintf(to, "banyan: %s\n", Clean(ErrorText(err)))
+	if usage, is := err.(UsageError); is { //nolint:errorlint // Execute and Usagef never wrap it
+		_, _ = fmt.Fprintf(to, "Run '%s --help' for usage.\n", usage.Command)
 	}
-	return exitCode(err)
+	return ExitCode(err)
 }
 
-// errorText formats what happened, where, and what to do. It names the node that responded, unless
+// ErrorText formats what happened, where, and what to do. It names the node that responded, unless
 // the detail already does.
-func errorText(err error) string {
+func ErrorText(err error) string {
 	e, is := err.(*model.Error) //nolint:errorlint // a wrapped one is told by whoever wrapped it
 	if !is {
 		return err.Error()
@@ -170,4 +170,28 @@ func namesWord(text, word string) bool {
 
 func isNameByte(b byte) bool {
 	return b >= '0' && b <= '9' || b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b == '_' || b == '-' || b == '.'
+}
+
+// Refusals are the reasons why a batch was rejected.
+type Refusals struct {
+	Kind  model.ErrorKind
+	Lines []string
+}
+
+func (r Refusals) Error() string { return strings.Join(r.Lines, "\n") }
+
+// Unwrap exposes the error kind.
+func (r Refusals) Unwrap() error { return &model.Error{Kind: r.Kind} }
+
+// WithOp adds the operation to an error that names none.
+func WithOp(op string, err error) error {
+	var e *model.Error
+	if !errors.As(err, &e) {
+		return &model.Error{Kind: model.KindOf(err), Op: op, Err: err}
+	}
+	told := *e
+	if told.Op == "" {
+		told.Op = op
+	}
+	return &told
 }

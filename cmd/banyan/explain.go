@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newExplain(c *cli) *cobra.Command {
+func newExplain(c *Invocation, others []*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "explain",
 		Short:   "Explain an access decision or an alert's notifications, or diagnose a link",
@@ -20,11 +20,12 @@ func newExplain(c *cli) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newExplainRight(c), newExplainAlert(c), newExplainLink(c))
+	cmd.AddCommand(newExplainRight(c))
+	cmd.AddCommand(others...)
 	return cmd
 }
 
-func newExplainRight(c *cli) *cobra.Command {
+func newExplainRight(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "right USER PATH[:NAME] [RIGHT]",
 		Short: "Explain an access decision, rule by rule and node by node",
@@ -39,48 +40,48 @@ if access is denied.`,
 		Args:    cobra.RangeArgs(2, 3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := model.ParseAddress(args[1]); err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			right := ""
 			if len(args) == 3 {
 				if _, err := model.ParseRight(args[2]); err != nil {
-					return usagef(cmd, "%v", err)
+					return Usagef(cmd, "%v", err)
 				}
 				right = args[2]
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			explained, err := at.explain(ctx, args[0], args[1], right)
+			explained, err := explainRight(ctx, at, args[0], args[1], right)
 			if err != nil {
 				return err
 			}
-			return c.printExplanation(explained)
+			return printExplanation(c, explained)
 		},
 	}
 }
 
-// explain explains an access decision: through Who, which needs no right, for the caller, and through
+// explainRight explains an access decision: through Who, which needs no right, for the caller, and through
 // /system:explain_right for other users.
-func (at *client) explain(ctx context.Context, user, address, right string) (*apiv1.Explanation, error) {
-	who, err := at.who(ctx, &apiv1.WhoRequest{})
+func explainRight(ctx context.Context, at *Client, user, address, right string) (*apiv1.Explanation, error) {
+	who, err := askWho(ctx, at, &apiv1.WhoRequest{})
 	if err != nil {
 		return nil, err
 	}
 	if user == who.GetName() {
-		who, err = at.who(ctx, &apiv1.WhoRequest{Address: address, Right: right})
+		who, err = askWho(ctx, at, &apiv1.WhoRequest{Address: address, Right: right})
 		return who.GetExplanation(), err
 	}
-	answer, err := at.system(ctx, "explain_right", texts("user", user, "address", address, "right", right))
+	answer, err := at.System(ctx, "explain_right", Texts("user", user, "address", address, "right", right))
 	if err != nil {
 		return nil, err
 	}
-	out := &apiv1.Explanation{Allowed: result(answer, "allowed") == "true", Text: result(answer, "text"), Remedy: result(answer, "remedy")}
-	rows := tableOf(answer, "hops")
-	for i := range rows.rows {
-		cell := func(name string) string { return rows.cell(i, name) }
+	out := &apiv1.Explanation{Allowed: Result(answer, "allowed") == "true", Text: Result(answer, "text"), Remedy: Result(answer, "remedy")}
+	rows := TableOf(answer, "hops")
+	for i := range rows.Rows {
+		cell := func(name string) string { return rows.Cell(i, name) }
 		rule, _ := strconv.ParseInt(cell("rule"), 10, 32)
 		out.Hops = append(out.Hops, &apiv1.ExplainedHop{
 			Node: cell("node"), Known: cell("known") == "true", Allowed: cell("allowed") == "true", Rule: int32(rule), Origin: cell("origin"),
@@ -90,8 +91,8 @@ func (at *client) explain(ctx context.Context, user, address, right string) (*ap
 	return out, nil
 }
 
-func (c *cli) printExplanation(e *apiv1.Explanation) error {
-	if c.json {
+func printExplanation(c *Invocation, e *apiv1.Explanation) error {
+	if c.JSON {
 		type hop struct {
 			Node    string `json:"node"`
 			Known   bool   `json:"known"`
@@ -106,7 +107,7 @@ func (c *cli) printExplanation(e *apiv1.Explanation) error {
 		for _, h := range e.GetHops() {
 			hops = append(hops, hop{h.GetNode(), h.GetKnown(), h.GetAllowed(), h.GetRule(), h.GetOrigin(), h.GetHas(), h.GetNeed(), h.GetText()})
 		}
-		return c.printJSON(struct {
+		return c.PrintJSON(struct {
 			Allowed bool   `json:"allowed"`
 			Text    string `json:"text"`
 			Remedy  string `json:"remedy,omitempty"`
@@ -119,10 +120,10 @@ func (c *cli) printExplanation(e *apiv1.Explanation) error {
 	}
 	var lines []string
 	for _, h := range e.GetHops() {
-		lines = append(lines, "  "+clean(h.GetText()))
+		lines = append(lines, "  "+Clean(h.GetText()))
 	}
 	if e.GetRemedy() != "" {
-		lines = append(lines, "what to do: "+clean(e.GetRemedy()))
+		lines = append(lines, "what to do: "+Clean(e.GetRemedy()))
 	}
-	return c.printf("%s\n%s\n", verdict, strings.Join(lines, "\n"))
+	return c.Printf("%s\n%s\n", verdict, strings.Join(lines, "\n"))
 }

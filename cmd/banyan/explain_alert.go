@@ -11,7 +11,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newExplainAlert(c *cli) *cobra.Command {
+// ExplainAlert returns "banyan explain alert".
+func ExplainAlert(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "alert ID",
 		Short: "Show who was notified of an alert and when, or why not",
@@ -24,14 +25,14 @@ ID, which "banyan alerts closed" lists. If a node does not answer, the result is
 exit code is 5.`,
 		Example:           "  banyan explain alert k3v9\n  banyan explain alert k3v9q2xa1njd5c8 --json",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeAlert,
+		ValidArgsFunction: c.CompleteAlert,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			explained, err := ask(ctx, at, "explain alert", model.Address{}, at.alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: args[0]})
+			explained, err := Ask(ctx, at, "explain alert", model.Address{}, at.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: args[0]})
 			if err != nil {
 				return err
 			}
@@ -39,17 +40,17 @@ exit code is 5.`,
 			var silent []string
 			for _, gap := range explained.GetGaps() {
 				if gap.GetReason() == "unreachable" || gap.GetReason() == "unsearched" {
-					silent = append(silent, clean(gap.GetNode()))
+					silent = append(silent, Clean(gap.GetNode()))
 				}
 			}
-			return cmp.Or(c.printAlertExplanation(explained), incomplete("explain alert", strings.Join(silent, ", ")))
+			return cmp.Or(printAlertExplanation(c, explained), Incomplete("explain alert", strings.Join(silent, ", ")))
 		},
 	}
 }
 
-func (c *cli) printAlertExplanation(e *apiv1.ExplainAlertResponse) error {
-	if c.json {
-		return c.printJSON(rest.AlertExplanationOf(e))
+func printAlertExplanation(c *Invocation, e *apiv1.ExplainAlertResponse) error {
+	if c.JSON {
+		return c.PrintJSON(rest.AlertExplanationOf(e))
 	}
 
 	a := e.GetAlert()
@@ -62,18 +63,18 @@ func (c *cli) printAlertExplanation(e *apiv1.ExplainAlertResponse) error {
 		lines = append(lines, gap.GetText())
 	}
 	for _, line := range lines {
-		if err := c.printf("%s\n", clean(line)); err != nil {
+		if err := c.Printf("%s\n", Clean(line)); err != nil {
 			return err
 		}
 	}
 
 	for _, r := range e.GetRoutes() {
-		if err := c.printRouting(routingHeading(r, a), r.GetDeliveries(), r.GetNext()); err != nil {
+		if err := printRouting(c, routingHeading(r, a), r.GetDeliveries(), r.GetNext()); err != nil {
 			return err
 		}
 	}
 	if others := e.GetOtherDeliveries(); len(others) > 0 {
-		return c.printRouting("Other notifications", others, nil)
+		return printRouting(c, "Other notifications", others, nil)
 	}
 	return nil
 }
@@ -84,7 +85,7 @@ func routingHeading(r *apiv1.AlertRouting, a *apiv1.Alert) string {
 		heading += "; " + r.GetText()
 	}
 	if r.GetState() != "skipped" && r.GetReason() == "shelved" && a.GetShelvedUntil() != "" {
-		heading += " until " + wholeSeconds(a.GetShelvedUntil())
+		heading += " until " + WholeSeconds(a.GetShelvedUntil())
 	}
 	if r.GetCause() != "" {
 		heading += ": " + r.GetCause() + " (" + r.GetCauseMessage() + ")"
@@ -92,12 +93,12 @@ func routingHeading(r *apiv1.AlertRouting, a *apiv1.Alert) string {
 	return heading
 }
 
-func (c *cli) printRouting(heading string, deliveries []*apiv1.AlertDelivery, next []*apiv1.AlertNextStep) error {
-	if err := c.printf("\n%s\n", clean(heading)); err != nil {
+func printRouting(c *Invocation, heading string, deliveries []*apiv1.AlertDelivery, next []*apiv1.AlertNextStep) error {
+	if err := c.Printf("\n%s\n", Clean(heading)); err != nil {
 		return err
 	}
 
-	t := &table{}
+	t := &Table{}
 	for _, d := range deliveries {
 		outcome := d.GetOutcome()
 		if d.GetFallback() {
@@ -106,10 +107,10 @@ func (c *cli) printRouting(heading string, deliveries []*apiv1.AlertDelivery, ne
 		if d.GetDetail() != "" {
 			outcome += ": " + d.GetDetail()
 		}
-		t.add("", wholeSeconds(d.GetTime()), d.GetEvent(), d.GetChannel(), outcome)
+		t.Add("", WholeSeconds(d.GetTime()), d.GetEvent(), d.GetChannel(), outcome)
 	}
 	for _, step := range next {
-		t.add("", wholeSeconds(step.GetTime()), step.GetEvent(), step.GetChannel(), "next")
+		t.Add("", WholeSeconds(step.GetTime()), step.GetEvent(), step.GetChannel(), "next")
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

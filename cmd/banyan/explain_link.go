@@ -7,7 +7,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newExplainLink(c *cli) *cobra.Command {
+// ExplainLink returns "banyan explain link".
+func ExplainLink(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "link NAME",
 		Short: "Diagnose a link",
@@ -18,29 +19,29 @@ first line is the verdict. The checks take at most 20 s and do not disturb the l
 Run this on the node that dials. The exit code is 1 if there is a problem.`,
 		Example:           "  banyan explain link hq\n  banyan explain link hq --json",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeChild(linksPath),
+		ValidArgsFunction: c.CompleteChild(LinksPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := linksPath.Child(args[0])
+			path, err := LinksPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.call(ctx, model.Address{Path: path, Name: "explain"}, named{})
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "explain"}, Named{})
 			if err != nil {
 				return err
 			}
-			rows := tableOf(answer, "checks")
+			rows := TableOf(answer, "checks")
 			var found []doctor.Finding
-			for i := range rows.rows {
+			for i := range rows.Rows {
 				found = append(found, doctor.Finding{
-					Check: rows.cell(i, "check"), State: doctor.State(rows.cell(i, "state")), Detail: rows.cell(i, "detail"), Remedy: rows.cell(i, "remedy"),
+					Check: rows.Cell(i, "check"), State: doctor.State(rows.Cell(i, "state")), Detail: rows.Cell(i, "detail"), Remedy: rows.Cell(i, "remedy"),
 				})
 			}
-			return c.printDiagnosis(result(answer, "ok") == "true", result(answer, "verdict"), result(answer, "state"), found)
+			return printDiagnosis(c, Result(answer, "ok") == "true", Result(answer, "verdict"), Result(answer, "state"), found)
 		},
 	}
 }
@@ -48,38 +49,38 @@ Run this on the node that dials. The exit code is 1 if there is a problem.`,
 var marks = map[doctor.State]string{doctor.OK: "+", doctor.Skipped: "-", doctor.Unknown: "?", doctor.Warning: "!", doctor.Failed: "X"}
 
 // printDiagnosis prints the verdict, then each check with a mark for its result.
-func (c *cli) printDiagnosis(ok bool, verdict, state string, found []doctor.Finding) error {
-	if c.json {
+func printDiagnosis(c *Invocation, ok bool, verdict, state string, found []doctor.Finding) error {
+	if c.JSON {
 		form := struct {
 			OK      bool          `json:"ok"`
 			Verdict string        `json:"verdict"`
 			State   string        `json:"state"`
-			Checks  []findingJSON `json:"checks"`
-		}{ok, verdict, state, []findingJSON{}}
+			Checks  []FindingJSON `json:"checks"`
+		}{ok, verdict, state, []FindingJSON{}}
 		for _, f := range found {
-			form.Checks = append(form.Checks, findingJSON{f.Check, string(f.State), f.Detail, f.Remedy})
+			form.Checks = append(form.Checks, FindingJSON{Check: f.Check, State: string(f.State), Detail: f.Detail, Remedy: f.Remedy})
 		}
-		if err := c.printJSON(form); err != nil {
+		if err := c.PrintJSON(form); err != nil {
 			return err
 		}
 	} else {
-		if err := c.printf("%s\n", clean(verdict)); err != nil {
+		if err := c.Printf("%s\n", Clean(verdict)); err != nil {
 			return err
 		}
-		t := &table{}
+		t := &Table{}
 		for _, f := range found {
 			mark, known := marks[f.State]
 			if !known {
 				mark = "?"
 			}
-			t.add(mark, f.Check, f.Detail)
+			t.Add(mark, f.Check, f.Detail)
 		}
-		if err := t.write(c.out); err != nil {
+		if err := t.Write(c.Out); err != nil {
 			return err
 		}
 	}
 	if !ok {
-		return endedWith{code: exitFailed}
+		return EndedWith{Code: ExitFailed}
 	}
 	return nil
 }

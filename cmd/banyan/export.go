@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newExport(c *cli) *cobra.Command {
+func newExport(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "export [PATH]",
 		Short: "Export settings as a YAML file",
@@ -23,39 +23,39 @@ file's header.`,
 		Example: `  banyan export > site.yaml
   banyan export /devices > devices.yaml`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			state, err := at.state(ctx, path)
+			state, err := fetchState(ctx, at, path)
 			if err != nil {
 				return err
 			}
-			reasons := at.askSecrets(ctx, state, state.UnknownSecrets(path))
-			c.noteUnknownSecrets(state, state.UnknownSecrets(path), reasons, "the file lists them as optional")
-			c.noteUnreachable(ctx, at, []string{state.OwnerOf(path)})
-			_, err = c.out.Write(settings.Write(state, path))
+			reasons := askSecrets(ctx, at, state, state.UnknownSecrets(path))
+			noteUnknownSecrets(c, state, state.UnknownSecrets(path), reasons, "the file lists them as optional")
+			noteUnreachable(ctx, c, at, []string{state.OwnerOf(path)})
+			_, err = c.Out.Write(settings.Write(state, path))
 			return err
 		},
 	}
 }
 
-// state fetches the settings at and below a path.
-func (at *client) state(ctx context.Context, path model.Path) (*settings.State, error) {
+// fetchState fetches the settings at and below a path.
+func fetchState(ctx context.Context, at *Client, path model.Path) (*settings.State, error) {
 	// A stream cannot be retried after a login, so a unary request checks the session first.
-	if _, err := ask(ctx, at, "export", model.Address{Path: path}, at.session.Who, &apiv1.WhoRequest{}); err != nil {
+	if _, err := Ask(ctx, at, "export", model.Address{Path: path}, at.Session.Who, &apiv1.WhoRequest{}); err != nil {
 		return nil, err
 	}
-	stream, err := at.trees.Export(at.prove(ctx), &apiv1.ExportRequest{Path: path.String()})
+	stream, err := at.Trees.Export(at.Prove(ctx), &apiv1.ExportRequest{Path: path.String()})
 	if err != nil {
-		return nil, at.failure(ctx, "export", model.Address{Path: path}, err)
+		return nil, at.Failure(ctx, "export", model.Address{Path: path}, err)
 	}
 	defer func() { _ = stream.Close() }()
 	r := stateReader{state: &settings.State{Kinds: map[string]*settings.Kind{}, Contexts: map[model.Path]*settings.Context{}}, kinds: map[uint32]*settings.Kind{}}
@@ -68,7 +68,7 @@ func (at *client) state(ctx context.Context, path model.Path) (*settings.State, 
 		complete = part.GetComplete()
 	}
 	if err := stream.Err(); err != nil {
-		return nil, at.failure(ctx, "export", model.Address{Path: path}, err)
+		return nil, at.Failure(ctx, "export", model.Address{Path: path}, err)
 	}
 	if !complete {
 		return nil, &model.Error{Kind: model.KindUnavailable, Op: "export", Path: path, Detail: "the node ended the answer before it was complete", Remedy: "try again"}

@@ -6,17 +6,16 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server"
 
 	"github.com/spf13/cobra"
 )
 
-func newExports(c *cli) *cobra.Command {
-	list := listing{exportsPath, []string{server.KindExport}, "EXPORT", []column{
-		{head: "LINKS", name: "links"}, {head: "PATHS", name: "paths"}, {head: "RIGHT", name: "right"}, {head: "ROOT", name: "root"},
-		{head: "SHOWN", whole: shownText},
+func newExports(c *Invocation) *cobra.Command {
+	list := Listing{Path: ExportsPath, Kinds: []string{kindExport}, Head: "EXPORT", Columns: []Column{
+		{Head: "LINKS", Name: "links"}, {Head: "PATHS", Name: "paths"}, {Head: "RIGHT", Name: "right"}, {Head: "ROOT", Name: "root"},
+		{Head: "SHOWN", Whole: shownText},
 	}}
-	cmd := list.command(c, "exports", "List exports and the rights they grant",
+	cmd := list.Command(c, "exports", "List exports and the rights they grant",
 		`List the subtrees that a node exports, the links they are for, and the highest right each
 grants. A link can have several exports. SHOWN says which parts of the contexts under PATHS
 are exported.
@@ -34,11 +33,11 @@ anything, add --dry-run. Those nodes hide the history that they have copied, and
 // from the default in one setting.
 func shownText(info *apiv1.ContextInfo) string {
 	of := func(name string) string {
-		r, there := readingOf(info, name)
+		r, there := ReadingOf(info, name)
 		if !there || r.GetType() == model.TypeNone.String() {
 			return ""
 		}
-		return valueText(r.GetType(), r.GetValue())
+		return ValueText(r.GetType(), r.GetValue())
 	}
 	preset := strings.ReplaceAll(of("preset"), "-", " ")
 	if preset == "custom" {
@@ -71,7 +70,7 @@ func shownText(info *apiv1.ContextInfo) string {
 
 const relatedUsage = "also export the alerts, checks and maintenance windows of the exported devices"
 
-func newExportAdd(c *cli) *cobra.Command {
+func newExportAdd(c *Invocation) *cobra.Command {
 	var links, paths, kinds, except, shows, hide []string
 	var right, root, label, preset, events string
 	var secrets, people, related bool
@@ -87,9 +86,9 @@ A consumer's rights are the union of all exports for its link.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(links) == 0 {
-				return usagef(cmd, "--link LINK is required; \"banyan links\" lists them")
+				return Usagef(cmd, "--link LINK is required; \"banyan links\" lists them")
 			}
-			given := texts("links", strings.Join(links, ","), "paths", strings.Join(paths, ","), "right", right, "root", root,
+			given := Texts("links", strings.Join(links, ","), "paths", strings.Join(paths, ","), "right", right, "root", root,
 				"kinds", strings.Join(kinds, ","), "except_kinds", strings.Join(except, ","),
 				"preset", preset, "shows", strings.Join(shows, ","), "events", events, "hide", strings.Join(hide, ","))
 			for name, set := range map[string]bool{"secrets": secrets, "people": people, "related": related} {
@@ -97,7 +96,7 @@ A consumer's rights are the union of all exports for its link.`,
 					given[name] = "true"
 				}
 			}
-			return c.createBelow(cmd, exportsPath, args[0], server.KindExport, label, given)
+			return createBelow(c, cmd, ExportsPath, args[0], kindExport, label, given)
 		},
 	}
 	flags := cmd.Flags()
@@ -115,37 +114,37 @@ A consumer's rights are the union of all exports for its link.`,
 	flags.BoolVar(&related, "related", false, relatedUsage)
 	flags.BoolVar(&people, "people", false, "export users and roles")
 	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
-	completeWords(cmd, "right", rightNames...)
-	completeWords(cmd, "preset", "whole-tree", "alerts-only", "custom")
-	completeWords(cmd, "show", "settings", "variables", "functions", "none")
-	completeWords(cmd, "events", "debug", "info", "notice", "warning", "error", "critical", "none")
-	c.completeLinks(cmd)
+	CompleteWords(cmd, "right", RightNames...)
+	CompleteWords(cmd, "preset", "whole-tree", "alerts-only", "custom")
+	CompleteWords(cmd, "show", "settings", "variables", "functions", "none")
+	CompleteWords(cmd, "events", "debug", "info", "notice", "warning", "error", "critical", "none")
+	completeLinks(c, cmd)
 	return cmd
 }
 
 // createBelow creates a named context in a folder.
-func (c *cli) createBelow(cmd *cobra.Command, folder model.Path, name, kind, label string, given map[string]string) error {
+func createBelow(c *Invocation, cmd *cobra.Command, folder model.Path, name, kind, label string, given map[string]string) error {
 	path, err := folder.Child(name)
 	if err != nil {
-		return usagef(cmd, "%v", err)
+		return Usagef(cmd, "%v", err)
 	}
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	done, err := ask(ctx, at, "create", model.Address{Path: path}, at.trees.Create, &apiv1.CreateRequest{
+	done, err := Ask(ctx, at, "create", model.Address{Path: path}, at.Trees.Create, &apiv1.CreateRequest{
 		Path: path.String(), Kind: kind, Label: label, Texts: given,
 	})
 	if err != nil {
 		return err
 	}
-	return c.printDone("created "+path.String(), doneJSON{done.GetId(), done.GetRevision(), done.GetMirrored(), done.GetVia()})
+	return c.PrintDone("created "+path.String(), DoneJSON{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 }
 
 // completeLinks completes --link.
-func (c *cli) completeLinks(cmd *cobra.Command) {
+func completeLinks(c *Invocation, cmd *cobra.Command) {
 	_ = cmd.RegisterFlagCompletionFunc("link", func(cmd *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		return c.completeChild(linksPath)(cmd, nil, typed)
+		return c.CompleteChild(LinksPath)(cmd, nil, typed)
 	})
 }

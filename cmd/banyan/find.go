@@ -1,18 +1,16 @@
 package main
 
 import (
-	"context"
 	"math"
 	"strings"
 	"time"
 
-	"banyan/model"
 	"banyan/proto/apiv1"
 
 	"github.com/spf13/cobra"
 )
 
-func newFind(c *cli) *cobra.Command {
+func newFind(c *Invocation) *cobra.Command {
 	request := &apiv1.FindRequest{}
 	var limit int
 	var asCSV bool
@@ -32,33 +30,33 @@ also be an IP address, a subnet, a MAC address, a serial number, a model, a vers
   banyan find --positioned --json`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, []string{request.GetPath()})
+			path, err := ParsePath(cmd, []string{request.GetPath()})
 			if err != nil {
 				return err
 			}
 			if limit < 1 {
-				return usagef(cmd, "--limit is at least 1")
+				return Usagef(cmd, "--limit is at least 1")
 			}
-			if asCSV && (!request.GetDevices() || c.json) {
-				return usagef(cmd, "--csv needs --devices and cannot be used with --json")
+			if asCSV && (!request.GetDevices() || c.JSON) {
+				return Usagef(cmd, "--csv needs --devices and cannot be used with --json")
 			}
 			if asCSV && !cmd.Flags().Changed("limit") {
 				limit = math.MaxInt32
 			}
 			request.Text = strings.Join(args, " ")
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			found, err := at.find(ctx, path, request, limit)
+			found, err := at.Find(ctx, path, request, limit)
 			if err != nil {
 				return err
 			}
 			if request.GetDevices() {
-				return c.printDevices(ctx, cmd, at, found, path, asCSV)
+				return printDevices(ctx, c, cmd, at, found, path, asCSV)
 			}
-			return c.printMatches(cmd, found)
+			return printMatches(c, cmd, found)
 		},
 	}
 	flags := cmd.Flags()
@@ -71,51 +69,34 @@ also be an IP address, a subnet, a MAC address, a serial number, a model, a vers
 	flags.BoolVar(&asCSV, "csv", false, "with --devices: print CSV, of all matches unless --limit is given")
 	flags.StringVar(&request.After, "after", "", "continue after this `PATH`")
 	flags.IntVar(&limit, "limit", 1000, "maximum number of matches")
-	c.sortable(cmd)
-	completeWords(cmd, "status", "ok", "warning", "unknown", "error", "critical", "down")
-	_ = cmd.RegisterFlagCompletionFunc("path", c.completePath)
+	c.Sortable(cmd)
+	CompleteWords(cmd, "status", "ok", "warning", "unknown", "error", "critical", "down")
+	_ = cmd.RegisterFlagCompletionFunc("path", c.CompletePath)
 	return cmd
 }
 
-// find collects up to limit matches, page by page.
-func (at *client) find(ctx context.Context, path model.Path, request *apiv1.FindRequest, limit int) (*apiv1.FindResponse, error) {
-	all := &apiv1.FindResponse{}
-	for {
-		request.Limit = int32(min(limit-len(all.GetEntries()), pageSize))
-		page, err := ask(ctx, at, "find", model.Address{Path: path}, at.catalog.Find, request)
-		if err != nil {
-			return nil, err
-		}
-		all.Entries, all.Next, all.Total = append(all.Entries, page.GetEntries()...), page.GetNext(), page.GetTotal()
-		if page.GetNext() == "" || len(all.GetEntries()) >= limit {
-			return all, nil
-		}
-		request.After = page.GetNext()
-	}
-}
-
-func (c *cli) printMatches(cmd *cobra.Command, found *apiv1.FindResponse) (err error) {
+func printMatches(c *Invocation, cmd *cobra.Command, found *apiv1.FindResponse) (err error) {
 	entries := found.GetEntries()
 	switch {
-	case c.json:
-		err = c.printEntries(cmd, entries)
+	case c.JSON:
+		err = printEntries(c, cmd, entries)
 	case len(entries) == 0:
-		c.note("No context matches.")
+		c.Note("No context matches.")
 	default:
-		now, t := time.Now(), &table{}
-		t.add(freshHeads("PATH", entries[0].GetStatus() != "")...)
+		now, t := time.Now(), &Table{}
+		t.Add(freshHeads("PATH", entries[0].GetStatus() != "")...)
 		for _, e := range entries {
-			t.add(append([]string{e.GetPath()}, freshColumns(e, now)...)...)
+			t.Add(append([]string{e.GetPath()}, freshColumns(e, now)...)...)
 		}
-		err = c.printListing(cmd, t)
+		err = c.PrintListing(cmd, t)
 	}
-	c.noteMoreMatches(found)
+	noteMoreMatches(c, found)
 	return err
 }
 
-func (c *cli) noteMoreMatches(found *apiv1.FindResponse) {
+func noteMoreMatches(c *Invocation, found *apiv1.FindResponse) {
 	if found.GetNext() != "" {
-		c.note("%d of %d matches; continue with --after %s", len(found.GetEntries()), found.GetTotal(), clean(found.GetNext()))
-		c.noteUnsorted()
+		c.Note("%d of %d matches; continue with --after %s", len(found.GetEntries()), found.GetTotal(), Clean(found.GetNext()))
+		c.NoteUnsorted()
 	}
 }

@@ -17,57 +17,57 @@ import (
 
 // printDevices prints the result of find --devices, and names the sites that did not answer: what
 // was added or changed there since is not in the result.
-func (c *cli) printDevices(ctx context.Context, cmd *cobra.Command, at *client, found *apiv1.FindResponse, path model.Path, asCSV bool) error {
-	status, err := ask(ctx, at, "status", model.Address{}, at.status.Status, &apiv1.StatusRequest{Limit: 1})
+func printDevices(ctx context.Context, c *Invocation, cmd *cobra.Command, at *Client, found *apiv1.FindResponse, path model.Path, asCSV bool) error {
+	status, err := Ask(ctx, at, "status", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Limit: 1})
 	if err != nil {
 		return err
 	}
 	entries, now := found.GetEntries(), time.Now()
 	switch {
-	case c.json:
-		err = c.printEntries(cmd, entries)
+	case c.JSON:
+		err = printEntries(c, cmd, entries)
 	case asCSV:
 		t := deviceSheet(entries, status.GetNode())
-		if err = c.sortListing(cmd, t); err == nil {
-			err = writeSheet(c.out, t.rows)
+		if err = c.SortListing(cmd, t); err == nil {
+			err = WriteSheet(c.Out, t.Rows)
 		}
 	case len(entries) == 0:
-		c.note("No device matches.")
+		c.Note("No device matches.")
 	default:
-		err = c.printListing(cmd, deviceTable(entries, status.GetNode(), now))
+		err = c.PrintListing(cmd, deviceTable(entries, status.GetNode(), now))
 	}
-	c.noteMoreMatches(found)
+	noteMoreMatches(c, found)
 	for _, site := range status.GetSites() {
 		if root, _ := model.ParsePath(site.GetPath()); !path.Contains(root) && !root.Contains(path) {
 			continue
 		}
 		if site.GetAlertsLeftOut() {
-			c.noteLeftOut([]string{site.GetName()})
+			c.NoteLeftOut([]string{site.GetName()})
 		}
 		if site.GetStale() != "" {
-			c.note("%s has not answered for %s; its devices are listed as last known.", clean(site.GetName()), age(site.GetStale(), now))
+			c.Note("%s has not answered for %s; its devices are listed as last known.", Clean(site.GetName()), Age(site.GetStale(), now))
 		}
 	}
 	return err
 }
 
-func deviceTable(entries []*apiv1.Entry, node string, now time.Time) *table {
-	t := &table{}
-	t.add("PATH", "STATUS", "STALE", "SITE", "KIND", "ADDRESS", "MODEL", "SERIAL", "VERSION", "VALUES", "LABEL")
+func deviceTable(entries []*apiv1.Entry, node string, now time.Time) *Table {
+	t := &Table{}
+	t.Add("PATH", "STATUS", "STALE", "SITE", "KIND", "ADDRESS", "MODEL", "SERIAL", "VERSION", "VALUES", "LABEL")
 	for _, e := range entries {
 		d := e.GetDevice()
-		t.add(e.GetPath(), deviceStatus(e)+maintenanceMark(e), orDash(age(e.GetStale(), now)), siteOfEntry(e, node), e.GetKind(),
-			orDash(d.GetAddress()), orDash(d.GetModel()), orDash(d.GetSerialNumber()), orDash(d.GetSoftwareVersion()), orDash(keyValuesText(d)), e.GetLabel())
+		t.Add(e.GetPath(), deviceStatus(e)+maintenanceMark(e), OrDash(Age(e.GetStale(), now)), siteOfEntry(e, node), e.GetKind(),
+			OrDash(d.GetAddress()), OrDash(d.GetModel()), OrDash(d.GetSerialNumber()), OrDash(d.GetSoftwareVersion()), OrDash(keyValuesText(d)), e.GetLabel())
 	}
 	return t
 }
 
-// deviceSheet has raw cells, which writeSheet escapes.
-func deviceSheet(entries []*apiv1.Entry, node string) *table {
-	t := &table{rows: [][]string{{"path", "label", "status", "stale_since", "site", "kind", "address", "model", "serial_number", "description", "values", "tags", "software_version"}}}
+// deviceSheet has raw cells, which WriteSheet escapes.
+func deviceSheet(entries []*apiv1.Entry, node string) *Table {
+	t := &Table{Rows: [][]string{{"path", "label", "status", "stale_since", "site", "kind", "address", "model", "serial_number", "description", "values", "tags", "software_version"}}}
 	for _, e := range entries {
 		d := e.GetDevice()
-		t.rows = append(t.rows, []string{
+		t.Rows = append(t.Rows, []string{
 			e.GetPath(), e.GetLabel(), deviceStatus(e), e.GetStale(), siteOfEntry(e, node), e.GetKind(),
 			d.GetAddress(), d.GetModel(), d.GetSerialNumber(), d.GetDescription(), keyValuesText(d), model.Tags(e.GetTags()).String(), d.GetSoftwareVersion(),
 		})

@@ -21,14 +21,14 @@ func (l *firstLink) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&l.exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
 	flags.StringVar(&l.right, "right", "", "as provider: highest right granted (default view)")
-	flags.BoolVar(&l.secrets, "secrets", false, secretsUsage)
+	flags.BoolVar(&l.secrets, "secrets", false, SecretsUsage)
 	flags.StringVar(&l.mount, "mount", "", "as consumer: path at which to mount the peer's tree")
-	completeWords(cmd, "right", rightNames...)
+	CompleteWords(cmd, "right", RightNames...)
 }
 
 // texts returns the parameters of /links:join that are text.
 func (l *firstLink) texts() map[string]string {
-	return texts("mount", l.mount, "right", l.right, "paths", strings.Join(l.exports, ","))
+	return Texts("mount", l.mount, "right", l.right, "paths", strings.Join(l.exports, ","))
 }
 
 // check finds the mistakes that need no node to be found, so that none is created because of them.
@@ -37,7 +37,7 @@ func (l *firstLink) check(cmd *cobra.Command, text, links string) error {
 	provides := len(l.exports) > 0 || l.right != "" || l.secrets
 	if text == "" {
 		if provides || l.mount != "" {
-			return usagef(cmd, "--export, --right, --secrets and --mount need a token")
+			return Usagef(cmd, "--export, --right, --secrets and --mount need a token")
 		}
 		return nil
 	}
@@ -46,16 +46,16 @@ func (l *firstLink) check(cmd *cobra.Command, text, links string) error {
 	case err != nil:
 		return err
 	case token.Recovery:
-		return usagef(cmd, "this is a recovery token: use it with `banyan restore`")
+		return Usagef(cmd, "this is a recovery token: use it with `banyan restore`")
 	case token.Inviter == pki.RoleConsumer && l.mount != "":
-		return usagef(cmd, "--mount does not apply: this invitation makes the node a provider")
+		return Usagef(cmd, "--mount does not apply: this invitation makes the node a provider")
 	case token.Inviter == pki.RoleProvider && (provides || l.mount == ""):
-		return usagef(cmd, "this invitation makes the node a consumer: give --mount PATH, and none of --export, --right and --secrets")
+		return Usagef(cmd, "this invitation makes the node a consumer: give --mount PATH, and none of --export, --right and --secrets")
 	case !token.JoinDials && links == loopbackLinks:
-		return usagef(cmd, "the inviter will dial this node: give --links 0.0.0.0:7443")
+		return Usagef(cmd, "the inviter will dial this node: give --links 0.0.0.0:7443")
 	}
 	if _, err := model.ParseRight(l.right); l.right != "" && err != nil {
-		return usagef(cmd, "--right: %v", err)
+		return Usagef(cmd, "--right: %v", err)
 	}
 	return token.CheckExpiry(time.Now())
 }

@@ -13,7 +13,7 @@ import (
 
 var fleetFolder = model.MustPath("/fleet")
 
-func newFleet(c *cli) *cobra.Command {
+func newFleet(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fleet",
 		Short: "List all nodes below this one, and assign settings to them",
@@ -25,47 +25,47 @@ node are the last known. MANAGED says whether a site has opted in to assignments
   banyan fleet status base --diff`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			rows, err := at.allPages(ctx, model.Address{Path: model.MustPath("/system"), Name: "inventory"}, "nodes")
+			rows, err := allPages(ctx, at, model.Address{Path: model.MustPath("/system"), Name: "inventory"}, "nodes")
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printRows(&rows)
+			if c.JSON {
+				return c.PrintRows(&rows)
 			}
-			t := &table{}
-			t.add("NAME", "PATH", "CONNECTION", "STATUS", "VERSION", "PLATFORM", "CERTIFICATE", "MANAGED", "ADDRESSES")
-			for i := range rows.rows {
-				cell := func(name string) string { return orDash(rows.cell(i, name)) }
+			t := &Table{}
+			t.Add("NAME", "PATH", "CONNECTION", "STATUS", "VERSION", "PLATFORM", "CERTIFICATE", "MANAGED", "ADDRESSES")
+			for i := range rows.Rows {
+				cell := func(name string) string { return OrDash(rows.Cell(i, name)) }
 				day, _, _ := strings.Cut(cell("certificate_expires"), "T")
 				status := cell("status")
 				if status == "down" { // the node itself is up; some of its devices or links are down
 					status = strings.TrimPrefix(cell("down")+" down below", "0 ")
 				}
-				t.add(cell("name"), cell("path"), cell("connection"), status, cell("version"), cell("platform"), day, cell("managed"), cell("addresses"))
+				t.Add(cell("name"), cell("path"), cell("connection"), status, cell("version"), cell("platform"), day, cell("managed"), cell("addresses"))
 			}
-			return c.printListing(cmd, t)
+			return c.PrintListing(cmd, t)
 		},
 	}
-	c.sortable(cmd)
+	c.Sortable(cmd)
 	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetPrune(c))
 	return cmd
 }
 
 // allPages calls a function that returns a table in pages.
-func (at *client) allPages(ctx context.Context, function model.Address, name string) (all resultTable, err error) {
+func allPages(ctx context.Context, at *Client, function model.Address, name string) (all ResultTable, err error) {
 	for offset := ""; offset != "0"; {
-		answer, err := at.call(ctx, function, named{texts: texts("offset", offset)})
+		answer, err := at.Call(ctx, function, Named{Texts: Texts("offset", offset)})
 		if err != nil {
 			return all, err
 		}
-		page := tableOf(answer, name)
-		page.rows = append(all.rows, page.rows...)
-		if all, offset = page, result(answer, "next"); offset == "" {
+		page := TableOf(answer, name)
+		page.Rows = append(all.Rows, page.Rows...)
+		if all, offset = page, Result(answer, "next"); offset == "" {
 			break
 		}
 	}
@@ -75,16 +75,16 @@ func (at *client) allPages(ctx context.Context, function model.Address, name str
 // assignmentPath takes a name, or the path of an assignment at another node.
 func assignmentPath(cmd *cobra.Command, name string) (model.Path, error) {
 	if strings.HasPrefix(name, "/") {
-		return parsePath(cmd, []string{name})
+		return ParsePath(cmd, []string{name})
 	}
 	path, err := fleetFolder.Child(name)
 	if err != nil {
-		return path, usagef(cmd, "%v", err)
+		return path, Usagef(cmd, "%v", err)
 	}
 	return path, nil
 }
 
-func newFleetStatus(c *cli) *cobra.Command {
+func newFleetStatus(c *Invocation) *cobra.Command {
 	var diff bool
 	cmd := &cobra.Command{
 		Use:   "status [NAME]",
@@ -100,13 +100,13 @@ func newFleetStatus(c *cli) *cobra.Command {
 		Example: "  banyan fleet status\n  banyan fleet status base --diff",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if len(args) == 0 {
-				found, err := at.find(ctx, fleetFolder, &apiv1.FindRequest{Path: fleetFolder.String(), Kinds: []string{"fleet-assignment"}}, 1000)
+				found, err := at.Find(ctx, fleetFolder, &apiv1.FindRequest{Path: fleetFolder.String(), Kinds: []string{"fleet-assignment"}}, 1000)
 				if err != nil {
 					return err
 				}
@@ -115,7 +115,7 @@ func newFleetStatus(c *cli) *cobra.Command {
 				}
 			}
 			if len(args) == 0 {
-				c.note(`There are no assignments. Make one with "banyan fleet assign".`)
+				c.Note(`There are no assignments. Make one with "banyan fleet assign".`)
 			}
 			var paths []model.Path
 			for _, name := range args {
@@ -125,7 +125,7 @@ func newFleetStatus(c *cli) *cobra.Command {
 				}
 				paths = append(paths, path)
 			}
-			return c.printFleetStatus(ctx, at, paths, diff)
+			return printFleetStatus(ctx, c, at, paths, diff)
 		},
 	}
 	cmd.Flags().BoolVar(&diff, "diff", false, "also show what differs at each site")
@@ -133,36 +133,36 @@ func newFleetStatus(c *cli) *cobra.Command {
 }
 
 // noteNoSites says what can keep an assignment from matching any site.
-func (c *cli) noteNoSites(ctx context.Context, at *client, path model.Path) {
-	c.note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
-	info, err := at.describe(ctx, path)
+func noteNoSites(ctx context.Context, c *Invocation, at *Client, path model.Path) {
+	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
+	info, err := at.Describe(ctx, path)
 	if err != nil {
 		return // the first note is useful without the second
 	}
-	if tags, _ := readingOf(info, "site_tags"); tags.GetValue().GetStringValue() != "" {
-		c.note("It is only for sites whose tags match %s. To tag one, run there: `banyan tags /system KEY=VALUE`.", clean(tags.GetValue().GetStringValue()))
+	if tags, _ := ReadingOf(info, "site_tags"); tags.GetValue().GetStringValue() != "" {
+		c.Note("It is only for sites whose tags match %s. To tag one, run there: `banyan tags /system KEY=VALUE`.", Clean(tags.GetValue().GetStringValue()))
 	}
 }
 
-func (c *cli) printFleetStatus(ctx context.Context, at *client, assignments []model.Path, diff bool) error {
-	t := &table{}
-	t.add("ASSIGNMENT", "SITE", "STATE", "DETAIL")
+func printFleetStatus(ctx context.Context, c *Invocation, at *Client, assignments []model.Path, diff bool) error {
+	t := &Table{}
+	t.Add("ASSIGNMENT", "SITE", "STATE", "DETAIL")
 	var differences []string
 	for _, path := range assignments {
-		rows, err := at.allPages(ctx, model.Address{Path: path, Name: "status"}, "sites")
+		rows, err := allPages(ctx, at, model.Address{Path: path, Name: "status"}, "sites")
 		if err != nil {
 			return err
 		}
-		if len(rows.rows) == 0 {
-			c.noteNoSites(ctx, at, path)
+		if len(rows.Rows) == 0 {
+			noteNoSites(ctx, c, at, path)
 		}
-		for _, row := range rows.rows {
+		for _, row := range rows.Rows {
 			form := map[string]string{"assignment": path.Base()}
-			for i, cell := range row.GetListValue().GetValues()[:min(len(rows.names), len(row.GetListValue().GetValues()))] {
-				form[rows.names[i]] = cell.GetStringValue()
+			for i, cell := range row.GetListValue().GetValues()[:min(len(rows.Names), len(row.GetListValue().GetValues()))] {
+				form[rows.Names[i]] = cell.GetStringValue()
 			}
-			if c.json {
-				if err := c.printJSON(form); err != nil {
+			if c.JSON {
+				if err := c.PrintJSON(form); err != nil {
 					return err
 				}
 				continue
@@ -171,24 +171,24 @@ func (c *cli) printFleetStatus(ctx context.Context, at *client, assignments []mo
 			if n, _ := strconv.Atoi(form["leftovers"]); n > 0 {
 				detail = strings.TrimPrefix(detail+"; ", "; ") + form["leftovers"] + " no longer assigned: see banyan fleet prune " + path.Base()
 			}
-			t.add(path.Base(), form["site"], form["state"], orDash(detail))
+			t.Add(path.Base(), form["site"], form["state"], OrDash(detail))
 			if diff && form["differences"] != "" {
 				differences = append(differences, "", "--- "+form["site"], "+++ "+path.String())
 				differences = append(differences, strings.Split(strings.TrimSuffix(form["differences"], "\n"), "\n")...)
 			}
 		}
 	}
-	if len(t.rows) == 1 {
+	if len(t.Rows) == 1 {
 		return nil
 	}
-	err := t.write(c.out)
+	err := t.Write(c.Out)
 	for i := 0; i < len(differences) && err == nil; i++ {
-		err = c.printf("%s\n", clean(differences[i]))
+		err = c.Printf("%s\n", Clean(differences[i]))
 	}
 	return err
 }
 
-func newFleetSync(c *cli) *cobra.Command {
+func newFleetSync(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "sync NAME [SITE]",
 		Short: "Apply an assignment again where it has drifted or failed",
@@ -201,20 +201,20 @@ with the path SITE. It returns at once; a site that is offline gets it when it i
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.call(ctx, model.Address{Path: path, Name: "sync"}, named{texts: texts("site", strings.Join(args[1:], ""))})
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "sync"}, Named{Texts: Texts("site", strings.Join(args[1:], ""))})
 			if err != nil {
 				return err
 			}
-			n, _ := strconv.Atoi(result(answer, "sites"))
-			if c.json {
-				return c.printJSON(map[string]int{"sites": n})
+			n, _ := strconv.Atoi(Result(answer, "sites"))
+			if c.JSON {
+				return c.PrintJSON(map[string]int{"sites": n})
 			}
-			return c.printf("sites to be updated: %d\n", n)
+			return c.Printf("sites to be updated: %d\n", n)
 		},
 	}
 }

@@ -20,7 +20,7 @@ type assignFlags struct {
 	enforce, paused     bool
 }
 
-func newFleetAssign(c *cli) *cobra.Command {
+func newFleetAssign(c *Invocation) *cobra.Command {
 	var f assignFlags
 	cmd := &cobra.Command{
 		Use:   "assign NAME",
@@ -38,7 +38,7 @@ leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -47,11 +47,11 @@ leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the
 			if err != nil {
 				return err
 			}
-			done, err := ask(ctx, at, "assign", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: edits})
+			done, err := Ask(ctx, at, "assign", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: edits})
 			if err != nil {
 				return err
 			}
-			return c.printDone("stored "+path.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+			return c.PrintDone("stored "+path.String(), DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
 	flags := cmd.Flags()
@@ -66,11 +66,11 @@ leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the
 }
 
 // edits stores the profiles and the assignment in one commit.
-func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, at *client, path model.Path) ([]*apiv1.Edit, error) {
+func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, at *Client, path model.Path) ([]*apiv1.Edit, error) {
 	var edits []*apiv1.Edit
 	put := func(path model.Path, kind string, given map[string]string) error {
 		edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Texts: given}}}
-		_, err := ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+		_, err := Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 		if err != nil && model.KindOf(err) == model.KindNotFound {
 			edit.Operation, err = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: kind, Texts: given}}, nil
 		}
@@ -82,7 +82,7 @@ func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, at *client,
 		name, _ := profiles.NameOf(file)
 		stored, err := model.ParsePath(strings.TrimSuffix(path.Parent().Parent().String(), "/") + "/profiles/" + name)
 		if err != nil {
-			return nil, usagef(cmd, "the name of %s cannot be that of a profile: %v", file, err)
+			return nil, Usagef(cmd, "the name of %s cannot be that of a profile: %v", file, err)
 		}
 		source, err := textOfFile(file)
 		if err == nil {
@@ -109,7 +109,7 @@ func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, at *client,
 		}
 	}
 	if len(given) == 0 {
-		return nil, usagef(cmd, "give --sites, and --file or --device-profile")
+		return nil, Usagef(cmd, "give --sites, and --file or --device-profile")
 	}
 	err := put(path, "fleet-assignment", given)
 	return edits, err

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newFleetPrune(c *cli) *cobra.Command {
+func newFleetPrune(c *Invocation) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "prune NAME [SITE]",
@@ -24,53 +24,53 @@ Nothing is removed that the assignment did not create, or that another assignmen
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
 			site := strings.Join(args[1:], "")
-			answer, err := at.call(ctx, model.Address{Path: path, Name: "leftovers"}, named{texts: texts("site", site)})
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "leftovers"}, Named{Texts: Texts("site", site)})
 			if err == nil && yes {
-				answer, err = at.call(ctx, model.Address{Path: path, Name: "prune"}, named{texts: texts("site", site, "digest", result(answer, "digest"))})
+				answer, err = at.Call(ctx, model.Address{Path: path, Name: "prune"}, Named{Texts: Texts("site", site, "digest", Result(answer, "digest"))})
 			}
 			if err != nil {
 				return err
 			}
-			return c.printLeftovers(answer, yes)
+			return printLeftovers(c, answer, yes)
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "remove the contexts")
 	return cmd
 }
 
-func (c *cli) printLeftovers(answer *apiv1.CallResponse, pruned bool) (err error) {
-	rows := tableOf(answer, "contexts")
-	if c.json {
-		err = c.printRows(&rows)
+func printLeftovers(c *Invocation, answer *apiv1.CallResponse, pruned bool) (err error) {
+	rows := TableOf(answer, "contexts")
+	if c.JSON {
+		err = c.PrintRows(&rows)
 	} else {
-		err = rows.print("path", "kind", "outcome", "detail").write(c.out)
+		err = rows.Print("path", "kind", "outcome", "detail").Write(c.Out)
 	}
 	if err != nil {
 		return err
 	}
 
 	counts := map[string]int{}
-	for i := range rows.rows {
-		counts[rows.cell(i, "outcome")]++
+	for i := range rows.Rows {
+		counts[rows.Cell(i, "outcome")]++
 	}
-	switch more, left := result(answer, "more"), len(rows.rows)-counts["removed"]; {
-	case len(rows.rows) == 0:
-		c.note("Nothing is left over.")
+	switch more, left := Result(answer, "more"), len(rows.Rows)-counts["removed"]; {
+	case len(rows.Rows) == 0:
+		c.Note("Nothing is left over.")
 	case pruned && more != "0":
 		return model.Errorf(model.KindExhausted, "%s more did not fit in the list; run the command again", more)
 	case pruned && left > 0:
-		return model.Errorf(model.KindConflict, "%d of %d were not removed", left, len(rows.rows))
+		return model.Errorf(model.KindConflict, "%d of %d were not removed", left, len(rows.Rows))
 	case more != "0":
-		c.note("%s more are listed once these are removed with --yes.", clean(more))
+		c.Note("%s more are listed once these are removed with --yes.", Clean(more))
 	case counts["removable"] > 0:
-		c.note("Nothing was removed. To remove them, add --yes.")
+		c.Note("Nothing was removed. To remove them, add --yes.")
 	}
 	return nil
 }

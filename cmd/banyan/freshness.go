@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 )
 
-func newFreshness(c *cli) *cobra.Command {
+func newFreshness(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "freshness PATH",
 		Short: "Show the freshness of mounted data, hop by hop",
@@ -22,30 +22,30 @@ and samples, the clock offset and the update interval. Times use the queried nod
 Contexts that this node owns are always current.`,
 		Example:           "  banyan freshness /regions/north/sites/berlin/devices/local\n  banyan freshness /sites/berlin/devices/local --json",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := model.ParsePath(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			info, err := at.describe(ctx, path)
+			info, err := at.Describe(ctx, path)
 			if err != nil {
 				return err
 			}
-			return c.printFreshness(info)
+			return printFreshness(c, info)
 		},
 	}
 }
 
-func (c *cli) printFreshness(info *apiv1.ContextInfo) error {
+func printFreshness(c *Invocation, info *apiv1.ContextInfo) error {
 	f := info.GetFreshness()
-	if c.json {
-		return c.printJSON(struct {
+	if c.JSON {
+		return c.PrintJSON(struct {
 			Path string          `json:"path"`
 			Own  bool            `json:"own"`
 			AsOf string          `json:"as_of,omitempty"`
@@ -53,22 +53,22 @@ func (c *cli) printFreshness(info *apiv1.ContextInfo) error {
 		}{info.GetPath(), f == nil, f.GetAsOf(), hopsJSON(f)})
 	}
 	if f == nil {
-		return c.printf("%s is owned by this node, so it is current\n", clean(info.GetPath()))
+		return c.Printf("%s is owned by this node, so it is current\n", Clean(info.GetPath()))
 	}
 	now := time.Now()
 	asOf := "not known"
-	if old := age(f.GetAsOf(), now); old != "" {
-		asOf = old + " ago (" + wholeSeconds(f.GetAsOf()) + ")"
+	if old := Age(f.GetAsOf(), now); old != "" {
+		asOf = old + " ago (" + WholeSeconds(f.GetAsOf()) + ")"
 	}
-	if err := c.printf("%s  at %s\nlast confirmed %s\n", clean(info.GetPath()), clean(route(info.GetVia())), clean(asOf)); err != nil {
+	if err := c.Printf("%s  at %s\nlast confirmed %s\n", Clean(info.GetPath()), Clean(Route(info.GetVia())), Clean(asOf)); err != nil {
 		return err
 	}
-	t := &table{}
-	t.add("FROM", "TO", "STATE", "SINCE", "CONFIRMED", "HEARTBEAT", "MISSING", "CLOCK", "SAMPLES")
+	t := &Table{}
+	t.Add("FROM", "TO", "STATE", "SINCE", "CONFIRMED", "HEARTBEAT", "MISSING", "CLOCK", "SAMPLES")
 	for _, h := range f.GetHops() {
-		t.add(h.GetFrom(), h.GetTo(), h.GetState(), orNone(age(h.GetSince(), now)), orNone(age(h.GetAsOf(), now)), orNone(h.GetLag()), missing(h), orNone(clock(h)), orNone(samples(h)))
+		t.Add(h.GetFrom(), h.GetTo(), h.GetState(), orNone(Age(h.GetSince(), now)), orNone(Age(h.GetAsOf(), now)), orNone(h.GetLag()), missing(h), orNone(clock(h)), orNone(samples(h)))
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 func orNone(text string) string {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newGet(c *cli) *cobra.Command {
+func newGet(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "get PATH:NAME... | PATH...",
 		Short: "Read a setting, a variable or a whole context",
@@ -23,23 +23,23 @@ result is one line.`,
   banyan get /devices/local:cpu_percent --json
   banyan get /devices/local`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completeAddress(nameReadable),
+		ValidArgsFunction: c.CompleteAddress(NameReadable),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var asked []model.Address
 			for _, arg := range args {
 				address, err := model.ParseAddress(arg)
 				if err != nil {
-					return usagef(cmd, "%v", err)
+					return Usagef(cmd, "%v", err)
 				}
 				asked = append(asked, address)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			for _, address := range asked {
-				if err := c.get(ctx, at, address, len(asked) > 1); err != nil {
+				if err := get(ctx, c, at, address, len(asked) > 1); err != nil {
 					return err
 				}
 			}
@@ -48,102 +48,98 @@ result is one line.`,
 	}
 }
 
-func (c *cli) get(ctx context.Context, at *client, address model.Address, named bool) error {
+func get(ctx context.Context, c *Invocation, at *Client, address model.Address, named bool) error {
 	if address.Name == "" {
-		info, err := at.describe(ctx, address.Path)
+		info, err := at.Describe(ctx, address.Path)
 		if err != nil {
 			return err
 		}
-		return c.printContext(info)
+		return printContext(c, info)
 	}
-	got, err := ask(ctx, at, "get", address, at.trees.Get, &apiv1.GetRequest{Address: address.String()})
+	got, err := Ask(ctx, at, "get", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 	if err != nil {
 		return err
 	}
-	r := reading{got}
+	r := Reading{Reading: got}
 	switch {
-	case c.json:
-		return c.printJSON(r)
-	case c.onTerminal() && got.GetType() == model.TypeTable.String() && got.GetValue().GetStructValue() != nil: // scripts get one line
-		content := readTable(got.GetValue())
-		if err := c.printf("%s  %s\n", clean(r.address()), r.standing(time.Now())); err != nil {
+	case c.JSON:
+		return c.PrintJSON(r)
+	case onTerminal(c) && got.GetType() == model.TypeTable.String() && got.GetValue().GetStructValue() != nil: // scripts get one line
+		content := ReadTable(got.GetValue())
+		if err := c.Printf("%s  %s\n", Clean(r.Address()), r.Standing(time.Now())); err != nil {
 			return err
 		}
-		return content.print(content.names...).write(c.out)
+		return content.Print(content.Names...).Write(c.Out)
 	case named:
-		return c.printf("%s  %s\n", clean(r.address()), r.line(time.Now()))
+		return c.Printf("%s  %s\n", Clean(r.Address()), r.Line(time.Now()))
 	}
-	return c.printf("%s\n", r.line(time.Now()))
-}
-
-func (at *client) describe(ctx context.Context, path model.Path) (*apiv1.ContextInfo, error) {
-	return ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	return c.Printf("%s\n", r.Line(time.Now()))
 }
 
 // printContext prints a context with its settings, variables and functions.
-func (c *cli) printContext(info *apiv1.ContextInfo) error {
-	if c.json {
-		return c.printJSON(contextForm(info))
+func printContext(c *Invocation, info *apiv1.ContextInfo) error {
+	if c.JSON {
+		return c.PrintJSON(contextForm(info))
 	}
-	now, t := time.Now(), &table{}
+	now, t := time.Now(), &Table{}
 	about := []string{info.GetPath(), info.GetKind()}
 	if info.GetLabel() != "" {
 		about = append(about, info.GetLabel())
 	}
 	if len(info.GetVia()) > 0 {
-		about = append(about, "at "+route(info.GetVia()))
+		about = append(about, "at "+Route(info.GetVia()))
 	}
-	if stale := age(info.GetStale(), now); stale != "" {
+	if stale := Age(info.GetStale(), now); stale != "" {
 		about = append(about, strings.TrimSpace("stale since "+stale+" "+info.GetHop()))
 	}
-	t.add(strings.Join(about, "  "))
-	if asOf := age(info.GetFreshness().GetAsOf(), now); asOf != "" {
-		t.add("last confirmed " + asOf)
+	t.Add(strings.Join(about, "  "))
+	if asOf := Age(info.GetFreshness().GetAsOf(), now); asOf != "" {
+		t.Add("last confirmed " + asOf)
 	}
 	if info.GetDescription() != "" {
-		t.add(info.GetDescription())
+		t.Add(info.GetDescription())
 	}
-	if err := t.write(c.out); err != nil {
+	if err := t.Write(c.Out); err != nil {
 		return err
 	}
-	t = &table{}
+	t = &Table{}
 	for _, s := range info.GetSettings() {
-		r, marks := reading{s.GetReading()}, []string{s.GetRight()}
-		value := r.short(60)
+		r, marks := Reading{Reading: s.GetReading()}, []string{s.GetRight()}
+		value := r.Short(60)
 		if s.GetSecret() {
 			value, marks = "(secret)", append(marks, "secret")
 		}
 		if s.GetLocal() {
 			marks = append(marks, "local")
 		}
-		t.add("  "+r.GetName(), value, r.quality(now), strings.Join(marks, ","), s.GetDescription())
+		t.Add("  "+r.GetName(), value, r.Quality(now), strings.Join(marks, ","), s.GetDescription())
 	}
-	if err := c.section("settings", t); err != nil {
+	if err := printSection(c, "settings", t); err != nil {
 		return err
 	}
-	t = &table{}
+	t = &Table{}
 	for _, v := range info.GetVariables() {
-		r := reading{v.GetReading()}
-		t.add("  "+r.GetName(), r.short(60), r.quality(now), r.newest(now), v.GetRight(), v.GetDescription())
+		r := Reading{Reading: v.GetReading()}
+		t.Add("  "+r.GetName(), r.Short(60), r.Quality(now), r.Newest(now), v.GetRight(), v.GetDescription())
 	}
-	if err := c.section("variables", t); err != nil {
+	if err := printSection(c, "variables", t); err != nil {
 		return err
 	}
-	t = &table{}
+	t = &Table{}
 	for _, f := range info.GetFunctions() {
-		t.add("  "+f.GetName()+"("+fieldsText(f.GetParameters())+")", f.GetRight(), f.GetDescription())
+		t.Add("  "+f.GetName()+"("+fieldsText(f.GetParameters())+")", f.GetRight(), f.GetDescription())
 	}
-	return c.section("functions", t)
+	return printSection(c, "functions", t)
 }
 
-func (c *cli) section(title string, t *table) error {
-	if len(t.rows) == 0 {
+func printSection(c *Invocation, title string, t *Table) error {
+	if len(t.Rows) == 0 {
 		return nil
 	}
-	if err := c.printf("%s\n", title); err != nil {
+	if err := c.Printf("%s\n", title); err != nil {
 		return err
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 // fieldsText formats parameters as name=type, with optional ones in brackets.
@@ -213,12 +209,12 @@ func contextForm(info *apiv1.ContextInfo) contextJSON {
 	}
 	for _, s := range info.GetSettings() {
 		form.Settings = append(form.Settings, settingJSON{
-			Reading: reading{s.GetReading()}, Description: s.GetDescription(), Right: s.GetRight(), Secret: s.GetSecret(), Local: s.GetLocal(),
+			Reading: Reading{Reading: s.GetReading()}, Description: s.GetDescription(), Right: s.GetRight(), Secret: s.GetSecret(), Local: s.GetLocal(),
 		})
 	}
 	for _, v := range info.GetVariables() {
 		form.Variables = append(form.Variables, settingJSON{
-			Reading: reading{v.GetReading()}, Description: v.GetDescription(), Right: v.GetRight(), Writable: v.GetWritable(),
+			Reading: Reading{Reading: v.GetReading()}, Description: v.GetDescription(), Right: v.GetRight(), Writable: v.GetWritable(),
 		})
 	}
 	for _, f := range info.GetFunctions() {

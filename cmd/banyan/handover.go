@@ -17,7 +17,7 @@ type handoverJSON struct {
 	DryRun bool `json:"dry_run,omitempty"`
 }
 
-func newHandover(c *cli) *cobra.Command {
+func newHandover(c *Invocation) *cobra.Command {
 	var q apiv1.HandOverRequest
 	var files []string
 	cmd := &cobra.Command{
@@ -36,31 +36,31 @@ No node can read secrets from another, so the command asks for them. In a script
 		Example: `  banyan handover /sites/kiel/devices/switch /sites/laboe/devices/switch --dry-run
   banyan handover /sites/kiel/devices/switch /sites/laboe/devices/switch --secret community=community.txt`,
 		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
-			to, err := parsePath(cmd, args[1:])
+			to, err := ParsePath(cmd, args[1:])
 			if err != nil {
 				return err
 			}
 			q.Path, q.To = path.String(), to.String()
-			if q.Secrets, err = c.readSecrets(cmd, files); err != nil {
+			if q.Secrets, err = readSecrets(c, cmd, files); err != nil {
 				return err
 			}
 			if len(files) == 0 && !q.GetNoSecrets() && !q.GetDryRun() {
-				if err := c.askForSecrets(cmd.Context(), path, &q); err != nil {
+				if err := askForSecrets(cmd.Context(), c, path, &q); err != nil {
 					return err
 				}
 			}
 
-			done, err := c.handOver(cmd.Context(), path, &q)
+			done, err := handOver(cmd.Context(), c, path, &q)
 			if err != nil {
 				return err
 			}
-			return c.printHandover(&q, &handoverJSON{rest.HandedOverOf(done), q.GetDryRun()})
+			return printHandover(c, &q, &handoverJSON{rest.HandedOverOf(done), q.GetDryRun()})
 		},
 	}
 	flags := cmd.Flags()
@@ -72,42 +72,42 @@ No node can read secrets from another, so the command asks for them. In a script
 	return cmd
 }
 
-func (c *cli) handOver(ctx context.Context, path model.Path, q *apiv1.HandOverRequest) (*apiv1.HandOverResponse, error) {
-	ctx, at, stop, err := c.connect(ctx)
+func handOver(ctx context.Context, c *Invocation, path model.Path, q *apiv1.HandOverRequest) (*apiv1.HandOverResponse, error) {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	return ask(ctx, at, "handover", model.Address{Path: path}, at.sites.HandOver, q)
+	return Ask(ctx, at, "handover", model.Address{Path: path}, at.Sites.HandOver, q)
 }
 
 // readSecrets reads the values of --secret. Errors quote none, since it may be the secret itself.
-func (c *cli) readSecrets(cmd *cobra.Command, files []string) (map[string]string, error) {
+func readSecrets(c *Invocation, cmd *cobra.Command, files []string) (map[string]string, error) {
 	secrets := map[string]string{}
 	for _, given := range files {
 		name, file, named := strings.Cut(given, "=")
 		if !named || model.CheckName(name) != nil {
-			return nil, usagef(cmd, "--secret takes NAME=FILE")
+			return nil, Usagef(cmd, "--secret takes NAME=FILE")
 		}
-		content, err := c.readFile(file)
+		content, err := c.ReadFile(file)
 		if err != nil {
-			return nil, usagef(cmd, "--secret %s: its file cannot be read; give the name of a file, or -, and not the secret itself", name)
+			return nil, Usagef(cmd, "--secret %s: its file cannot be read; give the name of a file, or -, and not the secret itself", name)
 		}
 
 		if secrets[name] = strings.TrimRight(strings.TrimPrefix(string(content), "\uFEFF"), "\r\n"); secrets[name] == "" {
-			return nil, usagef(cmd, "--secret %s: its file is empty", name)
+			return nil, Usagef(cmd, "--secret %s: its file is empty", name)
 		}
 	}
 	return secrets, nil
 }
 
 // askForSecrets prompts for each secret that the device may have.
-func (c *cli) askForSecrets(ctx context.Context, path model.Path, q *apiv1.HandOverRequest) error {
-	preview, err := c.handOver(ctx, path, &apiv1.HandOverRequest{Path: q.GetPath(), To: q.GetTo(), DryRun: true})
+func askForSecrets(ctx context.Context, c *Invocation, path model.Path, q *apiv1.HandOverRequest) error {
+	preview, err := handOver(ctx, c, path, &apiv1.HandOverRequest{Path: q.GetPath(), To: q.GetTo(), DryRun: true})
 	if err != nil || len(preview.GetSecrets()) == 0 {
 		return err
 	}
-	terminal := c.typist()
+	terminal := c.Typist()
 	if terminal == nil {
 		return &model.Error{
 			Kind: model.KindInvalid, Op: "handover", Path: path, Detail: "its secrets cannot be read from the old node: " + strings.Join(preview.GetSecrets(), ", "),
@@ -116,7 +116,7 @@ func (c *cli) askForSecrets(ctx context.Context, path model.Path, q *apiv1.HandO
 	}
 
 	for _, name := range preview.GetSecrets() {
-		value, err := c.askUnseen(terminal, clean(name)+" (empty for none): ")
+		value, err := c.AskUnseen(terminal, Clean(name)+" (empty for none): ")
 		if err != nil {
 			return err
 		}
@@ -124,24 +124,24 @@ func (c *cli) askForSecrets(ctx context.Context, path model.Path, q *apiv1.HandO
 			q.Secrets[name] = value
 		}
 	}
-	q.NoSecrets, c.began = len(q.GetSecrets()) == 0, time.Now() // typing does not count against --timeout
+	q.NoSecrets, c.Began = len(q.GetSecrets()) == 0, time.Now() // typing does not count against --timeout
 	return nil
 }
 
-func (c *cli) printHandover(q *apiv1.HandOverRequest, done *handoverJSON) error {
-	if c.json {
-		return c.printJSON(done)
+func printHandover(c *Invocation, q *apiv1.HandOverRequest, done *handoverJSON) error {
+	if c.JSON {
+		return c.PrintJSON(done)
 	}
 	verb := "handed"
 	if done.DryRun {
 		verb = "would hand"
 	}
-	if err := c.printf("%s %s over to %s\n", verb, q.GetPath(), q.GetTo()); err != nil {
+	if err := c.Printf("%s %s over to %s\n", verb, q.GetPath(), q.GetTo()); err != nil {
 		return err
 	}
 
 	if done.DryRun && len(done.Secrets) > 0 {
-		c.note("It will ask for: %s.", clean(strings.Join(done.Secrets, ", ")))
+		c.Note("It will ask for: %s.", Clean(strings.Join(done.Secrets, ", ")))
 	}
-	return c.printReferences(done.References, q.GetRights())
+	return c.PrintReferences(done.References, q.GetRights())
 }

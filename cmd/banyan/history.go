@@ -17,11 +17,11 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func (at *client) history() apiv1connect.HistoryServiceClient {
-	return apiv1connect.NewHistoryServiceClient(at.over, at.target.url, connect.WithReadMaxBytes(maxAnswerBytes), connect.WithInterceptors(rateLimitRetry{}))
+func historyClient(at *Client) apiv1connect.HistoryServiceClient {
+	return apiv1connect.NewHistoryServiceClient(at.HTTP, at.Target.URL, connect.WithReadMaxBytes(MaxAnswerBytes), connect.WithInterceptors(RateLimitRetry{}))
 }
 
-func newHistory(c *cli) *cobra.Command {
+func newHistory(c *Invocation) *cobra.Command {
 	var since, until, step, zone string
 	cmd := &cobra.Command{
 		Use:   "history PATH:NAME",
@@ -40,25 +40,25 @@ has of the variable is still shown.`,
 		Example: `  banyan history /regions/north/sites/berlin/devices/local:cpu_percent --since 1h --json
   banyan history /devices/meter:power --since 30d --step 1d --zone Europe/Berlin`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeAddress(nameReadable),
+		ValidArgsFunction: c.CompleteAddress(NameReadable),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			address, err := parseAddress(cmd, args[0])
+			address, err := ParseAddress(cmd, args[0])
 			if err != nil {
 				return err
 			}
 			q := &apiv1.HistoryRequest{Address: address.String(), Step: step, Zone: zone}
-			if q.From, err = pastTime(cmd, "since", since); err != nil {
+			if q.From, err = PastTime(cmd, "since", since); err != nil {
 				return err
 			}
-			if q.Until, err = pastTime(cmd, "until", until); err != nil {
+			if q.Until, err = PastTime(cmd, "until", until); err != nil {
 				return err
 			}
-			_, at, stop, err := c.connect(cmd.Context())
+			_, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return c.showHistory(cmd.Context(), at, address, q)
+			return showHistory(cmd.Context(), c, at, address, q)
 		},
 	}
 	cmd.Flags().StringVar(&since, "since", "", "start of the range: a duration ago such as 1h or 7d, or an RFC 3339 `TIME` (default an hour before the end)")
@@ -69,34 +69,10 @@ has of the variable is still shown.`,
 	return cmd
 }
 
-// pastTime turns a flag that is a duration ago, a date or a time into RFC 3339.
-func pastTime(cmd *cobra.Command, flag, text string) (string, error) {
-	if text == "" {
-		return "", nil
-	}
-	if ago, err := model.ParseDuration(text); err == nil && ago >= 0 {
-		return model.TimeOf(time.Now().Add(-ago)).String(), nil
-	}
-	if t, ok := historyfile.ParseTime(text, time.Local); ok {
-		return t.UTC().Format(time.RFC3339Nano), nil
-	}
-	return "", usagef(cmd, "--%s %q: write a duration like 1h or 7d, or a time like 2026-01-02T03:04:05Z", flag, text)
-}
-
-// askPage makes one request of several. --timeout applies to each.
-func askPage[Q, S any](ctx context.Context, at *client, op string, address model.Address, method func(context.Context, *Q) (*S, error), q *Q) (*S, error) {
-	if at.limit > 0 {
-		at.until = time.Now().Add(at.limit)
-	}
-	ctx, stop := at.bound(ctx)
-	defer stop()
-	return ask(ctx, at, op, address, method, q)
-}
-
-func (c *cli) showHistory(ctx context.Context, at *client, address model.Address, q *apiv1.HistoryRequest) error {
+func showHistory(ctx context.Context, c *Invocation, at *Client, address model.Address, q *apiv1.HistoryRequest) error {
 	var missing error // reported only after printing the copy of a missing node's history
 	for first := true; ; first = false {
-		page, err := askPage(ctx, at, "history", address, at.history().History, q)
+		page, err := AskPage(ctx, at, "history", address, historyClient(at).History, q)
 		if err != nil {
 			return err
 		}
@@ -105,34 +81,26 @@ func (c *cli) showHistory(ctx context.Context, at *client, address model.Address
 		}
 		if first {
 			for _, warning := range page.GetWarnings() {
-				c.note("warning: %s", clean(warning))
+				c.Note("warning: %s", Clean(warning))
 			}
 		}
 		if n := page.GetCorrected(); n > 0 {
-			c.note("Corrections have replaced %d of these samples.", n)
+			c.Note("Corrections have replaced %d of these samples.", n)
 		}
 		if len(page.GetSamples())+len(page.GetRollups()) == 0 {
 			if first && missing == nil {
-				c.noteNoSamples(page)
+				noteNoSamples(c, page)
 			}
 			return missing
 		}
 		if q.GetStep() != "" {
-			return cmp.Or(c.printRollups(page.GetRollups()), missing)
+			return cmp.Or(printRollups(c, page.GetRollups()), missing)
 		}
-		if err := c.printSamples(page, first); err != nil || page.GetNext() == "" {
+		if err := printSamples(c, page, first); err != nil || page.GetNext() == "" {
 			return cmp.Or(err, missing)
 		}
 		q.From = page.GetNext()
 	}
-}
-
-// incomplete is the error after a result that lacks some nodes; nil if none is named.
-func incomplete(op, nodes string) error {
-	if nodes == "" {
-		return nil
-	}
-	return model.Errorf(model.KindUnavailable, "%s: no answer from %s", op, nodes)
 }
 
 // absence says why a node's history is missing.
@@ -144,16 +112,16 @@ func absence(m *apiv1.MissingNode) string {
 	if !known {
 		why = "its history could not be read"
 	}
-	return fmt.Sprintf("node %s is missing: %s", clean(m.GetName()), why)
+	return fmt.Sprintf("node %s is missing: %s", Clean(m.GetName()), why)
 }
 
-func (c *cli) noteNoSamples(page *apiv1.HistoryResponse) {
-	c.note("There are no samples in this range.")
+func noteNoSamples(c *Invocation, page *apiv1.HistoryResponse) {
+	c.Note("There are no samples in this range.")
 	if previous := page.GetPrevious(); previous != nil {
-		c.note("The last one before it: %s at %s, %s.", clean(sampleValue(previous)), previous.GetTime(), sampleQuality(previous))
+		c.Note("The last one before it: %s at %s, %s.", Clean(sampleValue(previous)), previous.GetTime(), sampleQuality(previous))
 	}
 	if !page.GetRecording() && len(page.GetWarnings()) == 0 {
-		c.note("The variable is not being recorded: see the policies below /history at its owner, and `banyan doctor` there.")
+		c.Note("The variable is not being recorded: see the policies below /history at its owner, and `banyan doctor` there.")
 	}
 }
 
@@ -178,34 +146,34 @@ func sampleQuality(s *apiv1.HistorySample) string {
 // alignedTime writes all three decimals, so that columns line up.
 func alignedTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-func (c *cli) printSamples(page *apiv1.HistoryResponse, heading bool) error {
+func printSamples(c *Invocation, page *apiv1.HistoryResponse, heading bool) error {
 	type sampleJSON struct {
 		Time    string `json:"time"`
 		Value   any    `json:"value"`
 		Quality string `json:"quality"`
 		Reason  string `json:"reason,omitempty"`
 	}
-	t := &table{}
+	t := &Table{}
 	if heading && page.GetUnit() != "" {
-		t.add("TIME", "VALUE ("+page.GetUnit()+")", "QUALITY")
+		t.Add("TIME", "VALUE ("+page.GetUnit()+")", "QUALITY")
 	} else if heading {
-		t.add("TIME", "VALUE", "QUALITY")
+		t.Add("TIME", "VALUE", "QUALITY")
 	}
 	for _, s := range page.GetSamples() {
-		if !c.json {
+		if !c.JSON {
 			at, _ := historyfile.ParseTime(s.GetTime(), time.UTC)
-			t.add(alignedTime(at), sampleValue(s), sampleQuality(s))
-		} else if err := c.printJSON(sampleJSON{s.GetTime(), s.GetValue().AsInterface(), s.GetQuality(), s.GetReason()}); err != nil {
+			t.Add(alignedTime(at), sampleValue(s), sampleQuality(s))
+		} else if err := c.PrintJSON(sampleJSON{s.GetTime(), s.GetValue().AsInterface(), s.GetQuality(), s.GetReason()}); err != nil {
 			return err
 		}
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
-func (c *cli) printRollups(rollups []*apiv1.HistoryRollup) error {
+func printRollups(c *Invocation, rollups []*apiv1.HistoryRollup) error {
 	type rollupJSON struct {
 		Time  string   `json:"time"`
 		Min   *float64 `json:"min"`
@@ -226,10 +194,10 @@ func (c *cli) printRollups(rollups []*apiv1.HistoryRollup) error {
 		}
 		return strconv.FormatFloat(*v, 'g', 10, 64)
 	}
-	t := &table{}
-	t.add("TIME", "MIN", "MAX", "MEAN", "COUNT", "GAP", "TIME-WEIGHTED", "COVERED")
+	t := &Table{}
+	t.Add("TIME", "MIN", "MAX", "MEAN", "COUNT", "GAP", "TIME-WEIGHTED", "COVERED")
 	for _, r := range rollups {
-		if !c.json {
+		if !c.JSON {
 			weighted, covered := number(r.TimeWeightedMean), "-"
 			if r.TimeWeightedMean != nil && r.GetEstimated() {
 				weighted = "~" + weighted
@@ -237,16 +205,16 @@ func (c *cli) printRollups(rollups []*apiv1.HistoryRollup) error {
 			if r.Coverage != nil {
 				covered = strconv.FormatFloat(math.Floor(r.GetCoverage()*1000)/10, 'f', -1, 64) + " %" // a part never rounds to 100
 			}
-			t.add(r.GetTime(), number(r.Min), number(r.Max), number(r.Mean), strconv.FormatInt(r.GetCount(), 10),
+			t.Add(r.GetTime(), number(r.Min), number(r.Max), number(r.Mean), strconv.FormatInt(r.GetCount(), 10),
 				map[bool]string{true: "yes", false: "-"}[r.GetGap()], weighted, covered)
-		} else if err := c.printJSON(rollupJSON{
+		} else if err := c.PrintJSON(rollupJSON{
 			r.GetTime(), r.Min, r.Max, r.Mean, r.GetCount(), r.Last, r.GetGap(), r.TimeWeightedMean, r.Coverage, r.GetEstimated(), r.GetUntil(),
 		}); err != nil {
 			return err
 		}
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newHistoryDelete(c *cli) *cobra.Command {
+func newHistoryDelete(c *Invocation) *cobra.Command {
 	var since, until string
 	cmd := &cobra.Command{
 		Use:   "delete PATH:NAME --since TIME --until TIME",
@@ -18,35 +18,35 @@ The range becomes a gap. Run the command against the variable's owner, with the 
 It is recorded in the audit log.`,
 		Example:           `  banyan history delete /devices/meter:energy --since 2026-01-02T03:00:00Z --until 2026-01-02T04:00:00Z`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeAddress(nameReadable),
+		ValidArgsFunction: c.CompleteAddress(NameReadable),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			address, err := parseAddress(cmd, args[0])
+			address, err := ParseAddress(cmd, args[0])
 			if err != nil {
 				return err
 			}
 			if since == "" || until == "" {
-				return usagef(cmd, "give both ends of the range, with --since and --until")
+				return Usagef(cmd, "give both ends of the range, with --since and --until")
 			}
 			q := &apiv1.DeleteHistoryRequest{Address: address.String()}
-			if q.From, err = pastTime(cmd, "since", since); err != nil {
+			if q.From, err = PastTime(cmd, "since", since); err != nil {
 				return err
 			}
-			if q.Until, err = pastTime(cmd, "until", until); err != nil {
+			if q.Until, err = PastTime(cmd, "until", until); err != nil {
 				return err
 			}
-			_, at, stop, err := c.connect(cmd.Context())
+			_, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			done, err := askPage(cmd.Context(), at, "history delete", address, at.history().DeleteHistory, q)
+			done, err := AskPage(cmd.Context(), at, "history delete", address, historyClient(at).DeleteHistory, q)
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(map[string]int64{"deleted": done.GetDeleted()})
+			if c.JSON {
+				return c.PrintJSON(map[string]int64{"deleted": done.GetDeleted()})
 			}
-			return c.printf("samples deleted: %d\n", done.GetDeleted())
+			return c.Printf("samples deleted: %d\n", done.GetDeleted())
 		},
 	}
 	cmd.Flags().StringVar(&since, "since", "", "start of the range: a duration ago such as 1h or 7d, or an RFC 3339 `TIME`")

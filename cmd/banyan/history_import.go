@@ -24,7 +24,7 @@ type importManner struct {
 	dryRun, replace bool
 }
 
-func newHistoryImport(c *cli) *cobra.Command {
+func newHistoryImport(c *Invocation) *cobra.Command {
 	var o historyfile.Options
 	var zone string
 	var how importManner
@@ -76,41 +76,41 @@ configure.`,
 		flags.StringVar(f.value, f.name, "", f.usage+": "+strings.Join(f.allowed, ", "))
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		address, err := parseAddress(cmd, args[0])
+		address, err := ParseAddress(cmd, args[0])
 		if err != nil {
 			return err
 		}
 		for _, f := range choices {
 			if *f.value != "" && !slices.Contains(f.allowed, *f.value) {
-				return usagef(cmd, "--%s %q: write one of %s", f.name, *f.value, strings.Join(f.allowed, ", "))
+				return Usagef(cmd, "--%s %q: write one of %s", f.name, *f.value, strings.Join(f.allowed, ", "))
 			}
 		}
 		if flags.Changed("zone") {
 			if o.Zone, err = historyfile.ParseZone(zone); err != nil {
-				return usagef(cmd, "--zone %q: write a time zone like Europe/Berlin, or an offset like +01:00", zone)
+				return Usagef(cmd, "--zone %q: write a time zone like Europe/Berlin, or an offset like +01:00", zone)
 			}
 		}
-		return c.importFile(cmd.Context(), address, args[1], o, how)
+		return importFile(cmd.Context(), c, address, args[1], o, how)
 	}
 	return cmd
 }
 
-func (c *cli) importFile(ctx context.Context, address model.Address, name string, o historyfile.Options, how importManner) (err error) {
+func importFile(ctx context.Context, c *Invocation, address model.Address, name string, o historyfile.Options, how importManner) (err error) {
 	var source []byte
 	if name == "-" {
-		source, err = io.ReadAll(c.in)
+		source, err = io.ReadAll(c.In)
 	} else {
 		source, err = os.ReadFile(name)
 	}
 	if err != nil {
 		return err
 	}
-	_, at, stop, err := c.connect(ctx)
+	_, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	about, err := askPage(ctx, at, "history import", address, at.history().History, &apiv1.HistoryRequest{Address: address.String(), Limit: 1})
+	about, err := AskPage(ctx, at, "history import", address, historyClient(at).History, &apiv1.HistoryRequest{Address: address.String(), Limit: 1})
 	if err != nil {
 		return err
 	}
@@ -123,16 +123,16 @@ func (c *cli) importFile(ctx context.Context, address model.Address, name string
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if how.hold = cmp.Or(how.hold, historyfile.DefaultHold(file.Samples).String()); how.dryRun {
-		return c.dryImport(ctx, at, address, file, how)
+		return dryImport(ctx, c, at, address, file, how)
 	}
 	for _, note := range file.Notes {
-		c.note("%s", clean(note))
+		c.Note("%s", Clean(note))
 	}
-	return c.importHistory(ctx, at, address, file.Samples, how)
+	return importHistory(ctx, c, at, address, file.Samples, how)
 }
 
 // dryImport shows how a file was read, with its first and last samples, and what the node would do.
-func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, file *historyfile.File, how importManner) error {
+func dryImport(ctx context.Context, c *Invocation, at *Client, address model.Address, file *historyfile.File, how importManner) error {
 	const ends = 5
 	type sample struct {
 		Time    string          `json:"time"`
@@ -150,16 +150,16 @@ func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, 
 		Preview      []sample       `json:"preview"`
 		*importTotal                // absent if the node cannot tell
 	}{Samples: len(file.Samples), Qualities: map[string]int{}, Hold: how.hold, Notes: file.Notes}
-	t := &table{}
-	t.add("TIME", "VALUE", "QUALITY")
+	t := &Table{}
+	t.Add("TIME", "VALUE", "QUALITY")
 	for i, s := range file.Samples {
 		value, _ := json.Marshal(s.Wire.GetValue().AsInterface()) // it was made from JSON
 		shown := sample{s.Wire.GetTime(), value, cmp.Or(s.Wire.GetQuality(), "good")}
 		if form.Qualities[shown.Quality]++; i < ends || i >= len(file.Samples)-ends {
 			form.Preview = append(form.Preview, shown)
-			t.add(shown.Time, clean(string(value)), shown.Quality)
+			t.Add(shown.Time, Clean(string(value)), shown.Quality)
 		} else if i == ends {
-			t.add("...", "", "")
+			t.Add("...", "", "")
 		}
 	}
 	total, refusal := sendImport(ctx, at, address, file.Samples, how)
@@ -168,24 +168,24 @@ func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, 
 	} else if refusal == nil {
 		file.Notes = append(file.Notes, "The node is too old to check retention, disk space and what is stored already.")
 	}
-	if c.json && refusal != nil {
+	if c.JSON && refusal != nil {
 		return refusal
-	} else if c.json {
-		return c.printJSON(form)
+	} else if c.JSON {
+		return c.PrintJSON(form)
 	}
 	for _, note := range file.Notes {
-		c.note("%s", clean(note))
+		c.Note("%s", Clean(note))
 	}
-	if err := t.write(c.out); err != nil {
+	if err := t.Write(c.Out); err != nil {
 		return err
 	}
 	q := form.Qualities
-	err := c.printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], how.hold)
+	err := c.Printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], how.hold)
 	if err != nil || form.importTotal == nil {
 		return cmp.Or(err, refusal)
 	}
-	c.noteSkipped(total)
-	return c.printf("%d samples would be added, %s\n", total.Added, total.rest())
+	noteSkipped(c, total)
+	return c.Printf("%d samples would be added, %s\n", total.Added, total.rest())
 }
 
 // importTotal is what became of the samples of a file.
@@ -206,7 +206,7 @@ func (t importTotal) rest() string {
 	return fmt.Sprintf("%d skipped", t.Skipped)
 }
 
-func sendImport(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, how importManner) (total importTotal, err error) {
+func sendImport(ctx context.Context, at *Client, address model.Address, samples []historyfile.Sample, how importManner) (total importTotal, err error) {
 	for len(samples) > 0 {
 		var batch []*apiv1.HistorySample
 		for _, s := range samples[:historyfile.FirstBatch(samples)] {
@@ -217,7 +217,7 @@ func sendImport(ctx context.Context, at *client, address model.Address, samples 
 		if how.dryRun {
 			q.Samples, q.DryRunSamples = nil, batch
 		}
-		done, err := askPage(ctx, at, "history import", address, at.history().ImportHistory, q)
+		done, err := AskPage(ctx, at, "history import", address, historyClient(at).ImportHistory, q)
 		if err != nil {
 			return total, err
 		}
@@ -233,25 +233,25 @@ func sendImport(ctx context.Context, at *client, address model.Address, samples 
 	return total, nil
 }
 
-func (c *cli) importHistory(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, how importManner) error {
+func importHistory(ctx context.Context, c *Invocation, at *Client, address model.Address, samples []historyfile.Sample, how importManner) error {
 	total, err := sendImport(ctx, at, address, samples, how)
 	if err != nil {
 		if total.Added > 0 {
-			c.note("%d samples were added before the error. The import can be repeated.", total.Added)
+			c.Note("%d samples were added before the error. The import can be repeated.", total.Added)
 		}
 		return err
 	}
-	if c.json {
-		return c.printJSON(total)
+	if c.JSON {
+		return c.PrintJSON(total)
 	}
-	c.noteSkipped(total)
-	return c.printf("%d samples added, %s\n", total.Added, total.rest())
+	noteSkipped(c, total)
+	return c.Printf("%d samples added, %s\n", total.Added, total.rest())
 }
 
-func (c *cli) noteSkipped(total importTotal) {
+func noteSkipped(c *Invocation, total importTotal) {
 	if total.Conflicting > 0 {
-		c.note("%d of the skipped samples differ from what is stored at their time, which stays. To correct it, add --replace.", total.Conflicting)
+		c.Note("%d of the skipped samples differ from what is stored at their time, which stays. To correct it, add --replace.", total.Conflicting)
 	} else if total.Skipped > 0 {
-		c.note("Skipped samples have the time of a stored one.")
+		c.Note("Skipped samples have the time of a stored one.")
 	}
 }

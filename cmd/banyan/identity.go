@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newIdentity(c *cli) *cobra.Command {
+func newIdentity(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "identity",
 		Short: "Show a node's ID and root certificate",
@@ -21,17 +21,17 @@ root they know is still valid.`,
   banyan identity --json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.call(ctx, model.Address{Path: model.MustPath("/system"), Name: "identity"}, named{})
+			answer, err := at.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "identity"}, Named{})
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(struct {
+			if c.JSON {
+				return c.PrintJSON(struct {
 					ID          string `json:"id"`
 					Root        string `json:"root"`
 					From        string `json:"from"`
@@ -41,20 +41,20 @@ root they know is still valid.`,
 					LinksUntil  string `json:"links_until"`
 					Problem     string `json:"problem,omitempty"`
 				}{
-					result(answer, "id"), result(answer, "root"), result(answer, "from"), result(answer, "until"), result(answer, "due"),
-					result(answer, "successions"), result(answer, "links_until"), result(answer, "problem"),
+					Result(answer, "id"), Result(answer, "root"), Result(answer, "from"), Result(answer, "until"), Result(answer, "due"),
+					Result(answer, "successions"), Result(answer, "links_until"), Result(answer, "problem"),
 				})
 			}
 			rows := [][2]string{
-				{"ID", result(answer, "id")}, {"ROOT", result(answer, "root")}, {"FROM", wholeSeconds(result(answer, "from"))},
-				{"UNTIL", wholeSeconds(result(answer, "until"))}, {"DUE", wholeSeconds(result(answer, "due"))},
-				{"BEFORE", result(answer, "successions") + " roots"}, {"LINKS", "certificate until " + wholeSeconds(result(answer, "links_until"))},
+				{"ID", Result(answer, "id")}, {"ROOT", Result(answer, "root")}, {"FROM", WholeSeconds(Result(answer, "from"))},
+				{"UNTIL", WholeSeconds(Result(answer, "until"))}, {"DUE", WholeSeconds(Result(answer, "due"))},
+				{"BEFORE", Result(answer, "successions") + " roots"}, {"LINKS", "certificate until " + WholeSeconds(Result(answer, "links_until"))},
 			}
-			if problem := result(answer, "problem"); problem != "" {
+			if problem := Result(answer, "problem"); problem != "" {
 				rows = append(rows, [2]string{"PROBLEM", problem})
 			}
 			for _, row := range rows {
-				if err := c.printf("%s%s%s\n", row[0], strings.Repeat(" ", 9-len(row[0])), clean(row[1])); err != nil {
+				if err := c.Printf("%s%s%s\n", row[0], strings.Repeat(" ", 9-len(row[0])), Clean(row[1])); err != nil {
 					return err
 				}
 			}
@@ -65,7 +65,7 @@ root they know is still valid.`,
 	return cmd
 }
 
-func newRotate(c *cli) *cobra.Command {
+func newRotate(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate",
 		Short: "Rotate the node's root CA",
@@ -80,22 +80,22 @@ that case, rotate and then renew each link: run "banyan invite --again LINK" on 
 		Example: "  banyan identity rotate",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.call(ctx, model.Address{Path: model.MustPath("/system"), Name: "rotate_root"}, named{})
+			answer, err := at.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "rotate_root"}, Named{})
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(struct {
+			if c.JSON {
+				return c.PrintJSON(struct {
 					Root  string `json:"root"`
 					Until string `json:"until"`
-				}{result(answer, "root"), result(answer, "until")})
+				}{Result(answer, "root"), Result(answer, "until")})
 			}
-			return c.printf("%s\n", clean("the root is "+result(answer, "root")+", until "+wholeSeconds(result(answer, "until"))))
+			return c.Printf("%s\n", Clean("the root is "+Result(answer, "root")+", until "+WholeSeconds(Result(answer, "until"))))
 		},
 	}
 }

@@ -2,7 +2,7 @@ package main
 
 import "github.com/spf13/cobra"
 
-func newImport(c *cli) *cobra.Command {
+func newImport(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import",
 		Short: "Convert scrape jobs, rules, templates and register lists of other products",

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newImportModbusRegisters(c *cli) *cobra.Command {
+func newImportModbusRegisters(c *Invocation) *cobra.Command {
 	var o registerlist.Options
 	var name string
 	var bare bool
@@ -40,22 +40,22 @@ description, type, area, size, unit, scale, decimals, offset, access, bit, order
 			if err := model.CheckName(name); err != nil {
 				return err
 			}
-			result, err := c.convertRegisters(args[0], title, o)
+			result, err := convertRegisters(c, args[0], title, o)
 			if err != nil {
 				return err
 			}
 			for _, note := range result.Notes {
-				c.note("%s:%d: %s", args[0], note.Line, clean(note.Text))
+				c.Note("%s:%d: %s", args[0], note.Line, Clean(note.Text))
 			}
 			if result.Points == 0 {
 				return model.Errorf(model.KindInvalid, "%s: no register could be converted", args[0])
 			}
-			c.note("The profile %s has %d points. Compare a few values with the device's own display.", name, result.Points)
+			c.Note("The profile %s has %d points. Compare a few values with the device's own display.", name, result.Points)
 			if bare {
-				return c.printf("%s", result.Profile)
+				return c.Printf("%s", result.Profile)
 			}
 			source := strings.ReplaceAll(strings.TrimSpace(result.Profile), "\n", "\n        ")
-			return c.printf("path: /profiles/%s\ncontexts:\n  /profiles/%[1]s:\n    kind: device-profile\n    settings:\n      source: |\n        %s\n", name, source)
+			return c.Printf("path: /profiles/%s\ncontexts:\n  /profiles/%[1]s:\n    kind: device-profile\n    settings:\n      source: |\n        %s\n", name, source)
 		},
 	}
 	flags := cmd.Flags()
@@ -75,8 +75,8 @@ description, type, area, size, unit, scale, decimals, offset, access, bit, order
 }
 
 // convertRegisters converts a file. Without a terminal, all questions become one error.
-func (c *cli) convertRegisters(file, title string, o registerlist.Options) (*registerlist.Result, error) {
-	source, err := c.readFile(file)
+func convertRegisters(c *Invocation, file, title string, o registerlist.Options) (*registerlist.Result, error) {
+	source, err := c.ReadFile(file)
 	if refused := (*model.Error)(nil); errors.As(err, &refused) {
 		refused.Remedy = "name a CSV file or a workbook"
 	}
@@ -84,14 +84,14 @@ func (c *cli) convertRegisters(file, title string, o registerlist.Options) (*reg
 		return nil, err
 	}
 	var open []string
-	answers := bufio.NewReader(c.in)
+	answers := bufio.NewReader(c.In)
 	o.Ask = func(q registerlist.Question) (string, error) {
-		if file != "-" && c.typist() != nil {
-			return c.askRegisters(answers, q)
+		if file != "-" && c.Typist() != nil {
+			return askRegisters(c, answers, q)
 		}
-		c.note("%s", q.Text)
+		c.Note("%s", q.Text)
 		for _, choice := range q.Choices {
-			c.note("  %s%s: %s", q.Flag, clean(choice.Value), choice.Meaning)
+			c.Note("  %s%s: %s", q.Flag, Clean(choice.Value), choice.Meaning)
 		}
 		open = append(open, strings.Fields(q.Flag)[0])
 		return "", nil
@@ -108,13 +108,13 @@ func (c *cli) convertRegisters(file, title string, o registerlist.Options) (*reg
 
 // askRegisters asks until the answer is the start of exactly one choice. There is no default, since
 // any could be wrong.
-func (c *cli) askRegisters(answers *bufio.Reader, q registerlist.Question) (string, error) {
-	c.note("%s (%s)", q.Text, strings.Fields(q.Flag)[0])
+func askRegisters(c *Invocation, answers *bufio.Reader, q registerlist.Question) (string, error) {
+	c.Note("%s (%s)", q.Text, strings.Fields(q.Flag)[0])
 	for _, choice := range q.Choices {
-		c.note("  %-12s %s", clean(choice.Value), choice.Meaning)
+		c.Note("  %-12s %s", Clean(choice.Value), choice.Meaning)
 	}
 	for {
-		_, _ = fmt.Fprint(c.errs, "> ")
+		_, _ = fmt.Fprint(c.Errs, "> ")
 		line, err := answers.ReadString('\n')
 		if err != nil {
 			return "", fmt.Errorf("no answer: %w", err)

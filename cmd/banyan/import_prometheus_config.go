@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newImportPrometheusConfig(c *cli) *cobra.Command {
+func newImportPrometheusConfig(c *Invocation) *cobra.Command {
 	var o promconfig.Options
 	var folder, secrets string
 	cmd := &cobra.Command{
@@ -29,8 +29,8 @@ is reported on standard error, with its line. Secrets are named, and never print
 			if o.Folder, err = model.ParsePath(folder); err != nil {
 				return err
 			}
-			o.Open = beside(args[0])
-			return c.importPrometheusConfig(cmd.Context(), args[0], secrets, o)
+			o.Open = Beside(args[0])
+			return importPrometheusConfig(cmd.Context(), c, args[0], secrets, o)
 		},
 	}
 	cmd.Flags().StringVar(&folder, "folder", "/devices/prometheus", "the `PATH` below which the lists are created")
@@ -39,8 +39,8 @@ is reported on standard error, with its line. Secrets are named, and never print
 	return cmd
 }
 
-func (c *cli) importPrometheusConfig(ctx context.Context, file, secrets string, o promconfig.Options) error {
-	source, err := c.readFile(file)
+func importPrometheusConfig(ctx context.Context, c *Invocation, file, secrets string, o promconfig.Options) error {
+	source, err := c.ReadFile(file)
 	if err != nil {
 		return &model.Error{Kind: model.KindNotFound, Detail: file + " cannot be read", Remedy: "name a prometheus.yml, or - for standard input"}
 	}
@@ -50,7 +50,7 @@ func (c *cli) importPrometheusConfig(ctx context.Context, file, secrets string, 
 	}
 
 	for _, note := range result.Notes {
-		_, _ = fmt.Fprintln(c.errs, clean(note.String()))
+		_, _ = fmt.Fprintln(c.Errs, Clean(note.String()))
 	}
 	if result.Jobs == 0 {
 		return model.Errorf(model.KindInvalid, "no job was converted")
@@ -61,11 +61,11 @@ func (c *cli) importPrometheusConfig(ctx context.Context, file, secrets string, 
 			return &model.Error{Kind: model.KindInvalid, Err: err, Remedy: "give --write-secrets the name of a new file"}
 		}
 	} else if len(result.Secrets) > 0 {
-		_, _ = fmt.Fprintln(c.errs, "The jobs have secrets: --write-secrets FILE saves them for banyan apply --secrets FILE.")
+		_, _ = fmt.Fprintln(c.Errs, "The jobs have secrets: --write-secrets FILE saves them for banyan apply --secrets FILE.")
 	}
 
-	_, _ = fmt.Fprintf(c.errs, "Converted %d of %d jobs.\n", result.Jobs, result.Jobs+result.Refused)
-	_, err = c.out.Write(result.File)
+	_, _ = fmt.Fprintf(c.Errs, "Converted %d of %d jobs.\n", result.Jobs, result.Jobs+result.Refused)
+	_, err = c.Out.Write(result.File)
 	return err
 }
 

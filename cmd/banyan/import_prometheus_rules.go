@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newImportPrometheusRules(c *cli) *cobra.Command {
+func newImportPrometheusRules(c *Invocation) *cobra.Command {
 	var im promrules.Import
 	cmd := &cobra.Command{
 		Use:   "prometheus-rules FILE...",
@@ -21,16 +21,16 @@ func newImportPrometheusRules(c *cli) *cobra.Command {
 /models/prometheus/NAME. Rules that cannot be converted are reported on standard error.`,
 		Example: "  banyan import prometheus-rules rules.yml > rules.yaml\n  kubectl get prometheusrules -A -o yaml | banyan import prometheus-rules -",
 		Args:    cobra.MinimumNArgs(1),
-		RunE:    func(_ *cobra.Command, names []string) error { return c.importPrometheusRules(&im, names) },
+		RunE:    func(_ *cobra.Command, names []string) error { return importPrometheusRules(c, &im, names) },
 	}
 	cmd.Flags().DurationVar(&im.Interval, "interval", time.Minute, "the evaluation interval of groups that have none")
 	cmd.Flags().StringVar(&im.Name, "name", "", "the `NAME` of the folders (default: that of each file or Kubernetes object)")
 	return cmd
 }
 
-func (c *cli) importPrometheusRules(im *promrules.Import, names []string) error {
+func importPrometheusRules(c *Invocation, im *promrules.Import, names []string) error {
 	for _, name := range names {
-		source, err := c.readFile(name)
+		source, err := c.ReadFile(name)
 		if model.KindOf(err) == model.KindNotFound {
 			return &model.Error{Kind: model.KindNotFound, Detail: name + " cannot be opened", Remedy: "name a Prometheus rule file, or - for standard input"}
 		}
@@ -42,12 +42,12 @@ func (c *cli) importPrometheusRules(im *promrules.Import, names []string) error 
 		}
 	}
 	for _, note := range im.Notes {
-		_, _ = fmt.Fprintln(c.errs, clean(note.String()))
+		_, _ = fmt.Fprintln(c.Errs, Clean(note.String()))
 	}
 	if im.Alerts+im.Records == 0 {
 		return model.Errorf(model.KindInvalid, "no rule was converted")
 	}
-	_, _ = fmt.Fprintf(c.errs, "Converted %d alerting and %d recording rules; %d not converted.\n", im.Alerts, im.Records, im.Refused)
-	_, err := c.out.Write(im.File())
+	_, _ = fmt.Fprintf(c.Errs, "Converted %d alerting and %d recording rules; %d not converted.\n", im.Alerts, im.Records, im.Refused)
+	_, err := c.Out.Write(im.File())
 	return err
 }

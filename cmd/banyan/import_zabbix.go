@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newImportZabbixTemplate(c *cli) *cobra.Command {
+func newImportZabbixTemplate(c *Invocation) *cobra.Command {
 	o := zabbixtemplate.Options{Macros: map[string]string{}, Check: func(name string, source []byte) error {
 		_, err := server.CheckProfile(name+".yaml", source)
 		return err
@@ -43,7 +43,7 @@ or works differently is reported on standard error, with its line.`,
 				}
 				o.OID = snmptrap.MIBsIn(mibs).OID
 			}
-			return c.importZabbixTemplate(args[0], o)
+			return importZabbixTemplate(c, args[0], o)
 		},
 	}
 	cmd.Flags().StringVar(&o.Name, "name", "", "the `NAME` of the profile (default: zabbix- and that of the template)")
@@ -54,8 +54,8 @@ or works differently is reported on standard error, with its line.`,
 	return cmd
 }
 
-func (c *cli) importZabbixTemplate(file string, o zabbixtemplate.Options) error {
-	source, err := c.readFile(file)
+func importZabbixTemplate(c *Invocation, file string, o zabbixtemplate.Options) error {
+	source, err := c.ReadFile(file)
 	if model.KindOf(err) == model.KindNotFound {
 		return &model.Error{Kind: model.KindNotFound, Detail: file + " cannot be opened", Remedy: "name an export of Zabbix templates, or - for standard input"}
 	} else if err != nil {
@@ -69,10 +69,10 @@ func (c *cli) importZabbixTemplate(file string, o zabbixtemplate.Options) error 
 	for _, note := range result.Notes {
 		fmt.Fprintf(&notes, "%s:%d: %s\n", file, note.Line, note.Text)
 	}
-	_, _ = fmt.Fprint(c.errs, notes.String())
+	_, _ = fmt.Fprint(c.Errs, notes.String())
 	if len(result.Profiles) == 0 {
 		return model.Errorf(model.KindInvalid, "no template was converted")
 	}
-	_, err = c.out.Write(result.File())
+	_, err = c.Out.Write(result.File())
 	return err
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newIncidents(c *cli) *cobra.Command {
+func newIncidents(c *Invocation) *cobra.Command {
 	q := &apiv1.ListIncidentsRequest{}
 	cmd := &cobra.Command{
 		Use:   "incidents",
@@ -28,11 +28,11 @@ characters are enough if they are unique.`,
   banyan incidents --state all --path /sites/berlin --json
   banyan create /incident-policies/all incident-policy group_by=site`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.listIncidents(cmd, q) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return listIncidents(c, cmd, q) },
 	}
 	cmd.Flags().StringVar(&q.State, "state", "", "only incidents in this `STATE`, or all")
 	cmd.Flags().StringVar(&q.Path, "path", "", "only incidents that live, or have an alert, at or below this `PATH`")
-	c.sortable(cmd)
+	c.Sortable(cmd)
 	cmd.AddCommand(newIncidentsOpen(c), newIncidentsShow(c), newIncidentsReview(c), newIncidentsTicket(c))
 	for _, action := range incidentActions {
 		cmd.AddCommand(action.command(c))
@@ -40,8 +40,8 @@ characters are enough if they are unique.`,
 	return cmd
 }
 
-func (c *cli) listIncidents(cmd *cobra.Command, q *apiv1.ListIncidentsRequest) error {
-	ctx, at, stop, err := c.connect(cmd.Context())
+func listIncidents(c *Invocation, cmd *cobra.Command, q *apiv1.ListIncidentsRequest) error {
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -50,35 +50,35 @@ func (c *cli) listIncidents(cmd *cobra.Command, q *apiv1.ListIncidentsRequest) e
 	var all []*apiv1.Incident
 	var unreachable []string
 	for more := true; more; more = q.GetAfter() != "" {
-		page, err := ask(ctx, at, "incidents", model.Address{}, at.incidents.ListIncidents, q)
+		page, err := Ask(ctx, at, "incidents", model.Address{}, at.Incidents.ListIncidents, q)
 		if err != nil {
 			return err
 		}
 		all = append(all, page.GetIncidents()...)
 		unreachable, q.After = page.GetUnreachable(), page.GetNext()
 	}
-	defer c.noteUnsearched(unreachable)
+	defer c.NoteUnsearched(unreachable)
 
-	if c.json {
+	if c.JSON {
 		for _, in := range all {
-			if err := c.printJSON(rest.IncidentOf(in)); err != nil {
+			if err := c.PrintJSON(rest.IncidentOf(in)); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 	if len(all) == 0 {
-		c.note("no %sincidents", strings.TrimPrefix(cmp.Or(q.GetState(), "unresolved")+" ", "all "))
+		c.Note("no %sincidents", strings.TrimPrefix(cmp.Or(q.GetState(), "unresolved")+" ", "all "))
 		return nil
 	}
 
-	t, now := &table{}, time.Now()
-	t.add("ID", "SEVERITY", "STATE", "AGE", "NODE", "OWNER", "ALERTS", "TICKET", "TITLE", "NOTES")
+	t, now := &Table{}, time.Now()
+	t.Add("ID", "SEVERITY", "STATE", "AGE", "NODE", "OWNER", "ALERTS", "TICKET", "TITLE", "NOTES")
 	for _, in := range all {
-		t.add(in.GetId(), in.GetSeverity(), in.GetState(), age(in.GetOpenedAt(), now), in.GetNode(), orDash(in.GetOwner()),
-			number(int64(len(in.GetAlerts()))), orDash(in.GetTicket().GetNumber()), in.GetTitle(), orDash(incidentNotes(in)))
+		t.Add(in.GetId(), in.GetSeverity(), in.GetState(), Age(in.GetOpenedAt(), now), in.GetNode(), OrDash(in.GetOwner()),
+			Number(int64(len(in.GetAlerts()))), OrDash(in.GetTicket().GetNumber()), in.GetTitle(), OrDash(incidentNotes(in)))
 	}
-	return c.printListing(cmd, t)
+	return c.PrintListing(cmd, t)
 }
 
 // incidentNotes sums up what is unusual about an incident.
@@ -104,22 +104,24 @@ func incidentNotes(in *apiv1.Incident) string {
 }
 
 // completeIncident completes the ID of an unresolved incident.
-func (c *cli) completeIncident(cmd *cobra.Command, args []string, typed string) (found []cobra.Completion, _ cobra.ShellCompDirective) {
-	const no = cobra.ShellCompDirectiveNoFileComp
-	if len(args) > 0 {
-		return nil, no
-	}
-	ctx, at, stop, ok := c.completing(cmd.Context())
-	if !ok {
-		return nil, no
-	}
-	defer stop()
-
-	page, _ := ask(ctx, at, "incidents", model.Address{}, at.incidents.ListIncidents, &apiv1.ListIncidentsRequest{}) // an error completes nothing
-	for _, in := range page.GetIncidents() {
-		if strings.HasPrefix(in.GetId(), typed) {
-			found = append(found, cobra.CompletionWithDesc(clean(in.GetId()), clean(in.GetTitle())))
+func completeIncident(c *Invocation) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) (found []cobra.Completion, _ cobra.ShellCompDirective) {
+		const no = cobra.ShellCompDirectiveNoFileComp
+		if len(args) > 0 {
+			return nil, no
 		}
+		ctx, at, stop, ok := c.Completing(cmd.Context())
+		if !ok {
+			return nil, no
+		}
+		defer stop()
+
+		page, _ := Ask(ctx, at, "incidents", model.Address{}, at.Incidents.ListIncidents, &apiv1.ListIncidentsRequest{}) // an error completes nothing
+		for _, in := range page.GetIncidents() {
+			if strings.HasPrefix(in.GetId(), typed) {
+				found = append(found, cobra.CompletionWithDesc(Clean(in.GetId()), Clean(in.GetTitle())))
+			}
+		}
+		return found, no
 	}
-	return found, no
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newIncidentsOpen(c *cli) *cobra.Command {
+func newIncidentsOpen(c *Invocation) *cobra.Command {
 	q := &apiv1.OpenIncidentRequest{}
 	cmd := &cobra.Command{
 		Use:   "open TITLE",
@@ -24,7 +24,7 @@ so that routes page for it.`,
   banyan incidents open "Smell of gas" --at /sites/berlin --procedure gas`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -34,14 +34,14 @@ so that routes page for it.`,
 				return err
 			}
 			q.Title, q.Nonce = args[0], rand.Text()
-			opened, err := ask(ctx, at, "incidents open", model.Address{}, at.incidents.OpenIncident, q)
+			opened, err := Ask(ctx, at, "incidents open", model.Address{}, at.Incidents.OpenIncident, q)
 			switch in := opened.GetIncident(); {
 			case err != nil:
 				return err
-			case c.json:
-				return c.printJSON(rest.IncidentOf(in))
+			case c.JSON:
+				return c.PrintJSON(rest.IncidentOf(in))
 			default:
-				return c.printf("opened %s: %s\n", clean(joinGiven(" at ", in.GetId(), in.GetNode())), clean(in.GetTitle()))
+				return c.Printf("opened %s: %s\n", Clean(joinGiven(" at ", in.GetId(), in.GetNode())), Clean(in.GetTitle()))
 			}
 		},
 	}
@@ -50,7 +50,7 @@ so that routes page for it.`,
 	cmd.Flags().StringVar(&q.Note, "note", "", "a first note with this `TEXT`")
 	cmd.Flags().StringVar(&q.Procedure, "procedure", "", "attach the procedure with this `NAME`")
 	cmd.Flags().StringVar(&q.At, "at", "", "open it at the node that is mounted at this `PATH`")
-	_ = cmd.RegisterFlagCompletionFunc("alert", c.completeAlert) // the flag exists
+	_ = cmd.RegisterFlagCompletionFunc("alert", c.CompleteAlert) // the flag exists
 	return cmd
 }
 
@@ -79,21 +79,21 @@ var incidentActions = []incidentAction{
 	{"run ID STEP|COMMAND", "run", "ran it for", "Run the command of a step, or any other, and record it", `"set /devices/pump2:setpoint 0"`},
 }
 
-func (a incidentAction) command(c *cli) *cobra.Command {
+func (a incidentAction) command(c *Invocation) *cobra.Command {
 	words := strings.Fields(a.use)
 	q := &apiv1.ActOnIncidentRequest{Action: a.action}
 	cmd := &cobra.Command{
 		Use: a.use, Short: a.short, Example: "  " + joinGiven(" ", "banyan incidents", words[0], "q7m2", a.example),
-		Args: cobra.ExactArgs(len(words) - 1), ValidArgsFunction: c.completeIncident,
+		Args: cobra.ExactArgs(len(words) - 1), ValidArgsFunction: completeIncident(c),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q.Id = args[0]
 			switch {
 			case a.action == "note":
 				q.Text = args[1]
 			case len(args) > 1:
-				return c.actOnIncident(cmd, q, a.done, args[1:]...)
+				return actOnIncident(c, cmd, q, a.done, args[1:]...)
 			}
-			return c.actOnIncident(cmd, q, a.done, "")
+			return actOnIncident(c, cmd, q, a.done, "")
 		},
 	}
 
@@ -110,11 +110,11 @@ func (a incidentAction) command(c *cli) *cobra.Command {
 }
 
 // actOnIncident sends an action once for each value. done says what it did, before the incident's ID.
-func (c *cli) actOnIncident(cmd *cobra.Command, q *apiv1.ActOnIncidentRequest, done string, values ...string) error {
+func actOnIncident(c *Invocation, cmd *cobra.Command, q *apiv1.ActOnIncidentRequest, done string, values ...string) error {
 	if err := checkUTF8(append(values, q.GetText())...); err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -122,23 +122,23 @@ func (c *cli) actOnIncident(cmd *cobra.Command, q *apiv1.ActOnIncidentRequest, d
 
 	for _, value := range values {
 		q.Value, q.Nonce = value, rand.Text()
-		outcome, err := ask(ctx, at, "incidents "+cmd.Name(), model.Address{}, at.incidents.ActOnIncident, q)
+		outcome, err := Ask(ctx, at, "incidents "+cmd.Name(), model.Address{}, at.Incidents.ActOnIncident, q)
 		if err != nil {
 			return err
 		}
 		for _, warning := range outcome.GetWarnings() {
-			c.note("warning: %s", clean(warning))
+			c.Note("warning: %s", Clean(warning))
 		}
 
 		switch in := outcome.GetIncident(); {
-		case c.json:
-			err = c.printJSON(rest.IncidentOutcomeOf(outcome))
+		case c.JSON:
+			err = c.PrintJSON(rest.IncidentOutcomeOf(outcome))
 		case outcome.GetPending():
-			err = c.printf("pending: it is stored here, and is sent when %s is reachable\n", clean(in.GetNode()))
+			err = c.Printf("pending: it is stored here, and is sent when %s is reachable\n", Clean(in.GetNode()))
 		case len(outcome.GetWarnings()) > 0: // it may have been overruled
-			err = c.printf("%s is %s: %s\n", clean(in.GetId()), clean(in.GetState()), clean(in.GetTitle()))
+			err = c.Printf("%s is %s: %s\n", Clean(in.GetId()), Clean(in.GetState()), Clean(in.GetTitle()))
 		default:
-			err = c.printf("%s %s (%s): %s\n", done, clean(in.GetId()), clean(in.GetState()), clean(in.GetTitle()))
+			err = c.Printf("%s %s (%s): %s\n", done, Clean(in.GetId()), Clean(in.GetState()), Clean(in.GetTitle()))
 		}
 		if err != nil {
 			return err

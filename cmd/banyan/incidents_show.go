@@ -13,32 +13,32 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newIncidentsShow(c *cli) *cobra.Command {
+func newIncidentsShow(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:               "show ID",
 		Short:             "Show an incident with its alerts, procedure and timeline",
 		Example:           "  banyan incidents show q7m2",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeIncident,
+		ValidArgsFunction: completeIncident(c),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			found, err := c.wholeIncident(cmd, args[0])
+			found, err := wholeIncident(c, cmd, args[0])
 			if err != nil {
 				return err
 			}
 			for _, warning := range found.GetWarnings() {
-				c.note("%s", clean(warning))
+				c.Note("%s", Clean(warning))
 			}
-			if c.json {
-				return c.printJSON(rest.IncidentDetailOf(found))
+			if c.JSON {
+				return c.PrintJSON(rest.IncidentDetailOf(found))
 			}
-			return c.printIncident(found)
+			return printIncident(c, found)
 		},
 	}
 }
 
 // wholeIncident returns an incident with its whole timeline.
-func (c *cli) wholeIncident(cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
-	ctx, at, stop, err := c.connect(cmd.Context())
+func wholeIncident(c *Invocation, cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (c *cli) wholeIncident(cmd *cobra.Command, id string) (*apiv1.GetIncidentRe
 	var earlier []*apiv1.IncidentEntry
 	for {
 		q := &apiv1.GetIncidentRequest{Id: id, SkipEntries: uint32(len(earlier))}
-		part, err := ask(ctx, at, "incidents show", model.Address{}, at.incidents.GetIncident, q)
+		part, err := Ask(ctx, at, "incidents show", model.Address{}, at.Incidents.GetIncident, q)
 		if err != nil {
 			return nil, err
 		}
@@ -59,11 +59,11 @@ func (c *cli) wholeIncident(cmd *cobra.Command, id string) (*apiv1.GetIncidentRe
 	}
 }
 
-func (c *cli) printIncident(found *apiv1.GetIncidentResponse) error {
-	tables := []*table{incidentFacts(found.GetIncident())}
-	section := func(rows int, header ...string) *table {
-		t := &table{}
-		if t.add(header...); rows > 0 {
+func printIncident(c *Invocation, found *apiv1.GetIncidentResponse) error {
+	tables := []*Table{incidentFacts(found.GetIncident())}
+	section := func(rows int, header ...string) *Table {
+		t := &Table{}
+		if t.Add(header...); rows > 0 {
 			tables = append(tables, t)
 		}
 		return t
@@ -71,47 +71,47 @@ func (c *cli) printIncident(found *apiv1.GetIncidentResponse) error {
 
 	alerts := section(len(found.GetAlerts()), "ALERT", "SEVERITY", "STATE", "PATH", "MESSAGE")
 	for _, a := range found.GetAlerts() {
-		alerts.add(a.GetId(), a.GetSeverity(), a.GetState(), a.GetPath(), a.GetMessage())
+		alerts.Add(a.GetId(), a.GetSeverity(), a.GetState(), a.GetPath(), a.GetMessage())
 	}
 
 	steps := section(len(found.GetSteps()), "STEP", "DONE", "BY", "WHAT", "COMMAND")
 	for _, s := range found.GetSteps() {
-		done := wholeSeconds(s.GetDoneAt())
+		done := WholeSeconds(s.GetDoneAt())
 		if s.GetPending() {
 			done = "pending"
 		}
-		steps.add(number(int64(s.GetNumber())), orDash(done), orDash(s.GetDoneBy()), s.GetText(), orDash(s.GetCommand()))
+		steps.Add(Number(int64(s.GetNumber())), OrDash(done), OrDash(s.GetDoneBy()), s.GetText(), OrDash(s.GetCommand()))
 	}
 
 	timeline := section(len(found.GetTimeline()), "WRITTEN", "ARRIVED", "WHO", "WHAT")
 	for _, e := range found.GetTimeline() {
 		lines := strings.Split(strings.ReplaceAll(entryText(e, found.GetIncident().GetId()), "\r\n", "\n"), "\n")
-		timeline.add(wholeSeconds(e.GetWritten()), entryArrival(e), orDash(cmp.Or(e.GetSource(), e.GetBy(), route(e.GetVia()))), lines[0])
+		timeline.Add(WholeSeconds(e.GetWritten()), entryArrival(e), OrDash(cmp.Or(e.GetSource(), e.GetBy(), Route(e.GetVia()))), lines[0])
 		for _, line := range lines[1:] {
-			timeline.add("", "", "", line)
+			timeline.Add("", "", "", line)
 		}
 	}
-	return c.printSections(tables...)
+	return c.PrintSections(tables...)
 }
 
-func incidentFacts(in *apiv1.Incident) *table {
+func incidentFacts(in *apiv1.Incident) *Table {
 	after := func(t string) string {
 		if t == "" {
 			return ""
 		}
-		return wholeSeconds(t) + ", after " + timeBetween(in.GetOpenedAt(), t).Round(time.Second).String()
+		return WholeSeconds(t) + ", after " + timeBetween(in.GetOpenedAt(), t).Round(time.Second).String()
 	}
 
-	t, ticket := &table{}, in.GetTicket()
+	t, ticket := &Table{}, in.GetTicket()
 	for _, row := range [][2]string{
 		{"incident", in.GetId()}, {"title", in.GetTitle()}, {"severity", in.GetSeverity()}, {"state", in.GetState()}, {"owner", in.GetOwner()},
-		{"node", in.GetNode()}, {"opened", wholeSeconds(in.GetOpenedAt()) + " by " + in.GetOpenedBy()},
+		{"node", in.GetNode()}, {"opened", WholeSeconds(in.GetOpenedAt()) + " by " + in.GetOpenedBy()},
 		{"acknowledged", after(in.GetAcknowledgedAt())}, {"mitigated", after(in.GetMitigatedAt())}, {"resolved", after(in.GetResolvedAt())},
 		{"ticket", joinGiven(", ", ticket.GetNumber(), ticket.GetStatus(), ticket.GetAssignee(), ticket.GetUrl())},
 		{"desk", joinGiven(" at ", ticket.GetDesk(), ticket.GetNode())}, {"notes", incidentNotes(in)},
 	} {
 		if row[1] != "" {
-			t.add(row[0], row[1])
+			t.Add(row[0], row[1])
 		}
 	}
 	return t
@@ -139,7 +139,7 @@ func entryArrival(e *apiv1.IncidentEntry) string {
 	case timeBetween(e.GetWritten(), e.GetArrived()).Abs() < 2*time.Second:
 		return "at once"
 	}
-	return wholeSeconds(e.GetArrived())
+	return WholeSeconds(e.GetArrived())
 }
 
 func entryText(e *apiv1.IncidentEntry, shown string) string {

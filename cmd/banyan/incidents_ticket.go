@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newIncidentsTicket(c *cli) *cobra.Command {
+func newIncidentsTicket(c *Invocation) *cobra.Command {
 	var desk string
 	var release bool
 	cmd := &cobra.Command{
@@ -20,15 +20,15 @@ again replaces a ticket that was deleted. --release stops the updates, leaves th
 and lets you hand the incident to another desk.`,
 		Example: `  banyan incidents ticket q7m2 --desk /desks/it
   banyan incidents ticket q7m2 --release`,
-		Args: cobra.ExactArgs(1), ValidArgsFunction: c.completeIncident,
+		Args: cobra.ExactArgs(1), ValidArgsFunction: completeIncident(c),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case release == (desk != ""):
 				return invalid.Input("`banyan ls /desks` lists the desks", "give either --desk or --release")
 			case release:
-				return c.actOnIncident(cmd, &apiv1.ActOnIncidentRequest{Id: args[0], Action: "release-ticket"}, "released the ticket of", "")
+				return actOnIncident(c, cmd, &apiv1.ActOnIncidentRequest{Id: args[0], Action: "release-ticket"}, "released the ticket of", "")
 			}
-			return c.handOverIncident(cmd, args[0], desk)
+			return handOverIncident(c, cmd, args[0], desk)
 		},
 	}
 	cmd.Flags().StringVar(&desk, "desk", "", "hand it to the desk at this `PATH`")
@@ -36,9 +36,9 @@ and lets you hand the incident to another desk.`,
 	return cmd
 }
 
-func (c *cli) handOverIncident(cmd *cobra.Command, id, desk string) error {
+func handOverIncident(c *Invocation, cmd *cobra.Command, id, desk string) error {
 	const op = "incidents ticket"
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -46,22 +46,22 @@ func (c *cli) handOverIncident(cmd *cobra.Command, id, desk string) error {
 
 	// The desk may be at another node, where a prefix could stand for another incident.
 	get := &apiv1.GetIncidentRequest{Id: id, SkipNotified: true}
-	found, err := ask(ctx, at, op, model.Address{}, at.incidents.GetIncident, get)
+	found, err := Ask(ctx, at, op, model.Address{}, at.Incidents.GetIncident, get)
 	if err != nil {
 		return err
 	}
 	get.Id = found.GetIncident().GetId()
 
 	take := &apiv1.CallRequest{Path: desk, Function: "take", Texts: map[string]string{"incident": get.Id}}
-	if _, err := ask(ctx, at, op, model.Address{}, at.trees.Call, take); err != nil {
+	if _, err := Ask(ctx, at, op, model.Address{}, at.Trees.Call, take); err != nil {
 		return err
 	}
-	if !c.json {
-		return c.printf("handed %s to %s; `banyan incidents show %[1]s` has the ticket once it is created\n", clean(get.Id), desk)
+	if !c.JSON {
+		return c.Printf("handed %s to %s; `banyan incidents show %[1]s` has the ticket once it is created\n", Clean(get.Id), desk)
 	}
 
-	if found, err = ask(ctx, at, op, model.Address{}, at.incidents.GetIncident, get); err != nil {
+	if found, err = Ask(ctx, at, op, model.Address{}, at.Incidents.GetIncident, get); err != nil {
 		return err
 	}
-	return c.printJSON(rest.IncidentOf(found.GetIncident()))
+	return c.PrintJSON(rest.IncidentOf(found.GetIncident()))
 }

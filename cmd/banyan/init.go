@@ -19,7 +19,7 @@ import (
 
 const configName = setup.ConfigName
 
-func newInit(c *cli) *cobra.Command {
+func newInit(c *Invocation) *cobra.Command {
 	var dir, name, api, links, keyFile string
 	var hosts []string
 	cmd := &cobra.Command{
@@ -37,20 +37,20 @@ store it. --host lists the names and addresses for the API certificate.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" || name == "" {
-				return usagef(cmd, "a node needs --dir DIR and --name NAME")
+				return Usagef(cmd, "a node needs --dir DIR and --name NAME")
 			}
 			if err := model.CheckName(name); err != nil {
-				return usagef(cmd, "--name: %v", err)
+				return Usagef(cmd, "--name: %v", err)
 			}
 			for flag, address := range map[string]string{"--api": api, "--links": links} {
 				if _, _, err := net.SplitHostPort(address); err != nil {
-					return usagef(cmd, "%s: %q is not HOST:PORT", flag, address)
+					return Usagef(cmd, "%s: %q is not HOST:PORT", flag, address)
 				}
 			}
 			if keyFile != "" && setup.Contains(dir, keyFile) {
-				return usagef(cmd, "--recovery-key: %s is in the node's data directory and would be lost with it: choose a file elsewhere", keyFile)
+				return Usagef(cmd, "--recovery-key: %s is in the node's data directory and would be lost with it: choose a file elsewhere", keyFile)
 			}
-			return c.init(cmd, server.InitConfig{Dir: dir, Name: name, Hosts: setup.DefaultHosts(api, hosts)}, keyFile, setup.NodeFile(name, api, links))
+			return initNode(c, cmd, server.InitConfig{Dir: dir, Name: name, Hosts: setup.DefaultHosts(api, hosts)}, keyFile, setup.NodeFile(name, api, links))
 		},
 	}
 	flags := cmd.Flags()
@@ -63,7 +63,7 @@ store it. --host lists the names and addresses for the API certificate.`,
 	return cmd
 }
 
-func (c *cli) init(cmd *cobra.Command, cfg server.InitConfig, keyFile string, content []byte) error {
+func initNode(c *Invocation, cmd *cobra.Command, cfg server.InitConfig, keyFile string, content []byte) error {
 	key, err := backup.NewKey()
 	if err != nil {
 		return err
@@ -83,36 +83,37 @@ func (c *cli) init(cmd *cobra.Command, cfg server.InitConfig, keyFile string, co
 	}
 	file := filepath.Join(cfg.Dir, configName)
 	if problem := durable.Create(file, content, 0o600); problem != nil && !errors.Is(problem, fs.ErrExist) { // an existing file is kept
-		c.note("%s could not be written. This belongs in it:\n%s", clean(file), content)
+		c.Note("%s could not be written. This belongs in it:\n%s", Clean(file), content)
 		err = errors.Join(err, model.Errorf(model.KindInternal, "the node was created, but has no configuration file: %w", problem))
 	}
 	// Print the password even after an error: without it nobody could log in.
-	shown := c.printInit(&cfg, made, key, keyFile, content)
+	shown := printInit(c, &cfg, made, key, keyFile, content)
 	return cmp.Or(err, shown)
 }
 
 // printInit prints the new node and its one-time secrets.
-func (c *cli) printInit(cfg *server.InitConfig, made server.InitResult, key backup.Key, keyFile string, content []byte) error {
-	if c.json {
-		form := initJSON{cfg.Name, made.NodeID.String(), filepath.Join(cfg.Dir, configName), made.AdminName, made.Password, key.Reveal(), key.Recipient()}
+func printInit(c *Invocation, cfg *server.InitConfig, made server.InitResult, key backup.Key, keyFile string, content []byte) error {
+	if c.JSON {
+		form := InitJSON{cfg.Name, made.NodeID.String(), filepath.Join(cfg.Dir, configName), made.AdminName, made.Password, key.Reveal(), key.Recipient()}
 		if keyFile != "" {
 			form.Key = ""
 		}
-		return c.printJSON(form)
+		return c.PrintJSON(form)
 	}
-	dir := clean(cfg.Dir)
-	c.note("Created node %s (%s) in %s. Run it with `banyan serve --dir %s`, then log in:", clean(cfg.Name), made.NodeID.Short(), dir, dir)
-	c.note("  banyan login %s --ca %s --name %s", clean(setup.LoginAddress(content, cfg.Hosts)), clean(filepath.Join(cfg.Dir, "ca.pem")), made.AdminName)
+	dir := Clean(cfg.Dir)
+	c.Note("Created node %s (%s) in %s. Run it with `banyan serve --dir %s`, then log in:", Clean(cfg.Name), made.NodeID.Short(), dir, dir)
+	c.Note("  banyan login %s --ca %s --name %s", Clean(setup.LoginAddress(content, cfg.Hosts)), Clean(filepath.Join(cfg.Dir, "ca.pem")), made.AdminName)
 	if keyFile != "" {
-		c.note("The recovery key, which decrypts the node's backups, is in %s. Store it away from the node.", clean(keyFile))
+		c.Note("The recovery key, which decrypts the node's backups, is in %s. Store it away from the node.", Clean(keyFile))
 	} else {
-		c.note("This recovery key decrypts the node's backups, and is shown only once. Store it away from the node:\n  %s", key.Reveal())
+		c.Note("This recovery key decrypts the node's backups, and is shown only once. Store it away from the node:\n  %s", key.Reveal())
 	}
-	c.note("The administrator's password is also shown only once:")
-	return c.printf("%s\n", made.Password)
+	c.Note("The administrator's password is also shown only once:")
+	return c.Printf("%s\n", made.Password)
 }
 
-type initJSON struct {
+// InitJSON is what "banyan init --json" prints.
+type InitJSON struct {
 	Name      string `json:"name"`
 	ID        string `json:"id"`
 	Config    string `json:"config"`

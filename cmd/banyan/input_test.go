@@ -33,7 +33,7 @@ func TestInterruptedInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
-	if code := run(t.Context(), []string{"login", f.server.URL, "--ca", ca, "--name", "alice"}, strings.NewReader(fakePassword), io.Discard, io.Discard); code != exitOK {
+	if code := run(t.Context(), []string{"login", f.server.URL, "--ca", ca, "--name", "alice"}, strings.NewReader(fakePassword), io.Discard, io.Discard); code != ExitOK {
 		t.Fatalf("login ends with %d", code)
 	}
 	for _, line := range []string{"login " + f.server.URL + " --ca " + ca, "events append /system -", "apply -", "set /devices/local:poll_interval -"} {
@@ -49,7 +49,7 @@ func TestInterruptedInput(t *testing.T) {
 		interrupt()
 		select {
 		case code := <-ended:
-			if code != exitFailed || !strings.Contains(errs.String(), "interrupted") {
+			if code != ExitFailed || !strings.Contains(errs.String(), "interrupted") {
 				t.Errorf("%s ends with %d: %s", line, code, errs.String())
 			}
 		case <-time.After(10 * time.Second):
@@ -87,7 +87,7 @@ func TestInterruptedPassword(t *testing.T) {
 	go func() { ended <- command.Wait() }()
 	select {
 	case err := <-ended:
-		if command.ProcessState.ExitCode() != exitFailed {
+		if command.ProcessState.ExitCode() != ExitFailed {
 			t.Errorf("it ends with %v", err)
 		}
 	case <-time.After(10 * time.Second):

@@ -12,33 +12,33 @@ import (
 
 // inviteBelow has a mounted node invite a probe. mount is a path of this node, like every path that
 // its users type.
-func (c *cli) inviteBelow(cmd *cobra.Command, below, mount string, given named) error {
+func inviteBelow(c *Invocation, cmd *cobra.Command, below, mount string, given Named) error {
 	for _, other := range []string{"right", "export", "secrets", "related", "dials", "proxy", "proxy-user", "proxy-password-file"} {
 		if cmd.Flags().Changed(other) {
-			return usagef(cmd, "--%s cannot be combined with --below: the probe connects out, and chooses what it grants", other)
+			return Usagef(cmd, "--%s cannot be combined with --below: the probe connects out, and chooses what it grants", other)
 		}
 	}
 	root, err := model.ParsePath(below)
 	if err != nil {
-		return usagef(cmd, "--below: %v", err)
+		return Usagef(cmd, "--below: %v", err)
 	}
 	point, err := model.ParsePath(mount)
 	own, inside := root.Below(point)
 	if err != nil || !inside || own.IsRoot() {
-		return usagef(cmd, "--mount is a path below that of --below, such as %s/sites/%s", root, clean(given.texts["name"]))
+		return Usagef(cmd, "--mount is a path below that of --below, such as %s/sites/%s", root, Clean(given.Texts["name"]))
 	}
 
-	given.texts["mount"] = own.String()
-	answer, err := c.callLinksOf(cmd.Context(), root, access.FunctionInviteProbe, given)
+	given.Texts["mount"] = own.String()
+	answer, err := callLinksOf(cmd.Context(), c, root, access.FunctionInviteProbe, given)
 	if err != nil {
 		return err
 	}
-	purpose := "This token joins a probe to " + root.String() + " at " + clean(result(answer, "addresses"))
-	return c.printInvitation(answer, purpose, "On the probe, run:\n  sudo banyan setup - --right configure --secrets")
+	purpose := "This token joins a probe to " + root.String() + " at " + Clean(Result(answer, "addresses"))
+	return c.PrintInvitation(answer, purpose, "On the probe, run:\n  sudo banyan setup - --right configure --secrets")
 }
 
 // revokeBelow adds --below to the command that revokes an invitation.
-func (c *cli) revokeBelow(cmd *cobra.Command) *cobra.Command {
+func revokeBelow(c *Invocation, cmd *cobra.Command) *cobra.Command {
 	below := cmd.Flags().String("below", "", "`PATH` of the mounted node that made the invitation, as for \"banyan invite\"")
 	revokeHere := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -47,36 +47,36 @@ func (c *cli) revokeBelow(cmd *cobra.Command) *cobra.Command {
 		}
 		root, err := model.ParsePath(*below)
 		if err != nil {
-			return usagef(cmd, "--below: %v", err)
+			return Usagef(cmd, "--below: %v", err)
 		}
-		answer, err := c.callLinksOf(cmd.Context(), root, access.FunctionWithdrawProbe, named{texts: texts("name", args[0])})
+		answer, err := callLinksOf(cmd.Context(), c, root, access.FunctionWithdrawProbe, Named{Texts: Texts("name", args[0])})
 		if err != nil {
 			return err
 		}
-		return c.printDone("revoked "+clean(args[0]), doneJSON{Mirrored: true, Via: answer.GetVia()})
+		return c.PrintDone("revoked "+Clean(args[0]), DoneJSON{Mirrored: true, Via: answer.GetVia()})
 	}
 	return cmd
 }
 
 // callLinksOf calls a function of /links at the node that is mounted at root.
-func (c *cli) callLinksOf(ctx context.Context, root model.Path, function string, given named) (*apiv1.CallResponse, error) {
-	path, err := root.Join(linksPath)
+func callLinksOf(ctx context.Context, c *Invocation, root model.Path, function string, given Named) (*apiv1.CallResponse, error) {
+	path, err := root.Join(LinksPath)
 	if err != nil {
 		return nil, err
 	}
-	ctx, at, stop, err := c.connect(ctx)
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
 
-	answer, err := at.call(ctx, model.Address{Path: path, Name: function}, given)
+	answer, err := at.Call(ctx, model.Address{Path: path, Name: function}, given)
 	switch kind := model.KindOf(err); {
 	case err == nil:
 	case kind == model.KindNotFound:
-		c.note("--below takes the mount point of a node that exports /links and is newer than 0.3.0; `banyan fleet` lists the nodes.")
+		c.Note("--below takes the mount point of a node that exports /links and is newer than 0.3.0; `banyan fleet` lists the nodes.")
 	case kind == model.KindExists:
-		c.note("To revoke an unused invitation from here, add --below %s.", root)
+		c.Note("To revoke an unused invitation from here, add --below %s.", root)
 	}
 	return answer, err
 }

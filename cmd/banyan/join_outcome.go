@@ -19,16 +19,16 @@ const (
 
 // noteLinkDown waits for a link to connect, and says why if it does not. The join has succeeded
 // either way, so it returns no error.
-func (c *cli) noteLinkDown(ctx context.Context, at *client, link string, within time.Duration) {
-	path, err := linksPath.Child(link)
+func noteLinkDown(ctx context.Context, c *Invocation, at *Client, link string, within time.Duration) {
+	path, err := LinksPath.Child(link)
 	if err != nil {
 		return
 	}
-	ctx, stop := at.within(ctx, within)
+	ctx, stop := at.Within(ctx, within)
 	defer stop()
 	read := func(name string) (string, error) {
 		address := model.Address{Path: path, Name: name}
-		r, err := ask(ctx, at, "get", address, at.trees.Get, &apiv1.GetRequest{Address: address.String()})
+		r, err := Ask(ctx, at, "get", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 		return r.GetValue().GetStringValue(), err
 	}
 
@@ -39,7 +39,7 @@ func (c *cli) noteLinkDown(ctx context.Context, at *client, link string, within 
 		}
 		if state == "disabled" || time.Now().After(end) {
 			detail, _ := read("detail") // the state says enough
-			c.note("The link is not up. It is %s: %s. `banyan explain link %s` says what to do.", clean(state), clean(orDash(detail)), clean(link))
+			c.Note("The link is not up. It is %s: %s. `banyan explain link %s` says what to do.", Clean(state), Clean(OrDash(detail)), Clean(link))
 			return
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newKinds(c *cli) *cobra.Command {
+func newKinds(c *Invocation) *cobra.Command {
 	var owner string
 	cmd := &cobra.Command{
 		Use:   "kinds [KIND]",
@@ -23,36 +23,36 @@ that "banyan create" takes for it. With --json, each kind is one line.`,
   banyan kinds modbus --path /sites/berlin`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, []string{owner})
+			path, err := ParsePath(cmd, []string{owner})
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := ask(ctx, at, "list kinds", model.Address{Path: path}, at.catalog.Kinds, &apiv1.KindsRequest{Path: path.String()})
+			answer, err := Ask(ctx, at, "list kinds", model.Address{Path: path}, at.Catalog.Kinds, &apiv1.KindsRequest{Path: path.String()})
 			if err != nil {
 				return err
 			}
 			if len(args) == 0 {
-				return c.printKinds(answer)
+				return printKinds(c, answer)
 			}
-			return c.printKind(answer.GetKinds(), args[0])
+			return printKind(c, answer.GetKinds(), args[0])
 		},
 	}
 	cmd.Flags().StringVar(&owner, "path", "/", "list the kinds of the node that owns this `PATH`")
-	_ = cmd.RegisterFlagCompletionFunc("path", c.completePath)
+	_ = cmd.RegisterFlagCompletionFunc("path", c.CompletePath)
 	return cmd
 }
 
-func (c *cli) printKinds(answer *apiv1.KindsResponse) error {
-	t := &table{}
-	t.add("KIND", "TYPE", "FOLDER", "DESCRIPTION")
+func printKinds(c *Invocation, answer *apiv1.KindsResponse) error {
+	t := &Table{}
+	t.Add("KIND", "TYPE", "FOLDER", "DESCRIPTION")
 	for _, kind := range rest.KindsOf(answer).Kinds {
-		if c.json {
-			if err := c.printJSON(kind); err != nil {
+		if c.JSON {
+			if err := c.PrintJSON(kind); err != nil {
 				return err
 			}
 			continue
@@ -63,15 +63,15 @@ func (c *cli) printKinds(answer *apiv1.KindsResponse) error {
 		} else if !kind.Creatable {
 			typ = "built-in"
 		}
-		t.add(kind.Name, typ, orDash(kind.Folder), kind.Description)
+		t.Add(kind.Name, typ, OrDash(kind.Folder), kind.Description)
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
-func (c *cli) printKind(kinds []*apiv1.KindInfo, name string) error {
+func printKind(c *Invocation, kinds []*apiv1.KindInfo, name string) error {
 	names := make([]string, len(kinds))
 	for i, kind := range kinds {
 		names[i] = kind.GetName()
@@ -80,14 +80,14 @@ func (c *cli) printKind(kinds []*apiv1.KindInfo, name string) error {
 	if i < 0 {
 		return &model.Error{Kind: model.KindNotFound, Detail: "there is no kind " + name, Remedy: yamlfile.DidYouMean(name, names)}
 	}
-	if c.json {
-		return c.printKinds(&apiv1.KindsResponse{Kinds: kinds[i : i+1]})
+	if c.JSON {
+		return printKinds(c, &apiv1.KindsResponse{Kinds: kinds[i : i+1]})
 	}
-	if err := c.printf("%s: %s\n", clean(name), clean(kinds[i].GetDescription())); err != nil || len(kinds[i].GetSettings()) == 0 {
+	if err := c.Printf("%s: %s\n", Clean(name), Clean(kinds[i].GetDescription())); err != nil || len(kinds[i].GetSettings()) == 0 {
 		return err
 	}
-	t := &table{}
-	t.add("SETTING", "TYPE", "DEFAULT", "RIGHT", "DESCRIPTION")
+	t := &Table{}
+	t.Add("SETTING", "TYPE", "DEFAULT", "RIGHT", "DESCRIPTION")
 	for _, s := range kinds[i].GetSettings() {
 		typ := s.GetType()
 		if s.GetSecret() {
@@ -96,7 +96,7 @@ func (c *cli) printKind(kinds []*apiv1.KindInfo, name string) error {
 		if s.GetLocal() {
 			typ += ", local"
 		}
-		t.add(s.GetName(), typ, orDash(cut(cellText(s.GetType(), s.GetDefault()), 30)), s.GetRight(), s.GetDescription())
+		t.Add(s.GetName(), typ, OrDash(Cut(CellText(s.GetType(), s.GetDefault()), 30)), s.GetRight(), s.GetDescription())
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

@@ -2,25 +2,25 @@ package main
 
 import (
 	"banyan/model"
-	"banyan/server"
 
 	"github.com/spf13/cobra"
 )
 
-var (
-	linksPath   = model.MustPath("/links")
-	exportsPath = model.MustPath("/exports")
-	mountsPath  = model.MustPath("/mounts")
+// The kinds of context that these commands manage, as the API names them.
+const (
+	kindLink   = "link"
+	kindExport = "export"
+	kindMount  = "mount"
 )
 
-func newLinks(c *cli) *cobra.Command {
-	list := listing{linksPath, []string{server.KindLink}, "LINK", []column{
-		{head: "PEER", name: "peer_name"}, {head: "ROLE", name: "role"}, {head: "DIALS", name: "dials"}, {head: "STATE", name: "state"},
-		{head: "SINCE", name: "since", text: since}, {head: "LAG", name: "lag", text: lag},
-		{head: "IN", name: "bytes_in", text: size}, {head: "OUT", name: "bytes_out", text: size}, {head: "PER DAY", name: "bytes_per_day", text: size},
-		{head: "ADDRESS", name: "address"}, {head: "REHEARSAL", name: "rehearsal"}, {head: "DETAIL", name: "detail"},
+func newLinks(c *Invocation) *cobra.Command {
+	list := Listing{Path: LinksPath, Kinds: []string{kindLink}, Head: "LINK", Columns: []Column{
+		{Head: "PEER", Name: "peer_name"}, {Head: "ROLE", Name: "role"}, {Head: "DIALS", Name: "dials"}, {Head: "STATE", Name: "state"},
+		{Head: "SINCE", Name: "since", Text: Since}, {Head: "LAG", Name: "lag", Text: Lag},
+		{Head: "IN", Name: "bytes_in", Text: Size}, {Head: "OUT", Name: "bytes_out", Text: Size}, {Head: "PER DAY", Name: "bytes_per_day", Text: Size},
+		{Head: "ADDRESS", Name: "address"}, {Head: "REHEARSAL", Name: "rehearsal"}, {Head: "DETAIL", Name: "detail"},
 	}}
-	cmd := list.command(c, "links", "List links to other nodes",
+	cmd := list.Command(c, "links", "List links to other nodes",
 		`List a node's links. ROLE is this node's role: a consumer mounts the peer's tree, a provider
 exports its own. DIALS says whether this node opens the connections. LAG is the heartbeat
 round-trip time. IN and OUT are today's traffic (UTC), including TLS overhead; PER DAY
@@ -34,7 +34,7 @@ interval (beat).`,
 	return cmd
 }
 
-func newRevoke(c *cli) *cobra.Command {
+func newRevoke(c *Invocation) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "revoke NAME",
@@ -43,28 +43,28 @@ func newRevoke(c *cli) *cobra.Command {
 on. A consumer hides the history that it has copied; "banyan links purge" has it deleted.`,
 		Example:           "  banyan links revoke berlin",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeChild(linksPath),
+		ValidArgsFunction: c.CompleteChild(LinksPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := linksPath.Child(args[0])
+			path, err := LinksPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			edit := changeOf(path, named{texts: texts("revoked", "true")})
+			edit := ChangeOf(path, Named{Texts: Texts("revoked", "true")})
 			if dryRun {
-				return c.tryEdit(ctx, at, "revoke", path, edit)
+				return c.TryEdit(ctx, at, "revoke", path, edit)
 			}
-			c.warnOfLosses(ctx, at, edit)
+			c.WarnOfLosses(ctx, at, edit)
 			address := model.Address{Path: path, Name: "revoke"}
-			answer, err := at.call(ctx, address, named{})
+			answer, err := at.Call(ctx, address, Named{})
 			if err != nil {
 				return err
 			}
-			return c.printDone("revoked "+path.String(), doneJSON{Mirrored: true, Via: answer.GetVia()})
+			return c.PrintDone("revoked "+path.String(), DoneJSON{Mirrored: true, Via: answer.GetVia()})
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only say what the nodes above would lose")

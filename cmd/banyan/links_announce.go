@@ -16,7 +16,7 @@ import (
 // learnWithin is how long the command waits for connected peers to store new addresses.
 const learnWithin = 3 * time.Second
 
-func newAnnounce(c *cli) *cobra.Command {
+func newAnnounce(c *Invocation) *cobra.Command {
 	var check, none bool
 	cmd := &cobra.Command{
 		Use:   "announce [HOST:PORT...]",
@@ -31,30 +31,30 @@ Without addresses, only show the state of each peer. Keep the old address until 
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if none && len(args) > 0 {
-				return usagef(cmd, "give addresses or --none, not both")
+				return Usagef(cmd, "give addresses or --none, not both")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
 			if none || len(args) > 0 {
-				if err := at.announce(ctx, args); err != nil {
+				if err := announce(ctx, at, args); err != nil {
 					return err
 				}
 			}
-			given := named{}
+			given := Named{}
 			if check {
-				given.texts = texts("check", "true")
+				given.Texts = Texts("check", "true")
 			}
-			ctx, end := c.restartTimeout(cmd.Context(), at)
+			ctx, end := c.RestartTimeout(cmd.Context(), at)
 			defer end()
-			answer, err := at.call(ctx, announcedFunction, given)
+			answer, err := at.Call(ctx, announcedFunction, given)
 			if err != nil {
 				return err
 			}
-			return c.printAnnounced(answer, check)
+			return printAnnounced(c, answer, check)
 		},
 	}
 	cmd.Flags().BoolVar(&check, "check", false, "have each peer try the addresses")
@@ -62,49 +62,49 @@ Without addresses, only show the state of each peer. Keep the old address until 
 	return cmd
 }
 
-var announcedFunction = model.Address{Path: linksPath, Name: "announced"}
+var announcedFunction = model.Address{Path: LinksPath, Name: "announced"}
 
 // announce sets the addresses, and gives the peers that were connected a moment to store them.
-func (at *client) announce(ctx context.Context, addresses []string) error {
-	setting := model.Address{Path: linksPath, Name: "announce"}
+func announce(ctx context.Context, at *Client, addresses []string) error {
+	setting := model.Address{Path: LinksPath, Name: "announce"}
 	request := &apiv1.SetRequest{Address: setting.String(), Value: structpb.NewStringValue(strings.Join(addresses, ","))}
-	if _, err := ask(ctx, at, "set", setting, at.trees.Set, request); err != nil {
+	if _, err := Ask(ctx, at, "set", setting, at.Trees.Set, request); err != nil {
 		return err
 	}
 
 	for end := time.Now().Add(learnWithin); time.Now().Before(end); backoff.Sleep(ctx, 200*time.Millisecond) {
-		answer, err := at.call(ctx, announcedFunction, named{})
-		if err != nil || waitingPeers(tableOf(answer, "peers")) == 0 {
+		answer, err := at.Call(ctx, announcedFunction, Named{})
+		if err != nil || waitingPeers(TableOf(answer, "peers")) == 0 {
 			return err
 		}
 	}
 	return nil
 }
 
-func waitingPeers(peers resultTable) (count int) {
-	for i := range peers.rows {
-		if peers.cell(i, "ready") != "true" {
+func waitingPeers(peers ResultTable) (count int) {
+	for i := range peers.Rows {
+		if peers.Cell(i, "ready") != "true" {
 			count++
 		}
 	}
 	return count
 }
 
-func (c *cli) printAnnounced(answer *apiv1.CallResponse, check bool) error {
-	addresses, peers := clean(result(answer, "addresses")), tableOf(answer, "peers")
+func printAnnounced(c *Invocation, answer *apiv1.CallResponse, check bool) error {
+	addresses, peers := Clean(Result(answer, "addresses")), TableOf(answer, "peers")
 	if addresses == "" && check {
 		return &model.Error{Kind: model.KindConflict, Detail: "this node announces no addresses", Remedy: "give them as arguments"}
 	}
 	if addresses == "" {
-		c.note("This node announces no addresses.")
+		c.Note("This node announces no addresses.")
 		return nil
 	}
 
 	var err error
-	if c.json {
-		err = c.printRows(&peers)
+	if c.JSON {
+		err = c.PrintRows(&peers)
 	} else {
-		err = peers.print("link", "ready", "state", "detail").write(c.out)
+		err = peers.Print("link", "ready", "state", "detail").Write(c.Out)
 	}
 	if err != nil {
 		return err
@@ -113,14 +113,14 @@ func (c *cli) printAnnounced(answer *apiv1.CallResponse, check bool) error {
 	waiting := waitingPeers(peers)
 	switch {
 	case waiting > 0:
-		c.note("%d of %d peers are not ready for %s: keep the old address.", waiting, len(peers.rows), addresses)
+		c.Note("%d of %d peers are not ready for %s: keep the old address.", waiting, len(peers.Rows), addresses)
 	case check:
-		c.note("All peers that dial reach this node at %s.", addresses)
+		c.Note("All peers that dial reach this node at %s.", addresses)
 	default:
-		c.note("All peers that dial have learned %s. Once this node answers there, --check has them try it.", addresses)
+		c.Note("All peers that dial have learned %s. Once this node answers there, --check has them try it.", addresses)
 	}
 	if check && waiting > 0 {
-		return endedWith{code: exitFailed}
+		return EndedWith{Code: ExitFailed}
 	}
 	return nil
 }

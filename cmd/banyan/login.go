@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"strings"
-	"time"
 
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -17,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newLogin(c *cli) *cobra.Command {
+func newLogin(c *Invocation) *cobra.Command {
 	var caFile, name, code, provider string
 	var asToken, sso bool
 	cmd := &cobra.Command{
@@ -39,16 +37,16 @@ signed by a CA that this machine trusts.`,
   banyan login https://hq.example:8443 --sso`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			url, err := apiURL(args[0])
+			url, err := APIURL(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			if c.net != "" && cmd.Flags().Changed("net") {
-				return usagef(cmd, "--net needs no login: it uses the network's stored passwords")
+			if c.Net != "" && cmd.Flags().Changed("net") {
+				return Usagef(cmd, "--net needs no login: it uses the network's stored passwords")
 			}
-			p := &profile{URL: url, User: cmp.Or(name, c.user), SSO: sso || provider != "", Provider: provider}
+			p := &Profile{URL: url, User: cmp.Or(name, c.User), SSO: sso || provider != "", Provider: provider}
 			if p.SSO && (asToken || name != "" || code != "") {
-				return usagef(cmd, "--sso takes none of --token, --name and --code")
+				return Usagef(cmd, "--sso takes none of --token, --name and --code")
 			}
 			if p.User == "" && !asToken {
 				if who, err := user.Current(); err == nil {
@@ -58,14 +56,14 @@ signed by a CA that this machine trusts.`,
 			if caFile != "" {
 				pem, err := os.ReadFile(caFile)
 				if err != nil {
-					return usagef(cmd, "--ca: %v", err)
+					return Usagef(cmd, "--ca: %v", err)
 				}
 				p.CA = string(pem)
 				if p.CAFile, err = filepath.Abs(caFile); err != nil {
 					return err
 				}
 			}
-			return c.login(cmd, p, asToken, code)
+			return login(c, cmd, p, asToken, code)
 		},
 	}
 	cmd.Flags().StringVar(&caFile, "ca", "", "PEM file with the CA certificate to trust")
@@ -78,54 +76,54 @@ signed by a CA that this machine trusts.`,
 }
 
 // login logs in and saves the profile.
-func (c *cli) login(cmd *cobra.Command, p *profile, asToken bool, code string) error {
-	name := c.profile
+func login(c *Invocation, cmd *cobra.Command, p *Profile, asToken bool, code string) error {
+	name := c.Profile
 	if name == "" {
-		name = defaultProfile
+		name = DefaultProfile
 	}
-	if _, err := profileFile(name); err != nil {
-		return usagef(cmd, "%v", err)
+	if _, err := ProfileFile(name); err != nil {
+		return Usagef(cmd, "%v", err)
 	}
-	at, err := c.dial(p.target(name))
+	at, err := c.Dial(p.Target(name))
 	if err != nil {
 		return err
 	}
-	at.target.what = "the node"
-	session, err := c.openSession(cmd.Context(), at, p, asToken, code)
+	at.Target.What = "the node"
+	session, err := openSession(cmd.Context(), c, at, p, asToken, code)
 	if err != nil {
 		return err
 	}
 	p.Token, p.Expires = session.GetToken(), session.GetExpires()
-	ctx, stop := c.restartTimeout(cmd.Context(), at)
+	ctx, stop := c.RestartTimeout(cmd.Context(), at)
 	defer stop()
-	at.target.logins = &profileLogins{p, name}
-	at.bearer = ""
-	who, err := ask(ctx, at, "login", model.Address{}, at.session.Who, &apiv1.WhoRequest{})
+	at.Target.Logins = &ProfileLogins{Profile: p, Name: name}
+	at.Bearer = ""
+	who, err := Ask(ctx, at, "login", model.Address{}, at.Session.Who, &apiv1.WhoRequest{})
 	if err != nil {
 		return err
 	}
 	p.User, p.Node = who.GetName(), who.GetNode()
-	p.Members = at.memberAddresses(ctx)
-	if err := p.write(name); err != nil {
+	p.Members = at.MemberAddresses(ctx)
+	if err := p.Write(name); err != nil {
 		return model.Errorf(model.KindInternal, "the profile cannot be saved: %w", err)
 	}
-	return c.printLogin(name, p)
+	return printLogin(c, name, p)
 }
 
-func (c *cli) openSession(ctx context.Context, at *client, p *profile, asToken bool, code string) (*apiv1.LoginResponse, error) {
+func openSession(ctx context.Context, c *Invocation, at *Client, p *Profile, asToken bool, code string) (*apiv1.LoginResponse, error) {
 	if p.SSO {
-		return c.loginWithProvider(ctx, at, p.Provider)
+		return loginWithProvider(ctx, c, at, p.Provider)
 	}
-	secret, err := c.askSecret(p.User, asToken)
+	secret, err := c.AskSecret(p.User, asToken)
 	if err != nil || asToken {
 		return &apiv1.LoginResponse{Token: secret}, err
 	}
-	return c.loginWithCode(ctx, at, &apiv1.LoginRequest{Name: p.User, Password: secret, Code: code})
+	return loginWithCode(ctx, c, at, &apiv1.LoginRequest{Name: p.User, Password: secret, Code: code})
 }
 
-func (c *cli) printLogin(name string, p *profile) error {
-	if c.json {
-		return c.printJSON(struct {
+func printLogin(c *Invocation, name string, p *Profile) error {
+	if c.JSON {
+		return c.PrintJSON(struct {
 			Profile string `json:"profile"`
 			URL     string `json:"url"`
 			User    string `json:"user"`
@@ -135,36 +133,12 @@ func (c *cli) printLogin(name string, p *profile) error {
 	}
 	text := "logged in as " + p.User + " at node " + p.Node
 	if p.Expires != "" {
-		text += " until " + wholeSeconds(p.Expires)
+		text += " until " + WholeSeconds(p.Expires)
 	}
-	return c.printf("%s\n", clean(text+", profile "+name))
+	return c.Printf("%s\n", Clean(text+", profile "+name))
 }
 
-// wholeSeconds drops the fraction of a timestamp. Other text is returned unchanged.
-func wholeSeconds(instant string) string {
-	at, err := model.ParseTime(instant)
-	if err != nil || at == 0 {
-		return instant
-	}
-	return at.Std().UTC().Format(time.RFC3339)
-}
-
-// askSecret prompts for a password or token with echo off, or reads it from standard input.
-func (c *cli) askSecret(name string, asToken bool) (string, error) {
-	person := c.typist()
-	if person == nil {
-		text, err := c.readInput()
-		return strings.TrimSpace(text), err
-	}
-	question := "Password of " + clean(name) + ": "
-	if asToken {
-		question = "Token: "
-	}
-	typed, err := c.askUnseen(person, question)
-	return strings.TrimSpace(typed), err
-}
-
-func newLogout(c *cli) *cobra.Command {
+func newLogout(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:     "logout",
 		Short:   "Log out of a profile's session",
@@ -172,32 +146,32 @@ func newLogout(c *cli) *cobra.Command {
 		Example: "  banyan logout --profile here",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			name := c.profile
+			name := c.Profile
 			if name == "" {
-				name = defaultProfile
+				name = DefaultProfile
 			}
-			p, err := readProfile(name)
+			p, err := ReadProfile(name)
 			if errors.Is(err, fs.ErrNotExist) {
-				return c.noProfile(name)
+				return c.NoProfile(name)
 			}
 			if err != nil {
 				return err
 			}
-			at, err := c.dial(p.target(name))
+			at, err := c.Dial(p.Target(name))
 			if err != nil {
 				return err
 			}
-			ctx, stop := at.bound(cmd.Context())
+			ctx, stop := at.Bound(cmd.Context())
 			defer stop()
-			_, err = ask(ctx, at, "logout", model.Address{}, at.session.Logout, &apiv1.LogoutRequest{})
+			_, err = Ask(ctx, at, "logout", model.Address{}, at.Session.Logout, &apiv1.LogoutRequest{})
 			if err != nil && model.KindOf(err) != model.KindUnauthenticated {
 				return err // an expired session counts as logged out
 			}
 			p.Token, p.Expires = "", ""
-			if err := p.write(name); err != nil {
+			if err := p.Write(name); err != nil {
 				return err
 			}
-			return c.printf("logged out of %s, profile %s\n", clean(p.URL), clean(name))
+			return c.Printf("logged out of %s, profile %s\n", Clean(p.URL), Clean(name))
 		},
 	}
 }

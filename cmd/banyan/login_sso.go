@@ -11,36 +11,36 @@ import (
 
 // loginWithProvider has the user sign in with any browser, and paste the response that the console
 // shows. That also works over SSH, and needs no second redirect URI at the provider.
-func (c *cli) loginWithProvider(ctx context.Context, at *client, provider string) (*apiv1.LoginResponse, error) {
-	service := apiv1connect.NewSsoServiceClient(at.over, at.target.url)
-	begun, err := c.beginSSO(ctx, at, service, provider)
+func loginWithProvider(ctx context.Context, c *Invocation, at *Client, provider string) (*apiv1.LoginResponse, error) {
+	service := apiv1connect.NewSsoServiceClient(at.HTTP, at.Target.URL)
+	begun, err := beginSSO(ctx, c, at, service, provider)
 	if err != nil {
 		return nil, err
 	}
-	c.note("Open this address in a browser and sign in:\n\n  %s\n", clean(begun.GetUrl()))
-	response, err := c.newDialogue().ask("Paste what the browser shows afterwards")
+	c.Note("Open this address in a browser and sign in:\n\n  %s\n", Clean(begun.GetUrl()))
+	response, err := newDialogue(c).ask("Paste what the browser shows afterwards")
 	if err != nil {
 		return nil, err
 	}
 	if _, query, isURL := strings.Cut(response, "?"); isURL {
 		response, _, _ = strings.Cut(query, "#")
 	}
-	ctx, stop := c.restartTimeout(ctx, at)
+	ctx, stop := c.RestartTimeout(ctx, at)
 	defer stop()
 	session, err := service.FinishSso(ctx, &apiv1.FinishSsoRequest{Flow: begun.GetFlow(), Response: response})
 	if err != nil {
-		return nil, at.failure(ctx, "login", model.Address{}, err)
+		return nil, at.Failure(ctx, "login", model.Address{}, err)
 	}
 	return session, nil
 }
 
-func (c *cli) beginSSO(ctx context.Context, at *client, service apiv1connect.SsoServiceClient, provider string) (*apiv1.BeginSsoResponse, error) {
-	ctx, stop := c.restartTimeout(ctx, at)
+func beginSSO(ctx context.Context, c *Invocation, at *Client, service apiv1connect.SsoServiceClient, provider string) (*apiv1.BeginSsoResponse, error) {
+	ctx, stop := c.RestartTimeout(ctx, at)
 	defer stop()
 	if provider == "" {
 		offered, err := service.ListSsoProviders(ctx, &apiv1.ListSsoProvidersRequest{})
 		if err != nil {
-			return nil, at.failure(ctx, "login", model.Address{}, err)
+			return nil, at.Failure(ctx, "login", model.Address{}, err)
 		}
 		var names []string
 		for _, p := range offered.GetProviders() {
@@ -52,12 +52,12 @@ func (c *cli) beginSSO(ctx context.Context, at *client, service apiv1connect.Sso
 		case 1:
 			provider = names[0]
 		default:
-			return nil, usageError{"choose an identity provider with --provider: " + clean(strings.Join(names, ", ")), "banyan login"}
+			return nil, UsageError{Text: "choose an identity provider with --provider: " + Clean(strings.Join(names, ", ")), Command: "banyan login"}
 		}
 	}
 	begun, err := service.BeginSso(ctx, &apiv1.BeginSsoRequest{Provider: provider, Terminal: true})
 	if err != nil {
-		return nil, at.failure(ctx, "login", model.Address{}, err)
+		return nil, at.Failure(ctx, "login", model.Address{}, err)
 	}
 	return begun, nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"time"
 
 	"banyan/model"
@@ -10,9 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 )
-
-// pageSize is the API's maximum number of entries per request.
-const pageSize = 1000
 
 // entryJSON is an entry in --json output, with the same keys and order as the API.
 type entryJSON struct {
@@ -51,7 +47,7 @@ func entryForm(e *apiv1.Entry) entryJSON {
 	}
 }
 
-func newLs(c *cli) *cobra.Command {
+func newLs(c *Invocation) *cobra.Command {
 	var after string
 	var limit int
 	cmd := &cobra.Command{
@@ -65,64 +61,42 @@ is one line.`,
   banyan ls /regions/north/sites/berlin/devices
   banyan ls /sites --after berlin --limit 100`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
 			if limit < 1 {
-				return usagef(cmd, "--limit is at least 1")
+				return Usagef(cmd, "--limit is at least 1")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			entries, more, err := at.list(ctx, path, after, limit)
+			entries, more, err := at.List(ctx, path, after, limit)
 			if err != nil {
 				return err
 			}
-			if err := c.printEntries(cmd, entries); err != nil {
+			if err := printEntries(c, cmd, entries); err != nil {
 				return err
 			}
-			if len(entries) == 0 && !c.json {
-				c.note("Nothing is below %s; `banyan get %s` shows what it is.", path, path)
+			if len(entries) == 0 && !c.JSON {
+				c.Note("Nothing is below %s; `banyan get %s` shows what it is.", path, path)
 			}
 			if more && len(entries) > 0 {
 				last, _ := model.ParsePath(entries[len(entries)-1].GetPath())
-				c.note("There are more: continue with --after %s", clean(last.Base()))
-				c.noteUnsorted()
+				c.Note("There are more: continue with --after %s", Clean(last.Base()))
+				c.NoteUnsorted()
 			}
 			return nil
 		},
 	}
 	cmd.Flags().StringVar(&after, "after", "", "continue after the entry with this name")
 	cmd.Flags().IntVar(&limit, "limit", 1000, "maximum number of entries")
-	c.sortable(cmd)
+	c.Sortable(cmd)
 	return cmd
-}
-
-// list fetches up to limit children of a path, page by page, and reports whether there are more.
-func (at *client) list(ctx context.Context, path model.Path, after string, limit int) ([]*apiv1.Entry, bool, error) {
-	var entries []*apiv1.Entry
-	for {
-		page, err := ask(ctx, at, "ls", model.Address{Path: path}, at.trees.List, &apiv1.ListRequest{
-			Path: path.String(), After: after, Limit: int32(min(limit-len(entries), pageSize)),
-		})
-		if err != nil {
-			return nil, false, err
-		}
-		entries = append(entries, page.GetEntries()...)
-		if !page.GetMore() || len(page.GetEntries()) == 0 || len(entries) >= limit {
-			return entries, page.GetMore(), nil
-		}
-		last, err := model.ParsePath(entries[len(entries)-1].GetPath())
-		if err != nil {
-			return nil, false, err
-		}
-		after = last.Base()
-	}
 }
 
 // freshHeads are the heads of the columns of freshColumns. A node of an earlier version sends no
@@ -137,24 +111,24 @@ func freshHeads(first string, status bool) []string {
 
 // freshColumns show an entry beside its name: NEWEST is the age of the newest value, STALE how long it has been stale.
 func freshColumns(e *apiv1.Entry, now time.Time) []string {
-	quality := qualityText(e.GetQuality(), e.GetReason())
+	quality := QualityText(e.GetQuality(), e.GetReason())
 	state := e.GetState()
 	if state != "" && e.GetStale() != "" {
 		state = "was-" + state // one word, like every other state
 	}
 	columns := []string{
-		orDash(e.GetKind()), orDash(state), orDash(quality), orDash(age(e.GetNewest(), now)), orDash(age(e.GetStale(), now)),
+		OrDash(e.GetKind()), OrDash(state), OrDash(quality), OrDash(Age(e.GetNewest(), now)), OrDash(Age(e.GetStale(), now)),
 	}
 	if e.GetStatus() != "" {
-		columns = append(columns, entryStatus(e))
+		columns = append(columns, EntryStatus(e))
 	}
 	return append(columns, e.GetLabel())
 }
 
-func (c *cli) printEntries(cmd *cobra.Command, entries []*apiv1.Entry) error {
-	if c.json {
+func printEntries(c *Invocation, cmd *cobra.Command, entries []*apiv1.Entry) error {
+	if c.JSON {
 		for _, e := range entries {
-			if err := c.printJSON(entryForm(e)); err != nil {
+			if err := c.PrintJSON(entryForm(e)); err != nil {
 				return err
 			}
 		}
@@ -163,8 +137,8 @@ func (c *cli) printEntries(cmd *cobra.Command, entries []*apiv1.Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	now, t := time.Now(), &table{}
-	t.add(freshHeads("NAME", entries[0].GetStatus() != "")...)
+	now, t := time.Now(), &Table{}
+	t.Add(freshHeads("NAME", entries[0].GetStatus() != "")...)
 	for _, e := range entries {
 		name := e.GetPath()
 		if path, err := model.ParsePath(name); err == nil && !path.IsRoot() {
@@ -173,7 +147,7 @@ func (c *cli) printEntries(cmd *cobra.Command, entries []*apiv1.Entry) error {
 		if e.GetParent() {
 			name += "/"
 		}
-		t.add(append([]string{name}, freshColumns(e, now)...)...)
+		t.Add(append([]string{name}, freshColumns(e, now)...)...)
 	}
-	return c.printListing(cmd, t)
+	return c.PrintListing(cmd, t)
 }

@@ -16,7 +16,7 @@ import (
 // maxQueued is the longest that a request can be queued, less a margin for clocks.
 const maxQueued = 167 * time.Hour
 
-func newMaintenance(c *cli) *cobra.Command {
+func newMaintenance(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "maintenance",
 		Short: "List, start and end maintenance windows",
@@ -27,19 +27,19 @@ it. During a window, alerts stay listed, but nobody is notified and no correctiv
   banyan maintenance end 20260131-180000-3fa2c1`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			windows, err := at.windows(ctx, "")
+			windows, err := fetchWindows(ctx, at, "")
 			if err != nil {
 				return err
 			}
-			return c.printWindows(cmd, windows)
+			return printWindows(c, cmd, windows)
 		},
 	}
-	c.sortable(cmd)
+	c.Sortable(cmd)
 	cmd.AddCommand(newMaintenanceStart(c), newMaintenanceEnd(c))
 	return cmd
 }
@@ -57,9 +57,9 @@ type window struct {
 	notBegun bool
 }
 
-// windows returns the windows of all tiers that are not over: all, or those with a name or a path.
-func (at *client) windows(ctx context.Context, name string) ([]window, error) {
-	found, err := at.find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Text: name, Kinds: []string{"maintenance"}}, 1<<30)
+// fetchWindows returns the windows of all tiers that are not over: all, or those with a name or a path.
+func fetchWindows(ctx context.Context, at *Client, name string) ([]window, error) {
+	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Text: name, Kinds: []string{"maintenance"}}, 1<<30)
 	if err != nil {
 		return nil, err
 	}
@@ -69,15 +69,15 @@ func (at *client) windows(ctx context.Context, name string) ([]window, error) {
 		if name != "" && !isWindow(e.GetPath(), name) {
 			continue
 		}
-		info, err := askPage(ctx, at, "maintenance", model.Address{}, at.trees.Describe, &apiv1.DescribeRequest{Path: e.GetPath()})
+		info, err := AskPage(ctx, at, "maintenance", model.Address{}, at.Trees.Describe, &apiv1.DescribeRequest{Path: e.GetPath()})
 		if model.KindOf(err) == model.KindNotFound {
 			continue // removed in the meantime
 		} else if err != nil {
 			return nil, err
 		}
 		text := func(name string) string {
-			if r, has := readingOf(info, name); has && r.GetValue() != nil {
-				return cellText(r.GetType(), r.GetValue())
+			if r, has := ReadingOf(info, name); has && r.GetValue() != nil {
+				return CellText(r.GetType(), r.GetValue())
 			}
 			return ""
 		}
@@ -102,59 +102,59 @@ func (at *client) windows(ctx context.Context, name string) ([]window, error) {
 // isWindow reports whether a path is that of a window which the user named by its path or its name.
 func isWindow(p, name string) bool { return p == name || path.Base(p) == name }
 
-func (c *cli) printWindows(cmd *cobra.Command, windows []window) error {
-	t := &table{}
-	t.add("WINDOW", "STATE", "FROM", "UNTIL", "PATHS", "COMMENT")
+func printWindows(c *Invocation, cmd *cobra.Command, windows []window) error {
+	t := &Table{}
+	t.Add("WINDOW", "STATE", "FROM", "UNTIL", "PATHS", "COMMENT")
 	for _, w := range windows {
-		if c.json {
-			if err := c.printJSON(w); err != nil {
+		if c.JSON {
+			if err := c.PrintJSON(w); err != nil {
 				return err
 			}
 		}
 		if w.Stale != "" {
 			w.State += " (stale)"
 		}
-		t.add(w.Path, w.State, orDash(wholeSeconds(w.From)), orDash(wholeSeconds(w.Until)), w.Paths, orDash(w.Comment))
+		t.Add(w.Path, w.State, OrDash(WholeSeconds(w.From)), OrDash(WholeSeconds(w.Until)), w.Paths, OrDash(w.Comment))
 	}
 	switch {
-	case c.json:
+	case c.JSON:
 		return nil
 	case len(windows) == 0:
-		return c.printf("no current or planned windows\n")
+		return c.Printf("no current or planned windows\n")
 	}
-	return c.printListing(cmd, t)
+	return c.PrintListing(cmd, t)
 }
 
 // windowOutcomes reports what each node made of a request about its window, and keeps the worst.
 type windowOutcomes struct {
-	*cli
+	*Invocation
 	failed, queued error
 }
 
-func (o *windowOutcomes) add(verb, path string, request *apiv1.RequestInfo, done doneJSON, err error) {
+func (o *windowOutcomes) add(verb, path string, request *apiv1.RequestInfo, done DoneJSON, err error) {
 	switch {
 	case err != nil:
 	case request != nil && request.GetFate() != model.FateDone.String():
-		if err = o.printQueued(request); outcomeCode(request) == exitQueued {
+		if err = o.PrintQueued(request); OutcomeCode(request) == ExitQueued {
 			o.queued, err = err, nil
 		}
-	case o.json:
-		err = o.printJSON(struct {
+	case o.JSON:
+		err = o.PrintJSON(struct {
 			Path string `json:"path"`
-			doneJSON
+			DoneJSON
 		}{path, done})
 	default:
-		err = o.printDone(verb+" "+path, done)
+		err = o.PrintDone(verb+" "+path, done)
 	}
 	if err != nil {
-		o.note("not %s: %s: %s", verb, clean(path), clean(err.Error()))
+		o.Note("not %s: %s: %s", verb, Clean(path), Clean(err.Error()))
 		o.failed = cmp.Or[error](o.failed, &model.Error{Kind: model.KindOf(err), Detail: "the window was not " + verb + " on every node"})
 	}
 }
 
 func (o *windowOutcomes) result() error { return cmp.Or(o.failed, o.queued) }
 
-func newMaintenanceEnd(c *cli) *cobra.Command {
+func newMaintenanceEnd(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "end NAME",
 		Short: "End a maintenance window early, or cancel a planned one",
@@ -165,27 +165,27 @@ the request is queued, and a window that is still queued is cancelled.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if args[0] == "" {
-				return usagef(cmd, "name a window")
+				return Usagef(cmd, "name a window")
 			}
-			_, at, stop, err := c.connect(cmd.Context())
+			_, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			ctx, o := cmd.Context(), &windowOutcomes{cli: c} // --timeout applies to each request
-			cancelled, err := at.cancelWindows(ctx, args[0], o)
+			ctx, o := cmd.Context(), &windowOutcomes{Invocation: c} // --timeout applies to each request
+			cancelled, err := cancelWindows(ctx, at, args[0], o)
 			if err != nil {
 				return err
 			}
-			windows, err := at.windows(ctx, args[0])
+			windows, err := fetchWindows(ctx, at, args[0])
 			if err != nil {
 				return err
 			}
 			if len(windows)+cancelled == 0 {
-				return &model.Error{Kind: model.KindNotFound, Detail: "no current or planned window is called " + clean(args[0]), Remedy: "list them with `banyan maintenance`"}
+				return &model.Error{Kind: model.KindNotFound, Detail: "no current or planned window is called " + Clean(args[0]), Remedy: "list them with `banyan maintenance`"}
 			}
 			for _, w := range windows {
-				at.endWindow(ctx, &w, o)
+				endWindow(ctx, at, &w, o)
 			}
 			return o.result()
 		},
@@ -193,16 +193,16 @@ the request is queued, and a window that is still queued is cancelled.`,
 }
 
 // cancelWindows cancels the queued requests that would create a window, and counts them.
-func (at *client) cancelWindows(ctx context.Context, name string, o *windowOutcomes) (count int, err error) {
+func cancelWindows(ctx context.Context, at *Client, name string, o *windowOutcomes) (count int, err error) {
 	for q := (&apiv1.RequestsRequest{Limit: 1000}); ; {
-		page, err := askPage(ctx, at, "requests", model.Address{}, at.trees.Requests, q)
+		page, err := AskPage(ctx, at, "requests", model.Address{}, at.Trees.Requests, q)
 		if err != nil {
 			return 0, err
 		}
 		for _, r := range page.GetRequests() {
 			if q.After = r.GetId(); r.GetOperation() == "create" && isWindow(r.GetPath(), name) && strings.HasSuffix(path.Dir(r.GetPath()), "/maintenance") {
-				_, err := askPage(ctx, at, "cancel", model.Address{}, at.trees.CancelRequest, &apiv1.CancelRequestRequest{Id: r.GetId()})
-				o.add("cancelled", r.GetPath(), nil, doneJSON{Mirrored: true}, err)
+				_, err := AskPage(ctx, at, "cancel", model.Address{}, at.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: r.GetId()})
+				o.add("cancelled", r.GetPath(), nil, DoneJSON{Mirrored: true}, err)
 				count++
 			}
 		}
@@ -212,18 +212,18 @@ func (at *client) cancelWindows(ctx context.Context, name string, o *windowOutco
 	}
 }
 
-func (at *client) endWindow(ctx context.Context, w *window, o *windowOutcomes) {
+func endWindow(ctx context.Context, at *Client, w *window, o *windowOutcomes) {
 	deadline := ""
 	if len(w.Via) > 0 {
 		deadline = maxQueued.String()
 	}
 	if w.notBegun {
-		done, err := askPage(ctx, at, "remove", model.Address{}, at.trees.Remove, &apiv1.RemoveRequest{Path: w.Path, Until: deadline})
-		o.add("cancelled", w.Path, done.GetRequest(), doneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
+		done, err := AskPage(ctx, at, "remove", model.Address{}, at.Trees.Remove, &apiv1.RemoveRequest{Path: w.Path, Until: deadline})
+		o.add("cancelled", w.Path, done.GetRequest(), DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
 		return
 	}
-	done, err := askPage(ctx, at, "set", model.Address{}, at.trees.Set, &apiv1.SetRequest{
+	done, err := AskPage(ctx, at, "set", model.Address{}, at.Trees.Set, &apiv1.SetRequest{
 		Address: w.Path + ":until", Text: model.TimeOf(time.Now()).String(), Until: deadline,
 	})
-	o.add("ended", w.Path, done.GetRequest(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
+	o.add("ended", w.Path, done.GetRequest(), DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newMaintenanceStart(c *cli) *cobra.Command {
+func newMaintenanceStart(c *Invocation) *cobra.Command {
 	var length time.Duration
 	var from, comment string
 	cmd := &cobra.Command{
@@ -32,32 +32,32 @@ only if every node has it.`,
 		Example: `  banyan maintenance start /sites/berlin --for 2h --comment "new core switch"
   banyan maintenance start /sites/berlin/devices/ups --for 30m --from 2030-01-31T18:00:00Z`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			begin := time.Now()
 			if from != "" {
 				t, err := model.ParseTime(from)
 				if err != nil {
-					return usagef(cmd, "--from %q: write a time like 2030-01-31T18:00:00Z", from)
+					return Usagef(cmd, "--from %q: write a time like 2030-01-31T18:00:00Z", from)
 				}
 				begin = t.Std()
 			}
 			until := begin.Add(length)
 			if length <= 0 || time.Until(until) <= 0 {
-				return usagef(cmd, "give --for, like --for 2h, so that the window ends in the future")
+				return Usagef(cmd, "give --for, like --for 2h, so that the window ends in the future")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			targets, err := at.windowTargets(ctx, cmd, args)
+			targets, err := windowTargets(ctx, at, cmd, args)
 			if err != nil {
 				return err
 			}
 			var random [3]byte
 			_, _ = rand.Read(random[:]) // it never fails
-			name, o := fmt.Sprintf("%s-%x", time.Now().UTC().Format("20060102-150405"), random), &windowOutcomes{cli: c}
+			name, o := fmt.Sprintf("%s-%x", time.Now().UTC().Format("20060102-150405"), random), &windowOutcomes{Invocation: c}
 			label := []rune(path.Base(args[0]))
 			if len(args) > 1 {
 				label = []rune(fmt.Sprint(len(args), " items"))
@@ -65,12 +65,12 @@ only if every node has it.`,
 			for _, t := range targets {
 				q := &apiv1.CreateRequest{
 					Path: path.Join(t.root, "maintenance", name), Kind: "maintenance", Label: string(label[:min(len(label), 60)]),
-					Texts: texts("paths", strings.Join(t.paths, ", "), "from", from, "until", model.TimeOf(until).String(), "comment", comment),
+					Texts: Texts("paths", strings.Join(t.paths, ", "), "from", from, "until", model.TimeOf(until).String(), "comment", comment),
 				}
 				if len(t.via) > 0 {
 					q.Until = min(max(time.Until(until), time.Second), maxQueued).String()
 				}
-				at.createWindow(cmd.Context(), q, t.via, o) // --timeout applies to each request
+				createWindow(cmd.Context(), at, q, t.via, o) // --timeout applies to each request
 			}
 			return o.result()
 		},
@@ -81,8 +81,8 @@ only if every node has it.`,
 	return cmd
 }
 
-func (at *client) createWindow(ctx context.Context, q *apiv1.CreateRequest, via []string, o *windowOutcomes) {
-	done, err := askPage(ctx, at, "create", model.Address{}, at.trees.Create, q)
+func createWindow(ctx context.Context, at *Client, q *apiv1.CreateRequest, via []string, o *windowOutcomes) {
+	done, err := AskPage(ctx, at, "create", model.Address{}, at.Trees.Create, q)
 	if model.KindOf(err) == model.KindNotFound {
 		err = &model.Error{
 			Kind: model.KindNotFound, Detail: "you may not create windows on this node",
@@ -90,10 +90,10 @@ func (at *client) createWindow(ctx context.Context, q *apiv1.CreateRequest, via 
 		}
 	}
 	if err == nil && done.GetRevision() != "" && !slices.Equal(done.GetVia(), via) { // its patterns mean something else there
-		_, err = askPage(ctx, at, "remove", model.Address{}, at.trees.Remove, &apiv1.RemoveRequest{Path: q.GetPath()})
+		_, err = AskPage(ctx, at, "remove", model.Address{}, at.Trees.Remove, &apiv1.RemoveRequest{Path: q.GetPath()})
 		err = cmp.Or[error](err, model.Errorf(model.KindUnsupported, "the export of its node does not include it"))
 	}
-	o.add("created", q.GetPath(), done.GetRequest(), doneJSON{done.GetId(), done.GetRevision(), done.GetMirrored(), done.GetVia()}, err)
+	o.add("created", q.GetPath(), done.GetRequest(), DoneJSON{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
 }
 
 // windowTarget is a node that needs a window. The console's maintenance/plan.ts follows the same rules.
@@ -107,25 +107,19 @@ type windowTarget struct {
 // belowRoot is what Status appends to the root of a site of which only a part is visible.
 var belowRoot = regexp.MustCompile(`(.)/(devices|alerts|system|tenants|maintenance)(/.*)?$`)
 
-// tenantRoot matches a tenant on this node, and probeRoot the mount point of a tenant's probe on any.
-var (
-	tenantRoot = regexp.MustCompile(`^/tenants/[^/]+$`)
-	probeRoot  = regexp.MustCompile(`^.*?/tenants/[^/]+/sites/[^/]+`)
-)
-
 // rootOfSite returns where a site has its tree on this node.
 func rootOfSite(site *apiv1.SiteStatus) string {
 	if len(site.GetVia()) == 0 {
 		return "/"
 	}
-	return cmp.Or(probeRoot.FindString(site.GetPath()), belowRoot.ReplaceAllString(site.GetPath(), "$1"))
+	return cmp.Or(ProbeRoot.FindString(site.GetPath()), belowRoot.ReplaceAllString(site.GetPath(), "$1"))
 }
 
 // nodesForWindows returns this node and all sites. For a tenant's user, who sees only the tenant of
 // this node, they are the tenant's home and its probes.
 func nodesForWindows(sites []*apiv1.SiteStatus) []windowTarget {
 	targets := []windowTarget{{root: "/"}}
-	if len(sites) > 0 && len(sites[0].GetVia()) == 0 && tenantRoot.MatchString(sites[0].GetPath()) {
+	if len(sites) > 0 && len(sites[0].GetVia()) == 0 && TenantRoot.MatchString(sites[0].GetPath()) {
 		targets[0] = windowTarget{root: sites[0].GetPath(), own: sites[0].GetPath()}
 	}
 	for _, site := range sites {
@@ -140,20 +134,20 @@ func nodesForWindows(sites []*apiv1.SiteStatus) []windowTarget {
 	return targets
 }
 
-func (at *client) windowTargets(ctx context.Context, cmd *cobra.Command, args []string) ([]windowTarget, error) {
+func windowTargets(ctx context.Context, at *Client, cmd *cobra.Command, args []string) ([]windowTarget, error) {
 	var paths []model.Path
 	for i := range args {
-		p, err := parsePath(cmd, args[i:])
+		p, err := ParsePath(cmd, args[i:])
 		if err != nil {
 			return nil, err
 		}
 		// A mistyped path must not look as if it were in maintenance.
-		if _, err := askPage(ctx, at, "maintenance", model.Address{Path: p}, at.status.Status, &apiv1.StatusRequest{Path: p.String(), Limit: 1}); err != nil {
+		if _, err := AskPage(ctx, at, "maintenance", model.Address{Path: p}, at.Status.Status, &apiv1.StatusRequest{Path: p.String(), Limit: 1}); err != nil {
 			return nil, err
 		}
 		paths = append(paths, p)
 	}
-	status, err := askPage(ctx, at, "maintenance", model.Address{}, at.status.Status, &apiv1.StatusRequest{Limit: 1})
+	status, err := AskPage(ctx, at, "maintenance", model.Address{}, at.Status.Status, &apiv1.StatusRequest{Limit: 1})
 	if err != nil {
 		return nil, err
 	}

@@ -1,18 +1,14 @@
 package main
 
-import (
-	"banyan/server"
+import "github.com/spf13/cobra"
 
-	"github.com/spf13/cobra"
-)
-
-func newMounts(c *cli) *cobra.Command {
-	list := listing{mountsPath, []string{server.KindMount}, "MOUNT", []column{
-		{head: "LINK", name: "link"}, {head: "EXPORT", name: "export"}, {head: "PATH", name: "path"}, {head: "STATE", name: "state"},
-		{head: "SINCE", name: "since", text: since}, {head: "CONTEXTS", name: "contexts"}, {head: "WANTED", name: "wanted"},
-		{head: "DETAIL", name: "detail"},
+func newMounts(c *Invocation) *cobra.Command {
+	list := Listing{Path: MountsPath, Kinds: []string{kindMount}, Head: "MOUNT", Columns: []Column{
+		{Head: "LINK", Name: "link"}, {Head: "EXPORT", Name: "export"}, {Head: "PATH", Name: "path"}, {Head: "STATE", Name: "state"},
+		{Head: "SINCE", Name: "since", Text: Since}, {Head: "CONTEXTS", Name: "contexts"}, {Head: "WANTED", Name: "wanted"},
+		{Head: "DETAIL", Name: "detail"},
 	}}
-	cmd := list.command(c, "mounts", "List mounts",
+	cmd := list.Command(c, "mounts", "List mounts",
 		`List the exports of other nodes that are mounted in this node's tree. EXPORT is the name on
 the provider, if it has several. WANTED is the update interval currently requested: the
 mount's setting, or live while someone is watching. If there is a loop, DETAIL names its
@@ -24,7 +20,7 @@ nodes.
 	return cmd
 }
 
-func newMountAdd(c *cli) *cobra.Command {
+func newMountAdd(c *Invocation) *cobra.Command {
 	var link, export, at, label string
 	cmd := &cobra.Command{
 		Use:   "add NAME --link LINK --at PATH",
@@ -37,11 +33,11 @@ provider, and defaults to the export created with the link.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case link == "":
-				return usagef(cmd, "--link LINK is required; \"banyan links\" lists them")
+				return Usagef(cmd, "--link LINK is required; \"banyan links\" lists them")
 			case at == "":
-				return usagef(cmd, "--at PATH is required: the mount point")
+				return Usagef(cmd, "--at PATH is required: the mount point")
 			}
-			return c.createBelow(cmd, mountsPath, args[0], server.KindMount, label, texts("link", link, "export", export, "path", at))
+			return createBelow(c, cmd, MountsPath, args[0], kindMount, label, Texts("link", link, "export", export, "path", at))
 		},
 	}
 	flags := cmd.Flags()
@@ -49,6 +45,6 @@ provider, and defaults to the export created with the link.`,
 	flags.StringVar(&export, "export", "", "`NAME` of the export on the provider")
 	flags.StringVar(&at, "at", "", "`PATH` of the mount point; it must not be in use")
 	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
-	c.completeLinks(cmd)
+	completeLinks(c, cmd)
 	return cmd
 }

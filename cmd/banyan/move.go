@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -13,12 +11,12 @@ import (
 )
 
 type moveJSON struct {
-	doneJSON
+	DoneJSON
 	DryRun     bool                 `json:"dry_run,omitempty"`
 	References []rest.MoveReference `json:"references,omitempty"`
 }
 
-func newMove(c *cli) *cobra.Command {
+func newMove(c *Invocation) *cobra.Command {
 	var q apiv1.MoveRequest
 	var dryRun bool
 	cmd := &cobra.Command{
@@ -33,17 +31,17 @@ what it has rewritten, what it has not, and whose rights change.`,
 		Example: `  banyan move /sites/kiel /regions/north/kiel --dry-run
   banyan move /sites/berlin/devices/pump /sites/berlin/devices/hall/pump --rights`,
 		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
-			to, err := parsePath(cmd, args[1:])
+			to, err := ParsePath(cmd, args[1:])
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -54,7 +52,7 @@ what it has rewritten, what it has not, and whose rights change.`,
 			if err != nil {
 				return err
 			}
-			return c.printMove(&q, &done)
+			return printMove(c, &q, &done)
 		},
 	}
 	cmd.Flags().StringVar(&q.Expected, "expected", "", "fail unless this is the current revision")
@@ -63,52 +61,31 @@ what it has rewritten, what it has not, and whose rights change.`,
 	return cmd
 }
 
-func askMove(ctx context.Context, at *client, path model.Path, q *apiv1.MoveRequest, dryRun bool) (moveJSON, error) {
+func askMove(ctx context.Context, at *Client, path model.Path, q *apiv1.MoveRequest, dryRun bool) (moveJSON, error) {
 	if dryRun {
-		preview, err := ask(ctx, at, "move", model.Address{Path: path}, at.catalog.PreviewMove, &apiv1.PreviewMoveRequest{
+		preview, err := Ask(ctx, at, "move", model.Address{Path: path}, at.Catalog.PreviewMove, &apiv1.PreviewMoveRequest{
 			Path: q.GetPath(), To: q.GetTo(), Expected: q.GetExpected(), Rights: q.GetRights(),
 		})
-		return moveJSON{doneJSON{Via: preview.GetVia()}, true, rest.MoveReferencesOf(preview.GetReferences())}, err
+		return moveJSON{DoneJSON{Via: preview.GetVia()}, true, rest.MoveReferencesOf(preview.GetReferences())}, err
 	}
 
-	done, err := ask(ctx, at, "move", model.Address{Path: path}, at.catalog.Move, q)
-	return moveJSON{doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, false, rest.MoveReferencesOf(done.GetReferences())}, err
+	done, err := Ask(ctx, at, "move", model.Address{Path: path}, at.Catalog.Move, q)
+	return moveJSON{DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, false, rest.MoveReferencesOf(done.GetReferences())}, err
 }
 
-func (c *cli) printMove(q *apiv1.MoveRequest, done *moveJSON) (err error) {
+func printMove(c *Invocation, q *apiv1.MoveRequest, done *moveJSON) (err error) {
 	switch {
-	case c.json:
-		return c.printJSON(done)
+	case c.JSON:
+		return c.PrintJSON(done)
 	case done.DryRun && len(done.References) == 0:
-		return c.printf("would move %s to %s; no setting that you may see refers to it\n", q.GetPath(), q.GetTo())
+		return c.Printf("would move %s to %s; no setting that you may see refers to it\n", q.GetPath(), q.GetTo())
 	case done.DryRun:
-		err = c.printf("would move %s to %s\n", q.GetPath(), q.GetTo())
+		err = c.Printf("would move %s to %s\n", q.GetPath(), q.GetTo())
 	default:
-		err = c.printDone("moved "+q.GetPath()+" to "+q.GetTo(), done.doneJSON)
+		err = c.PrintDone("moved "+q.GetPath()+" to "+q.GetTo(), done.DoneJSON)
 	}
 	if err != nil {
 		return err
 	}
-	return c.printReferences(done.References, q.GetRights())
-}
-
-// printReferences prints the report of a move or a handover.
-func (c *cli) printReferences(report []rest.MoveReference, rights bool) error {
-	if len(report) == 0 {
-		return nil
-	}
-
-	t := &table{}
-	t.add("OUTCOME", "NODE", "SETTING", "BEFORE", "AFTER", "DETAIL")
-	for _, r := range report {
-		t.add(r.Outcome, r.Node, orDash(strings.Trim(r.Path+":"+r.Setting, ":")), orDash(r.Before), orDash(r.After), r.Detail)
-	}
-	if err := t.write(c.out); err != nil {
-		return err
-	}
-
-	if !rights && slices.ContainsFunc(report, func(r rest.MoveReference) bool { return r.Outcome == "needs-rights" }) {
-		c.note("Access rules and exports follow a move only with --rights.")
-	}
-	return nil
+	return c.PrintReferences(done.References, q.GetRights())
 }

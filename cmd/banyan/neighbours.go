@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newNeighbours(c *cli) *cobra.Command {
+func newNeighbours(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:     "neighbours [PATH]",
 		Aliases: []string{"neighbors"},
@@ -26,15 +26,15 @@ error.`,
 		Example: "  banyan neighbours\n  banyan neighbours /sites/berlin --json",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			below, err := parsePath(cmd, args)
+			below, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
-			content, _, err := c.fetchRoute(cmd.Context(), cmd.Name(), "/v1/neighbours", url.Values{"path": {below.String()}})
+			content, _, err := c.FetchRoute(cmd.Context(), cmd.Name(), "/v1/neighbours", url.Values{"path": {below.String()}})
 			if err != nil {
 				return err
 			}
-			return c.printCables(content)
+			return printCables(c, content)
 		},
 	}
 }
@@ -58,7 +58,7 @@ type cableJSON struct {
 	trafficJSON
 }
 
-func (c *cli) printCables(content []byte) error {
+func printCables(c *Invocation, content []byte) error {
 	var answer struct {
 		Cables []cableJSON
 		Sites  []struct{ Detail string }
@@ -68,25 +68,25 @@ func (c *cli) printCables(content []byte) error {
 	}
 	for _, site := range answer.Sites {
 		if site.Detail != "" {
-			c.note("%s.", clean(site.Detail))
+			c.Note("%s.", Clean(site.Detail))
 		}
 	}
-	if c.json {
+	if c.JSON {
 		for _, cable := range answer.Cables {
-			if err := c.printJSON(cable); err != nil {
+			if err := c.PrintJSON(cable); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 	if len(answer.Cables) == 0 {
-		c.note("No cables are known. They come from SNMP devices that have LLDP or CDP switched on.")
+		c.Note("No cables are known. They come from SNMP devices that have LLDP or CDP switched on.")
 		return nil
 	}
-	t := &table{}
-	t.add("A", "A_PORT", "B", "B_PORT", "STATE", "PROTOCOLS")
+	t := &Table{}
+	t.Add("A", "A_PORT", "B", "B_PORT", "STATE", "PROTOCOLS")
 	for _, cable := range answer.Cables {
-		t.add(cable.A, cable.APort, cable.B, orDash(cable.BPort), cable.State, cable.Protocols)
+		t.Add(cable.A, cable.APort, cable.B, OrDash(cable.BPort), cable.State, cable.Protocols)
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

@@ -19,8 +19,8 @@ import (
 // adminName is the default of --user.
 const adminName = "admin"
 
-// network is the part of a topology's network.json that the command line needs.
-type network struct {
+// Network is the part of a topology's network.json that the command line needs.
+type Network struct {
 	dir   string
 	Nodes map[string]struct {
 		API     string `json:"api"` // HOST:PORT or a URL
@@ -30,9 +30,9 @@ type network struct {
 	} `json:"nodes"`
 }
 
-// openNetwork reads DIR/network.json.
-func openNetwork(dir string) (*network, error) {
-	n := &network{dir: dir}
+// OpenNetwork reads DIR/network.json.
+func OpenNetwork(dir string) (*Network, error) {
+	n := &Network{dir: dir}
 	raw, err := os.ReadFile(filepath.Join(dir, "network.json"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &model.Error{
@@ -49,22 +49,23 @@ func openNetwork(dir string) (*network, error) {
 	return n, nil
 }
 
-func (n *network) names() []string { return slices.Sorted(maps.Keys(n.Nodes)) }
+// Names returns the names of the network's nodes, sorted.
+func (n *Network) Names() []string { return slices.Sorted(maps.Keys(n.Nodes)) }
 
 // target returns the named node of the network. The name is optional if there is only one.
-func (n *network) target(node, user string) (*target, error) {
-	if names := n.names(); node == "" && len(names) == 1 {
+func (n *Network) target(node, user string) (*Target, error) {
+	if names := n.Names(); node == "" && len(names) == 1 {
 		node = names[0]
 	}
-	there := "its nodes are " + strings.Join(n.names(), ", ")
+	there := "its nodes are " + strings.Join(n.Names(), ", ")
 	if node == "" {
-		return nil, usageError{"--net needs --node: " + there, "banyan"}
+		return nil, UsageError{"--net needs --node: " + there, "banyan"}
 	}
 	found, known := n.Nodes[node]
 	if !known {
 		return nil, &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("the network in %s has no node %s", n.dir, node), Remedy: there}
 	}
-	url, err := apiURL(found.API)
+	url, err := APIURL(found.API)
 	if err != nil {
 		return nil, model.Errorf(model.KindCorrupt, "network.json of %s: node %s: %w", n.dir, node, err)
 	}
@@ -77,32 +78,32 @@ func (n *network) target(node, user string) (*target, error) {
 		user = adminName
 	}
 	if err := model.CheckName(user); err != nil { // the user name becomes part of a file name
-		return nil, usageError{"--user: " + err.Error(), "banyan"}
+		return nil, UsageError{"--user: " + err.Error(), "banyan"}
 	}
 	var members []string
 	for _, m := range found.Members {
 		members = append(members, m.API)
 	}
-	return &target{
-		what: "node " + node + " of " + n.dir, url: url, members: members, ca: ca, caFrom: caFile,
-		hint:   "is it running? `banyan topology status --dir " + n.dir + "` shows its state",
-		logins: &networkLogins{network: n, node: node, user: user},
+	return &Target{
+		What: "node " + node + " of " + n.dir, URL: url, members: members, CA: ca, CAFrom: caFile,
+		Hint:   "is it running? `banyan topology status --dir " + n.dir + "` shows its state",
+		Logins: &NetworkLogins{network: n, node: node, user: user},
 	}, nil
 }
 
-// networkLogins logs in with the passwords in the network's directory, and stores the session there.
-type networkLogins struct {
-	network    *network
+// NetworkLogins logs in with the passwords in the network's directory, and stores the session there.
+type NetworkLogins struct {
+	network    *Network
 	node, user string
 }
 
-func (l *networkLogins) secret(end string) string {
+func (l *NetworkLogins) secret(end string) string {
 	return filepath.Join(l.network.dir, "secrets", end)
 }
 
-func (l *networkLogins) sessionFile() string { return l.secret(l.node + "." + l.user + ".session") }
+func (l *NetworkLogins) sessionFile() string { return l.secret(l.node + "." + l.user + ".session") }
 
-func (l *networkLogins) token() string {
+func (l *NetworkLogins) Token() string {
 	raw, err := os.ReadFile(l.sessionFile())
 	if err != nil {
 		return ""
@@ -110,12 +111,12 @@ func (l *networkLogins) token() string {
 	return strings.TrimSpace(string(raw))
 }
 
-func (l *networkLogins) renew(ctx context.Context, at *client) (string, error) {
+func (l *NetworkLogins) Renew(ctx context.Context, at *Client) (string, error) {
 	password, err := l.password()
 	if err != nil {
 		return "", err
 	}
-	session, err := at.login(ctx, l.user, password)
+	session, err := at.Login(ctx, l.user, password)
 	if err != nil {
 		return "", err
 	}
@@ -126,15 +127,15 @@ func (l *networkLogins) renew(ctx context.Context, at *client) (string, error) {
 }
 
 // passwordFile is the file that holds a user's password.
-func (l *networkLogins) passwordFile(user string) string {
+func (l *NetworkLogins) passwordFile(user string) string {
 	if user == adminName {
 		return l.secret(l.node)
 	}
 	return l.secret(l.node + "." + user)
 }
 
-// replace updates a user's stored password, if the network has one.
-func (l *networkLogins) replace(user, password string) error {
+// Replace updates a user's stored password, if the network has one.
+func (l *NetworkLogins) Replace(user, password string) error {
 	file := l.passwordFile(user)
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -142,7 +143,7 @@ func (l *networkLogins) replace(user, password string) error {
 	return durable.Replace(file, []byte(password+"\n"), 0o600)
 }
 
-func (l *networkLogins) password() (string, error) {
+func (l *NetworkLogins) password() (string, error) {
 	raw, err := os.ReadFile(l.passwordFile(l.user))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", &model.Error{

@@ -39,16 +39,16 @@ func shortHostname() string {
 func (n *newNode) check(cmd *cobra.Command) error {
 	n.name = cmp.Or(n.name, shortHostname())
 	if err := model.CheckName(n.name); err != nil {
-		return usagef(cmd, "--name: %v", err)
+		return Usagef(cmd, "--name: %v", err)
 	}
 	for flag, address := range map[string]string{"--api": n.api, "--links": n.links} {
 		if _, _, err := net.SplitHostPort(address); err != nil {
-			return usagef(cmd, "%s: %q is not HOST:PORT", flag, address)
+			return Usagef(cmd, "%s: %q is not HOST:PORT", flag, address)
 		}
 	}
 	for _, host := range n.hosts {
 		if err := pki.CheckHost(host); err != nil {
-			return usagef(cmd, "--host: %v", err)
+			return Usagef(cmd, "--host: %v", err)
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/sdnotify"
+	"banyan/cmd/banyan/internal/setup"
 	"banyan/server"
 )
 
@@ -46,7 +47,7 @@ func TestNotify(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := []byte("name: hq\ndata: .\nlisteners:\n  api: 127.0.0.1:0\n  links: 127.0.0.1:0\n")
-	if err := os.WriteFile(filepath.Join(dir, "node", configName), config, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "node", setup.ConfigName), config, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for name, value := range map[string]string{"NOTIFY_SOCKET": socket, "WATCHDOG_USEC": "400000", "WATCHDOG_PID": strconv.Itoa(os.Getpid())} {
@@ -66,7 +67,7 @@ func TestNotify(t *testing.T) {
 	}
 	stop()
 	next("STOPPING=1")
-	if code := <-ended; code != exitOK {
+	if code := <-ended; code != ExitOK {
 		t.Errorf("it ended with %d: %s", code, said.String())
 	}
 }

@@ -18,8 +18,8 @@ const significantDigits = 6
 // measureText is a measured value with its unit, rounded for reading. --json has the exact value.
 func measureText(typ string, v *structpb.Value, unit string) string {
 	known, _ := model.ParseType(typ)
-	value, err := model.DecodeJSON(known, valueJSON(typ, v))
-	text := valueText(typ, v)
+	value, err := model.DecodeJSON(known, ValueJSON(typ, v))
+	text := ValueText(typ, v)
 	switch {
 	case err != nil: // a value type added in a later version
 	case value.IsNone():
@@ -39,7 +39,7 @@ func measureText(typ string, v *structpb.Value, unit string) string {
 
 func isBytes(unit string) bool { return unit == "B" || unit == "B/s" }
 
-// quantity rounds a number, and gives bytes a decimal prefix, as bytesText does.
+// quantity rounds a number, and gives bytes a decimal prefix, as BytesText does.
 func quantity(n float64, unit string) (text, scaled string) {
 	if math.IsNaN(n) || math.IsInf(n, 0) {
 		return model.Float64(n).String(), unit
@@ -83,4 +83,27 @@ func roundDuration(d time.Duration) time.Duration {
 		step *= 10
 	}
 	return d.Round(step)
+}
+
+// Number formats an integer.
+func Number(n int64) string { return strconv.FormatInt(n, 10) }
+
+var bitRateUnits = []string{"bit/s", "kbit/s", "Mbit/s", "Gbit/s", "Tbit/s"}
+
+// BitRate formats bits per second with a decimal prefix, or returns a dash for nil.
+func BitRate(rate *float64) string {
+	if rate == nil {
+		return "-"
+	}
+	n, power := *rate, 0
+	for ; n >= 999.5 && power < len(bitRateUnits)-1; power++ {
+		n /= 1000
+	}
+	return ThreeDigits(n) + " " + bitRateUnits[power]
+}
+
+// ThreeDigits rounds a number to three significant digits.
+func ThreeDigits(n float64) string {
+	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 3, 64), 64) // it parses what it has written
+	return strconv.FormatFloat(n, 'f', -1, 64)
 }

@@ -34,15 +34,15 @@ func TestReadableNumbers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := (reading{&apiv1.Reading{Type: test.typ, Value: value, Unit: test.unit}}).text(); got != test.want {
+		if got := (Reading{&apiv1.Reading{Type: test.typ, Value: value, Unit: test.unit}}).Text(); got != test.want {
 			t.Errorf("%v %s is shown as %q, want %q", test.value, test.unit, got, test.want)
 		}
 	}
 }
 
 func TestSettingsAreShownExactly(t *testing.T) {
-	setting := reading{&apiv1.Reading{Type: "int64", Value: structpb.NewStringValue("1048577"), Unit: "B", Revision: "1-0@1"}}
-	if got := setting.text(); got != "1048577 B" {
+	setting := Reading{&apiv1.Reading{Type: "int64", Value: structpb.NewStringValue("1048577"), Unit: "B", Revision: "1-0@1"}}
+	if got := setting.Text(); got != "1048577 B" {
 		t.Errorf("a setting is shown as %q", got)
 	}
 }

@@ -20,7 +20,7 @@ var rotasPath = model.MustPath("/rotas")
 // shift that it ends no longer counts as current.
 const handoverLag = 5 * time.Second
 
-func newOnCall(c *cli) *cobra.Command {
+func newOnCall(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "oncall", Short: "Show who is on call, and manage overrides and addresses", Args: cobra.NoArgs,
 		Long: `List who is on call now for each rota of this node and of the nodes below it. The state is
@@ -28,17 +28,17 @@ covered, nobody, or unknown while the rota's node is unreachable; the exit code 
 Create a rota with "banyan create /rotas/NAME rota users=A,B".`,
 		Example: "  banyan oncall\n  banyan oncall --json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
-			list, err := at.onCall(ctx)
+			list, err := fetchOnCall(ctx, at)
 			if err != nil {
 				return err
 			}
-			return c.printOnCall(list)
+			return printOnCall(c, list)
 		},
 	}
 	cmd.AddCommand(newOnCallSchedule(c), newOnCallOverrides(c), newOnCallFeed(c), newOnCallContact(c))
@@ -59,9 +59,9 @@ type onCall struct {
 	LastKnown string `json:"last_known,omitempty"`
 }
 
-// onCall lists each rota once, also that of a site which reports to two regions.
-func (at *client) onCall(ctx context.Context) (list []onCall, err error) {
-	found, err := at.find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"rota"}}, math.MaxInt32)
+// fetchOnCall lists each rota once, also that of a site which reports to two regions.
+func fetchOnCall(ctx context.Context, at *Client) (list []onCall, err error) {
+	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"rota"}}, math.MaxInt32)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (at *client) onCall(ctx context.Context) (list []onCall, err error) {
 	places := map[string]int{} // in list, by the rota's ID
 	for _, entry := range found.GetEntries() {
 		path, _ := model.ParsePath(entry.GetPath()) // cannot fail: the path comes from the node
-		info, err := at.describe(ctx, path)
+		info, err := at.Describe(ctx, path)
 		if model.KindOf(err) == model.KindNotFound {
 			continue // removed in the meantime
 		} else if err != nil {
@@ -88,7 +88,7 @@ func (at *client) onCall(ctx context.Context) (list []onCall, err error) {
 
 func onCallOf(info *apiv1.ContextInfo) onCall {
 	text := func(name string) string {
-		r, _ := readingOf(info, name)
+		r, _ := ReadingOf(info, name)
 		return r.GetValue().GetStringValue()
 	}
 	o := onCall{Rota: info.GetPath(), Label: info.GetLabel(), State: "unknown"}
@@ -96,7 +96,7 @@ func onCallOf(info *apiv1.ContextInfo) onCall {
 		o.Node = via[len(via)-1]
 	}
 
-	user, _ := readingOf(info, "on_call")
+	user, _ := ReadingOf(info, "on_call")
 	until, err := time.Parse(time.RFC3339, text("until"))
 	overdue := o.Node != "" && err == nil && time.Since(until) > handoverLag // a dead link takes a while to show
 	if user.GetQuality() != model.Good.String() || overdue {
@@ -109,43 +109,43 @@ func onCallOf(info *apiv1.ContextInfo) onCall {
 	if o.User = text("on_call"); o.User == "" {
 		o.State = "nobody"
 	}
-	o.Until = wholeSeconds(text("until"))
+	o.Until = WholeSeconds(text("until"))
 	o.Next = text("next")
-	o.NextGap = wholeSeconds(text("next_gap"))
+	o.NextGap = WholeSeconds(text("next_gap"))
 	o.Problem = text("problem")
 	return o
 }
 
-func (c *cli) printOnCall(list []onCall) error {
+func printOnCall(c *Invocation, list []onCall) error {
 	if len(list) == 0 {
-		c.note("There are no rotas: `banyan create /rotas/NAME rota users=A,B` adds one.")
+		c.Note("There are no rotas: `banyan create /rotas/NAME rota users=A,B` adds one.")
 		return nil
 	}
 
 	var silent []string
-	t := &table{}
-	t.add("ROTA", "ON CALL", "UNTIL", "NEXT", "NOTE")
+	t := &Table{}
+	t.Add("ROTA", "ON CALL", "UNTIL", "NEXT", "NOTE")
 	for _, o := range list {
 		note := o.Problem
 		if note == "" && o.NextGap != "" {
 			note = "nobody from " + o.NextGap
 		}
-		t.add(o.Rota, cmp.Or(o.User, "("+o.State+")"), orDash(o.Until), orDash(o.Next), orDash(note))
+		t.Add(o.Rota, cmp.Or(o.User, "("+o.State+")"), OrDash(o.Until), OrDash(o.Next), OrDash(note))
 
 		if o.State == "unknown" && o.Node != "" && !slices.Contains(silent, o.Node) {
 			silent = append(silent, o.Node)
 		}
 	}
-	return cmp.Or(printTableOrLines(c, t, list), incomplete("oncall", strings.Join(silent, ", ")))
+	return cmp.Or(printTableOrLines(c, t, list), Incomplete("oncall", strings.Join(silent, ", ")))
 }
 
 // printTableOrLines prints the table, or with --json each item on a line.
-func printTableOrLines[T any](c *cli, t *table, items []T) error {
-	if !c.json {
-		return t.write(c.out)
+func printTableOrLines[T any](c *Invocation, t *Table, items []T) error {
+	if !c.JSON {
+		return t.Write(c.Out)
 	}
 	for _, item := range items {
-		if err := c.printJSON(item); err != nil {
+		if err := c.PrintJSON(item); err != nil {
 			return err
 		}
 	}

@@ -12,23 +12,23 @@ import (
 )
 
 // askAccount sends a request about a user's account, and decodes the answer. It returns the node's URL.
-func (c *cli) askAccount(ctx context.Context, method, route string, body []byte, into any) (string, error) {
-	ctx, at, stop, err := c.connect(ctx)
+func askAccount(ctx context.Context, c *Invocation, method, route string, body []byte, into any) (string, error) {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer stop()
 
-	ctx, cancel := at.bound(ctx)
+	ctx, cancel := at.Bound(ctx)
 	defer cancel()
-	content, _, err := at.exchange(ctx, "oncall", method, route, body)
+	content, _, err := at.Exchange(ctx, "oncall", method, route, body)
 	if err != nil {
 		return "", err
 	}
-	return strings.TrimSuffix(at.target.url, "/"), json.Unmarshal(content, into)
+	return strings.TrimSuffix(at.Target.URL, "/"), json.Unmarshal(content, into)
 }
 
-func newOnCallFeed(c *cli) *cobra.Command {
+func newOnCallFeed(c *Invocation) *cobra.Command {
 	var revoke bool
 	var owner, only string
 	cmd := &cobra.Command{
@@ -36,7 +36,7 @@ func newOnCallFeed(c *cli) *cobra.Command {
 		Long: `Print a new link to a rota's iCalendar feed, once. It shows the rota's shifts to anyone who has it,
 and grants nothing else. Your previous link to that rota stops working.`,
 		Example: "  banyan oncall feed ops\n  banyan oncall feed ops --only alice\n  banyan oncall feed ops --revoke",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: c.completeChild(rotasPath),
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: c.CompleteChild(rotasPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := rotaPath(cmd, args[0])
 			if err != nil {
@@ -44,13 +44,13 @@ and grants nothing else. Your previous link to that rota stops working.`,
 			}
 			route := "/v1/rota-feed?" + url.Values{"path": {path.String()}, "user": {owner}}.Encode()
 			if !revoke {
-				return c.printFeedLink(cmd.Context(), route, only)
+				return printFeedLink(cmd.Context(), c, route, only)
 			}
 
-			if _, err := c.askAccount(cmd.Context(), http.MethodDelete, route, nil, &struct{}{}); err != nil {
+			if _, err := askAccount(cmd.Context(), c, http.MethodDelete, route, nil, &struct{}{}); err != nil {
 				return err
 			}
-			return c.printDone("revoked the calendar link for "+path.String(), doneJSON{Mirrored: true})
+			return c.PrintDone("revoked the calendar link for "+path.String(), DoneJSON{Mirrored: true})
 		},
 	}
 	cmd.Flags().BoolVar(&revoke, "revoke", false, "revoke the link instead")
@@ -60,9 +60,9 @@ and grants nothing else. Your previous link to that rota stops working.`,
 	return cmd
 }
 
-func (c *cli) printFeedLink(ctx context.Context, route, only string) error {
+func printFeedLink(ctx context.Context, c *Invocation, route, only string) error {
 	var issued struct{ Link string }
-	node, err := c.askAccount(ctx, http.MethodPost, route, nil, &issued)
+	node, err := askAccount(ctx, c, http.MethodPost, route, nil, &issued)
 	if err != nil {
 		return err
 	}
@@ -71,11 +71,11 @@ func (c *cli) printFeedLink(ctx context.Context, route, only string) error {
 	if only != "" {
 		link += "&only=" + url.QueryEscape(only)
 	}
-	if c.json {
-		return c.printJSON(map[string]string{"link": link})
+	if c.JSON {
+		return c.PrintJSON(map[string]string{"link": link})
 	}
-	c.note("Subscribe to this link in your calendar program. It is shown only once:")
-	return c.printf("%s\n", clean(link))
+	c.Note("Subscribe to this link in your calendar program. It is shown only once:")
+	return c.Printf("%s\n", Clean(link))
 }
 
 // contactAnswer is how a user can be reached.
@@ -86,7 +86,7 @@ type contactAnswer struct {
 	Problem  string            `json:"problem"`
 }
 
-func newOnCallContact(c *cli) *cobra.Command {
+func newOnCallContact(c *Invocation) *cobra.Command {
 	var user string
 	cmd := &cobra.Command{
 		Use: "contact [NAME=VALUE...]", Short: "Show or change your addresses and quiet hours",
@@ -101,7 +101,7 @@ and timezone. An empty value removes one. You need no rights for your own.`,
 			for _, arg := range args {
 				name, value, isPair := strings.Cut(arg, "=")
 				if _, twice := given[name]; twice || !isPair {
-					return usagef(cmd, "expected NAME=VALUE, each name once, not %q", arg)
+					return Usagef(cmd, "expected NAME=VALUE, each name once, not %q", arg)
 				}
 				given[name] = value
 			}
@@ -112,31 +112,31 @@ and timezone. An empty value removes one. You need no rights for your own.`,
 				body, _ = json.Marshal(given) // cannot fail for texts
 			}
 			var answer contactAnswer
-			if _, err := c.askAccount(cmd.Context(), method, "/v1/contact?user="+url.QueryEscape(user), body, &answer); err != nil {
+			if _, err := askAccount(cmd.Context(), c, method, "/v1/contact?user="+url.QueryEscape(user), body, &answer); err != nil {
 				return err
 			}
-			return c.printContact(answer)
+			return printContact(c, answer)
 		},
 	}
 	cmd.Flags().StringVar(&user, "of", "", "another `USER`, for administrators (default you)")
 	return cmd
 }
 
-func (c *cli) printContact(answer contactAnswer) error {
+func printContact(c *Invocation, answer contactAnswer) error {
 	if answer.Problem != "" {
-		c.note("warning: %s", clean(answer.Problem))
+		c.Note("warning: %s", Clean(answer.Problem))
 	}
 
-	t := &table{}
+	t := &Table{}
 	for _, name := range []string{"email", "phone", "xmpp", "telegram", "ntfy"} {
 		address := answer.Settings[name]
 		if address != "" && !slices.Contains(answer.Served, name) {
 			address += " (unused: no personal channel)"
 		}
-		t.add(name, orDash(address))
+		t.Add(name, OrDash(address))
 	}
 	for _, name := range []string{"quiet_hours", "timezone"} {
-		t.add(name, orDash(answer.Settings[name]))
+		t.Add(name, OrDash(answer.Settings[name]))
 	}
 	return printTableOrLines(c, t, []contactAnswer{answer})
 }

@@ -14,9 +14,9 @@ import (
 	"banyan/model"
 )
 
-// clean makes untrusted text safe for a terminal. Control characters, such as those that move the
+// Clean makes untrusted text safe for a terminal. Control characters, such as those that move the
 // cursor, change colours, reverse the text direction or start a line, become escapes like \x1b.
-func clean(text string) string {
+func Clean(text string) string {
 	if plain(text) {
 		return text
 	}
@@ -49,21 +49,22 @@ func plain(text string) bool {
 // need them.
 func harmless(r rune) bool { return unicode.IsGraphic(r) || r == 0x200C || r == 0x200D }
 
-// table aligns rows of text in columns. Cells are escaped with clean when they are added.
-type table struct{ rows [][]string }
+// Table aligns rows of text in columns. Cells are escaped with Clean when they are added.
+type Table struct{ Rows [][]string }
 
-func (t *table) add(cells ...string) {
+// Add appends a row.
+func (t *Table) Add(cells ...string) {
 	row := make([]string, len(cells))
 	for i, cell := range cells {
-		row[i] = clean(cell)
+		row[i] = Clean(cell)
 	}
-	t.rows = append(t.rows, row)
+	t.Rows = append(t.Rows, row)
 }
 
-// write prints the table, with two spaces between columns and none at the end of a line.
-func (t *table) write(to io.Writer) error {
+// Write prints the table, with two spaces between columns and none at the end of a line.
+func (t *Table) Write(to io.Writer) error {
 	var widths []int
-	for _, row := range t.rows {
+	for _, row := range t.Rows {
 		for i, cell := range row {
 			if i == len(widths) {
 				widths = append(widths, 0)
@@ -72,7 +73,7 @@ func (t *table) write(to io.Writer) error {
 		}
 	}
 	var out bytes.Buffer
-	for _, row := range t.rows {
+	for _, row := range t.Rows {
 		var line strings.Builder
 		for i, cell := range row {
 			line.WriteString(pad(cell, widths[i]+2))
@@ -84,26 +85,28 @@ func (t *table) write(to io.Writer) error {
 	return err
 }
 
-// printf prints to standard output. The caller must escape untrusted text with clean.
-func (c *cli) printf(format string, args ...any) error {
-	_, err := fmt.Fprintf(c.out, format, args...)
+// Printf prints to standard output. The caller must escape untrusted text with Clean.
+func (c *Invocation) Printf(format string, args ...any) error {
+	_, err := fmt.Fprintf(c.Out, format, args...)
 	return err
 }
 
-// note prints a line to standard error.
-func (c *cli) note(format string, args ...any) { _, _ = fmt.Fprintf(c.errs, format+"\n", args...) }
+// Note prints a line to standard error.
+func (c *Invocation) Note(format string, args ...any) {
+	_, _ = fmt.Fprintf(c.Errs, format+"\n", args...)
+}
 
-// printJSON prints v as JSON on one line. Characters that could act on a terminal are escaped, which JSON allows for each of them.
-func (c *cli) printJSON(v any) error {
+// PrintJSON prints v as JSON on one line. Characters that could act on a terminal are escaped, which JSON allows for each of them.
+func (c *Invocation) PrintJSON(v any) error {
 	encoded, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	_, err = c.out.Write(append(escapeJSON(encoded), '\n'))
+	_, err = c.Out.Write(append(escapeJSON(encoded), '\n'))
 	return err
 }
 
-// escapeJSON escapes the characters that clean would. In JSON they occur only inside strings.
+// escapeJSON escapes the characters that Clean would. In JSON they occur only inside strings.
 func escapeJSON(encoded []byte) []byte {
 	if plain(string(encoded)) {
 		return encoded
@@ -125,22 +128,22 @@ func escapeJSON(encoded []byte) []byte {
 	return to
 }
 
-// age formats the time since a timestamp, or returns "" if there is none.
-func age(instant string, now time.Time) string {
+// Age formats the time since a timestamp, or returns "" if there is none.
+func Age(instant string, now time.Time) string {
 	at, err := model.ParseTime(instant)
 	if err != nil || at == 0 {
 		return ""
 	}
-	return span(now.Sub(at.Std()))
+	return Span(now.Sub(at.Std()))
 }
 
-// span formats a duration in few characters. Up to 2 s in the future counts as now, to allow for
+// Span formats a duration in few characters. Up to 2 s in the future counts as now, to allow for
 // clock skew.
-func span(d time.Duration) string {
+func Span(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case d < -2*time.Second:
-		return "-" + span(-d)
+		return "-" + Span(-d)
 	case d < 10*time.Second:
 		return fmt.Sprintf("%.1fs", max(d, 0).Truncate(100*time.Millisecond).Seconds())
 	case d < 100*time.Second:
@@ -153,13 +156,36 @@ func span(d time.Duration) string {
 	return fmt.Sprintf("%dd", d/day)
 }
 
-// orDash replaces empty text with a dash, so that scripts can count columns.
-func orDash(text string) string {
+// OrDash replaces empty text with a dash, so that scripts can count columns.
+func OrDash(text string) string {
 	if text == "" {
 		return "-"
 	}
 	return text
 }
 
-// route names the nodes between here and the owner.
-func route(via []string) string { return strings.Join(via, " > ") }
+// Route names the nodes between here and the owner.
+func Route(via []string) string { return strings.Join(via, " > ") }
+
+// PrintSections prints tables with an empty line between them.
+func (c *Invocation) PrintSections(tables ...*Table) error {
+	for i, t := range tables {
+		if i > 0 {
+			if err := c.Printf("\n"); err != nil {
+				return err
+			}
+		}
+		if err := t.Write(c.Out); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AndMore adds a row that counts the rows left out, if there are any.
+func AndMore(t *Table, more int) *Table {
+	if more > 0 {
+		t.Add(fmt.Sprintf("and %d more", more))
+	}
+	return t
+}

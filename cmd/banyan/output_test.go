@@ -25,7 +25,7 @@ func TestClean(t *testing.T) {
 		{"می\u200cخواهم", "می\u200cخواهم"}, // a joiner that this language needs
 	}
 	for _, test := range tests {
-		if got := clean(test.in); got != test.want {
+		if got := Clean(test.in); got != test.want {
 			t.Errorf("clean(%q) = %q, want %q", test.in, got, test.want)
 		}
 	}
@@ -36,7 +36,7 @@ func FuzzClean(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		got := clean(text)
+		got := Clean(text)
 		if !utf8.ValidString(got) {
 			t.Fatalf("clean(%q) is not UTF-8", text)
 		}
@@ -50,7 +50,7 @@ func FuzzClean(f *testing.F) {
 			t.Fatal(err)
 		}
 		quiet := escapeJSON(encoded)
-		if shown := clean(string(quiet)); shown != string(quiet) {
+		if shown := Clean(string(quiet)); shown != string(quiet) {
 			t.Fatalf("the JSON of %q acts on a terminal: %q", text, quiet)
 		}
 		var before, after string
@@ -62,11 +62,11 @@ func FuzzClean(f *testing.F) {
 
 func TestTableIsAligned(t *testing.T) {
 	var out bytes.Buffer
-	table := &table{}
-	table.add("NAME", "STATE", "LABEL")
-	table.add("世界", "up", "two wide letters")
-	table.add("a\u0301x", "down\nup", "") // an accent that stands on the letter before
-	if err := table.write(&out); err != nil {
+	table := &Table{}
+	table.Add("NAME", "STATE", "LABEL")
+	table.Add("世界", "up", "two wide letters")
+	table.Add("a\u0301x", "down\nup", "") // an accent that stands on the letter before
+	if err := table.Write(&out); err != nil {
 		t.Fatal(err)
 	}
 	want := "NAME  STATE     LABEL\n世界  up        two wide letters\na\u0301x    down\\nup\n"
@@ -82,7 +82,7 @@ func TestCut(t *testing.T) {
 		want string
 	}{{"short", 5, "short"}, {"longer", 5, "long…"}, {"世界世界", 5, "世界…"}, {"世界世界", 4, "世…"}, {"", 3, ""}}
 	for _, test := range tests {
-		if got := cut(test.in, test.to); got != test.want || width(got) > test.to {
+		if got := Cut(test.in, test.to); got != test.want || width(got) > test.to {
 			t.Errorf("cut(%q, %d) = %q, want %q", test.in, test.to, got, test.want)
 		}
 	}
@@ -98,7 +98,7 @@ func TestSpan(t *testing.T) {
 		{47 * time.Hour, "47h"}, {48 * time.Hour, "2d"}, {1000 * 24 * time.Hour, "1000d"},
 	}
 	for _, test := range tests {
-		if got := span(test.d); got != test.want {
+		if got := Span(test.d); got != test.want {
 			t.Errorf("span(%s) = %q, want %q", test.d, got, test.want)
 		}
 	}
@@ -107,18 +107,18 @@ func TestSpan(t *testing.T) {
 func TestAge(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for in, want := range map[string]string{"": "", "yesterday": "", "2026-01-02T03:04:00Z": "5.0s", "2026-01-02T02:04:05.5Z": "59m"} {
-		if got := age(in, now); got != want {
+		if got := Age(in, now); got != want {
 			t.Errorf("age(%q) = %q, want %q", in, got, want)
 		}
 	}
 }
 
 func TestPrintFails(t *testing.T) {
-	c := &cli{out: brokenPipe{}}
-	if c.printf("x") == nil || c.printJSON(1) == nil || (&table{}).write(brokenPipe{}) == nil {
+	c := &Invocation{Out: brokenPipe{}}
+	if c.Printf("x") == nil || c.PrintJSON(1) == nil || (&Table{}).Write(brokenPipe{}) == nil {
 		t.Error("a result that could not be written counts as one that was")
 	}
-	if strings.TrimSpace(orDash("")) != "-" {
+	if strings.TrimSpace(OrDash("")) != "-" {
 		t.Error("an empty column cannot be counted")
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newPasswd(c *cli) *cobra.Command {
+func newPasswd(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "passwd",
 		Short: "Change your own password",
@@ -20,53 +20,53 @@ first line and the new one on the second.`,
 		Example: "  banyan passwd",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			request, err := c.askPasswords(cmd)
+			request, err := askPasswords(c, cmd)
 			if err != nil {
 				return err
 			}
-			c.began = time.Now() // typing does not count towards --timeout
-			ctx, at, stop, err := c.connect(cmd.Context())
+			c.Began = time.Now() // typing does not count towards --timeout
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			who, err := ask(ctx, at, "change password", model.Address{}, at.session.Who, &apiv1.WhoRequest{})
+			who, err := Ask(ctx, at, "change password", model.Address{}, at.Session.Who, &apiv1.WhoRequest{})
 			if err != nil {
 				return err
 			}
-			done, err := ask(ctx, at, "change password", model.Address{}, at.account.ChangePassword, request)
+			done, err := Ask(ctx, at, "change password", model.Address{}, at.Account.ChangePassword, request)
 			if err != nil {
 				return err
 			}
-			if stored, is := at.target.logins.(*networkLogins); is {
-				if err := stored.replace(who.GetName(), request.GetPassword()); err != nil {
-					c.note("The network in %s still stores the old password: %v", clean(c.net), err)
+			if stored, is := at.Target.Logins.(*NetworkLogins); is {
+				if err := stored.Replace(who.GetName(), request.GetPassword()); err != nil {
+					c.Note("The network in %s still stores the old password: %v", Clean(c.Net), err)
 				}
 			}
-			if c.json {
-				return c.printJSON(struct {
+			if c.JSON {
+				return c.PrintJSON(struct {
 					Ended int64 `json:"ended"`
 				}{done.GetEnded()})
 			}
-			return c.printf("changed the password of %s; other sessions ended: %d\n", clean(who.GetName()), done.GetEnded())
+			return c.Printf("changed the password of %s; other sessions ended: %d\n", Clean(who.GetName()), done.GetEnded())
 		},
 	}
 }
 
 // askPasswords trims spaces as "banyan login" does, so that the new password can be typed there.
-func (c *cli) askPasswords(cmd *cobra.Command) (*apiv1.ChangePasswordRequest, error) {
+func askPasswords(c *Invocation, cmd *cobra.Command) (*apiv1.ChangePasswordRequest, error) {
 	var answers []string
-	if person := c.typist(); person == nil {
-		text, err := c.readInput()
+	if person := c.Typist(); person == nil {
+		text, err := c.ReadInput()
 		if err != nil {
 			return nil, err
 		}
 		if answers = strings.Split(text, "\n"); len(answers) != 2 {
-			return nil, usagef(cmd, "standard input must have two lines: the current password and the new one")
+			return nil, Usagef(cmd, "standard input must have two lines: the current password and the new one")
 		}
 	} else {
 		for _, question := range []string{"Current password: ", "New password: ", "Repeat the new password: "} {
-			answer, err := c.askUnseen(person, question)
+			answer, err := c.AskUnseen(person, question)
 			if err != nil {
 				return nil, err
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newPorts(c *cli) *cobra.Command {
+func newPorts(c *Invocation) *cobra.Command {
 	var limit uint
 	var site string
 	cmd := &cobra.Command{
@@ -27,21 +27,21 @@ Stale and unknown ports are listed last. Unreachable sites are named on standard
 		Example: "  banyan ports /sites/berlin --limit 1\n  banyan ports --limit 0 --sort -in",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			below, err := parsePath(cmd, args)
+			below, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
 			query := url.Values{"path": {below.String()}, "site": {site}, "limit": {strconv.FormatUint(uint64(limit), 10)}}
-			content, _, err := c.fetchRoute(cmd.Context(), cmd.Name(), "/v1/ports", query)
+			content, _, err := c.FetchRoute(cmd.Context(), cmd.Name(), "/v1/ports", query)
 			if err != nil {
 				return err
 			}
-			return c.printPorts(cmd, content)
+			return printPorts(c, cmd, content)
 		},
 	}
 	cmd.Flags().UintVar(&limit, "limit", 20, "list at most this many ports; 0 lists all")
 	cmd.Flags().StringVar(&site, "site", "", "list only the ports that the node of this `NAME` polls")
-	c.sortable(cmd)
+	c.Sortable(cmd)
 	return cmd
 }
 
@@ -67,7 +67,7 @@ type portJSON struct {
 	trafficJSON
 }
 
-func (c *cli) printPorts(cmd *cobra.Command, content []byte) error {
+func printPorts(c *Invocation, cmd *cobra.Command, content []byte) error {
 	var answer struct {
 		Ports      []portJSON
 		Sites      []struct{ Detail string }
@@ -79,54 +79,35 @@ func (c *cli) printPorts(cmd *cobra.Command, content []byte) error {
 	}
 	for _, site := range answer.Sites {
 		if site.Detail != "" {
-			c.note("%s.", clean(site.Detail))
+			c.Note("%s.", Clean(site.Detail))
 		}
 	}
 	if answer.NotCurrent > 0 {
-		c.note("The traffic of %d of %d ports is stale or unknown.", answer.NotCurrent, answer.Total)
+		c.Note("The traffic of %d of %d ports is stale or unknown.", answer.NotCurrent, answer.Total)
 	}
-	if c.json {
+	if c.JSON {
 		for _, port := range answer.Ports {
-			if err := c.printJSON(port); err != nil {
+			if err := c.PrintJSON(port); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 	if answer.Total == 0 {
-		c.note("No ports are known. They come from SNMP devices.")
+		c.Note("No ports are known. They come from SNMP devices.")
 		return nil
 	}
 	if answer.Total > len(answer.Ports) {
-		c.noteUnsorted()
+		c.NoteUnsorted()
 	}
-	t := &table{}
-	t.add("DEVICE", "PORT", "LOAD", "IN", "OUT", "SPEED", "LINK", "TRAFFIC")
+	t := &Table{}
+	t.Add("DEVICE", "PORT", "LOAD", "IN", "OUT", "SPEED", "LINK", "TRAFFIC")
 	for _, p := range answer.Ports {
 		load := "-"
 		if known := cmp.Or(p.InPercent, p.OutPercent); known != nil {
-			load = threeDigits(max(*known, *cmp.Or(p.OutPercent, known))) + " %"
+			load = ThreeDigits(max(*known, *cmp.Or(p.OutPercent, known))) + " %"
 		}
-		t.add(p.Device, p.Port, load, bitRate(p.In), bitRate(p.Out), bitRate(p.Speed), orDash(p.Link), p.Traffic)
+		t.Add(p.Device, p.Port, load, BitRate(p.In), BitRate(p.Out), BitRate(p.Speed), OrDash(p.Link), p.Traffic)
 	}
-	return c.printListing(cmd, t)
-}
-
-var bitRateUnits = []string{"bit/s", "kbit/s", "Mbit/s", "Gbit/s", "Tbit/s"}
-
-func bitRate(rate *float64) string {
-	if rate == nil {
-		return "-"
-	}
-	n, power := *rate, 0
-	for ; n >= 999.5 && power < len(bitRateUnits)-1; power++ {
-		n /= 1000
-	}
-	return threeDigits(n) + " " + bitRateUnits[power]
-}
-
-// threeDigits rounds a number to three significant digits.
-func threeDigits(n float64) string {
-	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 3, 64), 64) // it parses what it has written
-	return strconv.FormatFloat(n, 'f', -1, 64)
+	return c.PrintListing(cmd, t)
 }

@@ -22,7 +22,7 @@ func positionForm(p *apiv1.GeoPosition) *positionJSON {
 	return &positionJSON{p.GetLatitude(), p.GetLongitude(), p.GetFrom()}
 }
 
-func newPosition(c *cli) *cobra.Command {
+func newPosition(c *Invocation) *cobra.Command {
 	var set string
 	var unset bool
 	cmd := &cobra.Command{
@@ -35,39 +35,39 @@ applies to everything the node owns.`,
   banyan position /sites/berlin/devices/pump
   banyan position /devices/buoy --clear`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
 			var change *apiv1.PositionChange
 			switch sets := cmd.Flags().Changed("set"); {
 			case sets && unset:
-				return usagef(cmd, "give --set or --clear, not both")
+				return Usagef(cmd, "give --set or --clear, not both")
 			case sets:
 				location, err := model.ParseLocation(set)
 				if err != nil {
-					return usagef(cmd, "%v", err)
+					return Usagef(cmd, "%v", err)
 				}
 				change = &apiv1.PositionChange{Latitude: &location.Latitude, Longitude: &location.Longitude}
 			case unset:
 				change = &apiv1.PositionChange{}
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if change == nil {
-				return c.printPosition(ctx, at, path)
+				return printPosition(ctx, c, at, path)
 			}
 			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Position: change}}}
-			done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			done, err := Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 			if err != nil {
 				return err
 			}
-			return c.printDone("changed the position of "+path.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+			return c.PrintDone("changed the position of "+path.String(), DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
 	cmd.Flags().StringVar(&set, "set", "", "new position as `LATITUDE,LONGITUDE` in decimal degrees")
@@ -75,21 +75,21 @@ applies to everything the node owns.`,
 	return cmd
 }
 
-func (c *cli) printPosition(ctx context.Context, at *client, path model.Path) error {
-	info, err := ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+func printPosition(ctx context.Context, c *Invocation, at *Client, path model.Path) error {
+	info, err := Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 	if err != nil {
 		return err
 	}
 	p := info.GetPosition()
 	switch {
-	case c.json:
-		return c.printJSON(struct {
+	case c.JSON:
+		return c.PrintJSON(struct {
 			Position *positionJSON `json:"position"`
 		}{positionForm(p)})
 	case p == nil:
-		c.note("%s has no position, and inherits none.", path)
+		c.Note("%s has no position, and inherits none.", path)
 		return nil
 	}
 	location := model.Location{Latitude: p.GetLatitude(), Longitude: p.GetLongitude(), Known: true}
-	return c.printf("%s  from %s\n", location, clean(p.GetFrom()))
+	return c.Printf("%s  from %s\n", location, Clean(p.GetFrom()))
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/cmd/banyan/internal/setup"
 	"banyan/fault/disk"
 	"banyan/internal/seedtest"
 )
@@ -58,7 +59,7 @@ func (o *outage) starts(from, password string) {
 		o.Errorf("what was confirmed is gone: %v", err)
 		return
 	}
-	kill, address := n.serve(filepath.Join(n.dir, configName))
+	kill, address := n.serve(filepath.Join(n.dir, setup.ConfigName))
 	defer kill()
 	if password != "" {
 		n.banyanReads(password, 0, "login", address, "--ca", filepath.Join(n.dir, "ca.pem"), "--name", "admin")
@@ -88,7 +89,7 @@ func TestConfirmedOutlivesAPowerCut(t *testing.T) {
 		dir, config := filepath.Join(o.dir, "var", "lib", "node"), filepath.Join("var", "lib", "node")
 		confirmed, out := o.do(plan, "init", "--dir", dir, "--name", "n", "--api", "127.0.0.1:0", "--links", "127.0.0.1:0", "--json")
 		if confirmed {
-			var made initJSON
+			var made InitJSON
 			if err := json.Unmarshal([]byte(out), &made); err != nil {
 				t.Fatal(err)
 			}
@@ -114,13 +115,13 @@ func TestConfirmedOutlivesAPowerCut(t *testing.T) {
 func madeToRestore(t *testing.T, key, saved string) *fileNode {
 	t.Helper()
 	n := &fileNode{t: t, name: "made", dir: filepath.Join(t.TempDir(), "node")}
-	var made initJSON
+	var made InitJSON
 	out := n.banyanReads("", 0, "init", "--dir", n.dir, "--name", "n", "--api", "127.0.0.1:0", "--links", "127.0.0.1:0", "--recovery-key", key, "--json")
 	if err := json.Unmarshal([]byte(out), &made); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	n.password = made.Password
-	kill, address := n.serve(filepath.Join(n.dir, configName))
+	kill, address := n.serve(filepath.Join(n.dir, setup.ConfigName))
 	defer kill()
 	n.banyanReads(n.password, 0, "login", address, "--ca", filepath.Join(n.dir, "ca.pem"), "--name", "admin")
 	n.banyanReads("", 0, "backup", "--out", saved)

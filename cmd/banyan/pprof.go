@@ -15,7 +15,7 @@ var (
 	snapshotProfiles = []string{"heap", "allocs", "goroutine", "threadcreate"}
 )
 
-func newPprof(c *cli) *cobra.Command {
+func newPprof(c *Invocation) *cobra.Command {
 	var out string
 	var seconds int
 	var text, force bool
@@ -35,9 +35,9 @@ In a cluster, the profile is the leader's.`,
 			name, query, suffix := args[0], url.Values{}, ".pprof"
 			switch recorded := slices.Contains(recordedProfiles, name); {
 			case !slices.Contains(names, name):
-				return usagef(cmd, "there is no profile %.40q; use one of %s", name, strings.Join(names, ", "))
+				return Usagef(cmd, "there is no profile %.40q; use one of %s", name, strings.Join(names, ", "))
 			case text && name != "goroutine":
-				return usagef(cmd, "--text is for the goroutine profile")
+				return Usagef(cmd, "--text is for the goroutine profile")
 			case text:
 				query.Set("debug", "2")
 				suffix = ".txt"
@@ -45,7 +45,7 @@ In a cluster, the profile is the leader's.`,
 				query.Set("seconds", strconv.Itoa(seconds))
 			}
 			if cmd.Flags().Changed("seconds") && !query.Has("seconds") {
-				return usagef(cmd, "%s is a snapshot, and takes no --seconds", name)
+				return Usagef(cmd, "%s is a snapshot, and takes no --seconds", name)
 			}
 			if name == "trace" {
 				suffix = ".out"
@@ -54,21 +54,21 @@ In a cluster, the profile is the leader's.`,
 			if err := mayReplace("pprof", "profile", file, force); err != nil {
 				return err
 			}
-			c.takeTime(cmd)
-			ctx, at, stop, err := c.connect(cmd.Context())
+			takeTime(c, cmd)
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			var size int64
 			route := "/debug/pprof/" + strings.Replace(name, "cpu", "profile", 1) + "?" + query.Encode()
-			if err := at.download(ctx, "pprof", route, file, func(done, _ int64) { size = done }); err != nil {
+			if err := at.Download(ctx, "pprof", route, file, func(done, _ int64) { size = done }); err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(map[string]any{"profile": name, "file": file, "size": size})
+			if c.JSON {
+				return c.PrintJSON(map[string]any{"profile": name, "file": file, "size": size})
 			}
-			return c.printf("wrote %s, %s\n", clean(file), bytesText(size))
+			return c.Printf("wrote %s, %s\n", Clean(file), BytesText(size))
 		},
 	}
 	flags := cmd.Flags()

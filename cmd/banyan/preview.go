@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newPreview(c *cli) *cobra.Command {
+func newPreview(c *Invocation) *cobra.Command {
 	var link, below string
 	var limit int
 	cmd := &cobra.Command{
@@ -24,64 +24,64 @@ consumer are excluded, because they are never sent back. If the export serves se
 choose one with --link.`,
 		Example:           "  banyan exports preview north\n  banyan exports preview north --below /devices --limit 50",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeChild(exportsPath),
+		ValidArgsFunction: c.CompleteChild(ExportsPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := exportsPath.Child(args[0])
+			path, err := ExportsPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			if limit < 0 {
-				return usagef(cmd, "--limit is at least 0")
+				return Usagef(cmd, "--limit is at least 0")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			values := texts("link", link, "below", below)
+			values := Texts("link", link, "below", below)
 			values["limit"] = strconv.Itoa(limit)
-			answer, err := at.call(ctx, model.Address{Path: path, Name: "preview"}, named{texts: values})
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "preview"}, Named{Texts: values})
 			if err != nil {
 				return err
 			}
-			return c.printPreview(answer)
+			return printPreview(c, answer)
 		},
 	}
 	cmd.Flags().StringVar(&link, "link", "", "`NAME` of the link to preview for")
 	cmd.Flags().StringVar(&below, "below", "", "limit the list to this `PATH`, as the consumer sees it")
 	cmd.Flags().IntVar(&limit, "limit", 1000, "maximum number of contexts to list; all are counted")
-	c.completeLinks(cmd)
+	completeLinks(c, cmd)
 	return cmd
 }
 
-func (c *cli) printPreview(answer *apiv1.CallResponse) error {
-	contexts, kinds, leftOut := tableOf(answer, "contexts"), tableOf(answer, "kinds"), tableOf(answer, "left_out")
-	if c.json {
-		return c.printPreviewJSON(answer, &contexts, &kinds, &leftOut)
+func printPreview(c *Invocation, answer *apiv1.CallResponse) error {
+	contexts, kinds, leftOut := TableOf(answer, "contexts"), TableOf(answer, "kinds"), TableOf(answer, "left_out")
+	if c.JSON {
+		return printPreviewJSON(c, answer, &contexts, &kinds, &leftOut)
 	}
-	events := "events from " + result(answer, "events") + " up"
-	if result(answer, "events") == "none" {
+	events := "events from " + Result(answer, "events") + " up"
+	if Result(answer, "events") == "none" {
 		events = "no events"
 	}
 	leaves := "are"
-	if result(answer, "omitted") == "1" {
+	if Result(answer, "omitted") == "1" {
 		leaves = "is"
 	}
-	err := c.printf("%s sees %s of what is at and below %s, with the right to %s at most, and %s. %s %s left out.\n\n",
-		clean(result(answer, "peer")), contextsText(result(answer, "shown")), clean(result(answer, "root")), result(answer, "right"), events,
-		contextsText(result(answer, "omitted")), leaves)
+	err := c.Printf("%s sees %s of what is at and below %s, with the right to %s at most, and %s. %s %s left out.\n\n",
+		Clean(Result(answer, "peer")), contextsText(Result(answer, "shown")), Clean(Result(answer, "root")), Result(answer, "right"), events,
+		contextsText(Result(answer, "omitted")), leaves)
 	if err != nil {
 		return err
 	}
-	if err := contexts.print("path", "kind", "right", "label").write(c.out); err != nil {
+	if err := contexts.Print("path", "kind", "right", "label").Write(c.Out); err != nil {
 		return err
 	}
-	if result(answer, "more") == "true" {
-		if err := c.printf("... and more: give --below or a greater --limit\n"); err != nil {
+	if Result(answer, "more") == "true" {
+		if err := c.Printf("... and more: give --below or a greater --limit\n"); err != nil {
 			return err
 		}
 	}
-	return c.printPreviewTables(&kinds, &leftOut)
+	return printPreviewTables(c, &kinds, &leftOut)
 }
 
 func contextsText(count string) string {
@@ -91,32 +91,32 @@ func contextsText(count string) string {
 	return count + " contexts"
 }
 
-func (c *cli) printPreviewTables(kinds, leftOut *resultTable) error {
-	byKind := &table{}
-	byKind.add("KIND", "CONTEXTS", "SETTINGS", "VARIABLES", "FUNCTIONS", "EVENTS", "HIDDEN")
-	for i := range kinds.rows {
-		row := []string{kinds.cell(i, "kind"), kinds.cell(i, "contexts")}
+func printPreviewTables(c *Invocation, kinds, leftOut *ResultTable) error {
+	byKind := &Table{}
+	byKind.Add("KIND", "CONTEXTS", "SETTINGS", "VARIABLES", "FUNCTIONS", "EVENTS", "HIDDEN")
+	for i := range kinds.Rows {
+		row := []string{kinds.Cell(i, "kind"), kinds.Cell(i, "contexts")}
 		for _, sort := range []string{"settings", "variables", "functions", "events"} {
-			row = append(row, strconv.Itoa(len(listed(kinds.cell(i, sort)))))
+			row = append(row, strconv.Itoa(len(listed(kinds.Cell(i, sort)))))
 		}
-		byKind.add(append(row, kinds.cell(i, "hidden"))...)
+		byKind.Add(append(row, kinds.Cell(i, "hidden"))...)
 	}
-	why := &table{}
-	why.add("LEFT OUT", "CONTEXTS", "LIKE")
-	for i := range leftOut.rows {
-		why.add(leftOut.cell(i, "why"), leftOut.cell(i, "contexts"), leftOut.cell(i, "example"))
+	why := &Table{}
+	why.Add("LEFT OUT", "CONTEXTS", "LIKE")
+	for i := range leftOut.Rows {
+		why.Add(leftOut.Cell(i, "why"), leftOut.Cell(i, "contexts"), leftOut.Cell(i, "example"))
 	}
 	for _, t := range []struct {
 		rows  int
-		table *table
-	}{{len(kinds.rows), byKind}, {len(leftOut.rows), why}} {
+		table *Table
+	}{{len(kinds.Rows), byKind}, {len(leftOut.Rows), why}} {
 		if t.rows == 0 {
 			continue
 		}
-		if err := c.printf("\n"); err != nil {
+		if err := c.Printf("\n"); err != nil {
 			return err
 		}
-		if err := t.table.write(c.out); err != nil {
+		if err := t.table.Write(c.Out); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func listed(text string) []string {
 	return strings.Split(text, ",")
 }
 
-func (c *cli) printPreviewJSON(answer *apiv1.CallResponse, contexts, kinds, leftOut *resultTable) error {
+func printPreviewJSON(c *Invocation, answer *apiv1.CallResponse, contexts, kinds, leftOut *ResultTable) error {
 	type context struct {
 		Path    string `json:"path"`
 		Kind    string `json:"kind"`
@@ -164,22 +164,22 @@ func (c *cli) printPreviewJSON(answer *apiv1.CallResponse, contexts, kinds, left
 		Kinds    []kind      `json:"kinds"`
 		LeftOut  []omission  `json:"left_out"`
 	}{
-		result(answer, "peer"), result(answer, "right"), result(answer, "root"), result(answer, "events"), json.Number(result(answer, "shown")),
-		json.Number(result(answer, "omitted")), result(answer, "more") == "true", []context{}, []kind{}, []omission{},
+		Result(answer, "peer"), Result(answer, "right"), Result(answer, "root"), Result(answer, "events"), json.Number(Result(answer, "shown")),
+		json.Number(Result(answer, "omitted")), Result(answer, "more") == "true", []context{}, []kind{}, []omission{},
 	}
-	for i := range contexts.rows {
-		cell := func(name string) string { return contexts.cell(i, name) }
+	for i := range contexts.Rows {
+		cell := func(name string) string { return contexts.Cell(i, name) }
 		out.Contexts = append(out.Contexts, context{cell("path"), cell("kind"), cell("label"), cell("right"), cell("own_path")})
 	}
-	for i := range kinds.rows {
-		cell := func(name string) string { return kinds.cell(i, name) }
+	for i := range kinds.Rows {
+		cell := func(name string) string { return kinds.Cell(i, name) }
 		out.Kinds = append(out.Kinds, kind{
 			cell("kind"), json.Number(cell("contexts")), listed(cell("settings")), listed(cell("variables")), listed(cell("functions")), listed(cell("events")), cell("hidden"),
 		})
 	}
-	for i := range leftOut.rows {
-		cell := func(name string) string { return leftOut.cell(i, name) }
+	for i := range leftOut.Rows {
+		cell := func(name string) string { return leftOut.Cell(i, name) }
 		out.LeftOut = append(out.LeftOut, omission{cell("why"), json.Number(cell("contexts")), cell("example")})
 	}
-	return c.printJSON(out)
+	return c.PrintJSON(out)
 }

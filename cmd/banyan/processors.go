@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newProcessors(c *cli) *cobra.Command {
+func newProcessors(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "processors",
 		Short: "List and test event processors",
@@ -19,14 +19,14 @@ with "banyan remove".`,
 		Example: "  banyan processors\n  banyan create /rules/1-web processor 'when=fields.app_name == \"web\"' parse=logfmt",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.listAt(cmd, rulesPath, "list", "processors", "there are no processors", "name", "state", "applied", "unread", "when")
+			return c.ListAt(cmd, rulesPath, "list", "processors", "there are no processors", "name", "state", "applied", "unread", "when")
 		},
 	}
 	cmd.AddCommand(newProcessorsTest(c))
 	return cmd
 }
 
-func newProcessorsTest(c *cli) *cobra.Command {
+func newProcessorsTest(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [PROCESSOR] [SETTING=VALUE]...",
 		Short: "Dry-run a processor on stored events",
@@ -38,33 +38,33 @@ processor; SETTING=VALUE overrides its settings.
 7d.`,
 		Example: "  banyan processors test 1-web --since 1h\n  banyan processors test 'when=source == \"fw-1\"' parse=cef severity=notice",
 	}
-	return c.dryRunCommand(cmd, "processor", "test_processor", func(answer *apiv1.CallResponse) error {
-		changes := tableOf(answer, "changes")
-		if err := beforeAndAfter(&changes).write(c.out); err != nil {
+	return dryRunCommand(c, cmd, "processor", "test_processor", func(answer *apiv1.CallResponse) error {
+		changes := TableOf(answer, "changes")
+		if err := beforeAndAfter(&changes).Write(c.Out); err != nil {
 			return err
 		}
-		c.note("matched %s of %s events; %s failed to parse", result(answer, "applied"), result(answer, "events"), result(answer, "unread"))
-		if until := result(answer, "until"); until != "-" {
-			c.note("timed out before reaching events older than %s: raise --timeout, or test them with --until", until)
+		c.Note("matched %s of %s events; %s failed to parse", Result(answer, "applied"), Result(answer, "events"), Result(answer, "unread"))
+		if until := Result(answer, "until"); until != "-" {
+			c.Note("timed out before reaching events older than %s: raise --timeout, or test them with --until", until)
 		}
 		return nil
 	})
 }
 
 // beforeAndAfter has a row for each event, with changes shown as old -> new.
-func beforeAndAfter(changes *resultTable) *table {
-	out := &table{}
-	if len(changes.rows) > 0 {
-		out.add("TIME", "RESULT", "SEVERITY", "SOURCE", "MESSAGE", "FOUND")
+func beforeAndAfter(changes *ResultTable) *Table {
+	out := &Table{}
+	if len(changes.Rows) > 0 {
+		out.Add("TIME", "RESULT", "SEVERITY", "SOURCE", "MESSAGE", "FOUND")
 	}
-	for row := range changes.rows {
+	for row := range changes.Rows {
 		both := func(name string) string {
-			if after := changes.cell(row, "new_"+name); after != "" {
-				return changes.cell(row, name) + " -> " + after
+			if after := changes.Cell(row, "new_"+name); after != "" {
+				return changes.Cell(row, name) + " -> " + after
 			}
-			return changes.cell(row, name)
+			return changes.Cell(row, name)
 		}
-		out.add(changes.cell(row, "time"), changes.cell(row, "result"), both("severity"), both("source"), changes.cell(row, "message"), changes.cell(row, "found"))
+		out.Add(changes.Cell(row, "time"), changes.Cell(row, "result"), both("severity"), both("source"), changes.Cell(row, "message"), changes.Cell(row, "found"))
 	}
 	return out
 }

@@ -14,10 +14,11 @@ import (
 	"banyan/model"
 )
 
-const defaultProfile = "default"
+// DefaultProfile is the profile that is used without --profile.
+const DefaultProfile = "default"
 
-// profile is a saved login, in a file that only its owner can read.
-type profile struct {
+// Profile is a saved login, in a file that only its owner can read.
+type Profile struct {
 	URL     string `json:"url"`
 	CA      string `json:"ca,omitempty"`      // PEM; empty for the system's CAs
 	CAFile  string `json:"ca_file,omitempty"` // where it came from, for messages
@@ -32,38 +33,39 @@ type profile struct {
 	Provider string `json:"provider,omitempty"`
 }
 
-// resolve finds the node that the flags select.
-func (c *cli) resolve() (*target, error) {
-	if c.net != "" {
-		if c.profile != "" {
-			return nil, usageError{"--net and --profile each name a node: give one of them", "banyan"}
+// Resolve finds the node that the flags select.
+func (c *Invocation) Resolve() (*Target, error) {
+	if c.Net != "" {
+		if c.Profile != "" {
+			return nil, UsageError{"--net and --profile each name a node: give one of them", "banyan"}
 		}
-		n, err := openNetwork(c.net)
+		n, err := OpenNetwork(c.Net)
 		if err != nil {
 			return nil, err
 		}
-		return n.target(c.node, c.user)
+		return n.target(c.Node, c.User)
 	}
-	if c.node != "" || c.user != "" {
-		return nil, usageError{"--node and --user need --net; a profile already names both", "banyan"}
+	if c.Node != "" || c.User != "" {
+		return nil, UsageError{"--node and --user need --net; a profile already names both", "banyan"}
 	}
-	name := c.profile
+	name := c.Profile
 	if name == "" {
-		name = defaultProfile
+		name = DefaultProfile
 	}
-	p, err := readProfile(name)
+	p, err := ReadProfile(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, c.noProfile(name)
+		return nil, c.NoProfile(name)
 	}
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "profile %s: %w", name, err)
 	}
-	return p.target(name), nil
+	return p.Target(name), nil
 }
 
-func (c *cli) noProfile(name string) error {
-	if c.profile == "" {
-		return usageError{"which node? Give --net DIR --node NAME, or log in once with `banyan login URL`", "banyan"}
+// NoProfile is the error for a profile that does not exist.
+func (c *Invocation) NoProfile(name string) error {
+	if c.Profile == "" {
+		return UsageError{"which node? Give --net DIR --node NAME, or log in once with `banyan login URL`", "banyan"}
 	}
 	detail := "there is no profile " + name
 	if names := profileNames(); len(names) > 0 {
@@ -72,46 +74,46 @@ func (c *cli) noProfile(name string) error {
 	return &model.Error{Kind: model.KindNotFound, Detail: detail, Remedy: "`banyan login URL --profile " + name + "` makes it"}
 }
 
-// target is the node of a profile.
-func (p *profile) target(name string) *target {
-	t := &target{what: "profile " + name, url: p.URL, members: p.Members, caFrom: p.CAFile, hint: "is the node running?", logins: &profileLogins{p, name}}
+// Target is the node of a profile.
+func (p *Profile) Target(name string) *Target {
+	t := &Target{What: "profile " + name, URL: p.URL, members: p.Members, CAFrom: p.CAFile, Hint: "is the node running?", Logins: &ProfileLogins{p, name}}
 	if p.Node != "" {
-		t.what = "node " + p.Node
+		t.What = "node " + p.Node
 	}
 	if p.CA != "" {
-		t.ca = []byte(p.CA)
+		t.CA = []byte(p.CA)
 	}
 	return t
 }
 
-// profileLogins supplies the token of a profile. No password is stored, so only the user can renew
+// ProfileLogins supplies the token of a profile. No password is stored, so only the user can renew
 // it.
-type profileLogins struct {
-	profile *profile
-	name    string
+type ProfileLogins struct {
+	Profile *Profile
+	Name    string
 }
 
-func (l *profileLogins) token() string { return l.profile.Token }
+func (l *ProfileLogins) Token() string { return l.Profile.Token }
 
-func (l *profileLogins) renew(context.Context, *client) (string, error) {
-	again := "banyan login " + l.profile.URL
+func (l *ProfileLogins) Renew(context.Context, *Client) (string, error) {
+	again := "banyan login " + l.Profile.URL
 	switch {
-	case l.profile.Provider != "":
-		again += " --provider " + l.profile.Provider
-	case l.profile.SSO:
+	case l.Profile.Provider != "":
+		again += " --provider " + l.Profile.Provider
+	case l.Profile.SSO:
 		again += " --sso"
-	case l.profile.User != "":
-		again += " --name " + l.profile.User
+	case l.Profile.User != "":
+		again += " --name " + l.Profile.User
 	}
-	if l.profile.CAFile != "" {
-		again += " --ca " + l.profile.CAFile
+	if l.Profile.CAFile != "" {
+		again += " --ca " + l.Profile.CAFile
 	}
-	if l.name != defaultProfile {
-		again += " --profile " + l.name
+	if l.Name != DefaultProfile {
+		again += " --profile " + l.Name
 	}
-	detail := fmt.Sprintf("the session of profile %s has ended", l.name)
-	if l.profile.Token == "" {
-		detail = fmt.Sprintf("nobody is logged in with profile %s", l.name)
+	detail := fmt.Sprintf("the session of profile %s has ended", l.Name)
+	if l.Profile.Token == "" {
+		detail = fmt.Sprintf("nobody is logged in with profile %s", l.Name)
 	}
 	return "", &model.Error{Kind: model.KindUnauthenticated, Detail: detail, Remedy: "log in again: " + again}
 }
@@ -128,7 +130,8 @@ func profileDir() (string, error) {
 	return filepath.Join(base, "banyan"), nil
 }
 
-func profileFile(name string) (string, error) {
+// ProfileFile returns the path of the file that stores a profile.
+func ProfileFile(name string) (string, error) {
 	if err := model.CheckName(name); err != nil {
 		return "", fmt.Errorf("the name of a profile: %w", err)
 	}
@@ -150,8 +153,9 @@ func profileNames() []string {
 	return names
 }
 
-func readProfile(name string) (*profile, error) {
-	file, err := profileFile(name)
+// ReadProfile loads a stored profile.
+func ReadProfile(name string) (*Profile, error) {
+	file, err := ProfileFile(name)
 	if err != nil {
 		return nil, err
 	}
@@ -159,17 +163,17 @@ func readProfile(name string) (*profile, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &profile{}
+	p := &Profile{}
 	if err := json.Unmarshal(raw, p); err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w", file, err)
 	}
-	p.URL, err = apiURL(p.URL)
+	p.URL, err = APIURL(p.URL)
 	return p, err
 }
 
-// write saves the profile.
-func (p *profile) write(name string) error {
-	file, err := profileFile(name)
+// Write saves the profile.
+func (p *Profile) Write(name string) error {
+	file, err := ProfileFile(name)
 	if err != nil {
 		return err
 	}

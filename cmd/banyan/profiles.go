@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newProfiles(c *cli) *cobra.Command {
+func newProfiles(c *Invocation) *cobra.Command {
 	where := "/devices"
 	cmd := &cobra.Command{
 		Use:   "profiles",
@@ -20,16 +20,16 @@ folder of its data directory, which are loaded without a restart.`,
 		Example: "  banyan profiles\n  banyan profiles --at /sites/berlin/devices\n  banyan profiles check pump.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			at, err := parsePath(cmd, []string{where})
+			at, err := ParsePath(cmd, []string{where})
 			if err != nil {
 				return err
 			}
-			ctx, node, stop, err := c.connect(cmd.Context())
+			ctx, node, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return c.showProfiles(ctx, node, at)
+			return showProfiles(ctx, c, node, at)
 		},
 	}
 	cmd.Flags().StringVar(&where, "at", where, "devices folder of the node to query")
@@ -37,17 +37,17 @@ folder of its data directory, which are loaded without a restart.`,
 	return cmd
 }
 
-func (c *cli) showProfiles(ctx context.Context, node *client, at model.Path) error {
+func showProfiles(ctx context.Context, c *Invocation, node *Client, at model.Path) error {
 	address := model.Address{Path: at, Name: "profiles"}
-	answer, err := node.call(ctx, address, named{})
+	answer, err := node.Call(ctx, address, Named{})
 	if err != nil {
 		return err
 	}
-	if c.json {
-		return c.printResults(address, answer)
+	if c.JSON {
+		return c.PrintResults(address, answer)
 	}
-	list := tableOf(answer, "profiles")
-	return list.print("name", "kind", "origin", "title", "problem").write(c.out)
+	list := TableOf(answer, "profiles")
+	return list.Print("name", "kind", "origin", "title", "problem").Write(c.Out)
 }
 
 type checkedJSON struct {
@@ -59,7 +59,7 @@ type checkedJSON struct {
 	Hints  []string `json:"hints,omitempty"`
 }
 
-func newProfileCheck(c *cli) *cobra.Command {
+func newProfileCheck(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE",
 		Short: "Validate a device profile",
@@ -83,15 +83,15 @@ running node is needed.`,
 			for _, hint := range p.Hints {
 				form.Hints = append(form.Hints, hint.String())
 			}
-			if c.json {
-				return c.printJSON(form)
+			if c.JSON {
+				return c.PrintJSON(form)
 			}
 			for _, hint := range form.Hints {
-				if err := c.printf("hint: %s\n", hint); err != nil {
+				if err := c.Printf("hint: %s\n", hint); err != nil {
 					return err
 				}
 			}
-			return c.printf("%s is a profile for devices of the kind %s: %d points, %d tables\n", form.Name, form.Kind, form.Points, len(form.Tables))
+			return c.Printf("%s is a profile for devices of the kind %s: %d points, %d tables\n", form.Name, form.Kind, form.Points, len(form.Tables))
 		},
 	}
 }

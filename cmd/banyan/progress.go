@@ -6,53 +6,54 @@ import (
 	"os"
 	"strings"
 
-	"golang.org/x/term"
-
 	"banyan/backup"
+
+	"golang.org/x/term"
 )
 
-// progress is a status line that is overwritten in place. Without a terminal it shows nothing.
-type progress struct {
-	to    io.Writer // where progress is written; nil to show none
+// Progress is a status line that is overwritten in place. Without a terminal it shows nothing.
+type Progress struct {
+	To    io.Writer // where progress is written; nil to show none
 	shown int
 }
 
-func (c *cli) progress() *progress {
-	if file, is := c.errs.(*os.File); is && term.IsTerminal(int(file.Fd())) {
-		return &progress{to: file}
+// Progress returns a progress indicator.
+func (c *Invocation) Progress() *Progress {
+	if file, is := c.Errs.(*os.File); is && term.IsTerminal(int(file.Fd())) {
+		return &Progress{To: file}
 	}
-	return &progress{}
+	return &Progress{}
 }
 
-// show replaces the line.
-func (p *progress) show(text string) {
-	if p.to == nil {
+// Show replaces the line.
+func (p *Progress) Show(text string) {
+	if p.To == nil {
 		return
 	}
-	text = clean(text)
-	_, _ = fmt.Fprint(p.to, "\r", text, strings.Repeat(" ", max(0, p.shown-width(text))))
+	text = Clean(text)
+	_, _ = fmt.Fprint(p.To, "\r", text, strings.Repeat(" ", max(0, p.shown-width(text))))
 	p.shown = width(text)
 }
 
-// end clears the line.
-func (p *progress) end() {
-	if p.to != nil && p.shown > 0 {
-		_, _ = fmt.Fprint(p.to, "\r", strings.Repeat(" ", p.shown), "\r")
+// End clears the line.
+func (p *Progress) End() {
+	if p.To != nil && p.shown > 0 {
+		_, _ = fmt.Fprint(p.To, "\r", strings.Repeat(" ", p.shown), "\r")
 	}
 	p.shown = 0
 }
 
-// of shows the progress of a backup or a restore.
-func (p *progress) of(at backup.Progress) {
+// Of shows the progress of a backup or a restore.
+func (p *Progress) Of(at backup.Progress) {
 	text := at.Doing
 	if at.Total > 0 {
-		text = fmt.Sprintf("%s %s of %s", at.Doing, bytesText(at.Done), bytesText(at.Total))
+		text = fmt.Sprintf("%s %s of %s", at.Doing, BytesText(at.Done), BytesText(at.Total))
 	}
-	p.show(text)
+	p.Show(text)
 }
 
-// bytesText formats a byte count with a decimal prefix.
-func bytesText(n int64) string {
+// BytesText formats a byte count with a decimal prefix.
+func BytesText(n int64) string {
 	const unit = 1000
 	if n < unit {
 		return fmt.Sprintf("%d B", n)

@@ -14,45 +14,47 @@ import (
 // maxPasswordBytes limits the size of a password file.
 const maxPasswordBytes = 4 << 10
 
-// proxyFlags are the flags of invite and join for the proxy through which the node dials.
-type proxyFlags struct{ url, user, file string }
+// ProxyFlags are the flags of invite and join for the proxy through which the node dials.
+type ProxyFlags struct{ URL, User, File string }
 
-func (p *proxyFlags) add(cmd *cobra.Command) {
+// Add adds the flags to a command.
+func (p *ProxyFlags) Add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&p.url, "proxy", "", "proxy to dial through: http://HOST:PORT, https://HOST:PORT or none (default from the node's environment)")
-	flags.StringVar(&p.user, "proxy-user", "", "proxy user name; the password is prompted for")
-	flags.StringVar(&p.file, "proxy-password-file", "", "read the proxy password from this file instead of prompting")
+	flags.StringVar(&p.URL, "proxy", "", "proxy to dial through: http://HOST:PORT, https://HOST:PORT or none (default from the node's environment)")
+	flags.StringVar(&p.User, "proxy-user", "", "proxy user name; the password is prompted for")
+	flags.StringVar(&p.File, "proxy-password-file", "", "read the proxy password from this file instead of prompting")
 }
 
-// give adds the proxy flags to the arguments of a call. The password comes from a prompt or a file,
+// Give adds the proxy flags to the arguments of a call. The password comes from a prompt or a file,
 // never from the command line, which the process list shows.
-func (p *proxyFlags) give(c *cli, cmd *cobra.Command, to *named) error {
+func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, to *Named) error {
 	switch {
-	case p.user == "" && p.file != "":
-		return usagef(cmd, "--proxy-password-file needs --proxy-user")
-	case p.user != "" && p.url == "":
-		return usagef(cmd, "--proxy-user needs --proxy")
-	case p.url == "":
+	case p.User == "" && p.File != "":
+		return Usagef(cmd, "--proxy-password-file needs --proxy-user")
+	case p.User != "" && p.URL == "":
+		return Usagef(cmd, "--proxy-user needs --proxy")
+	case p.URL == "":
 		return nil
 	}
-	if to.values == nil {
-		to.values = map[string]*structpb.Value{}
+	if to.Values == nil {
+		to.Values = map[string]*structpb.Value{}
 	}
-	to.values["proxy"] = structpb.NewStringValue(p.url)
-	if p.user == "" {
+	to.Values["proxy"] = structpb.NewStringValue(p.URL)
+	if p.User == "" {
 		return nil
 	}
-	password, err := p.password(c, cmd)
+	password, err := p.Password(c, cmd)
 	if err != nil {
 		return err
 	}
-	to.values["proxy_user"], to.values["proxy_password"] = structpb.NewStringValue(p.user), structpb.NewStringValue(password)
+	to.Values["proxy_user"], to.Values["proxy_password"] = structpb.NewStringValue(p.User), structpb.NewStringValue(password)
 	return nil
 }
 
-func (p *proxyFlags) password(c *cli, cmd *cobra.Command) (string, error) {
-	if p.file != "" {
-		file, err := os.Open(p.file)
+// Password reads the proxy password from its file, or prompts for it.
+func (p *ProxyFlags) Password(c *Invocation, cmd *cobra.Command) (string, error) {
+	if p.File != "" {
+		file, err := os.Open(p.File)
 		if err != nil {
 			return "", model.Errorf(model.KindInvalid, "the password for the proxy cannot be read: %w", err)
 		}
@@ -63,8 +65,8 @@ func (p *proxyFlags) password(c *cli, cmd *cobra.Command) (string, error) {
 		}
 		return strings.TrimRight(string(raw), "\r\n"), nil
 	}
-	if c.typist() == nil {
-		return "", usagef(cmd, "there is no terminal to prompt for the proxy password of %s: give --proxy-password-file", p.user)
+	if c.Typist() == nil {
+		return "", Usagef(cmd, "there is no terminal to prompt for the proxy password of %s: give --proxy-password-file", p.User)
 	}
-	return c.askSecret(p.user+" at the proxy", false)
+	return c.AskSecret(p.User+" at the proxy", false)
 }

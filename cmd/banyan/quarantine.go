@@ -17,7 +17,7 @@ func logPath(log string) (model.Path, error) {
 	return model.MustPath("/events"), err
 }
 
-func newQuarantine(c *cli) *cobra.Command {
+func newQuarantine(c *Invocation) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:   "quarantine",
@@ -28,11 +28,11 @@ upgrade, or "drop" to remove one from the list. Undecodable Kafka and NATS recor
 too; they can be shown and dropped.`,
 		Example: "  banyan quarantine\n  banyan quarantine show 3638784512000000000\n  banyan quarantine retry 3638784512000000000",
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listQuarantine(cmd, log) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return listQuarantine(c, cmd, log) },
 	}
 	list := &cobra.Command{
 		Use: "list", Short: "List quarantined events", Long: `List quarantined events, newest first.`, Example: "  banyan quarantine list",
-		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return c.listQuarantine(cmd, log) },
+		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return listQuarantine(c, cmd, log) },
 	}
 	show := newEventsShow(c)
 	show.Short, show.Long = "Show a quarantined event", "Show a quarantined event and its raw bytes. KEY is the first column of the list."
@@ -48,65 +48,44 @@ retention deletes them.`))
 	return cmd
 }
 
-func (c *cli) listQuarantine(cmd *cobra.Command, log string) error {
-	return c.listOfLog(cmd, log, "quarantine", "events", "nothing is in quarantine", "key", "came", "node", "position", "bytes", "problem")
+func listQuarantine(c *Invocation, cmd *cobra.Command, log string) error {
+	return listOfLog(c, cmd, log, "quarantine", "events", "nothing is in quarantine", "key", "came", "node", "position", "bytes", "problem")
 }
 
 // listOfLog prints selected columns of the table that a function of a log returns.
-func (c *cli) listOfLog(cmd *cobra.Command, log, function, result, none string, columns ...string) error {
+func listOfLog(c *Invocation, cmd *cobra.Command, log, function, result, none string, columns ...string) error {
 	path, err := logPath(log)
 	if err != nil {
-		return usagef(cmd, "--log: %v", err)
+		return Usagef(cmd, "--log: %v", err)
 	}
-	return c.listAt(cmd, path, function, result, none, columns...)
-}
-
-// listAt is listOfLog for any context.
-func (c *cli) listAt(cmd *cobra.Command, path model.Path, function, result, none string, columns ...string) error {
-	ctx, at, stop, err := c.connect(cmd.Context())
-	if err != nil {
-		return err
-	}
-	defer stop()
-	answer, err := at.call(ctx, model.Address{Path: path, Name: function}, named{})
-	if err != nil {
-		return err
-	}
-	rows := tableOf(answer, result)
-	if c.json {
-		return c.printRows(&rows)
-	}
-	if len(rows.rows) == 0 {
-		return c.printf("%s\n", none)
-	}
-	return rows.print(columns...).write(c.out)
+	return c.ListAt(cmd, path, function, result, none, columns...)
 }
 
 // newSettle makes the command that retries or drops a quarantined event.
-func newSettle(c *cli, log *string, does, short, long string) *cobra.Command {
+func newSettle(c *Invocation, log *string, does, short, long string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: does + " KEY", Short: short, Long: long, Example: "  banyan quarantine " + does + " 3638784512000000000", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := logPath(*log)
 			if err != nil {
-				return usagef(cmd, "--log: %v", err)
+				return Usagef(cmd, "--log: %v", err)
 			}
 			if _, err := strconv.ParseInt(args[0], 10, 64); err != nil {
-				return usagef(cmd, "%.40q is not an event key", args[0])
+				return Usagef(cmd, "%.40q is not an event key", args[0])
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.call(ctx, model.Address{Path: path, Name: does + "_quarantined"}, named{texts: texts("key", args[0])})
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: does + "_quarantined"}, Named{Texts: Texts("key", args[0])})
 			if err != nil {
 				return err
 			}
-			if position := result(answer, "position"); position != "" {
-				return c.printDone("decoded and stored as "+position, doneJSON{Mirrored: true})
+			if position := Result(answer, "position"); position != "" {
+				return c.PrintDone("decoded and stored as "+position, DoneJSON{Mirrored: true})
 			}
-			return c.printDone(args[0]+" is not in quarantine any more", doneJSON{Mirrored: true})
+			return c.PrintDone(args[0]+" is not in quarantine any more", DoneJSON{Mirrored: true})
 		},
 	}
 	addLogFlag(cmd, log)

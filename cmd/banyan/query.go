@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newQuery(c *cli) *cobra.Command {
+func newQuery(c *Invocation) *cobra.Command {
 	var since, until, step string
 	cmd := &cobra.Command{
 		Use:   "query PROMQL",
@@ -34,38 +34,38 @@ line is one sample.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			q := &apiv1.QueryRequest{Query: args[0]}
-			if q.From, err = pastTime(cmd, "since", since); err != nil {
+			if q.From, err = PastTime(cmd, "since", since); err != nil {
 				return err
 			}
-			if q.Time, err = pastTime(cmd, "until", until); err != nil {
+			if q.Time, err = PastTime(cmd, "until", until); err != nil {
 				return err
 			}
 			if since != "" {
 				q.Step = step
 			} else if cmd.Flags().Changed("step") {
-				return usagef(cmd, "--step needs --since")
+				return Usagef(cmd, "--step needs --since")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			// Allow a larger response: a query can return five million samples of 16 bytes each.
-			service := apiv1connect.NewQueryServiceClient(at.over, at.target.url, connect.WithReadMaxBytes(2*maxAnswerBytes), connect.WithInterceptors(rateLimitRetry{}))
-			answer, err := ask(ctx, at, "query", model.Address{}, service.Query, q)
+			service := apiv1connect.NewQueryServiceClient(at.HTTP, at.Target.URL, connect.WithReadMaxBytes(2*MaxAnswerBytes), connect.WithInterceptors(RateLimitRetry{}))
+			answer, err := Ask(ctx, at, "query", model.Address{}, service.Query, q)
 			if err != nil {
 				return err
 			}
-			err = c.printQuery(answer)
+			err = printQuery(c, answer)
 			var missing []string
 			for _, m := range answer.GetMissing() {
 				missing = append(missing, m.GetName())
-				c.note("Incomplete result: %s.", absence(m))
+				c.Note("Incomplete result: %s.", absence(m))
 			}
 			for _, warning := range answer.GetWarnings() {
-				c.note("%s", clean(warning))
+				c.Note("%s", Clean(warning))
 			}
-			return cmp.Or(err, incomplete("query", strings.Join(missing, ", ")))
+			return cmp.Or(err, Incomplete("query", strings.Join(missing, ", ")))
 		},
 	}
 	cmd.Flags().StringVar(&since, "since", "", "make it a range query from this `TIME`, or from a duration ago such as 1h")
@@ -74,22 +74,22 @@ line is one sample.`,
 	return cmd
 }
 
-func (c *cli) printQuery(answer *apiv1.QueryResponse) error {
+func printQuery(c *Invocation, answer *apiv1.QueryResponse) error {
 	type sampleJSON struct {
 		Labels map[string]string `json:"labels"`
 		Time   string            `json:"time,omitempty"`
 		Value  any               `json:"value"`
 	}
 	switch {
-	case answer.GetType() == "string" && c.json:
-		return c.printJSON(sampleJSON{Labels: map[string]string{}, Value: answer.GetText()})
+	case answer.GetType() == "string" && c.JSON:
+		return c.PrintJSON(sampleJSON{Labels: map[string]string{}, Value: answer.GetText()})
 	case answer.GetType() == "string":
-		return c.printf("%s\n", clean(answer.GetText()))
+		return c.Printf("%s\n", Clean(answer.GetText()))
 	case len(answer.GetSeries()) == 0:
-		c.note("The result is empty.")
+		c.Note("The result is empty.")
 		return nil
-	case !c.json:
-		return queryTable(answer).write(c.out)
+	case !c.JSON:
+		return queryTable(answer).Write(c.Out)
 	}
 	for _, s := range answer.GetSeries() {
 		labels := map[string]string{}
@@ -99,7 +99,7 @@ func (c *cli) printQuery(answer *apiv1.QueryResponse) error {
 			if math.IsNaN(v) || math.IsInf(v, 0) {
 				line.Value = strings.Trim(string(model.Float64(v).JSON()), `"`)
 			}
-			if err := c.printJSON(line); err != nil {
+			if err := c.PrintJSON(line); err != nil {
 				return err
 			}
 		}
@@ -108,7 +108,7 @@ func (c *cli) printQuery(answer *apiv1.QueryResponse) error {
 }
 
 // queryTable has a column for each label. It leaves out the long node_id where node is there.
-func queryTable(answer *apiv1.QueryResponse) *table {
+func queryTable(answer *apiv1.QueryResponse) *Table {
 	present := map[string]string{}
 	for _, s := range answer.GetSeries() {
 		maps.Copy(present, s.GetLabels())
@@ -116,7 +116,7 @@ func queryTable(answer *apiv1.QueryResponse) *table {
 	if present["node"] != "" {
 		delete(present, "node_id")
 	}
-	names, t := slices.Sorted(maps.Keys(present)), &table{}
+	names, t := slices.Sorted(maps.Keys(present)), &Table{}
 	row := func(label func(string) string, at, value string) {
 		var cells []string
 		for _, name := range names {
@@ -125,12 +125,12 @@ func queryTable(answer *apiv1.QueryResponse) *table {
 		if answer.GetType() == "matrix" {
 			cells = append(cells, at)
 		}
-		t.add(append(cells, value)...)
+		t.Add(append(cells, value)...)
 	}
 	row(func(name string) string { return strings.ToUpper(strings.Trim(name, "_")) }, "TIME", "VALUE")
 	for _, s := range answer.GetSeries() {
 		for i, v := range s.GetValues() {
-			label := func(name string) string { return orDash(s.GetLabels()[name]) }
+			label := func(name string) string { return OrDash(s.GetLabels()[name]) }
 			row(label, alignedTime(time.UnixMilli(s.GetTimes()[i])), strconv.FormatFloat(v, 'f', -1, 64))
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	queueWait      = 20 * time.Second
 )
 
-func newQueue(c *cli) *cobra.Command {
+func newQueue(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "queue",
 		Short: "Put, take and acknowledge messages of durable queues",
@@ -39,24 +39,24 @@ to each request.`,
 
 // queueClient calls the functions of one queue.
 type queueClient struct {
-	*cli
-	at   *client
+	*Invocation
+	at   *Client
 	path model.Path
 }
 
 // onQueue completes a command whose first argument is a queue.
-func (c *cli) onQueue(cmd *cobra.Command, run func(ctx context.Context, q *queueClient, rest []string) error) *cobra.Command {
-	cmd.ValidArgsFunction = c.completePath
+func onQueue(c *Invocation, cmd *cobra.Command, run func(ctx context.Context, q *queueClient, rest []string) error) *cobra.Command {
+	cmd.ValidArgsFunction = c.CompletePath
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		path, err := parsePath(cmd, args[:1])
+		path, err := ParsePath(cmd, args[:1])
 		if err != nil {
 			return err
 		}
-		to, err := c.resolve()
+		to, err := c.Resolve()
 		if err != nil {
 			return err
 		}
-		at, err := c.dial(to)
+		at, err := c.Dial(to)
 		if err != nil {
 			return err
 		}
@@ -66,32 +66,32 @@ func (c *cli) onQueue(cmd *cobra.Command, run func(ctx context.Context, q *queue
 }
 
 // call gives each request its own --timeout, on top of the time that it is meant to wait.
-func (q *queueClient) call(ctx context.Context, function string, given named, wait time.Duration, until string) (*apiv1.CallResponse, error) {
-	if q.timeout > 0 {
-		q.at.limit, q.at.until = q.timeout+wait, time.Now().Add(q.timeout+wait)
+func (q *queueClient) call(ctx context.Context, function string, given Named, wait time.Duration, until string) (*apiv1.CallResponse, error) {
+	if q.Timeout > 0 {
+		q.at.Limit, q.at.Until = q.Timeout+wait, time.Now().Add(q.Timeout+wait)
 	}
-	ctx, stop := q.at.bound(ctx)
+	ctx, stop := q.at.Bound(ctx)
 	defer stop()
-	return q.at.callUntil(ctx, model.Address{Path: q.path, Name: function}, given, until)
+	return q.at.CallUntil(ctx, model.Address{Path: q.path, Name: function}, given, until)
 }
 
 // count calls a function that reports how many messages it affected.
 func (q *queueClient) count(ctx context.Context, function string, texts map[string]string) (int, error) {
-	answer, err := q.call(ctx, function, named{texts: texts}, 0, "")
+	answer, err := q.call(ctx, function, Named{Texts: texts}, 0, "")
 	if err != nil {
 		return 0, err
 	}
-	return strconv.Atoi(result(answer, "count"))
+	return strconv.Atoi(Result(answer, "count"))
 }
 
 func (q *queueClient) printCount(done string, count int) error {
-	if q.json {
-		return q.printJSON(map[string]int{"count": count})
+	if q.JSON {
+		return q.PrintJSON(map[string]int{"count": count})
 	}
 	if count == 1 {
-		return q.printf("%s 1 message\n", done)
+		return q.Printf("%s 1 message\n", done)
 	}
-	return q.printf("%s %d messages\n", done, count)
+	return q.Printf("%s %d messages\n", done, count)
 }
 
 // flagTexts maps the flags that were given to parameters; the node applies its defaults to the rest.
@@ -107,7 +107,7 @@ func flagTexts(cmd *cobra.Command, parameters map[string]string) map[string]stri
 
 const queueStates = "only messages that are ready, delayed, reserved or dead"
 
-func newQueuePeek(c *cli) *cobra.Command {
+func newQueuePeek(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "peek PATH",
 		Short:   "List messages without reserving them",
@@ -118,39 +118,39 @@ func newQueuePeek(c *cli) *cobra.Command {
 	cmd.Flags().Int("count", 20, "maximum number of messages, up to 1000")
 	cmd.Flags().String("state", "", queueStates)
 	cmd.Flags().Int64("after", 0, "only messages after this `ID`")
-	return c.onQueue(cmd, func(ctx context.Context, q *queueClient, _ []string) error {
-		answer, err := q.call(ctx, "peek", named{texts: flagTexts(cmd, map[string]string{"count": "count", "state": "state", "after": "after"})}, 0, "")
+	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, _ []string) error {
+		answer, err := q.call(ctx, "peek", Named{Texts: flagTexts(cmd, map[string]string{"count": "count", "state": "state", "after": "after"})}, 0, "")
 		if err != nil {
 			return err
 		}
-		messages, out := queueMessages(answer), &table{}
+		messages, out := queueMessages(answer), &Table{}
 		for i, m := range messages {
-			if c.json {
-				if err := c.printJSON(m); err != nil {
+			if c.JSON {
+				if err := c.PrintJSON(m); err != nil {
 					return err
 				}
 				continue
 			}
 			if i == 0 {
-				out.add("ID", "STATE", "AGE", "ATTEMPTS", "REASON", "BODY")
+				out.Add("ID", "STATE", "AGE", "ATTEMPTS", "REASON", "BODY")
 			}
 			body := fmt.Sprintf("%.80s", m.Body)
 			if body != m.Body {
 				body += "..."
 			}
-			out.add(fmt.Sprint(m.ID), m.State, age(m.Time, time.Now()), fmt.Sprint(m.Attempts), orDash(m.Reason), body)
+			out.Add(fmt.Sprint(m.ID), m.State, Age(m.Time, time.Now()), fmt.Sprint(m.Attempts), OrDash(m.Reason), body)
 		}
-		if err := out.write(c.out); err != nil {
+		if err := out.Write(c.Out); err != nil {
 			return err
 		}
-		if result(answer, "more") == "true" && len(messages) > 0 {
-			c.note("More messages follow: repeat with --after %d", messages[len(messages)-1].ID)
+		if Result(answer, "more") == "true" && len(messages) > 0 {
+			c.Note("More messages follow: repeat with --after %d", messages[len(messages)-1].ID)
 		}
 		return nil
 	})
 }
 
-func newQueueRedrive(c *cli) *cobra.Command {
+func newQueueRedrive(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "redrive PATH",
 		Short:   "Make dead letters ready again",
@@ -159,7 +159,7 @@ func newQueueRedrive(c *cli) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 	}
 	cmd.Flags().Int64("id", 0, "only the message with this `ID`")
-	return c.onQueue(cmd, func(ctx context.Context, q *queueClient, _ []string) error {
+	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, _ []string) error {
 		count, err := q.count(ctx, "redrive", flagTexts(cmd, map[string]string{"id": "id"}))
 		if err != nil {
 			return err
@@ -168,7 +168,7 @@ func newQueueRedrive(c *cli) *cobra.Command {
 	})
 }
 
-func newQueuePurge(c *cli) *cobra.Command {
+func newQueuePurge(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "purge PATH",
 		Short:   "Delete messages",
@@ -179,10 +179,10 @@ func newQueuePurge(c *cli) *cobra.Command {
 	cmd.Flags().String("state", "", queueStates)
 	cmd.Flags().Int64("id", 0, "only the message with this `ID`")
 	all := cmd.Flags().Bool("all", false, "delete every message")
-	return c.onQueue(cmd, func(ctx context.Context, q *queueClient, _ []string) error {
+	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, _ []string) error {
 		texts := flagTexts(cmd, map[string]string{"id": "id", "state": "state"})
 		if *all == (texts["id"] != "" || texts["state"] != "") {
-			return usagef(cmd, "give either --all, or --state or --id")
+			return Usagef(cmd, "give either --all, or --state or --id")
 		}
 		count, err := q.count(ctx, "purge", texts)
 		if err != nil {

@@ -16,8 +16,8 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-func newQueuePut(c *cli) *cobra.Command {
-	var keep keeping
+func newQueuePut(c *Invocation) *cobra.Command {
+	var keep QueueFlags
 	cmd := &cobra.Command{
 		Use:   "put PATH [BODY]...",
 		Short: "Append messages to a queue",
@@ -32,24 +32,24 @@ is not empty is a message, and is sent as it arrives. A message is UTF-8 text of
 	lines := cmd.Flags().Bool("lines", false, "make a message of each line of standard input")
 	cmd.Flags().Duration("delay", 0, "time before the messages can be taken")
 	dedupID := cmd.Flags().String("dedup-id", "", "store nothing if this `ID` was used within the queue's dedup_window")
-	keep.register(cmd)
-	return c.onQueue(cmd, func(ctx context.Context, q *queueClient, bodies []string) error {
-		switch err := keep.check(cmd); {
+	keep.Register(cmd)
+	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, bodies []string) error {
+		switch err := keep.Check(cmd); {
 		case err != nil:
 			return err
-		case *lines && (len(bodies) > 0 || keep.until != ""):
-			return usagef(cmd, "--lines cannot be combined with BODY or --until")
+		case *lines && (len(bodies) > 0 || keep.Until != ""):
+			return Usagef(cmd, "--lines cannot be combined with BODY or --until")
 		case *dedupID != "" && (*lines || len(bodies) > 1):
-			return usagef(cmd, "--dedup-id names a single message")
+			return Usagef(cmd, "--dedup-id names a single message")
 		}
 		put := func(bodies []string) error {
 			return q.put(ctx, bodies, flagTexts(cmd, map[string]string{"delay": "delay", "dedup-id": "dedup_id"}), &keep)
 		}
 		if *lines {
-			return batchLines(c.in, put)
+			return batchLines(c.In, put)
 		}
 		if len(bodies) == 0 {
-			raw, err := io.ReadAll(io.LimitReader(c.in, queueBodyBytes+1))
+			raw, err := io.ReadAll(io.LimitReader(c.In, queueBodyBytes+1))
 			if err != nil {
 				return err
 			}
@@ -77,8 +77,8 @@ func checkBody(what, body string) error {
 	return nil
 }
 
-func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string]string, keep *keeping) error {
-	given := named{texts: texts, values: map[string]*structpb.Value{"body": structpb.NewStringValue(bodies[0])}}
+func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string]string, keep *QueueFlags) error {
+	given := Named{Texts: texts, Values: map[string]*structpb.Value{"body": structpb.NewStringValue(bodies[0])}}
 	if len(bodies) > 1 {
 		rows := make([]any, len(bodies))
 		for i, body := range bodies {
@@ -88,37 +88,37 @@ func (q *queueClient) put(ctx context.Context, bodies []string, texts map[string
 		if err != nil {
 			return err
 		}
-		given.values = map[string]*structpb.Value{"messages": messages}
+		given.Values = map[string]*structpb.Value{"messages": messages}
 	}
-	answer, err := q.call(ctx, "put", given, 0, keep.until)
+	answer, err := q.call(ctx, "put", given, 0, keep.Until)
 	if err != nil {
 		return err
 	}
-	if ended, err := q.settled(ctx, q.at, keep, answer.GetRequest()); !ended || err != nil {
+	if ended, err := q.Settled(ctx, q.at, keep, answer.GetRequest()); !ended || err != nil {
 		return err
 	}
-	duplicate := result(answer, "duplicates") == "1"
+	duplicate := Result(answer, "duplicates") == "1"
 	for _, r := range answer.GetResults() {
 		if r.GetName() != "ids" {
 			continue
 		}
 		for text := range strings.SplitSeq(r.GetValue().GetStringValue(), ",") {
 			id, err := strconv.ParseInt(text, 10, 64)
-			if err == nil && q.json {
-				err = q.printJSON(struct {
+			if err == nil && q.JSON {
+				err = q.PrintJSON(struct {
 					ID        int64 `json:"id"`
 					Duplicate bool  `json:"duplicate"`
 				}{id, duplicate})
 			} else if err == nil {
-				err = q.printf("%d\n", id)
+				err = q.Printf("%d\n", id)
 			}
 			if err != nil {
 				return err
 			}
 		}
 	}
-	if duplicate && !q.json {
-		q.note("A message with this --dedup-id was already put; nothing was stored.")
+	if duplicate && !q.JSON {
+		q.Note("A message with this --dedup-id was already put; nothing was stored.")
 	}
 	return nil
 }

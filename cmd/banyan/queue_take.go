@@ -27,25 +27,25 @@ type queueMessage struct {
 
 // queueMessages are the rows that take or peek returned.
 func queueMessages(answer *apiv1.CallResponse) []queueMessage {
-	t := tableOf(answer, "messages")
-	messages := make([]queueMessage, len(t.rows))
-	for i, row := range t.rows {
+	t := TableOf(answer, "messages")
+	messages := make([]queueMessage, len(t.Rows))
+	for i, row := range t.Rows {
 		cells := row.GetListValue().GetValues()
 		text := func(name string) string {
-			if at := slices.Index(t.names, name); at >= 0 && at < len(cells) {
+			if at := slices.Index(t.Names, name); at >= 0 && at < len(cells) {
 				return cells[at].GetStringValue()
 			}
 			return ""
 		}
 		m := queueMessage{Receipt: text("receipt"), State: text("state"), Body: text("body"), Time: text("time"), Until: text("until"), Reason: text("reason")}
-		m.ID, _ = strconv.ParseInt(t.cell(i, "id"), 10, 64) // cannot fail: the columns are int64
-		m.Attempts, _ = strconv.ParseInt(t.cell(i, "attempts"), 10, 64)
+		m.ID, _ = strconv.ParseInt(t.Cell(i, "id"), 10, 64) // cannot fail: the columns are int64
+		m.Attempts, _ = strconv.ParseInt(t.Cell(i, "attempts"), 10, 64)
 		messages[i] = m
 	}
 	return messages
 }
 
-func newQueueTake(c *cli) *cobra.Command {
+func newQueueTake(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "take PATH",
 		Short: "Reserve the first messages of a queue",
@@ -63,9 +63,9 @@ in a line break, and are then acknowledged.`,
 	cmd.Flags().Duration("reserve", 0, "how long they stay reserved (default: the queue's reserve_timeout)")
 	wait := cmd.Flags().Duration("wait", 0, "how long to wait if no message is ready")
 	ack := cmd.Flags().Bool("ack", false, "acknowledge the messages once they are printed")
-	return c.onQueue(cmd, func(ctx context.Context, q *queueClient, _ []string) error {
+	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, _ []string) error {
 		if *wait < 0 {
-			return usagef(cmd, "--wait %s is negative", *wait)
+			return Usagef(cmd, "--wait %s is negative", *wait)
 		}
 		messages, err := q.take(ctx, flagTexts(cmd, map[string]string{"count": "count", "reserve": "timeout"}), time.Now().Add(*wait))
 		if err != nil {
@@ -90,7 +90,7 @@ func (q *queueClient) take(ctx context.Context, texts map[string]string, until t
 	for {
 		wait := min(max(0, time.Until(until)), queueWait)
 		texts["wait"] = wait.String()
-		answer, err := q.call(ctx, "take", named{texts: texts}, wait, "")
+		answer, err := q.call(ctx, "take", Named{Texts: texts}, wait, "")
 		if messages := queueMessages(answer); err != nil || len(messages) > 0 || !time.Now().Before(until) {
 			return messages, err
 		}
@@ -98,22 +98,22 @@ func (q *queueClient) take(ctx context.Context, texts map[string]string, until t
 }
 
 func (q *queueClient) printMessage(m queueMessage, bodyOnly bool) error {
-	switch file, isFile := q.out.(*os.File); {
-	case q.json:
-		return q.printJSON(m)
+	switch file, isFile := q.Out.(*os.File); {
+	case q.JSON:
+		return q.PrintJSON(m)
 	case !bodyOnly:
-		return q.printf("%s\t%s\n", clean(m.Receipt), clean(m.Body))
+		return q.Printf("%s\t%s\n", Clean(m.Receipt), Clean(m.Body))
 	case isFile && term.IsTerminal(int(file.Fd())):
-		return q.printf("%s\n", clean(strings.TrimSuffix(m.Body, "\n")))
+		return q.Printf("%s\n", Clean(strings.TrimSuffix(m.Body, "\n")))
 	}
-	return q.printf("%s\n", strings.TrimSuffix(m.Body, "\n"))
+	return q.Printf("%s\n", strings.TrimSuffix(m.Body, "\n"))
 }
 
 const receiptsFromInput = `
 Without RECEIPT, the first word of each line of standard input is one, as take prints them.`
 
-func newQueueAck(c *cli) *cobra.Command {
-	return c.onReceipts("acknowledged", nil, &cobra.Command{
+func newQueueAck(c *Invocation) *cobra.Command {
+	return onReceipts(c, "acknowledged", nil, &cobra.Command{
 		Use:     "ack PATH [RECEIPT]...",
 		Short:   "Delete messages that were processed",
 		Long:    "Delete messages that were processed. This can be repeated, and fails if one was taken again." + receiptsFromInput,
@@ -121,7 +121,7 @@ func newQueueAck(c *cli) *cobra.Command {
 	})
 }
 
-func newQueueRelease(c *cli) *cobra.Command {
+func newQueueRelease(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "release PATH [RECEIPT]...",
 		Aliases: []string{"nack"},
@@ -132,10 +132,10 @@ func newQueueRelease(c *cli) *cobra.Command {
 	cmd.Flags().Duration("delay", 0, "time before they can be taken again")
 	cmd.Flags().String("reason", "", "what went wrong, for peek")
 	cmd.Flags().Bool("dead", false, "make them dead letters at once")
-	return c.onReceipts("released", map[string]string{"delay": "delay", "reason": "reason", "dead": "dead"}, cmd)
+	return onReceipts(c, "released", map[string]string{"delay": "delay", "reason": "reason", "dead": "dead"}, cmd)
 }
 
-func newQueueExtend(c *cli) *cobra.Command {
+func newQueueExtend(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "extend PATH [RECEIPT]...",
 		Short:   "Renew reservations",
@@ -143,13 +143,13 @@ func newQueueExtend(c *cli) *cobra.Command {
 		Example: "  banyan queue extend /queues/jobs 1-9f3c2a4177e0b5d2 --reserve 10m",
 	}
 	cmd.Flags().Duration("reserve", 0, "how long they stay reserved from now (default: the queue's reserve_timeout)")
-	return c.onReceipts("extended", map[string]string{"reserve": "timeout"}, cmd)
+	return onReceipts(c, "extended", map[string]string{"reserve": "timeout"}, cmd)
 }
 
 // onReceipts completes a command that passes receipts to the function of its name.
-func (c *cli) onReceipts(done string, parameters map[string]string, cmd *cobra.Command) *cobra.Command {
+func onReceipts(c *Invocation, done string, parameters map[string]string, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.MinimumNArgs(1)
-	return c.onQueue(cmd, func(ctx context.Context, q *queueClient, receipts []string) error {
+	return onQueue(c, cmd, func(ctx context.Context, q *queueClient, receipts []string) error {
 		total, texts := 0, flagTexts(cmd, parameters)
 		send := func(receipts []string) error {
 			texts["receipt"] = strings.Join(receipts, ",")
@@ -161,7 +161,7 @@ func (c *cli) onReceipts(done string, parameters map[string]string, cmd *cobra.C
 		if len(receipts) > 0 {
 			err = send(receipts)
 		} else {
-			err = batchLines(c.in, func(lines []string) error {
+			err = batchLines(c.In, func(lines []string) error {
 				for i, line := range lines {
 					if end := strings.IndexAny(line, " \t"); end > 0 {
 						lines[i] = line[:end]

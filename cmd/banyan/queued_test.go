@@ -36,9 +36,9 @@ func (n *cutOff) Requests(_ context.Context, q *apiv1.RequestsRequest) (*apiv1.R
 // loggedIn has a token, and nobody who logs in again.
 type loggedIn struct{}
 
-func (loggedIn) token() string { return "token" }
+func (loggedIn) Token() string { return "token" }
 
-func (loggedIn) renew(context.Context, *client) (string, error) {
+func (loggedIn) Renew(context.Context, *Client) (string, error) {
 	return "", &model.Error{Kind: model.KindUnauthenticated, Detail: "the session has ended"}
 }
 
@@ -59,10 +59,10 @@ func TestAwait(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var said bytes.Buffer
-			c, node := &cli{errs: &said}, &cutOff{until: model.TimeOf(time.Now().Add(time.Hour)).String(), answers: test.answers}
-			at := &client{target: &target{what: "node hq", logins: loggedIn{}}, trees: node}
+			c, node := &Invocation{Errs: &said}, &cutOff{until: model.TimeOf(time.Now().Add(time.Hour)).String(), answers: test.answers}
+			at := &Client{Target: &Target{What: "node hq", Logins: loggedIn{}}, Trees: node}
 			began := time.Now()
-			info, err := c.await(t.Context(), at, &apiv1.RequestInfo{Id: "4711", Fate: "pending", Until: node.until})
+			info, err := c.Await(t.Context(), at, &apiv1.RequestInfo{Id: "4711", Fate: "pending", Until: node.until})
 			if (err != nil) != test.fails || test.fails && model.KindOf(err) != test.kind || err == nil && info.GetFate() != "done" {
 				t.Errorf("%s: %v, %v", name, info, err)
 			}

@@ -4,20 +4,20 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"banyan/internal/backoff"
 	"banyan/internal/httpclient"
+
+	"connectrpc.com/connect"
 )
 
-// rateLimitRetry retries rate-limited requests after the node's Retry-After, until the command's deadline.
+// RateLimitRetry retries rate-limited requests after the node's Retry-After, until the command's deadline.
 // Listing a large tree is then slower, but does not fail halfway.
-type rateLimitRetry struct{}
+type RateLimitRetry struct{}
 
-var _ connect.Interceptor = rateLimitRetry{}
+var _ connect.Interceptor = RateLimitRetry{}
 
 // WrapUnary retries a request that was rate-limited, and therefore not executed.
-func (rateLimitRetry) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+func (RateLimitRetry) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
 		for {
 			answer, err := next(ctx, request)
@@ -48,11 +48,11 @@ func waitFor(err error) time.Duration {
 }
 
 // WrapStreamingClient does nothing: streams are not rate-limited.
-func (rateLimitRetry) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
+func (RateLimitRetry) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return next
 }
 
 // WrapStreamingHandler does nothing: this is a client.
-func (rateLimitRetry) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+func (RateLimitRetry) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return next
 }

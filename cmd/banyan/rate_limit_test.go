@@ -31,7 +31,7 @@ func TestPatience(t *testing.T) {
 		} {
 			ctx, cancel := context.WithTimeout(t.Context(), test.limit)
 			asked, began := 0, time.Now()
-			_, err := rateLimitRetry{}.WrapUnary(func(context.Context, connect.AnyRequest) (connect.AnyResponse, error) {
+			_, err := RateLimitRetry{}.WrapUnary(func(context.Context, connect.AnyRequest) (connect.AnyResponse, error) {
 				asked++
 				return nil, test.answers[asked-1]
 			})(ctx, nil)

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// valueJSON returns the canonical JSON form of a value. One of an unknown type passes unchanged.
-func valueJSON(typ string, v *structpb.Value) json.RawMessage {
+// ValueJSON returns the canonical JSON form of a value. One of an unknown type passes unchanged.
+func ValueJSON(typ string, v *structpb.Value) json.RawMessage {
 	if v == nil {
 		return json.RawMessage("null")
 	}
@@ -33,9 +33,9 @@ func valueJSON(typ string, v *structpb.Value) json.RawMessage {
 	return compact.Bytes()
 }
 
-// valueText formats a value for display.
-func valueText(typ string, v *structpb.Value) string {
-	raw := valueJSON(typ, v)
+// ValueText formats a value for display.
+func ValueText(typ string, v *structpb.Value) string {
+	raw := ValueJSON(typ, v)
 	if known, err := model.ParseType(typ); err == nil {
 		if value, err := model.DecodeJSON(known, raw); err == nil {
 			return value.String()
@@ -44,8 +44,8 @@ func valueText(typ string, v *structpb.Value) string {
 	return string(raw)
 }
 
-// reading prints as model.Reading does: the same keys in the same order, without empty ones.
-type reading struct{ *apiv1.Reading }
+// Reading prints as model.Reading does: the same keys in the same order, without empty ones.
+type Reading struct{ *apiv1.Reading }
 
 // readingForm is the order of the keys.
 type readingForm struct {
@@ -66,50 +66,50 @@ type readingForm struct {
 }
 
 // MarshalJSON is the JSON form of model.Reading.
-func (r reading) MarshalJSON() ([]byte, error) {
+func (r Reading) MarshalJSON() ([]byte, error) {
 	return json.Marshal(readingForm{
-		Path: r.GetPath(), Name: r.GetName(), Type: r.GetType(), Value: valueJSON(r.GetType(), r.GetValue()), Unit: r.GetUnit(),
+		Path: r.GetPath(), Name: r.GetName(), Type: r.GetType(), Value: ValueJSON(r.GetType(), r.GetValue()), Unit: r.GetUnit(),
 		Quality: r.GetQuality(), Reason: r.GetReason(), Since: r.GetSince(), Time: r.GetTime(), Published: r.GetPublished(),
 		Received: r.GetReceived(), Revision: r.GetRevision(), Via: r.GetVia(), AsOf: r.GetAsOf(),
 	})
 }
 
-// address is PATH:NAME.
-func (r reading) address() string { return r.GetPath() + ":" + r.GetName() }
+// Address is PATH:NAME.
+func (r Reading) Address() string { return r.GetPath() + ":" + r.GetName() }
 
-// text is the value with its unit: rounded for a variable, exact for a setting.
-func (r reading) text() string {
+// Text is the value with its unit: rounded for a variable, exact for a setting.
+func (r Reading) Text() string {
 	if r.GetRevision() == "" {
 		return measureText(r.GetType(), r.GetValue(), r.GetUnit())
 	}
-	text := valueText(r.GetType(), r.GetValue())
+	text := ValueText(r.GetType(), r.GetValue())
 	if _, none := r.GetValue().GetKind().(*structpb.Value_NullValue); !none && r.GetValue() != nil && r.GetUnit() != "" {
 		text += " " + r.GetUnit()
 	}
 	return text
 }
 
-// short is the value with its unit for a table: rounded, and cut to a width.
-func (r reading) short(most int) string {
-	text := r.text()
+// Short is the value with its unit for a table: rounded, and cut to a width.
+func (r Reading) Short(most int) string {
+	text := r.Text()
 	if f, is := r.GetValue().GetKind().(*structpb.Value_NumberValue); is && r.GetType() == model.TypeFloat64.String() && r.GetRevision() != "" {
 		text = strings.TrimSpace(strconv.FormatFloat(f.NumberValue, 'g', 6, 64) + " " + r.GetUnit())
 	}
-	return cut(clean(text), most)
+	return Cut(Clean(text), most)
 }
 
-// quality formats the quality and, unless it is good, since when it has applied.
-func (r reading) quality(now time.Time) string {
-	text := qualityText(r.GetQuality(), r.GetReason())
-	if since := age(r.GetSince(), now); since != "" && r.GetQuality() != "good" {
+// Quality formats the quality and, unless it is good, since when it has applied.
+func (r Reading) Quality(now time.Time) string {
+	text := QualityText(r.GetQuality(), r.GetReason())
+	if since := Age(r.GetSince(), now); since != "" && r.GetQuality() != "good" {
 		text += " since " + since
 	}
 	return text
 }
 
-// newest is the age of a variable's value, or "setting" for a setting.
-func (r reading) newest(now time.Time) string {
-	if old := age(r.GetTime(), now); old != "" {
+// Newest is the age of a variable's value, or "setting" for a setting.
+func (r Reading) Newest(now time.Time) string {
+	if old := Age(r.GetTime(), now); old != "" {
 		return old
 	}
 	if r.GetRevision() != "" {
@@ -118,19 +118,20 @@ func (r reading) newest(now time.Time) string {
 	return "-"
 }
 
-// line is value, unit, quality and age.
-func (r reading) line(now time.Time) string { return clean(r.text()) + "  " + r.standing(now) }
+// Line is value, unit, quality and age.
+func (r Reading) Line(now time.Time) string { return Clean(r.Text()) + "  " + r.Standing(now) }
 
-// standing is the quality and the age.
-func (r reading) standing(now time.Time) string {
-	parts := []string{clean(r.quality(now)), clean(r.newest(now))}
-	if asOf := age(r.GetAsOf(), now); asOf != "" {
-		parts = append(parts, "last confirmed "+clean(asOf))
+// Standing is the quality and the age.
+func (r Reading) Standing(now time.Time) string {
+	parts := []string{Clean(r.Quality(now)), Clean(r.Newest(now))}
+	if asOf := Age(r.GetAsOf(), now); asOf != "" {
+		parts = append(parts, "last confirmed "+Clean(asOf))
 	}
 	return strings.Join(parts, "  ")
 }
 
-func qualityText(level, reason string) string {
+// QualityText formats a quality with its reason.
+func QualityText(level, reason string) string {
 	if reason == "" {
 		return level
 	}

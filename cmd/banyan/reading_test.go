@@ -45,7 +45,7 @@ func TestReadingIsTheModels(t *testing.T) {
 		if err := protojson.Unmarshal(want, &wire); err != nil {
 			t.Fatal(err)
 		}
-		got, err := json.Marshal(reading{&wire})
+		got, err := json.Marshal(Reading{&wire})
 		if err != nil || string(got) != string(want) {
 			t.Errorf("got  %s (%v)\nwant %s", got, err, want)
 		}
@@ -57,7 +57,7 @@ func TestReadingOfALaterVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := json.Marshal(reading{&apiv1.Reading{Path: "/a", Name: "z", Type: "complex", Value: value}})
+	got, err := json.Marshal(Reading{&apiv1.Reading{Path: "/a", Name: "z", Type: "complex", Value: value}})
 	if want := `{"path":"/a","name":"z","type":"complex","value":{"re":1}}`; err != nil || string(got) != want {
 		t.Errorf("got %s (%v), want %s", got, err, want)
 	}
@@ -78,11 +78,11 @@ func TestReadingForPeople(t *testing.T) {
 		{&apiv1.Reading{Type: "string", Value: structpb.NewStringValue("a\nb\x1b[0m"), Quality: "good\r"}, `a\nb\x1b[0m  good\r  -`},
 	}
 	for _, test := range tests {
-		if got := (reading{test.r}).line(now); got != test.want {
+		if got := (Reading{test.r}).Line(now); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
-	if got := (reading{tests[0].r}).short(10); got != "12.3457 %" {
+	if got := (Reading{tests[0].r}).Short(10); got != "12.3457 %" {
 		t.Errorf("short is %q", got)
 	}
 }

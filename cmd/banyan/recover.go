@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newRecover(c *cli) *cobra.Command {
+func newRecover(c *Invocation) *cobra.Command {
 	var addresses []string
 	cmd := &cobra.Command{
 		Use:   "recover LINK",
@@ -21,35 +21,35 @@ reconnects automatically. The token is printed on standard output.`,
 		Example: `  banyan recover berlin
   banyan --profile hq recover berlin | ssh newberlin banyan restore - --dir /var/lib/banyan --key-file berlin.key`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeChild(linksPath),
+		ValidArgsFunction: c.CompleteChild(LinksPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := linksPath.Child(args[0])
+			path, err := LinksPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			given := named{texts: texts("addresses", strings.Join(addresses, ","))}
-			answer, err := at.call(ctx, model.Address{Path: path, Name: "recover"}, given)
+			given := Named{Texts: Texts("addresses", strings.Join(addresses, ","))}
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "recover"}, given)
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(struct {
+			if c.JSON {
+				return c.PrintJSON(struct {
 					Token     string `json:"token"`
 					Expires   string `json:"expires"`
 					Made      string `json:"made"`
 					Revision  string `json:"revision"`
 					Recipient string `json:"recipient"`
-				}{result(answer, "token"), result(answer, "expires"), result(answer, "made"), result(answer, "revision"), result(answer, "recipient")})
+				}{Result(answer, "token"), Result(answer, "expires"), Result(answer, "made"), Result(answer, "revision"), Result(answer, "recipient")})
 			}
-			ends := result(answer, "expires")
-			c.note("This token hands out the backup of %s, made %s, once, until %s (%s), to who has the key of %s. On the new machine:\n  banyan restore - --dir DIR",
-				clean(args[0]), clean(wholeSeconds(result(answer, "made"))), clean(ends), clean(span(time.Second-ageOf(ends))), clean(result(answer, "recipient")))
-			return c.printf("%s\n", clean(result(answer, "token")))
+			ends := Result(answer, "expires")
+			c.Note("This token hands out the backup of %s, made %s, once, until %s (%s), to who has the key of %s. On the new machine:\n  banyan restore - --dir DIR",
+				Clean(args[0]), Clean(WholeSeconds(Result(answer, "made"))), Clean(ends), Clean(Span(time.Second-AgeOf(ends))), Clean(Result(answer, "recipient")))
+			return c.Printf("%s\n", Clean(Result(answer, "token")))
 		},
 	}
 	cmd.Flags().StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the new machine reaches this node (default the listen address)")

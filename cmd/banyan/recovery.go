@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newRecovery(c *cli) *cobra.Command {
+func newRecovery(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recovery",
 		Short: "Manage the recovery key that decrypts backups",
@@ -30,7 +30,7 @@ create backups but not read them. Keep the key somewhere that survives the loss 
 	return cmd
 }
 
-func newRecoveryRenew(c *cli) *cobra.Command {
+func newRecoveryRenew(c *Invocation) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "renew",
@@ -43,13 +43,13 @@ Earlier backups still need the old key, so keep it. Prefer --out, which never ov
 file, to shell redirection, which truncates the file first.`,
 		Example: "  banyan recovery renew --out berlin-2.key\n  banyan recovery renew",
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return c.renewRecovery(cmd.Context(), out) },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return renewRecovery(cmd.Context(), c, out) },
 	}
 	cmd.Flags().StringVar(&out, "out", "", "write the key to this new `FILE` instead of printing it")
 	return cmd
 }
 
-func (c *cli) renewRecovery(ctx context.Context, out string) error {
+func renewRecovery(ctx context.Context, c *Invocation, out string) error {
 	key, err := backup.NewKey()
 	if err != nil {
 		return err
@@ -65,28 +65,28 @@ func (c *cli) renewRecovery(ctx context.Context, out string) error {
 			}
 		}()
 	}
-	ctx, at, stop, err := c.connect(ctx)
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	address := model.Address{Path: systemPath, Name: "set_recovery"}
-	taken, err = give(ctx, at, "call", address, at.trees.Call, &apiv1.CallRequest{
-		Path: address.Path.String(), Function: address.Name, Texts: texts("recipient", key.Recipient()),
+	address := model.Address{Path: SystemPath, Name: "set_recovery"}
+	taken, err = AskWithSecret(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{
+		Path: address.Path.String(), Function: address.Name, Texts: Texts("recipient", key.Recipient()),
 	})
 	if !taken {
 		return err
 	}
-	return c.printKey(key, out, err)
+	return printKey(c, key, out, err)
 }
 
 // printKey prints a recovery key once, or the name of the file that holds it. A non-nil lost means
 // that the node's reply was lost, so that backups may or may not use the key; it is returned.
-func (c *cli) printKey(key backup.Key, file string, lost error) error {
+func printKey(c *Invocation, key backup.Key, file string, lost error) error {
 	if lost != nil {
-		c.note("The answer is lost: backups may be sealed to %s now, to which this is the key. `banyan get /system:recovery_recipient` tells.", key.Recipient())
+		c.Note("The answer is lost: backups may be sealed to %s now, to which this is the key. `banyan get /system:recovery_recipient` tells.", key.Recipient())
 	}
-	if c.json {
+	if c.JSON {
 		form := struct {
 			Key       string `json:"recovery_key,omitempty"`
 			File      string `json:"file,omitempty"`
@@ -95,15 +95,15 @@ func (c *cli) printKey(key backup.Key, file string, lost error) error {
 		if file != "" {
 			form.Key = ""
 		}
-		return cmp.Or(lost, c.printJSON(form))
+		return cmp.Or(lost, c.PrintJSON(form))
 	}
 	if file != "" {
-		return cmp.Or(lost, c.printf("the key of %s is in %s; keep it apart from the node\n", key.Recipient(), clean(file)))
+		return cmp.Or(lost, c.Printf("the key of %s is in %s; keep it apart from the node\n", key.Recipient(), Clean(file)))
 	}
 	if lost == nil {
-		c.note("Backups are sealed to %s from now on. This key opens them; it is shown once and kept nowhere. Keep it apart from the node:", key.Recipient())
+		c.Note("Backups are sealed to %s from now on. This key opens them; it is shown once and kept nowhere. Keep it apart from the node:", key.Recipient())
 	}
-	return cmp.Or(lost, c.printf("%s\n", key.Reveal()))
+	return cmp.Or(lost, c.Printf("%s\n", key.Reveal()))
 }
 
 // keepKey writes a recovery key to a new file. It never overwrites one, which may hold the key of

@@ -21,7 +21,7 @@ const (
 	faultRetryLimit = 8 * time.Second
 )
 
-func newRehearse(c *cli) *cobra.Command {
+func newRehearse(c *Invocation) *cobra.Command {
 	var schedule string
 	var lasts time.Duration
 	var end bool
@@ -49,17 +49,17 @@ requested over a link.`,
   banyan rehearse hq --schedule @outages.txt --for 1h
   banyan rehearse hq --end`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completeChild(linksPath),
+		ValidArgsFunction: c.CompleteChild(LinksPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := linksPath.Child(args[0])
+			path, err := LinksPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			if end {
-				return c.endRehearsal(cmd.Context(), path)
+				return endRehearsal(cmd.Context(), c, path)
 			}
 			if len(args) == 1 && schedule == "" {
-				return usagef(cmd, "name the faults to inject, like block=both")
+				return Usagef(cmd, "name the faults to inject, like block=both")
 			}
 			if name, is := strings.CutPrefix(schedule, "@"); is {
 				raw, err := os.ReadFile(name)
@@ -68,7 +68,7 @@ requested over a link.`,
 				}
 				schedule = string(raw)
 			}
-			return c.rehearse(cmd.Context(), path, texts("what", strings.Join(args[1:], " "), "schedule", schedule, "for", lasts.String()))
+			return rehearse(cmd.Context(), c, path, Texts("what", strings.Join(args[1:], " "), "schedule", schedule, "for", lasts.String()))
 		},
 	}
 	cmd.Flags().StringVar(&schedule, "schedule", "", "schedule `STEPS`, or @FILE to read them from a file")
@@ -77,47 +77,47 @@ requested over a link.`,
 	return cmd
 }
 
-func (c *cli) endRehearsal(ctx context.Context, path model.Path) error {
-	ctx, at, stop, err := c.connect(ctx)
+func endRehearsal(ctx context.Context, c *Invocation, path model.Path) error {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	if _, err := at.call(ctx, model.Address{Path: path, Name: "end_rehearsal"}, named{}); err != nil {
+	if _, err := at.Call(ctx, model.Address{Path: path, Name: "end_rehearsal"}, Named{}); err != nil {
 		return err
 	}
-	return c.printDone("stopped the fault injection on "+path.String(), doneJSON{Mirrored: true})
+	return c.PrintDone("stopped the fault injection on "+path.String(), DoneJSON{Mirrored: true})
 }
 
 // rehearse starts fault injection, renews its lease, and shows the link until it ends.
-func (c *cli) rehearse(ctx context.Context, path model.Path, given map[string]string) error {
-	to, err := c.resolve()
+func rehearse(ctx context.Context, c *Invocation, path model.Path, given map[string]string) error {
+	to, err := c.Resolve()
 	if err != nil {
 		return err
 	}
-	at, err := c.dial(to)
+	at, err := c.Dial(to)
 	if err != nil {
 		return err
 	}
 	ask := func(ctx context.Context, function string, given map[string]string) (*apiv1.CallResponse, error) {
-		at.until = time.Now().Add(faultRequestTimeout)
-		ctx, stop := at.bound(ctx)
+		at.Until = time.Now().Add(faultRequestTimeout)
+		ctx, stop := at.Bound(ctx)
 		defer stop()
-		return at.call(ctx, model.Address{Path: path, Name: function}, named{texts: given})
+		return at.Call(ctx, model.Address{Path: path, Name: function}, Named{Texts: given})
 	}
 	began, err := ask(ctx, "rehearse", given)
 	if err != nil {
 		return err
 	}
-	id := result(began, "id")
-	c.note("%s", clean(fmt.Sprintf("%s until %s: %s", path.Base(), result(began, "until"), result(began, "plan"))))
-	err = c.keepRehearsing(ctx, func(ctx context.Context) (*apiv1.CallResponse, error) {
-		return ask(ctx, "extend_rehearsal", texts("id", id))
+	id := Result(began, "id")
+	c.Note("%s", Clean(fmt.Sprintf("%s until %s: %s", path.Base(), Result(began, "until"), Result(began, "plan"))))
+	err = keepRehearsing(ctx, c, func(ctx context.Context) (*apiv1.CallResponse, error) {
+		return ask(ctx, "extend_rehearsal", Texts("id", id))
 	}, func(ctx context.Context) (*apiv1.ContextInfo, error) {
-		at.until = time.Now().Add(faultRequestTimeout)
-		ctx, stop := at.bound(ctx)
+		at.Until = time.Now().Add(faultRequestTimeout)
+		ctx, stop := at.Bound(ctx)
 		defer stop()
-		return at.describe(ctx, path)
+		return at.Describe(ctx, path)
 	})
 	if ctx.Err() == nil {
 		return err
@@ -125,7 +125,7 @@ func (c *cli) rehearse(ctx context.Context, path model.Path, given map[string]st
 	if _, err := ask(context.WithoutCancel(ctx), "end_rehearsal", nil); err != nil { // the user pressed Ctrl-C, so end the fault injection
 		return err
 	}
-	c.note("ended")
+	c.Note("ended")
 	return nil
 }
 
@@ -140,8 +140,8 @@ type shownLink struct {
 
 // keepRehearsing renews the lease and prints each change of the link, until the fault injection or
 // ctx ends.
-func (c *cli) keepRehearsing(
-	ctx context.Context, extend func(context.Context) (*apiv1.CallResponse, error), look func(context.Context) (*apiv1.ContextInfo, error),
+func keepRehearsing(
+	ctx context.Context, c *Invocation, extend func(context.Context) (*apiv1.CallResponse, error), look func(context.Context) (*apiv1.ContextInfo, error),
 ) error {
 	ticker := time.NewTicker(faultPollInterval)
 	defer ticker.Stop()
@@ -154,24 +154,24 @@ func (c *cli) keepRehearsing(
 		case err == nil:
 			heard = time.Now()
 		case model.KindOf(err) == model.KindNotFound:
-			c.note("the fault injection has ended")
+			c.Note("the fault injection has ended")
 			return nil
 		case time.Since(heard) > faultRetryLimit:
 			return err
 		}
 		if info, err := look(ctx); err == nil && kept != nil {
-			shown := shownLink{Now: result(kept, "now")}
+			shown := shownLink{Now: Result(kept, "now")}
 			for name, to := range map[string]*string{"state": &shown.State, "detail": &shown.Detail} {
-				if r, there := readingOf(info, name); there {
-					*to = valueText(r.GetType(), r.GetValue())
+				if r, there := ReadingOf(info, name); there {
+					*to = ValueText(r.GetType(), r.GetValue())
 				}
 			}
 			if shown != was {
 				was = shown
-				if r, there := readingOf(info, "lag"); there {
-					shown.Lag = lag(r, time.Now())
+				if r, there := ReadingOf(info, "lag"); there {
+					shown.Lag = Lag(r, time.Now())
 				}
-				if err := c.printShown(shown); err != nil {
+				if err := printShown(c, shown); err != nil {
 					return err
 				}
 			}
@@ -184,11 +184,11 @@ func (c *cli) keepRehearsing(
 	}
 }
 
-func (c *cli) printShown(s shownLink) error {
+func printShown(c *Invocation, s shownLink) error {
 	now := time.Now()
-	if c.json {
+	if c.JSON {
 		s.Time = now.UTC().Format(time.RFC3339)
-		return c.printJSON(s)
+		return c.PrintJSON(s)
 	}
 	line := fmt.Sprintf("%s  %s  link %s", now.Format(time.TimeOnly), s.Now, s.State)
 	if s.State == "up" {
@@ -197,5 +197,5 @@ func (c *cli) printShown(s shownLink) error {
 	if s.Detail != "" {
 		line += ": " + s.Detail
 	}
-	return c.printf("%s\n", clean(line))
+	return c.Printf("%s\n", Clean(line))
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newRemove(c *cli) *cobra.Command {
+func newRemove(c *Invocation) *cobra.Command {
 	var below, dryRun bool
 	var expected string
-	var keep keeping
+	var keep QueueFlags
 	cmd := &cobra.Command{
 		Use:   "remove PATH",
 		Short: "Remove a context",
@@ -20,28 +20,28 @@ func newRemove(c *cli) *cobra.Command {
 		Example: `  banyan remove /devices/sim
   banyan remove /devices/hall --below`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err == nil {
-				err = keep.check(cmd)
+				err = keep.Check(cmd)
 			}
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			edit := &apiv1.Edit{Path: path.String(), Expected: expected, Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{Below: below}}}
 			if dryRun {
-				return c.tryEdit(ctx, at, "remove", path, edit)
+				return c.TryEdit(ctx, at, "remove", path, edit)
 			}
-			c.warnOfLosses(ctx, at, edit)
+			c.WarnOfLosses(ctx, at, edit)
 			inUse := channelsInUse(ctx, at, path, below)
-			done, err := ask(ctx, at, "remove", model.Address{Path: path}, at.trees.Remove, &apiv1.RemoveRequest{
-				Path: path.String(), Expected: expected, Below: below, Until: keep.until,
+			done, err := Ask(ctx, at, "remove", model.Address{Path: path}, at.Trees.Remove, &apiv1.RemoveRequest{
+				Path: path.String(), Expected: expected, Below: below, Until: keep.Until,
 			})
 			if err != nil {
 				// The node's hint cannot name the flag, since the console and the REST API show it too.
@@ -51,15 +51,15 @@ func newRemove(c *cli) *cobra.Command {
 				return err
 			}
 			for _, warning := range inUse {
-				c.note("warning: %s", clean(warning))
+				c.Note("warning: %s", Clean(warning))
 			}
-			if ended, err := c.settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
-			return c.printDone("removed "+path.String(), doneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()})
+			return c.PrintDone("removed "+path.String(), DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
-	keep.register(cmd)
+	keep.Register(cmd)
 	cmd.Flags().BoolVar(&below, "below", false, "also remove everything below it")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "have the owner check it, and remove nothing")
 	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")

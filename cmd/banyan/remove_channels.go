@@ -11,17 +11,17 @@ import (
 
 // channelsInUse says which routes and heartbeats would lose a channel if path were removed. It only
 // warns, so what cannot be read is left out: the node raises an alert for such a route anyway.
-func channelsInUse(ctx context.Context, at *client, path model.Path, below bool) (warnings []string) {
+func channelsInUse(ctx context.Context, at *Client, path model.Path, below bool) (warnings []string) {
 	if !strings.Contains(path.String()+"/", "/channels/") {
 		return nil
 	}
 	address := model.Address{Path: path, Name: "used_by"}
-	got, err := ask(ctx, at, "get", address, at.trees.Get, &apiv1.GetRequest{Address: address.String()})
+	got, err := Ask(ctx, at, "get", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
 	if users := got.GetValue().GetStringValue(); err == nil && users != "" {
 		warnings = append(warnings, fmt.Sprintf("%s is still named by %s; nothing is delivered there until you change that or create the channel again", path, users))
 	}
 	for after, more := "", below; more; {
-		page, _ := ask(ctx, at, "list", model.Address{Path: path}, at.trees.List, &apiv1.ListRequest{Path: path.String(), After: after})
+		page, _ := Ask(ctx, at, "list", model.Address{Path: path}, at.Trees.List, &apiv1.ListRequest{Path: path.String(), After: after})
 		more = page.GetMore() && len(page.GetEntries()) > 0
 		for _, entry := range page.GetEntries() {
 			child, err := model.ParsePath(entry.GetPath())

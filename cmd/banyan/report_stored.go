@@ -28,7 +28,7 @@ type storedReport struct {
 }
 
 // withStored adds the flags for the stored runs of a saved report.
-func withStored(c *cli, cmd *cobra.Command) *cobra.Command {
+func withStored(c *Invocation, cmd *cobra.Command) *cobra.Command {
 	var list bool
 	var id string
 	cmd.Flags().BoolVar(&list, "list", false, "list the stored runs of PATH")
@@ -40,17 +40,17 @@ func withStored(c *cli, cmd *cobra.Command) *cobra.Command {
 		}
 		path, err := model.ParsePath(args[0])
 		if err != nil || len(args) > 1 || list && id != "" || cmd.Flags().Changed("format") {
-			return usagef(cmd, "--list and --stored take the path of a saved report, and neither settings, --format nor each other")
+			return Usagef(cmd, "--list and --stored take the path of a saved report, and neither settings, --format nor each other")
 		}
-		runs, err := c.storedReports(cmd.Context(), path)
+		runs, err := storedReports(cmd.Context(), c, path)
 		if err != nil {
 			return err
 		} else if list {
-			return c.printStored(runs)
+			return printStored(c, runs)
 		}
 		for _, r := range runs {
 			if r.ID == id || id == "latest" {
-				return c.saveStored(cmd, path, r)
+				return saveStored(c, cmd, path, r)
 			}
 		}
 		return &model.Error{Kind: model.KindNotFound, Op: "report", Path: path, Detail: "it has no such stored run whose content you may see", Remedy: "--list shows them"}
@@ -58,25 +58,25 @@ func withStored(c *cli, cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-func (c *cli) storedReports(ctx context.Context, path model.Path) ([]storedReport, error) {
-	ctx, at, stop, err := c.connect(ctx)
+func storedReports(ctx context.Context, c *Invocation, path model.Path) ([]storedReport, error) {
+	ctx, at, stop, err := c.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
 	runs := []storedReport{}
 	for before := ""; ; {
-		answer, err := at.call(ctx, model.Address{Path: path, Name: "stored"}, named{texts: map[string]string{"before": before}})
+		answer, err := at.Call(ctx, model.Address{Path: path, Name: "stored"}, Named{Texts: map[string]string{"before": before}})
 		if err != nil {
 			return nil, err
 		}
 		before = ""
-		withheld := strings.Fields(result(answer, "withheld"))
+		withheld := strings.Fields(Result(answer, "withheld"))
 		for _, result := range answer.GetResults() {
 			if result.GetName() == "next" {
 				before = result.GetValue().GetStringValue()
 			} else if result.GetName() == "runs" {
-				page, err := model.DecodeJSON(model.TypeTable, valueJSON(result.GetType(), result.GetValue()))
+				page, err := model.DecodeJSON(model.TypeTable, ValueJSON(result.GetType(), result.GetValue()))
 				if err != nil || page.IsNone() || len(page.Table().Columns) < 6 {
 					return nil, model.Errorf(model.KindInvalid, "%s is not a report", path)
 				}
@@ -94,38 +94,38 @@ func (c *cli) storedReports(ctx context.Context, path model.Path) ([]storedRepor
 	}
 }
 
-func (c *cli) printStored(runs []storedReport) error {
-	if c.json {
-		return c.printJSON(map[string]any{"runs": runs})
+func printStored(c *Invocation, runs []storedReport) error {
+	if c.JSON {
+		return c.PrintJSON(map[string]any{"runs": runs})
 	}
 	if len(runs) == 0 {
-		c.note("It has no stored run whose content you may see.")
+		c.Note("It has no stored run whose content you may see.")
 		return nil
 	}
-	t := &table{}
-	t.add("ID", "PERIOD", "FILE", "BYTES", "STATUS")
+	t := &Table{}
+	t.Add("ID", "PERIOD", "FILE", "BYTES", "STATUS")
 	for _, r := range runs {
 		status := map[bool]string{true: "complete", false: "incomplete"}[r.Complete]
 		if r.Withheld {
 			status += "; has withdrawn data, for administrators only"
 		}
-		t.add(clean(r.ID), clean(r.Period), clean(r.File), strconv.FormatInt(r.Bytes, 10), status)
+		t.Add(Clean(r.ID), Clean(r.Period), Clean(r.File), strconv.FormatInt(r.Bytes, 10), status)
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 // saveStored downloads a run. A name that the node chose replaces no file, and leads into no other folder.
-func (c *cli) saveStored(cmd *cobra.Command, path model.Path, r storedReport) error {
+func saveStored(c *Invocation, cmd *cobra.Command, path model.Path, r storedReport) error {
 	name, mode := cmd.Flag("output").Value.String(), os.O_TRUNC
 	if name == "" {
-		name, mode = strings.TrimLeft(filepath.Base(clean(r.File)), "."), os.O_EXCL
+		name, mode = strings.TrimLeft(filepath.Base(Clean(r.File)), "."), os.O_EXCL
 	} else if given := filepath.Ext(name); given != "" && !strings.EqualFold(given, filepath.Ext(r.File)) {
-		return usagef(cmd, "the run is stored as %s: give --output that extension", clean(filepath.Ext(r.File)))
+		return Usagef(cmd, "the run is stored as %s: give --output that extension", Clean(filepath.Ext(r.File)))
 	}
 	if !cmd.Flags().Changed("timeout") {
-		c.timeout = 10 * time.Minute // for the largest file over a slow link
+		c.Timeout = 10 * time.Minute // for the largest file over a slow link
 	}
-	content, _, err := c.fetchRoute(cmd.Context(), "report", "/v1/report", url.Values{"saved": {path.String()}, "stored": {r.ID}})
+	content, _, err := c.FetchRoute(cmd.Context(), "report", "/v1/report", url.Values{"saved": {path.String()}, "stored": {r.ID}})
 	if err != nil {
 		return err
 	}
@@ -135,13 +135,13 @@ func (c *cli) saveStored(cmd *cobra.Command, path model.Path, r storedReport) er
 		err = cmp.Or(err, file.Close())
 	}
 	if err != nil {
-		return explainFile("report", name, err)
+		return ExplainFile("report", name, err)
 	}
 	if !r.Complete {
-		c.note("Incomplete: the report lists what it lacks.")
+		c.Note("Incomplete: the report lists what it lacks.")
 	}
-	if r.File = name; c.json {
-		return c.printJSON(r)
+	if r.File = name; c.JSON {
+		return c.PrintJSON(r)
 	}
-	return c.printf("saved %s\n", name)
+	return c.Printf("saved %s\n", name)
 }

@@ -21,10 +21,10 @@ import (
 // maxKeyFile bounds a file with a recovery key, which may have comments.
 const maxKeyFile = 4 << 10
 
-func newRestore(c *cli) *cobra.Command {
+func newRestore(c *Invocation) *cobra.Command {
 	var dir, keyFile, api, links string
 	var hosts []string
-	var proxy proxyFlags
+	var proxy ProxyFlags
 	cmd := &cobra.Command{
 		Use:   "restore FILE|TOKEN --dir DIR",
 		Short: "Restore a node from a backup",
@@ -45,30 +45,30 @@ The API certificate keeps its names and gains the address that the node listens 
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dir == "" {
-				return usagef(cmd, "give --dir DIR, the node's new directory")
+				return Usagef(cmd, "give --dir DIR, the node's new directory")
 			}
 			if err := backup.CheckHosts(hosts); err != nil {
-				return usagef(cmd, "--host: %v", err)
+				return Usagef(cmd, "--host: %v", err)
 			}
 			from := args[0]
 			if from == "-" {
 				if keyFile == "" {
-					return usagef(cmd, "the token is read from standard input, so give the key with --key-file")
+					return Usagef(cmd, "the token is read from standard input, so give the key with --key-file")
 				}
 				var err error
-				if from, err = c.readInput(); err != nil {
+				if from, err = c.ReadInput(); err != nil {
 					return err
 				}
 			}
-			key, err := c.recoveryKey(keyFile)
+			key, err := recoveryKey(c, keyFile)
 			if err != nil {
 				return err
 			}
-			fetch, err := proxy.fetch(c, cmd, strings.TrimSpace(from))
+			fetch, err := fetchThrough(&proxy, c, cmd, strings.TrimSpace(from))
 			if err != nil {
 				return err
 			}
-			return c.restore(cmd, from, fetch, backup.Restoring{Dir: dir, Key: key, API: api, Links: links, Hosts: hosts, Now: func() model.Time { return model.TimeOf(time.Now()) }})
+			return restore(c, cmd, from, fetch, backup.Restoring{Dir: dir, Key: key, API: api, Links: links, Hosts: hosts, Now: func() model.Time { return model.TimeOf(time.Now()) }})
 		},
 	}
 	flags := cmd.Flags()
@@ -77,44 +77,44 @@ The API certificate keeps its names and gains the address that the node listens 
 	flags.StringVar(&api, "api", "", "API listen address `HOST:PORT`, overriding the one in the backup")
 	flags.StringVar(&links, "links", "", "link listen address `HOST:PORT`, overriding the one in the backup")
 	flags.StringSliceVar(&hosts, "host", nil, "further name or address for the API certificate; may be repeated")
-	proxy.add(cmd)
+	proxy.Add(cmd)
 	return cmd
 }
 
 // restore restores from a file or from a token. With a token, it downloads the backup first and
 // deletes it afterwards.
-func (c *cli) restore(cmd *cobra.Command, file string, fetch *server.Fetch, r backup.Restoring) error {
-	shown := c.progress()
-	r.Tell = shown.of
+func restore(c *Invocation, cmd *cobra.Command, file string, fetch *server.Fetch, r backup.Restoring) error {
+	shown := c.Progress()
+	r.Tell = shown.Of
 	if fetch != nil {
 		if err := backup.CheckBare(r.Dir); err != nil {
 			return err // fail before the token is used
 		}
 		var err error
-		if fetch.Dir, err = fetchDir(r.Dir); err != nil {
-			return about("restore", err)
+		if fetch.Dir, err = FetchDir(r.Dir); err != nil {
+			return WithOp("restore", err)
 		}
 		defer os.RemoveAll(fetch.Dir)
-		fetch.Key, fetch.Tell = r.Key, shown.of
+		fetch.Key, fetch.Tell = r.Key, shown.Of
 		file, err = server.FetchBackup(cmd.Context(), *fetch)
-		shown.end()
+		shown.End()
 		if err != nil {
-			return about("fetch the backup", err)
+			return WithOp("fetch the backup", err)
 		}
 		token, _ := pki.ParseToken(fetch.Token) // it has just worked
 		r.Holder, r.HolderAddresses = token.Node.String(), token.Addresses
 	}
 	var done backup.Restored
-	err := exposed.while(cmd.Context(), func() (err error) {
+	err := ExposedKeys.While(cmd.Context(), func() (err error) {
 		done, err = backup.Restore(cmd.Context(), file, r)
 		return err
 	})
-	shown.end()
+	shown.End()
 	if err != nil {
-		return about("restore", err)
+		return WithOp("restore", err)
 	}
-	if c.json {
-		return c.printJSON(struct {
+	if c.JSON {
+		return c.PrintJSON(struct {
 			Dir      string         `json:"dir"`
 			Node     model.NodeID   `json:"node"`
 			Name     string         `json:"name"`
@@ -125,14 +125,14 @@ func (c *cli) restore(cmd *cobra.Command, file string, fetch *server.Fetch, r ba
 			Restore  string         `json:"restore"`
 		}{r.Dir, done.Node, done.Name, done.Made, done.Revision, done.Contexts, done.Config, done.Restore.ID.String()})
 	}
-	c.note("Changes made after %s are missing, and access revoked since then is valid again: check users, tokens and links.", done.Made.Std().Format(time.RFC3339))
-	return c.printf("restored %s (%s) of %s in %s; `banyan serve --dir %s` runs it\n",
-		clean(done.Name), done.Node.Short(), done.Made.Std().Format(time.RFC3339), clean(r.Dir), clean(r.Dir))
+	c.Note("Changes made after %s are missing, and access revoked since then is valid again: check users, tokens and links.", done.Made.Std().Format(time.RFC3339))
+	return c.Printf("restored %s (%s) of %s in %s; `banyan serve --dir %s` runs it\n",
+		Clean(done.Name), done.Node.Short(), done.Made.Std().Format(time.RFC3339), Clean(r.Dir), Clean(r.Dir))
 }
 
-// fetchDir creates a temporary directory for downloading a backup, on the same disk as dir. It is
+// FetchDir creates a temporary directory for downloading a backup, on the same disk as dir. It is
 // inside dir if that exists, since a service user may not write elsewhere, and otherwise beside it.
-func fetchDir(dir string) (string, error) {
+func FetchDir(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err
@@ -146,30 +146,17 @@ func fetchDir(dir string) (string, error) {
 	return os.MkdirTemp(dir, ".banyan-fetched-*")
 }
 
-// about adds the operation to an error that names none.
-func about(op string, err error) error {
-	var e *model.Error
-	if !errors.As(err, &e) {
-		return &model.Error{Kind: model.KindOf(err), Op: op, Err: err}
-	}
-	told := *e
-	if told.Op == "" {
-		told.Op = op
-	}
-	return &told
-}
-
 // recoveryKey reads the recovery key from a file, from a prompt without echo, or from standard input.
-func (c *cli) recoveryKey(file string) (backup.Key, error) {
+func recoveryKey(c *Invocation, file string) (backup.Key, error) {
 	if file != "" {
 		return readKeyFile(file)
 	}
 	var text string
 	var err error
-	if person := c.typist(); person != nil {
-		text, err = c.askUnseen(person, "Recovery key: ")
+	if person := c.Typist(); person != nil {
+		text, err = c.AskUnseen(person, "Recovery key: ")
 	} else {
-		text, err = c.readInput()
+		text, err = c.ReadInput()
 	}
 	if err != nil {
 		return backup.Key{}, err
@@ -192,19 +179,19 @@ func readKeyFile(name string) (backup.Key, error) {
 
 var tokenForm = regexp.MustCompile(`^banyan[0-9]+\.`)
 
-// fetch returns the download settings if from is a token, and nil if it is a file.
-func (p *proxyFlags) fetch(c *cli, cmd *cobra.Command, from string) (*server.Fetch, error) {
+// fetchThrough returns the download settings if from is a token, and nil if it is a file.
+func fetchThrough(p *ProxyFlags, c *Invocation, cmd *cobra.Command, from string) (*server.Fetch, error) {
 	if _, err := os.Stat(from); err == nil || !tokenForm.MatchString(from) {
 		return nil, nil //nolint:nilnil // there is nothing to fetch
 	}
-	f := &server.Fetch{Token: from, Proxy: peering.Proxy{URL: p.url, User: p.user}}
-	if p.user == "" && p.file == "" {
+	f := &server.Fetch{Token: from, Proxy: peering.Proxy{URL: p.URL, User: p.User}}
+	if p.User == "" && p.File == "" {
 		return f, nil
 	}
-	if p.url == "" || p.user == "" {
-		return nil, usagef(cmd, "--proxy-user requires --proxy, and --proxy-password-file requires both")
+	if p.URL == "" || p.User == "" {
+		return nil, Usagef(cmd, "--proxy-user requires --proxy, and --proxy-password-file requires both")
 	}
 	var err error
-	f.Proxy.Password, err = p.password(c, cmd)
+	f.Proxy.Password, err = p.Password(c, cmd)
 	return f, err
 }

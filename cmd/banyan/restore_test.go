@@ -11,7 +11,7 @@ func TestFetchDir(t *testing.T) {
 	home := t.TempDir()
 	missing := filepath.Join(home, "nodes", "berlin")
 	for dir, want := range map[string]string{home: home, home + "/": home, missing: filepath.Dir(missing), missing + "/": filepath.Dir(missing)} {
-		got, err := fetchDir(dir)
+		got, err := FetchDir(dir)
 		if err != nil || filepath.Dir(got) != want {
 			t.Errorf("for %s it is fetched to %s, expected a directory in %s: %v", dir, got, want, err)
 		}

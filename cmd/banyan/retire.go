@@ -13,7 +13,7 @@ type retireJSON struct {
 	DryRun bool `json:"dry_run,omitempty"`
 }
 
-func newRetire(c *cli) *cobra.Command {
+func newRetire(c *Invocation) *cobra.Command {
 	var q apiv1.RetireRequest
 	var yes, dryRun bool
 	cmd := &cobra.Command{
@@ -27,24 +27,24 @@ Without --yes, the command only lists what would go and what would stay, and exi
 it at the node that mounts the site. It changes nothing on the site's own machine.`,
 		Example:           "  banyan retire /sites/kiel --dry-run\n  banyan retire /sites/kiel --yes",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
 			q.Path, q.DryRun = path.String(), dryRun || !yes
-			done, err := ask(ctx, at, "retire", model.Address{Path: path}, at.sites.Retire, &q)
+			done, err := Ask(ctx, at, "retire", model.Address{Path: path}, at.Sites.Retire, &q)
 			if err != nil {
 				return err
 			}
-			if err := c.printRetired(path, &retireJSON{rest.RetiredOf(done), q.GetDryRun()}); err != nil || yes || dryRun {
+			if err := printRetired(c, path, &retireJSON{rest.RetiredOf(done), q.GetDryRun()}); err != nil || yes || dryRun {
 				return err
 			}
 			return &model.Error{Kind: model.KindConflict, Op: "retire", Path: path, Detail: "nothing was removed", Remedy: "add --yes to retire it"}
@@ -56,22 +56,22 @@ it at the node that mounts the site. It changes nothing on the site's own machin
 	return cmd
 }
 
-func (c *cli) printRetired(path model.Path, done *retireJSON) error {
-	if c.json {
-		return c.printJSON(done)
+func printRetired(c *Invocation, path model.Path, done *retireJSON) error {
+	if c.JSON {
+		return c.PrintJSON(done)
 	}
 	verb := "retired"
 	if done.DryRun {
 		verb = "would retire"
 	}
-	if err := c.printf("%s %s\n", verb, path); err != nil {
+	if err := c.Printf("%s %s\n", verb, path); err != nil {
 		return err
 	}
 
-	t := &table{}
-	t.add("OUTCOME", "WHAT", "PATH", "DETAIL")
+	t := &Table{}
+	t.Add("OUTCOME", "WHAT", "PATH", "DETAIL")
 	for _, item := range done.Items {
-		t.add(item.Outcome, item.What, item.Path, item.Detail)
+		t.Add(item.Outcome, item.What, item.Path, item.Detail)
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

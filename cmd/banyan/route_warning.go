@@ -10,23 +10,23 @@ import (
 
 // warnOfRoute says what is wrong with a route that has just been saved. It only warns, so it is silent
 // if the path is no route, or if the owner is too old to tell.
-func (c *cli) warnOfRoute(ctx context.Context, at *client, path model.Path) {
+func warnOfRoute(ctx context.Context, c *Invocation, at *Client, path model.Path) {
 	if !strings.Contains(path.String(), "/routes/") {
 		return
 	}
-	got, err := at.describe(ctx, path)
+	got, err := at.Describe(ctx, path)
 	if err != nil || got.GetKind() != "route" {
 		return
 	}
 
 	address := model.Address{Path: path, Name: "check"}
-	answer, err := ask(ctx, at, "call", address, at.trees.Call, &apiv1.CallRequest{Path: path.String(), Function: address.Name})
+	answer, err := Ask(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{Path: path.String(), Function: address.Name})
 	if err != nil {
 		return
 	}
 	for _, result := range answer.GetResults() {
 		if detail := result.GetValue().GetStringValue(); result.GetName() == "detail" && detail != "" {
-			c.note("warning: %s: %s", path, clean(detail))
+			c.Note("warning: %s: %s", path, Clean(detail))
 		}
 	}
 }

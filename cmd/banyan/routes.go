@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newRoutes(c *cli) *cobra.Command {
+func newRoutes(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{Use: "routes", Short: "Check which routes take an alert"}
 	cmd.AddCommand(newRoutesTest(c))
 	return cmd
@@ -30,7 +30,7 @@ type notified struct {
 	Note    string `json:"note,omitempty"`
 }
 
-func newRoutesTest(c *cli) *cobra.Command {
+func newRoutesTest(c *Invocation) *cobra.Command {
 	var severity, definition, labels, when string
 	cmd := &cobra.Command{
 		Use:   "test PATH",
@@ -43,44 +43,44 @@ cannot be asked, the result is incomplete and the exit code is 5.`,
   banyan routes test /devices/sw1 --labels check=port-down
   banyan routes test /devices/ups --definition /alerts/device-down --at 2030-01-05T03:00:00Z`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
 			if _, err := model.ParseSeverity(severity); err != nil {
 				return err
 			}
-			given := texts("path", path.String(), "severity", severity)
+			given := Texts("path", path.String(), "severity", severity)
 			for name, text := range map[string]string{"definition": definition, "labels": labels, "at": when} {
 				if text != "" {
 					given[name] = text
 				}
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			list, missing, err := c.testRoutes(ctx, at, given)
+			list, missing, err := testRoutes(ctx, c, at, given)
 			if err != nil {
 				return err
 			}
-			return cmp.Or(c.printNotified(list), incomplete("routes test", strings.Join(missing, ", ")))
+			return cmp.Or(printNotified(c, list), Incomplete("routes test", strings.Join(missing, ", ")))
 		},
 	}
 	cmd.Flags().StringVar(&severity, "severity", "warning", "`SEVERITY` of the alert")
 	cmd.Flags().StringVar(&definition, "definition", "", "`PATH` of the alert's definition (default any)")
 	cmd.Flags().StringVar(&labels, "labels", "", "`LABELS` of the alert, like check=port-down (default any)")
 	cmd.Flags().StringVar(&when, "at", "", "when the alert is raised, as an RFC 3339 `TIME` (default now)")
-	completeWords(cmd, "severity", "debug", "info", "notice", "warning", "error", "critical")
+	CompleteWords(cmd, "severity", "debug", "info", "notice", "warning", "error", "critical")
 	return cmd
 }
 
 // testRoutes asks each route that could see the alert. missing names those that did not answer.
-func (c *cli) testRoutes(ctx context.Context, at *client, given map[string]string) (list []notified, missing []string, err error) {
-	routes, err := at.find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"route"}}, math.MaxInt32)
+func testRoutes(ctx context.Context, c *Invocation, at *Client, given map[string]string) (list []notified, missing []string, err error) {
+	routes, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"route"}}, math.MaxInt32)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -92,24 +92,24 @@ func (c *cli) testRoutes(ctx context.Context, at *client, given map[string]strin
 		if folder := path.Parent(); len(via) > 0 && folder.Base() == "routes" && !folder.Parent().Contains(subject) {
 			continue
 		}
-		answer, err := at.call(ctx, model.Address{Path: path, Name: "test"}, named{texts: given})
+		answer, err := at.Call(ctx, model.Address{Path: path, Name: "test"}, Named{Texts: given})
 		if err != nil && len(via) == 0 {
 			return nil, nil, err
 		} else if err != nil {
-			c.note("%s: %s", path, clean(err.Error()))
+			c.Note("%s: %s", path, Clean(err.Error()))
 			missing = append(missing, via[len(via)-1])
 			continue
 		}
-		rows, reason := tableOf(answer, "channels"), result(answer, "reason")
-		if len(rows.rows) == 0 {
-			c.note("%s does not send it: %s", path, clean(reason))
+		rows, reason := TableOf(answer, "channels"), Result(answer, "reason")
+		if len(rows.Rows) == 0 {
+			c.Note("%s does not send it: %s", path, Clean(reason))
 		}
-		for _, row := range rows.rows {
+		for _, row := range rows.Rows {
 			cells := row.GetListValue().GetValues()
 			if len(cells) < 4 {
 				return nil, nil, fmt.Errorf("%s gave an answer with too few columns", path)
 			}
-			n := notified{path.String(), cells[0].GetStringValue(), "", cells[1].GetStringValue(), valueText("duration", cells[2]), cells[3].GetStringValue(), reason}
+			n := notified{path.String(), cells[0].GetStringValue(), "", cells[1].GetStringValue(), ValueText("duration", cells[2]), cells[3].GetStringValue(), reason}
 			if len(via) > 0 {
 				n.Node = via[len(via)-1]
 			}
@@ -119,22 +119,22 @@ func (c *cli) testRoutes(ctx context.Context, at *client, given map[string]strin
 	return list, missing, nil
 }
 
-func (c *cli) printNotified(list []notified) error {
+func printNotified(c *Invocation, list []notified) error {
 	if len(list) == 0 {
-		c.note("Nobody would be notified.")
+		c.Note("Nobody would be notified.")
 		return nil
 	}
-	t := &table{}
-	t.add("ROUTE", "CHANNEL", "NODE", "ROLE", "AFTER", "STATE", "NOTE")
+	t := &Table{}
+	t.Add("ROUTE", "CHANNEL", "NODE", "ROLE", "AFTER", "STATE", "NOTE")
 	for _, n := range list {
-		if t.add(n.Route, n.Channel, orDash(n.Node), n.Role, n.After, orDash(n.State), orDash(n.Note)); c.json {
-			if err := c.printJSON(n); err != nil {
+		if t.Add(n.Route, n.Channel, OrDash(n.Node), n.Role, n.After, OrDash(n.State), OrDash(n.Note)); c.JSON {
+			if err := c.PrintJSON(n); err != nil {
 				return err
 			}
 		}
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

@@ -9,7 +9,7 @@ import (
 
 var rulesPath = model.MustPath("/rules")
 
-func newRules(c *cli) *cobra.Command {
+func newRules(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rules",
 		Short: "List and test event correlation rules",
@@ -22,14 +22,14 @@ change it with "banyan set" and delete it with "banyan remove".`,
 		Example: "  banyan rules\n  banyan create /rules/guesses rule 'when=message.contains(\"Failed password\")' by=source count=5 window=1m",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.listAt(cmd, rulesPath, "list", "rules", "there are no rules", "name", "state", "matched", "found", "newest", "when")
+			return c.ListAt(cmd, rulesPath, "list", "rules", "there are no rules", "name", "state", "matched", "found", "newest", "when")
 		},
 	}
 	cmd.AddCommand(newRulesTest(c))
 	return cmd
 }
 
-func newRulesTest(c *cli) *cobra.Command {
+func newRulesTest(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [RULE] [SETTING=VALUE]...",
 		Short: "Dry-run a rule on stored events",
@@ -41,14 +41,14 @@ before making it.
 7d.`,
 		Example: "  banyan rules test guesses count=10 --since 7d\n  banyan rules test 'when=severity >= error' by=source count=20 window=5m",
 	}
-	return c.dryRunCommand(cmd, "rule", "test", func(answer *apiv1.CallResponse) error {
-		found := tableOf(answer, "findings")
-		if err := found.print("first", "last", "severity", "count", "message").write(c.out); err != nil {
+	return dryRunCommand(c, cmd, "rule", "test", func(answer *apiv1.CallResponse) error {
+		found := TableOf(answer, "findings")
+		if err := found.Print("first", "last", "severity", "count", "message").Write(c.Out); err != nil {
 			return err
 		}
-		c.note("%s findings; %s of %s events counted", result(answer, "found"), result(answer, "matched"), result(answer, "events"))
-		if until := result(answer, "until"); until != "-" {
-			c.note("timed out before reaching events newer than %s: raise --timeout, or shorten the range with --since", until)
+		c.Note("%s findings; %s of %s events counted", Result(answer, "found"), Result(answer, "matched"), Result(answer, "events"))
+		if until := Result(answer, "until"); until != "-" {
+			c.Note("timed out before reaching events newer than %s: raise --timeout, or shorten the range with --since", until)
 		}
 		return nil
 	})

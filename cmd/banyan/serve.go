@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newServe(c *cli) *cobra.Command {
+func newServe(c *Invocation) *cobra.Command {
 	var config, dir string
 	cmd := &cobra.Command{
 		Use:   "serve --config FILE | serve --dir DIR",
@@ -26,7 +26,7 @@ goes to standard error.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if (config == "") == (dir == "") {
-				return usagef(cmd, "give --config FILE or --dir DIR, but only one of them")
+				return Usagef(cmd, "give --config FILE or --dir DIR, but only one of them")
 			}
 			if dir != "" {
 				config = filepath.Join(dir, configName)
@@ -35,7 +35,7 @@ goes to standard error.`,
 			if err != nil {
 				return err
 			}
-			return serve(cmd.Context(), file)
+			return serve(cmd.Context(), c.Version, file)
 		},
 	}
 	cmd.Flags().StringVar(&config, "config", "", "node configuration file")
@@ -44,10 +44,12 @@ goes to standard error.`,
 }
 
 // serve runs a node, and reports its state to the service manager.
-func serve(ctx context.Context, file server.File) error { return serveAnd(ctx, file, nil) }
+func serve(ctx context.Context, version string, file server.File) error {
+	return serveAnd(ctx, version, file, nil)
+}
 
 // serveAnd is serve, and calls then once the node answers. If that fails, the node is stopped.
-func serveAnd(ctx context.Context, file server.File, then func(context.Context, *server.Server) error) error {
+func serveAnd(ctx context.Context, version string, file server.File, then func(context.Context, *server.Server) error) error {
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
 	log := server.NewLogger(file.Log, file.Name)

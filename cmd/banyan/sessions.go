@@ -10,9 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func number(n int64) string { return strconv.FormatInt(n, 10) }
-
-func newSessions(c *cli) *cobra.Command {
+func newSessions(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sessions",
 		Short: "List and end login sessions",
@@ -21,66 +19,66 @@ effect everywhere within a second and closes its subscriptions. To revoke an API
 remove its context.`,
 		Example: "  banyan sessions\n  banyan sessions end 1f0c23aa9b1d\n  banyan sessions end --user alice",
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listSessions(cmd, "") },
+		RunE:    func(cmd *cobra.Command, _ []string) error { return listSessions(c, cmd, "") },
 	}
 	var user string
 	list := &cobra.Command{
 		Use: "list", Short: "List login sessions", Long: `List your sessions on a node, or another user's with --user.`,
 		Example: "  banyan sessions list\n  banyan sessions list --user alice", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.listSessions(cmd, user) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return listSessions(c, cmd, user) },
 	}
 	list.Flags().StringVar(&user, "user", "", "user whose sessions to list (default you)")
 	cmd.AddCommand(list, newSessionEnd(c))
 	return cmd
 }
 
-func (c *cli) listSessions(cmd *cobra.Command, user string) error {
-	ctx, at, stop, err := c.connect(cmd.Context())
+func listSessions(c *Invocation, cmd *cobra.Command, user string) error {
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
 	if user != "" {
-		return c.showSessions(ctx, at, user)
+		return showSessions(ctx, c, at, user)
 	}
-	who, err := at.who(ctx, &apiv1.WhoRequest{})
+	who, err := askWho(ctx, at, &apiv1.WhoRequest{})
 	if err != nil {
 		return err
 	}
-	return c.printSessions(who.GetSessions())
+	return printSessions(c, who.GetSessions())
 }
 
 // showSessions lists the sessions of a user, or of everyone if user is empty.
-func (c *cli) showSessions(ctx context.Context, at *client, user string) error {
-	answer, err := at.system(ctx, "sessions", texts("user", user))
+func showSessions(ctx context.Context, c *Invocation, at *Client, user string) error {
+	answer, err := at.System(ctx, "sessions", Texts("user", user))
 	if err != nil {
 		return err
 	}
-	rows := tableOf(answer, "sessions")
+	rows := TableOf(answer, "sessions")
 	var sessions []*apiv1.Session
-	for i := range rows.rows {
-		cell := func(name string) string { return rows.cell(i, name) }
+	for i := range rows.Rows {
+		cell := func(name string) string { return rows.Cell(i, name) }
 		streams, _ := strconv.ParseInt(cell("streams"), 10, 64)
 		sessions = append(sessions, &apiv1.Session{
 			Id: cell("id"), User: cell("user"), From: cell("from"), Since: cell("since"), Used: cell("used"), Expires: cell("expires"), Kind: cell("kind"), Streams: streams,
 		})
 	}
-	return c.printSessions(sessions)
+	return printSessions(c, sessions)
 }
 
-func (c *cli) printSessions(sessions []*apiv1.Session) error {
-	if !c.json {
-		return c.sessionTable(sessions).write(c.out)
+func printSessions(c *Invocation, sessions []*apiv1.Session) error {
+	if !c.JSON {
+		return sessionTable(c, sessions).Write(c.Out)
 	}
 	for _, form := range sessionForms(sessions) {
-		if err := c.printJSON(form); err != nil {
+		if err := c.PrintJSON(form); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func newSessionEnd(c *cli) *cobra.Command {
+func newSessionEnd(c *Invocation) *cobra.Command {
 	var user string
 	var all bool
 	cmd := &cobra.Command{
@@ -92,23 +90,23 @@ Ending another user's sessions requires the administer right on the node.`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 == (all || user != "") || all && user != "" {
-				return usagef(cmd, "give the ID of a session, or --all, or --user")
+				return Usagef(cmd, "give the ID of a session, or --all, or --user")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			ended, err := at.endSessions(ctx, args, user)
+			ended, err := endSessions(ctx, at, args, user)
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(struct {
+			if c.JSON {
+				return c.PrintJSON(struct {
 					Ended int64 `json:"ended"`
 				}{ended})
 			}
-			return c.printf("sessions ended: %d\n", ended)
+			return c.Printf("sessions ended: %d\n", ended)
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "end all of your sessions, including this one")
@@ -117,28 +115,28 @@ Ending another user's sessions requires the administer right on the node.`,
 }
 
 // endSessions ends one session, all of a user's, or all of the caller's.
-func (at *client) endSessions(ctx context.Context, ids []string, user string) (int64, error) {
+func endSessions(ctx context.Context, at *Client, ids []string, user string) (int64, error) {
 	if user != "" {
-		answer, err := at.system(ctx, "end_sessions", texts("user", user))
+		answer, err := at.System(ctx, "end_sessions", Texts("user", user))
 		if err != nil {
 			return 0, err
 		}
-		return strconv.ParseInt(result(answer, "ended"), 10, 64)
+		return strconv.ParseInt(Result(answer, "ended"), 10, 64)
 	}
 	if len(ids) == 0 {
-		answer, err := ask(ctx, at, "sessions end", model.Address{}, at.session.Logout, &apiv1.LogoutRequest{All: true})
+		answer, err := Ask(ctx, at, "sessions end", model.Address{}, at.Session.Logout, &apiv1.LogoutRequest{All: true})
 		return answer.GetEnded(), err
 	}
-	who, err := at.who(ctx, &apiv1.WhoRequest{})
+	who, err := askWho(ctx, at, &apiv1.WhoRequest{})
 	if err != nil {
 		return 0, err
 	}
 	for _, s := range who.GetSessions() {
 		if s.GetId() == ids[0] {
-			answer, err := ask(ctx, at, "sessions end", model.Address{}, at.session.Logout, &apiv1.LogoutRequest{Session: ids[0]})
+			answer, err := Ask(ctx, at, "sessions end", model.Address{}, at.Session.Logout, &apiv1.LogoutRequest{Session: ids[0]})
 			return answer.GetEnded(), err
 		}
 	}
-	_, err = at.system(ctx, "end_session", texts("id", ids[0]))
+	_, err = at.System(ctx, "end_session", Texts("id", ids[0]))
 	return 1, err
 }

@@ -12,36 +12,11 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// doneJSON is the outcome of a change.
-type doneJSON struct {
-	ID       string   `json:"id,omitempty"`
-	Revision string   `json:"revision,omitempty"`
-	Mirrored bool     `json:"mirrored"`
-	Via      []string `json:"via,omitempty"`
-}
-
-// printDone prints the outcome of a change, and the node that made it.
-func (c *cli) printDone(what string, done doneJSON) error {
-	if c.json {
-		return c.printJSON(done)
-	}
-	if done.Revision != "" {
-		what += ", revision " + done.Revision
-	}
-	if len(done.Via) > 0 {
-		what += ", at " + route(done.Via)
-	}
-	if !done.Mirrored {
-		what += " (this node does not show it yet)"
-	}
-	return c.printf("%s\n", clean(what))
-}
-
-func newSet(c *cli) *cobra.Command {
+func newSet(c *Invocation) *cobra.Command {
 	var value, expected string
 	var standard bool
-	var keep keeping
-	var several namedFlags
+	var keep QueueFlags
+	var several NamedFlags
 	var many selectionFlags
 	cmd := &cobra.Command{
 		Use:   "set PATH:NAME VALUE | set PATH... NAME=VALUE...",
@@ -73,21 +48,21 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
   banyan set '/sites/*/devices/**' --tags env=prod poll_interval=30s --dry-run
   banyan set '/sites/**' --kind snmp --stdin community`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completeAddress(nameSettable),
+		ValidArgsFunction: c.CompleteAddress(NameSettable),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			hasValueArgument := len(args) == 2 && args[1] != "-"
 			if path, name, isAddress := strings.Cut(args[0], ":"); many.dryRun && isAddress && hasValueArgument {
 				args = []string{path, name + "=" + args[1]} // a dry run is a selection of one
 			}
 			if many.selects(args) {
-				return c.setSelection(cmd, args, &many, &several, &keep)
+				return setSelection(c, cmd, args, &many, &several, &keep)
 			}
-			if several != (namedFlags{}) || len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=") {
-				return c.setSeveral(cmd, args, &several, &keep, expected)
+			if several != (NamedFlags{}) || len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=") {
+				return setSeveral(c, cmd, args, &several, &keep, expected)
 			}
-			address, err := parseAddress(cmd, args[0])
+			address, err := ParseAddress(cmd, args[0])
 			if err == nil {
-				err = keep.check(cmd)
+				err = keep.Check(cmd)
 			}
 			if err != nil {
 				return err
@@ -99,18 +74,18 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 				}
 			}
 			if given != 1 {
-				return usagef(cmd, "give VALUE, --value JSON or --default, but only one of them")
+				return Usagef(cmd, "give VALUE, --value JSON or --default, but only one of them")
 			}
-			request := &apiv1.SetRequest{Address: address.String(), Expected: expected, Until: keep.until}
+			request := &apiv1.SetRequest{Address: address.String(), Expected: expected, Until: keep.Until}
 			switch {
 			case standard:
 				request.Value = structpb.NewNullValue()
 			case len(args) == 1:
-				if request.Value, err = parseJSON(value); err != nil {
-					return usagef(cmd, "%v", err)
+				if request.Value, err = ParseJSON(value); err != nil {
+					return Usagef(cmd, "%v", err)
 				}
 			case args[1] == "-":
-				text, err := c.readInput()
+				text, err := c.ReadInput()
 				if err != nil {
 					return err
 				}
@@ -118,25 +93,25 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 			default:
 				request.Text, request.Value = typed(args[1])
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			c.warnOfLosses(ctx, at, changeOf(address.Path, settingIn(request, address.Name)))
-			done, err := ask(ctx, at, "set", address, at.trees.Set, request)
+			c.WarnOfLosses(ctx, at, ChangeOf(address.Path, settingIn(request, address.Name)))
+			done, err := Ask(ctx, at, "set", address, at.Trees.Set, request)
 			if err != nil {
 				return err
 			}
-			if ended, err := c.settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
-			c.warnOfRoute(ctx, at, address.Path)
-			return c.printDone("set "+address.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+			warnOfRoute(ctx, c, at, address.Path)
+			return c.PrintDone("set "+address.String(), DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
-	keep.register(cmd)
-	several.register(cmd)
+	keep.Register(cmd)
+	several.Register(cmd)
 	many.register(cmd)
 	cmd.Flags().StringVar(&value, "value", "", "the value in the JSON form of its type")
 	cmd.Flags().BoolVar(&standard, "default", false, "reset the setting to its default")
@@ -145,47 +120,47 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 }
 
 // settingIn returns the value of a request under a name.
-func settingIn(request *apiv1.SetRequest, name string) named {
+func settingIn(request *apiv1.SetRequest, name string) Named {
 	if request.GetValue() != nil {
-		return named{values: map[string]*structpb.Value{name: request.GetValue()}}
+		return Named{Values: map[string]*structpb.Value{name: request.GetValue()}}
 	}
-	return named{texts: map[string]string{name: request.GetText()}}
+	return Named{Texts: map[string]string{name: request.GetText()}}
 }
 
 // setSeveral changes settings of one context in one commit. Some changes are accepted only
 // together, such as a device's address and its password.
-func (c *cli) setSeveral(cmd *cobra.Command, args []string, flags *namedFlags, keep *keeping, expected string) error {
+func setSeveral(c *Invocation, cmd *cobra.Command, args []string, flags *NamedFlags, keep *QueueFlags, expected string) error {
 	if strings.Contains(args[0], ":") || cmd.Flags().Changed("value") || cmd.Flags().Changed("default") {
-		return usagef(cmd, "PATH:NAME, --value and --default cannot be combined with NAME=VALUE, --values or --stdin")
+		return Usagef(cmd, "PATH:NAME, --value and --default cannot be combined with NAME=VALUE, --values or --stdin")
 	}
-	path, err := parsePath(cmd, args)
-	if err = cmp.Or(err, keep.check(cmd)); err != nil {
+	path, err := ParsePath(cmd, args)
+	if err = cmp.Or(err, keep.Check(cmd)); err != nil {
 		return err
 	}
-	given, err := flags.read(c, cmd, args[1:])
+	given, err := flags.Read(c, cmd, args[1:])
 	if err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	edit := changeOf(path, given)
+	edit := ChangeOf(path, given)
 	edit.Expected = expected
-	c.warnOfLosses(ctx, at, edit)
-	done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: keep.until})
+	c.WarnOfLosses(ctx, at, edit)
+	done, err := Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: keep.Until})
 	if err != nil {
 		if refused := (*model.Error)(nil); errors.As(err, &refused) {
 			refused.Edit = 0 // omit the edit number, since there is only one edit
 		}
 		return err
 	}
-	if ended, err := c.settled(cmd.Context(), at, keep, done.GetRequest()); !ended || err != nil {
+	if ended, err := c.Settled(cmd.Context(), at, keep, done.GetRequest()); !ended || err != nil {
 		return err
 	}
-	c.warnOfRoute(ctx, at, path)
-	return c.printDone("set "+path.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+	warnOfRoute(ctx, c, at, path)
+	return c.PrintDone("set "+path.String(), DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 }
 
 // typed returns the fields of a request for typed text. The wire cannot distinguish empty text from

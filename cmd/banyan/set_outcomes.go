@@ -46,7 +46,7 @@ type outcome struct {
 var ownersTarget = regexp.MustCompile(`^set /\S+: `)
 
 func (o *outcome) fail(err error) {
-	o.Outcome, o.Detail, o.code = outcomeFailed, ownersTarget.ReplaceAllString(causeText(err), ""), exitCode(err)
+	o.Outcome, o.Detail, o.code = outcomeFailed, ownersTarget.ReplaceAllString(causeText(err), ""), ExitCode(err)
 	switch model.KindOf(err) {
 	case model.KindDenied, model.KindUnauthenticated:
 		o.Outcome = outcomeDenied
@@ -59,9 +59,9 @@ func (o *outcome) fail(err error) {
 
 // bulkChange gives many contexts the same settings, in one batch for each owner.
 type bulkChange struct {
-	given    named
+	given    Named
 	dryRun   bool
-	keep     *keeping
+	keep     *QueueFlags
 	timeout  time.Duration // of each request
 	outcomes []*outcome
 }
@@ -90,7 +90,7 @@ func (b *bulkChange) add(state *settings.State, c *settings.Context, listed bool
 	b.outcomes = append(b.outcomes, o)
 
 	var changes []string
-	for _, name := range b.given.names() {
+	for _, name := range b.given.Names() {
 		s, visible := settingOf(state, c, name)
 		switch {
 		case visible:
@@ -116,9 +116,9 @@ func (b *bulkChange) add(state *settings.State, c *settings.Context, listed bool
 func (b *bulkChange) difference(c *settings.Context, s *settings.Setting) string {
 	var after model.Value
 	var err error
-	if text, typed := b.given.texts[s.Name]; typed {
+	if text, typed := b.given.Texts[s.Name]; typed {
 		after, err = model.ParseText(s.Type, text)
-	} else if value := b.given.values[s.Name]; value.AsInterface() != nil {
+	} else if value := b.given.Values[s.Name]; value.AsInterface() != nil {
 		after, err = typedValue(s.Type, value)
 	}
 	switch {
@@ -144,24 +144,24 @@ func (b *bulkChange) difference(c *settings.Context, s *settings.Setting) string
 		if v.IsNone() {
 			return "-"
 		}
-		return orDash(v.String())
+		return OrDash(v.String())
 	}
 	return shown(before) + " -> " + shown(after)
 }
 
 // send has each owner make its part of the change. It also sends what seems unchanged, because
 // this node's copy may be out of date.
-func (b *bulkChange) send(ctx context.Context, c *cli, at *client) {
+func (b *bulkChange) send(ctx context.Context, c *Invocation, at *Client) {
 	owned := map[string][]*outcome{}
 	for _, o := range b.outcomes {
 		if o.Outcome == "" {
 			owned[o.owner] = append(owned[o.owner], o)
 		}
 	}
-	change := &apiv1.ChangeEdit{Texts: b.given.texts, Settings: b.given.values}
+	change := &apiv1.ChangeEdit{Texts: b.given.Texts, Settings: b.given.Values}
 	fitting := max(1, min(editsPerRequest, maxApplyBytes/2/(protobuf.Size(change)+model.MaxPathBytes)))
 
-	at.eachOwner(slices.Sorted(maps.Keys(owned)), func(at *client, owner string) {
+	eachOwner(at, slices.Sorted(maps.Keys(owned)), func(at *Client, owner string) {
 		for batch := range slices.Chunk(owned[owner], fitting) {
 			for len(batch) > 0 { // a batch is atomic, so it is sent again without what was refused
 				b.sendBatch(ctx, c, at, change, batch)
@@ -172,20 +172,20 @@ func (b *bulkChange) send(ctx context.Context, c *cli, at *client) {
 }
 
 // sendBatch gives at least one of the contexts its outcome.
-func (b *bulkChange) sendBatch(ctx context.Context, c *cli, at *client, change *apiv1.ChangeEdit, batch []*outcome) {
+func (b *bulkChange) sendBatch(ctx context.Context, c *Invocation, at *Client, change *apiv1.ChangeEdit, batch []*outcome) {
 	request := &apiv1.ApplyRequest{DryRun: b.dryRun}
 	if !b.dryRun {
-		request.Until = b.keep.until
+		request.Until = b.keep.Until
 	}
 	for _, o := range batch {
 		request.Edits = append(request.Edits, &apiv1.Edit{Path: o.Path, Operation: &apiv1.Edit_Change{Change: change}})
 	}
-	limited, stop := at.limited(ctx, b.timeout)
+	limited, stop := withTimeout(ctx, at, b.timeout)
 	defer stop()
-	done, err := ask(limited, at, "set", model.Address{}, at.trees.Apply, request)
+	done, err := Ask(limited, at, "set", model.Address{}, at.Trees.Apply, request)
 	queued := done.GetRequest()
-	if err == nil && queued != nil && b.keep.wait {
-		if finished, err := c.await(ctx, at, queued); err == nil {
+	if err == nil && queued != nil && b.keep.Wait {
+		if finished, err := c.Await(ctx, at, queued); err == nil {
 			queued = finished
 		}
 	}
@@ -212,7 +212,7 @@ func (b *bulkChange) sendBatch(ctx context.Context, c *cli, at *client, change *
 // failRefused marks the contexts whose edits an error names, and reports whether there are any.
 func failRefused(batch []*outcome, err error) (found bool) {
 	first, is := errors.AsType[*model.Error](err)
-	if !is || exitCode(err) == exitUnavailable {
+	if !is || ExitCode(err) == ExitUnavailable {
 		return false
 	}
 	for _, refusal := range append([]*model.Error{first}, first.Also...) {
@@ -226,30 +226,30 @@ func failRefused(batch []*outcome, err error) (found bool) {
 
 // queue takes the state of a queued request that is not done.
 func (o *outcome) queue(info *apiv1.RequestInfo) {
-	o.Outcome, o.Detail, o.code = outcomeFailed, info.GetFate()+": "+info.GetProblem(), outcomeCode(info)
+	o.Outcome, o.Detail, o.code = outcomeFailed, info.GetFate()+": "+info.GetProblem(), OutcomeCode(info)
 	switch {
-	case o.code == exitQueued:
-		o.Outcome, o.Detail = outcomeQueued, "until "+wholeSeconds(info.GetUntil())+", request "+info.GetId()
+	case o.code == ExitQueued:
+		o.Outcome, o.Detail = outcomeQueued, "until "+WholeSeconds(info.GetUntil())+", request "+info.GetId()
 	case info.GetFate() == model.FateUnknown.String():
 		o.Outcome = outcomeUnknown
 	}
 }
 
-func (c *cli) printOutcomes(outcomes []*outcome) error {
-	t := &table{}
-	t.add("PATH", "SITE", "OUTCOME", "DETAIL")
+func printOutcomes(c *Invocation, outcomes []*outcome) error {
+	t := &Table{}
+	t.Add("PATH", "SITE", "OUTCOME", "DETAIL")
 	for _, o := range outcomes {
-		t.add(o.Path, o.Site, o.Outcome, o.Detail)
-		if c.json {
-			if err := c.printJSON(o); err != nil {
+		t.Add(o.Path, o.Site, o.Outcome, o.Detail)
+		if c.JSON {
+			if err := c.PrintJSON(o); err != nil {
 				return err
 			}
 		}
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 // result is nil if every context that has the settings got them. Otherwise it names the sites, and
@@ -261,24 +261,24 @@ func (b *bulkChange) result() error {
 		if o.Outcome != outcomeSkipped {
 			tried++
 		}
-		if o.code != exitOK {
+		if o.code != ExitOK {
 			missed++
 			sites[o.Site], codes[o.code] = true, true
 		}
 	}
 	switch {
 	case tried == 0:
-		return model.Errorf(model.KindNotFound, "nothing that is selected has the settings %s", strings.Join(b.given.names(), ", "))
+		return model.Errorf(model.KindNotFound, "nothing that is selected has the settings %s", strings.Join(b.given.Names(), ", "))
 	case missed == 0:
 		return nil
 	}
 
-	code, what := exitFailed, "are not confirmed"
+	code, what := ExitFailed, "are not confirmed"
 	if len(codes) == 1 {
 		code = slices.Collect(maps.Keys(codes))[0]
 	}
 	if b.dryRun {
 		what = "would not be changed"
 	}
-	return endedWith{code, fmt.Errorf("%d of %d %s, at %s", missed, tried, what, strings.Join(slices.Sorted(maps.Keys(sites)), ", "))}
+	return EndedWith{Code: code, Err: fmt.Errorf("%d of %d %s, at %s", missed, tried, what, strings.Join(slices.Sorted(maps.Keys(sites)), ", "))}
 }

@@ -41,42 +41,42 @@ func (f *selectionFlags) selects(args []string) bool {
 }
 
 // setSelection changes the same settings of many contexts, which any nodes may own.
-func (c *cli) setSelection(cmd *cobra.Command, args []string, f *selectionFlags, flags *namedFlags, keep *keeping) error {
+func setSelection(c *Invocation, cmd *cobra.Command, args []string, f *selectionFlags, flags *NamedFlags, keep *QueueFlags) error {
 	patterns, pairs, err := parseSelection(cmd, args)
-	if err = cmp.Or(err, keep.check(cmd)); err != nil {
+	if err = cmp.Or(err, keep.Check(cmd)); err != nil {
 		return err
 	}
-	given, exposed, err := c.readSelectionValues(cmd, pairs, flags, f.secrets)
+	given, exposed, err := readSelectionValues(c, cmd, pairs, flags, f.secrets)
 	if err != nil {
 		return err
 	}
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
 
-	state, selected, err := c.selection(ctx, at, patterns, f)
+	state, selected, err := selectContexts(ctx, c, at, patterns, f)
 	if err != nil {
 		return err
 	}
-	change := &bulkChange{given: given, dryRun: f.dryRun, keep: keep, timeout: c.timeout}
+	change := &bulkChange{given: given, dryRun: f.dryRun, keep: keep, timeout: c.Timeout}
 	var edits []*apiv1.Edit
 	for _, one := range selected {
 		for _, name := range exposed {
 			if s, _ := settingOf(state, one, name); s.Secret {
-				return usagef(cmd, "%s is a secret, and other users can see arguments: give it with --stdin %[1]s or --secrets FILE", name)
+				return Usagef(cmd, "%s is a secret, and other users can see arguments: give it with --stdin %[1]s or --secrets FILE", name)
 			}
 		}
 		listed := slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Prefix() == one.Path && isPath(p) })
 		change.add(state, one, listed)
-		edits = append(edits, changeOf(one.Path, given))
+		edits = append(edits, ChangeOf(one.Path, given))
 	}
-	c.warnOfLosses(ctx, at, edits...)
-	c.noteUnreachableSites(ctx, at, patterns)
+	c.WarnOfLosses(ctx, at, edits...)
+	noteUnreachableSites(ctx, c, at, patterns)
 
 	change.send(cmd.Context(), c, at)
-	if err := c.printOutcomes(change.outcomes); err != nil {
+	if err := printOutcomes(c, change.outcomes); err != nil {
 		return err
 	}
 	return change.result()
@@ -86,7 +86,7 @@ func (c *cli) setSelection(cmd *cobra.Command, args []string, f *selectionFlags,
 func parseSelection(cmd *cobra.Command, args []string) (patterns []model.Pattern, pairs []string, err error) {
 	single := slices.ContainsFunc([]string{"value", "default", "expected"}, cmd.Flags().Changed)
 	if single || strings.Contains(args[0], ":") {
-		return nil, nil, usagef(cmd, "a selection takes PATH... NAME=VALUE...; it has no PATH:NAME, --value, --default or --expected")
+		return nil, nil, Usagef(cmd, "a selection takes PATH... NAME=VALUE...; it has no PATH:NAME, --value, --default or --expected")
 	}
 	for i, arg := range args {
 		if i > 0 && !strings.HasPrefix(arg, "/") {
@@ -94,7 +94,7 @@ func parseSelection(cmd *cobra.Command, args []string) (patterns []model.Pattern
 		}
 		pattern, err := model.ParsePattern(arg)
 		if err != nil {
-			return nil, nil, usagef(cmd, "%v", err)
+			return nil, nil, Usagef(cmd, "%v", err)
 		}
 		patterns = append(patterns, pattern)
 	}
@@ -104,15 +104,15 @@ func parseSelection(cmd *cobra.Command, args []string) (patterns []model.Pattern
 func isPath(p model.Pattern) bool { return !strings.Contains(p.String(), "*") }
 
 // readSelectionValues reads the new values. exposed names those that stand in the command line.
-func (c *cli) readSelectionValues(cmd *cobra.Command, pairs []string, flags *namedFlags, file string) (given named, exposed []string, err error) {
-	if given, err = (&namedFlags{values: flags.values}).read(c, cmd, pairs); err != nil {
+func readSelectionValues(c *Invocation, cmd *cobra.Command, pairs []string, flags *NamedFlags, file string) (given Named, exposed []string, err error) {
+	if given, err = (&NamedFlags{Values: flags.Values}).Read(c, cmd, pairs); err != nil {
 		return given, nil, err
 	}
 	typed := given
-	if flags.values == "-" {
-		typed, _ = parseNamed(pairs) // read has checked them
+	if flags.Values == "-" {
+		typed, _ = ParseNamed(pairs) // read has checked them
 	}
-	exposed = typed.revealing()
+	exposed = typed.Revealing()
 
 	hidden := map[string]string{}
 	if file != "" {
@@ -120,58 +120,58 @@ func (c *cli) readSelectionValues(cmd *cobra.Command, pairs []string, flags *nam
 		if err != nil {
 			return given, nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a YAML file of secrets by the name of their setting"}
 		}
-		if hidden, err = settings.ReadSecrets(file, source, beside(file)); err != nil {
+		if hidden, err = settings.ReadSecrets(file, source, Beside(file)); err != nil {
 			return given, nil, &model.Error{Kind: model.KindInvalid, Detail: "the file of secrets", Err: err}
 		}
 	}
-	if name := flags.secret; name != "" {
-		if _, twice := hidden[name]; twice || flags.values == "-" {
-			return given, nil, usagef(cmd, "%s is given twice", name)
+	if name := flags.Secret; name != "" {
+		if _, twice := hidden[name]; twice || flags.Values == "-" {
+			return given, nil, Usagef(cmd, "%s is given twice", name)
 		}
-		if hidden[name], err = c.readSecret(name); err != nil {
+		if hidden[name], err = readSecret(c, name); err != nil {
 			return given, nil, err
 		}
 	}
 	for name, text := range hidden {
 		switch {
-		case given.has(name):
-			return given, nil, usagef(cmd, "%s is given twice", name)
+		case given.Has(name):
+			return given, nil, Usagef(cmd, "%s is given twice", name)
 		case text == "": // a failed command in a pipe must not clear the secret of every device
 			return given, nil, model.Errorf(model.KindInvalid, "%s is empty; to clear it, write %[1]s:=null", name)
 		}
-		given.texts[name] = text
+		given.Texts[name] = text
 	}
 
-	if len(given.names()) == 0 {
-		return given, nil, usagef(cmd, "give NAME=VALUE, --stdin NAME or --secrets FILE")
+	if len(given.Names()) == 0 {
+		return given, nil, Usagef(cmd, "give NAME=VALUE, --stdin NAME or --secrets FILE")
 	}
 	return given, exposed, nil
 }
 
 // readSecret reads standard input. At a terminal it prompts twice, with echo off.
-func (c *cli) readSecret(name string) (string, error) {
-	person := c.typist()
+func readSecret(c *Invocation, name string) (string, error) {
+	person := c.Typist()
 	if person == nil {
-		return c.readInput()
+		return c.ReadInput()
 	}
-	defer func() { c.began = time.Now() }() // typing does not count towards --timeout
+	defer func() { c.Began = time.Now() }() // typing does not count towards --timeout
 
-	first, err := c.askUnseen(person, "New "+name+": ")
+	first, err := c.AskUnseen(person, "New "+name+": ")
 	if err != nil {
 		return "", err
 	}
-	second, err := c.askUnseen(person, "Again: ")
+	second, err := c.AskUnseen(person, "Again: ")
 	if err == nil && first != second {
 		err = model.Errorf(model.KindInvalid, "the two entries differ")
 	}
 	return first, err
 }
 
-// selection returns the selected contexts in path order, and the state that holds them.
-func (c *cli) selection(ctx context.Context, at *client, patterns []model.Pattern, f *selectionFlags) (*settings.State, []*settings.Context, error) {
+// selectContexts returns the selected contexts in path order, and the state that holds them.
+func selectContexts(ctx context.Context, c *Invocation, at *Client, patterns []model.Pattern, f *selectionFlags) (*settings.State, []*settings.Context, error) {
 	var paths []model.Path
 	for _, pattern := range patterns {
-		found, err := at.matching(ctx, pattern, f)
+		found, err := matchingPaths(ctx, at, pattern, f)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -192,7 +192,7 @@ func (c *cli) selection(ctx context.Context, at *client, patterns []model.Patter
 			scope = scope.Parent()
 		}
 	}
-	state, err := at.state(ctx, scope)
+	state, err := fetchState(ctx, at, scope)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -205,9 +205,9 @@ func (c *cli) selection(ctx context.Context, at *client, patterns []model.Patter
 	return state, selected, nil
 }
 
-// matching returns the paths that a pattern and the flags select. A plain path stands for its
+// matchingPaths returns the paths that a pattern and the flags select. A plain path stands for its
 // context, whatever the kind.
-func (at *client) matching(ctx context.Context, pattern model.Pattern, f *selectionFlags) ([]model.Path, error) {
+func matchingPaths(ctx context.Context, at *Client, pattern model.Pattern, f *selectionFlags) ([]model.Path, error) {
 	if isPath(pattern) && !f.filters() {
 		return []model.Path{pattern.Prefix()}, nil
 	}
@@ -215,7 +215,7 @@ func (at *client) matching(ctx context.Context, pattern model.Pattern, f *select
 	if len(f.kinds) == 0 {
 		request.Kinds = []string{"device"}
 	}
-	found, err := at.find(ctx, pattern.Prefix(), request, math.MaxInt32)
+	found, err := at.Find(ctx, pattern.Prefix(), request, math.MaxInt32)
 	if err != nil {
 		return nil, err
 	}
@@ -230,8 +230,8 @@ func (at *client) matching(ctx context.Context, pattern model.Pattern, f *select
 }
 
 // noteUnreachableSites names the sites where the patterns may match devices that are not known here.
-func (c *cli) noteUnreachableSites(ctx context.Context, at *client, patterns []model.Pattern) {
-	c.noteStaleSites(ctx, at, "its devices are selected as last known", func(site *apiv1.SiteStatus) bool {
+func noteUnreachableSites(ctx context.Context, c *Invocation, at *Client, patterns []model.Pattern) {
+	noteStaleSites(ctx, c, at, "its devices are selected as last known", func(site *apiv1.SiteStatus) bool {
 		root, _ := model.ParsePath(site.GetPath())
 		return slices.ContainsFunc(patterns, func(p model.Pattern) bool { return !isPath(p) && p.MayMatchBelow(root) })
 	})

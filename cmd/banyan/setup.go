@@ -22,18 +22,19 @@ import (
 
 // setupRun is one run of `banyan setup`.
 type setupRun struct {
-	*cli
+	*Invocation
 	service setup.Service
 	node    newNode
 	link    firstLink
-	proxy   proxyFlags
+	proxy   ProxyFlags
 
 	label       string
 	acceptFleet bool
 }
 
-func newSetup(c *cli, service setup.Service) *cobra.Command {
-	s := &setupRun{cli: c, service: service}
+// NewSetup returns "banyan setup", which runs the node as the given service.
+func NewSetup(c *Invocation, service setup.Service) *cobra.Command {
+	s := &setupRun{Invocation: c, service: service}
 	cmd := &cobra.Command{
 		Use:   "setup [TOKEN | -]",
 		Short: "Create a node, start it as a service and link it",
@@ -53,7 +54,7 @@ the cause and run the command again: an existing node keeps its name, addresses 
 	}
 	s.node.add(cmd, "127.0.0.1")
 	s.link.add(cmd)
-	s.proxy.add(cmd)
+	s.proxy.Add(cmd)
 	cmd.Flags().StringVar(&s.label, "label", "", "display name of the site (any Unicode text)")
 	cmd.Flags().BoolVar(&s.acceptFleet, "accept-fleet", false, "let the nodes above apply their fleet assignments, as far as --export and --right allow")
 	return cmd
@@ -62,12 +63,12 @@ the cause and run the command again: an existing node keeps its name, addresses 
 func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	token := append(args, "")[0]
 	if token == "-" {
-		if token, err = s.readInput(); err != nil {
+		if token, err = s.ReadInput(); err != nil {
 			return err
 		}
 	}
 	if token = strings.TrimSpace(token); token == "" && len(args) > 0 {
-		return usagef(cmd, "the token is empty")
+		return Usagef(cmd, "the token is empty")
 	}
 	links := s.node.links
 	if file, err := server.LoadFile(filepath.Join(s.service.Dir, configName)); err == nil {
@@ -76,11 +77,11 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	if err := cmp.Or(s.node.check(cmd), s.link.check(cmd, token, links)); err != nil {
 		return err
 	}
-	join := named{texts: s.link.texts(), values: map[string]*structpb.Value{"token": structpb.NewStringValue(token)}}
+	join := Named{Texts: s.link.texts(), Values: map[string]*structpb.Value{"token": structpb.NewStringValue(token)}}
 	if s.link.secrets {
-		join.texts["secrets"] = "true"
+		join.Texts["secrets"] = "true"
 	}
-	if err := s.proxy.give(s.cli, cmd, &join); err != nil {
+	if err := s.proxy.Give(s.Invocation, cmd, &join); err != nil {
 		return err
 	}
 	ctx := cmd.Context()
@@ -89,7 +90,7 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	if err != nil || nothingLeft {
 		return err
 	}
-	s.began = time.Now() // restart the clock: --timeout applies only to the node's responses
+	s.Began = time.Now() // restart the clock: --timeout applies only to the node's responses
 	at, err := s.logIn(ctx, file, password)
 	if err != nil {
 		return err
@@ -110,21 +111,21 @@ func (s *setupRun) systemEdit() *apiv1.ChangeEdit {
 		edit.Label = &s.label
 	}
 	if s.acceptFleet {
-		edit.Texts = texts("accept_fleet", "true")
+		edit.Texts = Texts("accept_fleet", "true")
 	}
 	return edit
 }
 
 // editSystem runs before the node joins, so that the tier above never sees it unnamed.
-func (s *setupRun) editSystem(ctx context.Context, at *client) error {
+func (s *setupRun) editSystem(ctx context.Context, at *Client) error {
 	change := s.systemEdit()
 	if change == nil {
 		return nil
 	}
-	ctx, stop := at.bound(ctx)
+	ctx, stop := at.Bound(ctx)
 	defer stop()
-	edit := &apiv1.Edit{Path: systemPath.String(), Operation: &apiv1.Edit_Change{Change: change}}
-	_, err := ask(ctx, at, "set", model.Address{Path: systemPath}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+	edit := &apiv1.Edit{Path: SystemPath.String(), Operation: &apiv1.Edit_Change{Change: change}}
+	_, err := Ask(ctx, at, "set", model.Address{Path: SystemPath}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 	return err
 }
 
@@ -139,7 +140,7 @@ func (s *setupRun) startNode(ctx context.Context) (file server.File, password st
 		return file, "", err
 	}
 	if setup.HoldsNode(file.Data) {
-		s.note("Node %s already exists in %s, and keeps its name, addresses and data.", clean(file.Name), clean(file.Data))
+		s.Note("Node %s already exists in %s, and keeps its name, addresses and data.", Clean(file.Name), Clean(file.Data))
 	} else if password, err = s.createNode(ctx, file); err != nil {
 		return file, "", err
 	}
@@ -149,7 +150,7 @@ func (s *setupRun) startNode(ctx context.Context) (file server.File, password st
 	if err := s.service.Start(ctx); err != nil {
 		return file, "", err
 	}
-	s.note("The service banyan is running, and starts at boot.")
+	s.Note("The service banyan is running, and starts at boot.")
 	return file, password, nil
 }
 
@@ -164,67 +165,67 @@ func (s *setupRun) createNode(ctx context.Context, file server.File) (password s
 	if made.Password == "" {
 		return "", err
 	}
-	if s.json {
+	if s.JSON {
 		config := filepath.Join(s.service.Dir, configName)
-		shown := s.printJSON(initJSON{file.Name, made.NodeID.String(), config, made.AdminName, made.Password, key.Reveal(), key.Recipient()})
+		shown := s.PrintJSON(InitJSON{file.Name, made.NodeID.String(), config, made.AdminName, made.Password, key.Reveal(), key.Recipient()})
 		return made.Password, cmp.Or(err, shown)
 	}
-	s.note("Created node %s (%s). Store these away from this machine; they are shown only once:", clean(file.Name), made.NodeID.Short())
-	return made.Password, cmp.Or(err, s.printf("password of %s  %s\nrecovery key       %s\n", made.AdminName, made.Password, key.Reveal()))
+	s.Note("Created node %s (%s). Store these away from this machine; they are shown only once:", Clean(file.Name), made.NodeID.Short())
+	return made.Password, cmp.Or(err, s.Printf("password of %s  %s\nrecovery key       %s\n", made.AdminName, made.Password, key.Reveal()))
 }
 
 // logIn saves a session in a profile. Without a password, it uses the session of an earlier run.
-func (s *setupRun) logIn(ctx context.Context, file server.File, password string) (*client, error) {
+func (s *setupRun) logIn(ctx context.Context, file server.File, password string) (*Client, error) {
 	host, port, _ := net.SplitHostPort(file.Listeners.API) // cannot fail: the configuration file was validated
 	if setup.AllInterfaces(host) {
 		host = "127.0.0.1"
 	}
-	p := &profile{URL: "https://" + net.JoinHostPort(host, port), User: server.AdminName, Node: file.Name, CAFile: filepath.Join(file.Data, pki.CAFile)}
+	p := &Profile{URL: "https://" + net.JoinHostPort(host, port), User: server.AdminName, Node: file.Name, CAFile: filepath.Join(file.Data, pki.CAFile)}
 	ca, err := os.ReadFile(p.CAFile)
 	if err != nil {
 		return nil, err
 	}
 	p.CA = string(ca)
-	name := cmp.Or(s.profile, defaultProfile)
-	saved, err := readProfile(name)
-	if err == nil && saved.URL != p.URL && s.profile == "" { // the default profile is for another node
+	name := cmp.Or(s.Profile, DefaultProfile)
+	saved, err := ReadProfile(name)
+	if err == nil && saved.URL != p.URL && s.Profile == "" { // the default profile is for another node
 		name = "local"
-		saved, err = readProfile(name)
+		saved, err = ReadProfile(name)
 	}
 	if err == nil && saved.URL == p.URL && password == "" {
 		p = saved
 	}
-	at, err := s.dial(p.target(name))
+	at, err := s.Dial(p.Target(name))
 	if err != nil || password == "" {
 		return at, err
 	}
-	ctx, stop := at.bound(ctx)
+	ctx, stop := at.Bound(ctx)
 	defer stop()
-	session, err := at.login(ctx, p.User, password)
+	session, err := at.Login(ctx, p.User, password)
 	if err != nil {
 		return nil, err
 	}
 	p.Token, p.Expires = session.GetToken(), session.GetExpires()
-	if err := p.write(name); err != nil {
-		s.note("The session was not saved in a profile: %s", clean(err.Error()))
+	if err := p.Write(name); err != nil {
+		s.Note("The session was not saved in a profile: %s", Clean(err.Error()))
 		return at, nil
 	}
-	s.note("Logged in as %s at %s, profile %s.", p.User, p.URL, clean(name))
+	s.Note("Logged in as %s at %s, profile %s.", p.User, p.URL, Clean(name))
 	return at, nil
 }
 
 // joinInviter redeems the invitation and waits until the link is up.
-func (s *setupRun) joinInviter(ctx context.Context, at *client, given named) error {
-	ctx, stop := at.bound(ctx)
+func (s *setupRun) joinInviter(ctx context.Context, at *Client, given Named) error {
+	ctx, stop := at.Bound(ctx)
 	defer stop()
-	answer, err := at.call(ctx, model.Address{Path: linksPath, Name: "join"}, given)
+	answer, err := at.Call(ctx, model.Address{Path: LinksPath, Name: "join"}, given)
 	if err != nil {
-		s.note("The node is not linked yet. Fix the cause below, then run this command again.")
+		s.Note("The node is not linked yet. Fix the cause below, then run this command again.")
 		return err
 	}
-	link, peer := result(answer, "link"), result(answer, "peer")
-	for state := (&apiv1.GetRequest{Address: linksPath.String() + "/" + link + ":state"}); ; {
-		if got, _ := at.trees.Get(at.prove(ctx), state); got.GetValue().GetStringValue() == "up" {
+	link, peer := Result(answer, "link"), Result(answer, "peer")
+	for state := (&apiv1.GetRequest{Address: LinksPath.String() + "/" + link + ":state"}); ; {
+		if got, _ := at.Trees.Get(at.Prove(ctx), state); got.GetValue().GetStringValue() == "up" {
 			break
 		}
 		select {
@@ -233,8 +234,8 @@ func (s *setupRun) joinInviter(ctx context.Context, at *client, given named) err
 			return &model.Error{Kind: model.KindTimeout, Detail: "joined " + peer + ", but the link is not up yet", Remedy: "`banyan links` shows why"}
 		}
 	}
-	if s.json {
-		return s.printJSON(map[string]string{"link": link, "peer": peer})
+	if s.JSON {
+		return s.PrintJSON(map[string]string{"link": link, "peer": peer})
 	}
-	return s.printf("linked with %s, and the link is up\n", clean(peer))
+	return s.Printf("linked with %s, and the link is up\n", Clean(peer))
 }

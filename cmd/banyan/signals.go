@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// untilSignal returns a context that ends with the first termination signal. A second signal kills
+// UntilSignal returns a context that ends with the first termination signal. A second signal kills
 // the program, but only after a second, because senders such as timeout(1) send each signal twice.
-func untilSignal(keys *plainKeys) (ctx context.Context, stop func()) {
+func UntilSignal(keys *PlainKeys) (ctx context.Context, stop func()) {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // respect nohup
 		signals = append(signals, syscall.SIGHUP)
@@ -21,20 +21,20 @@ func untilSignal(keys *plainKeys) (ctx context.Context, stop func()) {
 	return ctx, stop
 }
 
-// plainKeys tracks temporary directories that hold a node's unencrypted keys. While one exists, a
+// PlainKeys tracks temporary directories that hold a node's unencrypted keys. While one exists, a
 // signal must not kill the program, which would leave the keys behind.
-type plainKeys struct {
+type PlainKeys struct {
 	mu    sync.Mutex
 	count int      // number of temporary directories that hold keys
 	then  []func() // called when count reaches 0
 }
 
-// exposed is shared by all commands, since a signal kills the whole process.
-var exposed plainKeys
+// ExposedKeys is shared by all commands, since a signal kills the whole process.
+var ExposedKeys PlainKeys
 
-// while runs a function that uses such a directory. It refuses once ctx has ended, because the
+// While runs a function that uses such a directory. It refuses once ctx has ended, because the
 // program may then be killed at any time.
-func (k *plainKeys) while(ctx context.Context, do func() error) error {
+func (k *PlainKeys) While(ctx context.Context, do func() error) error {
 	k.mu.Lock()
 	k.count++
 	k.mu.Unlock()
@@ -45,7 +45,7 @@ func (k *plainKeys) while(ctx context.Context, do func() error) error {
 	return do()
 }
 
-func (k *plainKeys) gone() {
+func (k *PlainKeys) gone() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.count--; k.count > 0 {
@@ -58,7 +58,7 @@ func (k *plainKeys) gone() {
 }
 
 // whenGone calls then as soon as no such directory exists.
-func (k *plainKeys) whenGone(then func()) {
+func (k *PlainKeys) whenGone(then func()) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.count > 0 {

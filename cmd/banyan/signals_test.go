@@ -9,10 +9,10 @@ import (
 
 // TestPlainKeysOutlastSignals: no second signal kills the program while a backup that is taken apart lies on the disk, and the next one does when it is gone.
 func TestPlainKeysOutlastSignals(t *testing.T) {
-	var keys plainKeys
+	var keys PlainKeys
 	ctx, interrupt := context.WithCancel(t.Context())
 	killable := false
-	if err := keys.while(ctx, func() error {
+	if err := keys.While(ctx, func() error {
 		interrupt()
 		keys.whenGone(func() { killable = true })
 		if killable {
@@ -22,7 +22,7 @@ func TestPlainKeysOutlastSignals(t *testing.T) {
 	}); err != nil || !killable {
 		t.Errorf("when they are gone: %v, a signal kills the program: %v", err, killable)
 	}
-	err := keys.while(ctx, func() error {
+	err := keys.While(ctx, func() error {
 		t.Error("keys are written when a signal may kill the program")
 		return nil
 	})

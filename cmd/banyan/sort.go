@@ -12,50 +12,51 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// sortable adds --sort to a command that prints its table with printListing.
-func (c *cli) sortable(cmd *cobra.Command) {
+// Sortable adds --sort to a command that prints its table with PrintListing.
+func (c *Invocation) Sortable(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.sort, "sort", "", "sort the listed rows by this `COLUMN`, in natural order; -COLUMN reverses it")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
-		if c.sort != "" && c.json {
-			return usagef(cmd, "--sort orders a table and cannot be used with --json")
+		if c.sort != "" && c.JSON {
+			return Usagef(cmd, "--sort orders a table and cannot be used with --json")
 		}
 		return nil
 	}
 }
 
-// printListing prints a table whose first row is its header, in the order that --sort asks for.
-func (c *cli) printListing(cmd *cobra.Command, t *table) error {
-	if err := c.sortListing(cmd, t); err != nil {
+// PrintListing prints a table whose first row is its header, in the order that --sort asks for.
+func (c *Invocation) PrintListing(cmd *cobra.Command, t *Table) error {
+	if err := c.SortListing(cmd, t); err != nil {
 		return err
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
-func (c *cli) sortListing(cmd *cobra.Command, t *table) error {
+// SortListing orders the rows of a table as --sort asks.
+func (c *Invocation) SortListing(cmd *cobra.Command, t *Table) error {
 	if c.sort == "" {
 		return nil
 	}
 	name, reverse := strings.CutPrefix(c.sort, "-")
-	column := slices.IndexFunc(t.rows[0], func(head string) bool { return strings.EqualFold(head, name) })
+	column := slices.IndexFunc(t.Rows[0], func(head string) bool { return strings.EqualFold(head, name) })
 	if column < 0 {
-		return usagef(cmd, "--sort: there is no column %q; use one of %s", name, strings.ToLower(strings.Join(t.rows[0], ", ")))
+		return Usagef(cmd, "--sort: there is no column %q; use one of %s", name, strings.ToLower(strings.Join(t.Rows[0], ", ")))
 	}
 	t.sortBy(column, reverse)
 	return nil
 }
 
-// noteUnsorted says that --sort did not cover the rows beyond --limit.
-func (c *cli) noteUnsorted() {
+// NoteUnsorted says that --sort did not cover the rows beyond --limit.
+func (c *Invocation) NoteUnsorted() {
 	if c.sort != "" {
-		c.note("Only the listed rows are sorted; raise --limit to sort all.")
+		c.Note("Only the listed rows are sorted; raise --limit to sort all.")
 	}
 }
 
 // sortBy sorts the rows below the header. In both directions empty cells are last, and equal ones
 // keep their order.
-func (t *table) sortBy(column int, reverse bool) {
-	head := t.rows[0][column]
-	slices.SortStableFunc(t.rows[1:], func(x, y []string) int {
+func (t *Table) sortBy(column int, reverse bool) {
+	head := t.Rows[0][column]
+	slices.SortStableFunc(t.Rows[1:], func(x, y []string) int {
 		a, b := "", ""
 		if column < len(x) && x[column] != "-" {
 			a = x[column]

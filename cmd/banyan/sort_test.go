@@ -17,16 +17,16 @@ func TestTableSorts(t *testing.T) {
 			if reverse {
 				slices.Reverse(want)
 			}
-			listing := &table{}
-			listing.add(head)
-			listing.add("-")
+			listing := &Table{}
+			listing.Add(head)
+			listing.Add("-")
 			for _, cell := range slices.Backward(want) {
-				listing.add(cell)
+				listing.Add(cell)
 			}
-			listing.add("")
+			listing.Add("")
 			listing.sortBy(0, reverse)
 			want = slices.Concat([]string{head}, want, []string{"-", ""})
-			if got := slices.Concat(listing.rows...); !slices.Equal(got, want) {
+			if got := slices.Concat(listing.Rows...); !slices.Equal(got, want) {
 				t.Errorf("reverse %t: got %q, want %q", reverse, got, want)
 			}
 		}

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"banyan/model"
@@ -13,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newStatus(c *cli) *cobra.Command {
+func newStatus(c *Invocation) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "status [PATH]",
@@ -26,46 +24,46 @@ From best to worst, a status is ok, warning, unknown, error, critical or down. T
 whatever the status is.`,
 		Example:           "  banyan status\n  banyan status /regions/north --limit 100\n  banyan status --json",
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
 			if limit < 1 || limit > 10_000 {
-				return usagef(cmd, "--limit is 1 to 10000")
+				return Usagef(cmd, "--limit is 1 to 10000")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			about := model.Address{Path: path}
-			status, err := ask(ctx, at, "status", about, at.status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: int32(limit)})
+			status, err := Ask(ctx, at, "status", about, at.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: int32(limit)})
 			if err != nil {
 				return err
 			}
-			open, err := ask(ctx, at, "status", about, at.alerts.ListAlerts, &apiv1.ListAlertsRequest{Path: path.String(), Limit: uint32(limit)})
+			open, err := Ask(ctx, at, "status", about, at.Alerts.ListAlerts, &apiv1.ListAlertsRequest{Path: path.String(), Limit: uint32(limit)})
 			if err != nil {
 				return err
 			}
-			defer c.noteLeftOut(open.GetLeftOut())
-			cannotWrite := at.cannotWrite(ctx)
-			defer c.noteHealth(ctx, at, cannotWrite)
-			return c.printOverview(status, open, limit, cannotWrite, at.diskWrites(ctx))
+			defer c.NoteLeftOut(open.GetLeftOut())
+			cannotWrite := failsHealthCheck(ctx, at)
+			defer noteHealth(ctx, c, at, cannotWrite)
+			return printOverview(c, status, open, limit, cannotWrite, fetchDiskWrites(ctx, at))
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 15, "maximum number of rows in each section")
 	return cmd
 }
 
-func (c *cli) printOverview(s *apiv1.StatusResponse, open *apiv1.ListAlertsResponse, limit int, cannotWrite bool, writes diskWrites) error {
-	if c.json {
+func printOverview(c *Invocation, s *apiv1.StatusResponse, open *apiv1.ListAlertsResponse, limit int, cannotWrite bool, writes diskWrites) error {
+	if c.JSON {
 		list := []rest.Alert{}
 		for _, a := range open.GetAlerts() {
 			list = append(list, rest.AlertOf(a))
 		}
-		return c.printJSON(struct {
+		return c.PrintJSON(struct {
 			rest.NetworkStatus
 			OpenAlerts  []rest.Alert `json:"open_alerts"`
 			OpenTotal   int64        `json:"open_total"`
@@ -73,48 +71,48 @@ func (c *cli) printOverview(s *apiv1.StatusResponse, open *apiv1.ListAlertsRespo
 			diskWrites
 		}{rest.StatusOf(s), list, open.GetTotal(), cannotWrite, writes})
 	}
-	headline := &table{}
-	summary := statusText(s.GetStatus(), s.GetDown(), s.GetUnknown(), s.GetAlerts())
+	headline := &Table{}
+	summary := StatusText(s.GetStatus(), s.GetDown(), s.GetUnknown(), s.GetAlerts())
 	if len(open.GetLeftOut()) > 0 {
 		summary += ", but some alerts are left out"
 	}
 	if cannotWrite {
 		summary = "cannot write, so what follows may be out of date"
 	}
-	headline.add(s.GetNode() + ": " + summary)
+	headline.Add(s.GetNode() + ": " + summary)
 	now := time.Now()
-	sections := []*table{headline, sitesTable(s.GetSites(), limit, now)}
+	sections := []*Table{headline, sitesTable(s.GetSites(), limit, now)}
 	if len(s.GetProblems()) > 0 {
-		t := &table{}
-		t.add("DEVICE OR LINK", "STATUS", "STATE", "FOR", "DETAIL")
+		t := &Table{}
+		t.Add("DEVICE OR LINK", "STATUS", "STATE", "FOR", "DETAIL")
 		for _, p := range s.GetProblems() {
-			t.add(p.GetPath(), p.GetStatus(), orDash(p.GetState()), orDash(age(p.GetSince(), now)), p.GetDetail())
+			t.Add(p.GetPath(), p.GetStatus(), OrDash(p.GetState()), OrDash(Age(p.GetSince(), now)), p.GetDetail())
 		}
-		sections = append(sections, andMore(t, int(s.GetOmitted())))
+		sections = append(sections, AndMore(t, int(s.GetOmitted())))
 	}
-	t := &table{}
+	t := &Table{}
 	if len(open.GetAlerts()) == 0 {
-		t.add(noAlerts(open.GetLeftOut()))
+		t.Add(noAlerts(open.GetLeftOut()))
 	} else {
-		t.add("ALERT", "SEVERITY", "STATE", "AGE", "NODE", "MESSAGE", "NOTES")
+		t.Add("ALERT", "SEVERITY", "STATE", "AGE", "NODE", "MESSAGE", "NOTES")
 	}
 	for _, a := range open.GetAlerts() {
-		t.add(a.GetId(), a.GetSeverity(), alertState(a), age(a.GetSince(), now), a.GetNode(), a.GetMessage(), orDash(alertNotes(a)))
+		t.Add(a.GetId(), a.GetSeverity(), alertState(a), Age(a.GetSince(), now), a.GetNode(), a.GetMessage(), OrDash(alertNotes(a)))
 	}
-	sections = append(sections, andMore(t, int(open.GetTotal())-len(open.GetAlerts())))
-	return c.printSections(append(sections, writes.sections(s.GetNode())...)...)
+	sections = append(sections, AndMore(t, int(open.GetTotal())-len(open.GetAlerts())))
+	return c.PrintSections(append(sections, writes.sections(s.GetNode())...)...)
 }
 
 // sitesTable lists the sites. If there are too many, those that are ok are left out first.
-func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *table {
+func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *Table {
 	forHealthy := limit
 	for _, s := range sites {
 		if s.GetStatus() != "ok" {
 			forHealthy--
 		}
 	}
-	t, shown := &table{}, 0
-	t.add("SITE", "PATH", "STATUS", "DEVICES", "DOWN", "UNKNOWN", "ALERTS")
+	t, shown := &Table{}, 0
+	t.Add("SITE", "PATH", "STATUS", "DEVICES", "DOWN", "UNKNOWN", "ALERTS")
 	for _, s := range sites {
 		if s.GetStatus() == "ok" {
 			if forHealthy--; forHealthy < 0 {
@@ -127,7 +125,7 @@ func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *table {
 		shown++
 		status := s.GetStatus()
 		if s.GetStale() != "" {
-			status = "unreachable for " + age(s.GetStale(), now)
+			status = "unreachable for " + Age(s.GetStale(), now)
 		}
 		alerts := fmt.Sprint(s.GetAlerts())
 		if s.GetInMaintenance() > 0 {
@@ -136,44 +134,7 @@ func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *table {
 		if s.GetAlertsLeftOut() {
 			alerts += " (some left out)"
 		}
-		t.add(s.GetName(), rootOfSite(s), status, fmt.Sprint(s.GetDevices()), fmt.Sprint(s.GetDown()), fmt.Sprint(s.GetUnknown()), alerts)
+		t.Add(s.GetName(), rootOfSite(s), status, fmt.Sprint(s.GetDevices()), fmt.Sprint(s.GetDown()), fmt.Sprint(s.GetUnknown()), alerts)
 	}
-	return andMore(t, len(sites)-shown)
-}
-
-func andMore(t *table, more int) *table {
-	if more > 0 {
-		t.add(fmt.Sprintf("and %d more", more))
-	}
-	return t
-}
-
-// statusText is like "down (3 down, 12 unknown, 1 alert)".
-func statusText(status string, down, unknown, alerts int32) string {
-	var counts []string
-	for _, c := range []struct {
-		n          int32
-		one, other string
-	}{{down, "down", ""}, {unknown, "unknown", ""}, {alerts, "alert", "alerts"}} {
-		if c.n == 1 {
-			counts = append(counts, "1 "+c.one)
-		} else if c.n > 1 {
-			counts = append(counts, fmt.Sprint(c.n, " ", cmp.Or(c.other, c.one)))
-		}
-	}
-	if len(counts) == 0 {
-		return status
-	}
-	return status + " (" + strings.Join(counts, ", ") + ")"
-}
-
-// entryStatus leaves out the count of devices where it would only count the entry itself.
-func entryStatus(e *apiv1.Entry) string {
-	if e.GetStatus() == "ok" && e.GetAlertsLeftOut() {
-		return "ok (alerts left out)"
-	}
-	if e.GetStatusCause() == e.GetPath() && e.GetDown()+e.GetUnknown() <= 1 {
-		return statusText(e.GetStatus(), 0, 0, e.GetAlerts())
-	}
-	return statusText(e.GetStatus(), e.GetDown(), e.GetUnknown(), e.GetAlerts())
+	return AndMore(t, len(sites)-shown)
 }

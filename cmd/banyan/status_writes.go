@@ -13,10 +13,10 @@ type diskWrites struct {
 	PerDay *int64 `json:"disk_written_per_day,omitempty"`
 }
 
-// diskWrites returns nothing for an older node, or for a user who may not read /system.
-func (at *client) diskWrites(ctx context.Context) diskWrites {
+// fetchDiskWrites returns nothing for an older node, or for a user who may not read /system.
+func fetchDiskWrites(ctx context.Context, at *Client) diskWrites {
 	read := func(address string) *int64 {
-		reading, err := at.trees.Get(at.prove(ctx), &apiv1.GetRequest{Address: address})
+		reading, err := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: address})
 		if err != nil || reading.GetQuality() != "good" {
 			return nil
 		}
@@ -35,15 +35,15 @@ func (at *client) diskWrites(ctx context.Context) diskWrites {
 }
 
 // sections returns the line for `status`, if there is anything to say.
-func (w diskWrites) sections(node string) []*table {
-	t := &table{}
+func (w diskWrites) sections(node string) []*Table {
+	t := &Table{}
 	switch {
 	case w.PerDay != nil:
-		t.add(node + " writes " + bytesText(*w.PerDay) + " a day to disk")
+		t.Add(node + " writes " + BytesText(*w.PerDay) + " a day to disk")
 	case w.Total != nil:
-		t.add(node + " has written " + bytesText(*w.Total) + " to disk since it started; too early for a daily rate")
+		t.Add(node + " has written " + BytesText(*w.Total) + " to disk since it started; too early for a daily rate")
 	default:
 		return nil
 	}
-	return []*table{t}
+	return []*Table{t}
 }

@@ -177,7 +177,7 @@ func terminate(ts *testscript.TestScript, _ bool, _ []string) {
 
 // agree is `agree PROFILE ADDRESS...`: what banyan prints and what a plain JSON client is told are the same, field by field.
 func agree(ts *testscript.TestScript, _ bool, args []string) {
-	var p profile
+	var p Profile
 	ts.Check(json.Unmarshal([]byte(ts.ReadFile(filepath.Join("config", args[0]+".json"))), &p))
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(p.CA))

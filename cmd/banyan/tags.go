@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newTags(c *cli) *cobra.Command {
+func newTags(c *Invocation) *cobra.Command {
 	var remove []string
 	cmd := &cobra.Command{
 		Use:   "tags PATH [KEY=VALUE...]",
@@ -22,9 +22,9 @@ owns. Tags are labels in queries, and select alerts in routes.`,
   banyan tags /sites/berlin/devices/pump
   banyan tags /devices/hall --remove floor`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args[:1])
+			path, err := ParsePath(cmd, args[:1])
 			if err != nil {
 				return err
 			}
@@ -35,33 +35,33 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 			for _, pair := range args[1:] {
 				key, value, _ := strings.Cut(pair, "=")
 				if value == "" {
-					return usagef(cmd, "%q has no value: write KEY=VALUE, or --remove KEY", pair)
+					return Usagef(cmd, "%q has no value: write KEY=VALUE, or --remove KEY", pair)
 				}
 				if _, twice := change[key]; twice {
-					return usagef(cmd, "the tag %q is given twice", key)
+					return Usagef(cmd, "the tag %q is given twice", key)
 				}
 				change[key] = value
 			}
 			if err := change.Check(); err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if len(change) == 0 {
-				return c.printTags(ctx, at, path)
+				return printTags(ctx, c, at, path)
 			}
 			if err := checkOwnTags(ctx, at, path, remove); err != nil {
 				return err
 			}
 			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Tags: change}}}
-			done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			done, err := Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 			if err != nil {
 				return err
 			}
-			return c.printDone("changed the tags of "+path.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+			return c.PrintDone("changed the tags of "+path.String(), DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
 	cmd.Flags().StringSliceVar(&remove, "remove", nil, "remove the context's own tags with these `KEYS`")
@@ -69,11 +69,11 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 }
 
 // checkOwnTags refuses to remove a tag that a context only inherits, since it would keep it.
-func checkOwnTags(ctx context.Context, at *client, path model.Path, keys []string) error {
+func checkOwnTags(ctx context.Context, at *Client, path model.Path, keys []string) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	info, err := ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	info, err := Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 	if err != nil {
 		return err
 	}
@@ -85,29 +85,29 @@ func checkOwnTags(ctx context.Context, at *client, path model.Path, keys []strin
 	return nil
 }
 
-func (c *cli) printTags(ctx context.Context, at *client, path model.Path) error {
-	info, err := ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+func printTags(ctx context.Context, c *Invocation, at *Client, path model.Path) error {
+	info, err := Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 	if err != nil {
 		return err
 	}
 	tags := model.Tags(info.GetTags())
 	if len(tags) == 0 {
-		c.note("%s has no tags, and inherits none.", path)
+		c.Note("%s has no tags, and inherits none.", path)
 		return nil
 	}
-	t := &table{}
-	t.add("KEY", "VALUE", "FROM")
+	t := &Table{}
+	t.Add("KEY", "VALUE", "FROM")
 	for _, key := range tags.Keys() {
 		from := info.GetTagSources()[key]
-		t.add(key, tags[key], from)
-		if c.json {
-			if err := c.printJSON(map[string]string{"key": key, "value": tags[key], "from": from}); err != nil {
+		t.Add(key, tags[key], from)
+		if c.JSON {
+			if err := c.PrintJSON(map[string]string{"key": key, "value": tags[key], "from": from}); err != nil {
 				return err
 			}
 		}
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newTasks(c *cli) *cobra.Command {
+func newTasks(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tasks",
 		Short: "List, run and test tasks",
@@ -30,26 +30,26 @@ In the commands below, TASK is a path, or a name below /tasks.`,
   banyan tasks run lights
   banyan tasks runs lights`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.listTasks(cmd) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return listTasks(c, cmd) },
 	}
 	cmd.AddCommand(newTasksRun(c), newTasksRuns(c), newTasksCancel(c), newTasksTest(c))
 	return cmd
 }
 
-func (c *cli) listTasks(cmd *cobra.Command) error {
-	ctx, at, stop, err := c.connect(cmd.Context())
+func listTasks(c *Invocation, cmd *cobra.Command) error {
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	found, err := at.find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"task"}}, pageSize)
+	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"task"}}, PageSize)
 	if err != nil {
 		return err
 	}
-	t := &table{}
-	t.add("TASK", "STATE", "RUNNING", "WAITING", "LAST RUN", "NEXT RUN", "PROBLEM")
+	t := &Table{}
+	t.Add("TASK", "STATE", "RUNNING", "WAITING", "LAST RUN", "NEXT RUN", "PROBLEM")
 	for _, entry := range found.GetEntries() {
-		info, err := ask(ctx, at, "describe", model.Address{}, at.trees.Describe, &apiv1.DescribeRequest{Path: entry.GetPath()})
+		info, err := Ask(ctx, at, "describe", model.Address{}, at.Trees.Describe, &apiv1.DescribeRequest{Path: entry.GetPath()})
 		if model.KindOf(err) == model.KindNotFound {
 			continue
 		} else if err != nil {
@@ -58,49 +58,49 @@ func (c *cli) listTasks(cmd *cobra.Command) error {
 		texts, form := map[string]string{}, map[string]any{"path": info.GetPath(), "stale": info.GetStale() != ""}
 		for _, v := range info.GetVariables() {
 			r := v.GetReading()
-			texts[r.GetName()], form[r.GetName()] = cellText(r.GetType(), r.GetValue()), valueJSON(r.GetType(), r.GetValue())
+			texts[r.GetName()], form[r.GetName()] = CellText(r.GetType(), r.GetValue()), ValueJSON(r.GetType(), r.GetValue())
 		}
 		if info.GetStale() != "" {
 			texts = map[string]string{"state": "stale"}
 		}
-		t.add(info.GetPath(), texts["state"], texts["running"], texts["waiting"], texts["last_run"], texts["next_run"], texts["problem"])
-		if c.json {
-			if err := c.printJSON(form); err != nil {
+		t.Add(info.GetPath(), texts["state"], texts["running"], texts["waiting"], texts["last_run"], texts["next_run"], texts["problem"])
+		if c.JSON {
+			if err := c.PrintJSON(form); err != nil {
 				return err
 			}
 		}
 	}
 	if found.GetNext() != "" {
-		c.note("these are the first %d of %d tasks; `banyan find --kind task` lists all", pageSize, found.GetTotal())
+		c.Note("these are the first %d of %d tasks; `banyan find --kind task` lists all", PageSize, found.GetTotal())
 	}
 	switch {
-	case c.json:
+	case c.JSON:
 		return nil
 	case len(found.GetEntries()) == 0:
-		return c.printf("there are no tasks\n")
+		return c.Printf("there are no tasks\n")
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 func taskPath(cmd *cobra.Command, name string) (model.Path, error) {
 	if !strings.HasPrefix(name, "/") {
 		name = "/tasks/" + name
 	}
-	return parsePath(cmd, []string{name})
+	return ParsePath(cmd, []string{name})
 }
 
 // callTask calls a function of a task, and returns its results in their JSON form.
-func (c *cli) callTask(cmd *cobra.Command, task, function string, texts map[string]string) (map[string]any, error) {
+func callTask(c *Invocation, cmd *cobra.Command, task, function string, texts map[string]string) (map[string]any, error) {
 	path, err := taskPath(cmd, task)
 	if err != nil {
 		return nil, err
 	}
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	answer, err := at.call(ctx, model.Address{Path: path, Name: function}, named{texts: texts})
+	answer, err := at.Call(ctx, model.Address{Path: path, Name: function}, Named{Texts: texts})
 	results := map[string]any{}
 	for _, r := range answer.GetResults() {
 		results[r.GetName()] = r.GetValue().AsInterface()
@@ -109,7 +109,7 @@ func (c *cli) callTask(cmd *cobra.Command, task, function string, texts map[stri
 }
 
 // taskInput reads the optional argument INPUT.
-func (c *cli) taskInput(args []string) (map[string]string, error) {
+func taskInput(c *Invocation, args []string) (map[string]string, error) {
 	texts := map[string]string{}
 	if len(args) < 2 {
 		return texts, nil
@@ -118,45 +118,45 @@ func (c *cli) taskInput(args []string) (map[string]string, error) {
 		return texts, nil
 	}
 	var err error
-	texts["input"], err = c.readInput()
+	texts["input"], err = c.ReadInput()
 	return texts, err
 }
 
 // printRun prints the output and the result of a run, and returns an error unless it has succeeded.
-func (c *cli) printRun(results map[string]any) error {
+func printRun(c *Invocation, results map[string]any) error {
 	text := func(name string) string { s, _ := results[name].(string); return s }
 	result, what, status := text("result"), strings.TrimSpace("run "+text("run")), text("status")
 	if text("run") == "" {
 		what = "test"
 	}
-	if c.json {
+	if c.JSON {
 		if delete(results, "result"); json.Valid([]byte(result)) {
 			results["result"] = json.RawMessage(result)
 		}
-		if err := c.printJSON(results); err != nil {
+		if err := c.PrintJSON(results); err != nil {
 			return err
 		}
 	} else {
 		for line := range strings.Lines(text("output") + result) {
-			if err := c.printf("%s\n", clean(strings.TrimSuffix(line, "\n"))); err != nil {
+			if err := c.Printf("%s\n", Clean(strings.TrimSuffix(line, "\n"))); err != nil {
 				return err
 			}
 		}
 	}
 	switch status {
 	case "ok":
-		c.note("%s: ok in %s", clean(what), clean(text("duration")))
+		c.Note("%s: ok in %s", Clean(what), Clean(text("duration")))
 		return nil
 	case "waiting", "running":
-		c.note("%s: %s", clean(what), status)
+		c.Note("%s: %s", Clean(what), status)
 		return errRunGoesOn
 	}
 	return fmt.Errorf("%s: %s: %s", what, status, text("error"))
 }
 
-var errRunGoesOn error = endedWith{code: exitQueued}
+var errRunGoesOn error = EndedWith{Code: ExitQueued}
 
-func newTasksRun(c *cli) *cobra.Command {
+func newTasksRun(c *Invocation) *cobra.Command {
 	var async bool
 	cmd := &cobra.Command{
 		Use:   "run TASK [INPUT]",
@@ -166,18 +166,18 @@ is JSON or other text; - reads it from standard input. The exit code is 1 if the
 and 6 if it is still going on at --timeout.`,
 		Example:           "  banyan tasks run lights\n  banyan tasks run /sites/berlin/tasks/setback '{\"to\": 17}' --async",
 		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			texts, err := c.taskInput(args)
+			texts, err := taskInput(c, args)
 			if err != nil {
 				return err
 			}
 			texts["async"] = strconv.FormatBool(async)
-			results, err := c.callTask(cmd, args[0], "run", texts)
+			results, err := callTask(c, cmd, args[0], "run", texts)
 			if err != nil {
 				return err
 			}
-			if err := c.printRun(results); !async || !errors.Is(err, errRunGoesOn) {
+			if err := printRun(c, results); !async || !errors.Is(err, errRunGoesOn) {
 				return err
 			}
 			return nil
@@ -187,7 +187,7 @@ and 6 if it is still going on at --timeout.`,
 	return cmd
 }
 
-func newTasksRuns(c *cli) *cobra.Command {
+func newTasksRuns(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "runs TASK [RUN]",
 		Short: "List the runs of a task, or show one",
@@ -195,45 +195,45 @@ func newTasksRuns(c *cli) *cobra.Command {
 and exit as "banyan tasks run" would. Only the run's author and administrators may see them.`,
 		Example:           "  banyan tasks runs lights\n  banyan tasks runs lights 12",
 		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				path, err := taskPath(cmd, args[0])
 				if err != nil {
 					return err
 				}
-				return c.listAt(cmd, path, "runs", "runs", "there are no runs", "run", "status", "trigger", "attempts", "time", "duration", "by", "error")
+				return c.ListAt(cmd, path, "runs", "runs", "there are no runs", "run", "status", "trigger", "attempts", "time", "duration", "by", "error")
 			}
-			results, err := c.callTask(cmd, args[0], "log", map[string]string{"run": args[1]})
+			results, err := callTask(c, cmd, args[0], "log", map[string]string{"run": args[1]})
 			if err != nil {
 				return err
 			}
-			if input, _ := results["input"].(string); input != "" && !c.json {
-				c.note("input: %s", clean(input))
+			if input, _ := results["input"].(string); input != "" && !c.JSON {
+				c.Note("input: %s", Clean(input))
 			}
-			return c.printRun(results)
+			return printRun(c, results)
 		},
 	}
 }
 
-func newTasksCancel(c *cli) *cobra.Command {
+func newTasksCancel(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:               "cancel TASK RUN",
 		Short:             "Cancel a run",
 		Long:              "Cancel a waiting run, or stop a running one. What the script has already done stays done.",
 		Example:           "  banyan tasks cancel lights 12",
 		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, err := c.callTask(cmd, args[0], "cancel", map[string]string{"run": args[1]}); err != nil {
+			if _, err := callTask(c, cmd, args[0], "cancel", map[string]string{"run": args[1]}); err != nil {
 				return err
 			}
-			return c.printDone("canceled run "+clean(args[1]), doneJSON{Mirrored: true})
+			return c.PrintDone("canceled run "+Clean(args[1]), DoneJSON{Mirrored: true})
 		},
 	}
 }
 
-func newTasksTest(c *cli) *cobra.Command {
+func newTasksTest(c *Invocation) *cobra.Command {
 	var task string
 	var live bool
 	cmd := &cobra.Command{
@@ -247,14 +247,14 @@ It needs the right configure on /system and /tasks, or with --task only on that 
 		Example: "  banyan tasks test lights.star\n  banyan tasks test setback.star '{\"to\": 17}' --task /sites/berlin/tasks/setback --live",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			source, err := c.readFile(args[0])
+			source, err := c.ReadFile(args[0])
 			if known := (*model.Error)(nil); errors.As(err, &known) {
 				known.Remedy = "name a file with a Starlark script"
 			}
 			if err != nil {
 				return err
 			}
-			texts, err := c.taskInput(args)
+			texts, err := taskInput(c, args)
 			if err != nil {
 				return err
 			}
@@ -266,11 +266,11 @@ It needs the right configure on /system and /tasks, or with --task only on that 
 			if task == "" {
 				at, function = "/system", "test_task"
 			}
-			results, err := c.callTask(cmd, at, function, texts)
+			results, err := callTask(c, cmd, at, function, texts)
 			if err != nil {
 				return err
 			}
-			return c.printRun(results)
+			return printRun(c, results)
 		},
 	}
 	cmd.Flags().StringVar(&task, "task", "", "test on the node and with the limits of this `TASK`")

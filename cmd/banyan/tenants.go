@@ -20,16 +20,16 @@ var tenantsPath = model.MustPath("/tenants")
 // tenantUserName is the node's rule. Checking it here keeps a bad name from leaving a tenant without a user.
 var tenantUserName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$`)
 
-func newTenants(c *cli) *cobra.Command {
-	count := func(r reading, _ time.Time) string { return valueText(r.GetType(), r.GetValue()) }
-	list := listing{tenantsPath, []string{"tenant"}, "TENANT", []column{
-		{head: "STATE", name: "state"}, {head: "HOME", name: "home"},
-		{head: "DEVICES", whole: usedOf("devices", "max_devices", count)},
-		{head: "EVENTS/MIN", whole: usedOf("events", "max_events", count)},
-		{head: "STORAGE", whole: usedOf("storage", "max_storage", size)},
-		{head: "ALLOW", name: "allow"},
+func newTenants(c *Invocation) *cobra.Command {
+	count := func(r Reading, _ time.Time) string { return ValueText(r.GetType(), r.GetValue()) }
+	list := Listing{Path: tenantsPath, Kinds: []string{"tenant"}, Head: "TENANT", Columns: []Column{
+		{Head: "STATE", Name: "state"}, {Head: "HOME", Name: "home"},
+		{Head: "DEVICES", Whole: usedOf("devices", "max_devices", count)},
+		{Head: "EVENTS/MIN", Whole: usedOf("events", "max_events", count)},
+		{Head: "STORAGE", Whole: usedOf("storage", "max_storage", Size)},
+		{Head: "ALLOW", Name: "allow"},
 	}}
-	cmd := list.command(c, "tenants", "List and manage tenants",
+	cmd := list.Command(c, "tenants", "List and manage tenants",
 		`List the tenants with their usage and quotas. HOME is where a tenant's devices, alerts,
 channels and dashboards are. Change quotas and the allow-list with "banyan set".`,
 		"  banyan tenants\n  banyan tenants add acme --allow 10.1.0.0/16\n  banyan set /tenants/acme:max_devices 500")
@@ -37,7 +37,7 @@ channels and dashboards are. Change quotas and the allow-list with "banyan set".
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
 		if model.KindOf(err) == model.KindNotFound { // the tenants folder is created with the first tenant
-			c.note("There are no tenants: `banyan tenants add NAME` adds one.")
+			c.Note("There are no tenants: `banyan tenants add NAME` adds one.")
 			return nil
 		}
 		return err
@@ -47,10 +47,10 @@ channels and dashboards are. Change quotas and the allow-list with "banyan set".
 }
 
 // usedOf shows a variable and its quota as "3 of 100".
-func usedOf(variable, quota string, text func(reading, time.Time) string) func(*apiv1.ContextInfo) string {
+func usedOf(variable, quota string, text func(Reading, time.Time) string) func(*apiv1.ContextInfo) string {
 	return func(info *apiv1.ContextInfo) string {
-		used, _ := readingOf(info, variable)
-		limit, _ := readingOf(info, quota)
+		used, _ := ReadingOf(info, variable)
+		limit, _ := ReadingOf(info, quota)
 		shown := "?"
 		if used.GetQuality() == "good" {
 			shown = text(used, time.Time{})
@@ -60,14 +60,14 @@ func usedOf(variable, quota string, text func(reading, time.Time) string) func(*
 }
 
 // onTenant makes a command whose first argument is a tenant.
-func onTenant(c *cli, cmd *cobra.Command, run func(ctx context.Context, at *client, tenant model.Path, args []string) error) *cobra.Command {
-	cmd.ValidArgsFunction = c.completeChild(tenantsPath)
+func onTenant(c *Invocation, cmd *cobra.Command, run func(ctx context.Context, at *Client, tenant model.Path, args []string) error) *cobra.Command {
+	cmd.ValidArgsFunction = c.CompleteChild(tenantsPath)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		tenant, err := tenantsPath.Child(args[0])
 		if err != nil {
-			return usagef(cmd, "%v", err)
+			return Usagef(cmd, "%v", err)
 		}
-		ctx, at, stop, err := c.connect(cmd.Context())
+		ctx, at, stop, err := c.Connect(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func onTenant(c *cli, cmd *cobra.Command, run func(ctx context.Context, at *clie
 	return cmd
 }
 
-func newTenantAdd(c *cli) *cobra.Command {
+func newTenantAdd(c *Invocation) *cobra.Command {
 	var label, worker, admin string
 	var allow []string
 	var devices, events, storage int64
@@ -101,14 +101,14 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 	flags.Int64Var(&devices, "max-devices", 100, "quota of devices")
 	flags.Int64Var(&events, "max-events", 6000, "quota of events a minute")
 	flags.Int64Var(&storage, "max-storage", 100, "quota of history, in MiB")
-	onTenant(c, cmd, func(ctx context.Context, at *client, tenant model.Path, args []string) error {
+	onTenant(c, cmd, func(ctx context.Context, at *Client, tenant model.Path, args []string) error {
 		if storage < 1 || storage > 1<<40 {
-			return usagef(cmd, "--max-storage is a number of MiB, at least 1")
+			return Usagef(cmd, "--max-storage is a number of MiB, at least 1")
 		}
 		if !tenantUserName.MatchString(strings.TrimPrefix(admin, args[0]+".")) {
-			return usagef(cmd, "--admin is a user's name: up to 64 letters, digits, dots, hyphens and underscores, starting with a letter or digit")
+			return Usagef(cmd, "--admin is a user's name: up to 64 letters, digits, dots, hyphens and underscores, starting with a letter or digit")
 		}
-		settings := texts("allow", strings.Join(allow, ", "), "max_devices", strconv.FormatInt(devices, 10),
+		settings := Texts("allow", strings.Join(allow, ", "), "max_devices", strconv.FormatInt(devices, 10),
 			"max_events", strconv.FormatInt(events, 10), "max_storage", strconv.FormatInt(storage<<20, 10))
 		if devices > 100 { // allow for the child contexts of the devices
 			settings["max_contexts"] = strconv.FormatInt(50*min(devices, 1<<40), 10)
@@ -119,27 +119,27 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 		if reserve { // only if set: earlier versions do not know the setting
 			settings["reserve_worker"] = "true"
 		}
-		if _, err := ask(ctx, at, "create", model.Address{Path: tenant}, at.trees.Create, &apiv1.CreateRequest{
+		if _, err := Ask(ctx, at, "create", model.Address{Path: tenant}, at.Trees.Create, &apiv1.CreateRequest{
 			Path: tenant.String(), Kind: "tenant", Label: label, Texts: settings,
 		}); err != nil {
 			return err
 		}
 		answer, err := callTenantUsers(ctx, at, tenant, "add", "name", admin, "right", "administer")
 		if err != nil {
-			c.note("Tenant %s was added without a user: `banyan tenants users add %[1]s admin --right administer` adds one.", args[0])
+			c.Note("Tenant %s was added without a user: `banyan tenants users add %[1]s admin --right administer` adds one.", args[0])
 			return err
 		}
-		if info, err := at.describe(ctx, tenant); err == nil && !c.json { // ignore an error: printing the password matters more than this note
-			placed, _ := readingOf(info, "worker")
-			c.note("Added tenant %s on %s.", args[0], clean(cmp.Or(valueText(placed.GetType(), placed.GetValue()), "this node")))
+		if info, err := at.Describe(ctx, tenant); err == nil && !c.JSON { // ignore an error: printing the password matters more than this note
+			placed, _ := ReadingOf(info, "worker")
+			c.Note("Added tenant %s on %s.", args[0], Clean(cmp.Or(ValueText(placed.GetType(), placed.GetValue()), "this node")))
 		}
-		return c.printPassword(result(answer, "user"), result(answer, "password"), nil)
+		return c.PrintPassword(Result(answer, "user"), Result(answer, "password"), nil)
 	})
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	return cmd
 }
 
-func newTenantRemove(c *cli) *cobra.Command {
+func newTenantRemove(c *Invocation) *cobra.Command {
 	return onTenant(c, &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Remove a tenant with everything it has",
@@ -147,41 +147,41 @@ func newTenantRemove(c *cli) *cobra.Command {
 worker must be reachable. This cannot be undone.`,
 		Example: "  banyan tenants remove acme",
 		Args:    cobra.ExactArgs(1),
-	}, func(ctx context.Context, at *client, tenant model.Path, args []string) error {
-		if _, err := at.call(ctx, model.Address{Path: tenant, Name: "delete"}, named{texts: texts("name", args[0])}); err != nil {
+	}, func(ctx context.Context, at *Client, tenant model.Path, args []string) error {
+		if _, err := at.Call(ctx, model.Address{Path: tenant, Name: "delete"}, Named{Texts: Texts("name", args[0])}); err != nil {
 			return err
 		}
-		return c.printDone("removed "+tenant.String(), doneJSON{Mirrored: true})
+		return c.PrintDone("removed "+tenant.String(), DoneJSON{Mirrored: true})
 	})
 }
 
-func callTenantUsers(ctx context.Context, at *client, tenant model.Path, function string, pairs ...string) (*apiv1.CallResponse, error) {
+func callTenantUsers(ctx context.Context, at *Client, tenant model.Path, function string, pairs ...string) (*apiv1.CallResponse, error) {
 	users, err := tenant.Child("users")
 	if err != nil {
 		return nil, err
 	}
-	return at.call(ctx, model.Address{Path: users, Name: function}, named{texts: texts(pairs...)})
+	return at.Call(ctx, model.Address{Path: users, Name: function}, Named{Texts: Texts(pairs...)})
 }
 
-func newTenantUsers(c *cli) *cobra.Command {
+func newTenantUsers(c *Invocation) *cobra.Command {
 	cmd := onTenant(c, &cobra.Command{
 		Use:     "users TENANT",
 		Short:   "List and manage a tenant's users",
 		Long:    `List a tenant's users. They log in as TENANT.NAME. The tenant's own administrators can manage them.`,
 		Example: "  banyan tenants users acme\n  banyan tenants users add acme bob --right operate",
 		Args:    cobra.ExactArgs(1),
-	}, func(ctx context.Context, at *client, tenant model.Path, _ []string) error {
+	}, func(ctx context.Context, at *Client, tenant model.Path, _ []string) error {
 		answer, err := callTenantUsers(ctx, at, tenant, "list")
 		if err != nil {
 			return err
 		}
-		return c.printTables(answer)
+		return c.PrintTables(answer)
 	})
 	var right string
 	sub := func(name, function, short, long string) *cobra.Command {
 		sub := onTenant(c, &cobra.Command{
 			Use: name + " TENANT NAME", Short: short, Long: long, Example: fmt.Sprintf("  banyan tenants users %s acme bob", name), Args: cobra.ExactArgs(2),
-		}, func(ctx context.Context, at *client, tenant model.Path, args []string) error {
+		}, func(ctx context.Context, at *Client, tenant model.Path, args []string) error {
 			pairs := []string{"name", args[1]}
 			if function == "add" {
 				pairs = append(pairs, "right", right)
@@ -191,16 +191,16 @@ func newTenantUsers(c *cli) *cobra.Command {
 			case err != nil:
 				return err
 			case function == "remove":
-				return c.printDone("removed user "+clean(args[1])+" of "+args[0], doneJSON{Mirrored: true})
+				return c.PrintDone("removed user "+Clean(args[1])+" of "+args[0], DoneJSON{Mirrored: true})
 			}
-			return c.printPassword(result(answer, "user"), result(answer, "password"), nil)
+			return c.PrintPassword(Result(answer, "user"), Result(answer, "password"), nil)
 		})
 		cmd.AddCommand(sub)
 		return sub
 	}
 	add := sub("add", "add", "Add a user to a tenant and print the password", "Add a user with one right on all of a tenant. The password is printed once, on standard output.")
 	add.Flags().StringVar(&right, "right", "view", "view, operate or administer")
-	completeWords(add, "right", "view", "operate", "administer")
+	CompleteWords(add, "right", "view", "operate", "administer")
 	sub("password", "reset_password", "Generate a new password for a tenant's user", "Generate a new password and print it once, on standard output. The user's sessions end.")
 	sub("remove", "remove", "Remove a user from a tenant", "Remove a user from a tenant. Their sessions and tokens end.")
 	return cmd

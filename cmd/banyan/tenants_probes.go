@@ -14,51 +14,51 @@ import (
 const kindTenantProbe = "tenant-probe"
 
 // probesOf returns the folder of a tenant's probes, which is on its worker if it has one.
-func probesOf(ctx context.Context, at *client, tenant model.Path) (model.Path, error) {
-	info, err := at.describe(ctx, tenant)
+func probesOf(ctx context.Context, at *Client, tenant model.Path) (model.Path, error) {
+	info, err := at.Describe(ctx, tenant)
 	if err != nil {
 		return model.Root, err
 	}
 	home := tenant.String()
-	if worker, _ := readingOf(info, "worker"); worker.GetValue().GetStringValue() != "" {
+	if worker, _ := ReadingOf(info, "worker"); worker.GetValue().GetStringValue() != "" {
 		home = "/workers/" + worker.GetValue().GetStringValue() + home
 	}
 	return model.ParsePath(home + "/probes")
 }
 
 // onProbe makes a command whose arguments are a tenant and the name of a probe.
-func onProbe(c *cli, cmd *cobra.Command, run func(ctx context.Context, at *client, probe model.Path) error) *cobra.Command {
+func onProbe(c *Invocation, cmd *cobra.Command, run func(ctx context.Context, at *Client, probe model.Path) error) *cobra.Command {
 	cmd.Args = cobra.ExactArgs(2)
-	return onTenant(c, cmd, func(ctx context.Context, at *client, tenant model.Path, args []string) error {
+	return onTenant(c, cmd, func(ctx context.Context, at *Client, tenant model.Path, args []string) error {
 		folder, err := probesOf(ctx, at, tenant)
 		if err != nil {
 			return err
 		}
 		probe, err := folder.Child(args[1])
 		if err != nil {
-			return usagef(cmd, "%v", err)
+			return Usagef(cmd, "%v", err)
 		}
 		return run(ctx, at, probe)
 	})
 }
 
-func newTenantProbes(c *cli) *cobra.Command {
+func newTenantProbes(c *Invocation) *cobra.Command {
 	cmd := onTenant(c, &cobra.Command{
 		Use:     "probes TENANT",
 		Short:   "List and manage a tenant's probes",
 		Long:    `List a tenant's probes. SITE is where a probe's tree is mounted. The tenant's own administrators can manage them.`,
 		Example: "  banyan tenants probes acme\n  banyan tenants probes invite acme plant",
 		Args:    cobra.ExactArgs(1),
-	}, func(ctx context.Context, at *client, tenant model.Path, args []string) error {
+	}, func(ctx context.Context, at *Client, tenant model.Path, args []string) error {
 		folder, err := probesOf(ctx, at, tenant)
 		if err != nil {
 			return err
 		}
-		err = listing{folder, []string{kindTenantProbe}, "PROBE", []column{
-			{head: "STATE", name: "state"}, {head: "SINCE", name: "since", text: since}, {head: "SITE", name: "site"}, {head: "DETAIL", name: "detail"},
-		}}.show(ctx, c, at)
+		err = Listing{Path: folder, Kinds: []string{kindTenantProbe}, Head: "PROBE", Columns: []Column{
+			{Head: "STATE", Name: "state"}, {Head: "SINCE", Name: "since", Text: Since}, {Head: "SITE", Name: "site"}, {Head: "DETAIL", Name: "detail"},
+		}}.Show(ctx, c, at)
 		if model.KindOf(err) == model.KindNotFound { // the folder comes with the first probe
-			c.note("There are no probes: `banyan tenants probes invite %s NAME` invites one.", args[0])
+			c.Note("There are no probes: `banyan tenants probes invite %s NAME` invites one.", args[0])
 			return nil
 		}
 		return err
@@ -67,7 +67,7 @@ func newTenantProbes(c *cli) *cobra.Command {
 	return cmd
 }
 
-func newProbeInvite(c *cli) *cobra.Command {
+func newProbeInvite(c *Invocation) *cobra.Command {
 	var label string
 	var addresses []string
 	var expires time.Duration
@@ -83,37 +83,37 @@ A new token replaces an unused one. For a probe that has joined, it renews the c
 	flags.StringVar(&label, "label", "", "display name of a new probe (any Unicode text)")
 	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
 	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the probe reaches the node that runs the tenant (default that node's own addresses)")
-	return onProbe(c, cmd, func(ctx context.Context, at *client, probe model.Path) error {
+	return onProbe(c, cmd, func(ctx context.Context, at *Client, probe model.Path) error {
 		if expires <= 0 {
-			return usagef(cmd, "--expires is a positive duration, such as 15m")
+			return Usagef(cmd, "--expires is a positive duration, such as 15m")
 		}
-		_, err := at.describe(ctx, probe)
+		_, err := at.Describe(ctx, probe)
 		if model.KindOf(err) == model.KindNotFound {
-			_, err = ask(ctx, at, "create", model.Address{Path: probe}, at.trees.Create, &apiv1.CreateRequest{Path: probe.String(), Kind: kindTenantProbe, Label: label})
+			_, err = Ask(ctx, at, "create", model.Address{Path: probe}, at.Trees.Create, &apiv1.CreateRequest{Path: probe.String(), Kind: kindTenantProbe, Label: label})
 		}
 		if err != nil {
 			return err
 		}
 
-		given := named{texts: texts("expires", expires.String(), "addresses", strings.Join(addresses, ","))}
-		answer, err := at.call(ctx, model.Address{Path: probe, Name: "invite"}, given)
+		given := Named{Texts: Texts("expires", expires.String(), "addresses", strings.Join(addresses, ","))}
+		answer, err := at.Call(ctx, model.Address{Path: probe, Name: "invite"}, given)
 		if err != nil {
 			return err
 		}
-		return c.printInvitation(answer, "This token joins a node as probe "+clean(probe.Base()), "On that node, run:\n  banyan join - --right configure --secrets")
+		return c.PrintInvitation(answer, "This token joins a node as probe "+Clean(probe.Base()), "On that node, run:\n  banyan join - --right configure --secrets")
 	})
 }
 
-func newProbeRemove(c *cli) *cobra.Command {
+func newProbeRemove(c *Invocation) *cobra.Command {
 	return onProbe(c, &cobra.Command{
 		Use:     "remove TENANT NAME",
 		Short:   "Remove a probe from a tenant",
 		Long:    "Remove a probe's link and its mounted tree, or withdraw its invitation. The probe itself keeps its devices and history.",
 		Example: "  banyan tenants probes remove acme plant",
-	}, func(ctx context.Context, at *client, probe model.Path) error {
-		if _, err := at.call(ctx, model.Address{Path: probe, Name: "delete"}, named{}); err != nil {
+	}, func(ctx context.Context, at *Client, probe model.Path) error {
+		if _, err := at.Call(ctx, model.Address{Path: probe, Name: "delete"}, Named{}); err != nil {
 			return err
 		}
-		return c.printDone("removed "+probe.String(), doneJSON{Mirrored: true})
+		return c.PrintDone("removed "+probe.String(), DoneJSON{Mirrored: true})
 	})
 }

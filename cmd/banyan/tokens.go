@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-func newTokens(c *cli) *cobra.Command {
+func newTokens(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tokens",
 		Short: "List and create API tokens",
@@ -23,73 +23,73 @@ token's secret is shown only when it is created.`,
 		Example: "  banyan tokens\n  banyan tokens add backup --of alice --expires 720h\n  banyan remove /users/alice/tokens/4f1c2a9e0b7d",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			return c.showTokens(ctx, at)
+			return showTokens(ctx, c, at)
 		},
 	}
 	cmd.AddCommand(newTokenAdd(c))
 	return cmd
 }
 
-func (c *cli) showTokens(ctx context.Context, at *client) error {
-	users, _, err := at.list(ctx, usersPath, "", maxListed)
+func showTokens(ctx context.Context, c *Invocation, at *Client) error {
+	users, _, err := at.List(ctx, usersPath, "", MaxListed)
 	if err != nil {
 		return err
 	}
-	t, now := &table{}, time.Now()
-	t.add("TOKEN", "USER", "EXPIRES", "USED", "FROM", "SCOPE", "LABEL")
+	t, now := &Table{}, time.Now()
+	t.Add("TOKEN", "USER", "EXPIRES", "USED", "FROM", "SCOPE", "LABEL")
 	for _, user := range users {
 		path, err := model.ParsePath(user.GetPath() + "/tokens")
 		if err != nil || !user.GetParent() {
 			continue
 		}
-		list := listing{path: path, kinds: []string{server.KindToken}}
-		infos, err := list.read(ctx, at)
+		list := Listing{Path: path, Kinds: []string{server.KindToken}}
+		infos, err := list.Read(ctx, at)
 		if err != nil && model.KindOf(err) != model.KindNotFound {
 			return err
 		}
 		for _, info := range infos {
-			if c.json {
-				if err := c.printJSON(list.form(info)); err != nil {
+			if c.JSON {
+				if err := c.PrintJSON(list.Form(info)); err != nil {
 					return err
 				}
 				continue
 			}
 			expires := "-"
-			if r, there := readingOf(info, "expires"); there {
-				expires = until(r, now)
+			if r, there := ReadingOf(info, "expires"); there {
+				expires = Until(r, now)
 			}
-			t.add(info.GetPath(), path.Parent().Base(), expires, tokenCell(info, "used", since, now), tokenCell(info, "used_from", nil, now), tokenScope(info, now), info.GetLabel())
+			t.Add(info.GetPath(), path.Parent().Base(), expires, tokenCell(info, "used", Since, now), tokenCell(info, "used_from", nil, now), tokenScope(info, now), info.GetLabel())
 		}
 	}
-	if c.json {
+	if c.JSON {
 		return nil
 	}
-	return t.write(c.out)
+	return t.Write(c.Out)
 }
 
 // tokenCell is a variable of a token, a dash where it has no value.
-func tokenCell(info *apiv1.ContextInfo, name string, text func(reading, time.Time) string, now time.Time) string {
-	r, there := readingOf(info, name)
-	if !there || r.GetValue() == nil || valueText(r.GetType(), r.GetValue()) == "-" {
+func tokenCell(info *apiv1.ContextInfo, name string, text func(Reading, time.Time) string, now time.Time) string {
+	r, there := ReadingOf(info, name)
+	if !there || r.GetValue() == nil || ValueText(r.GetType(), r.GetValue()) == "-" {
 		return "-"
 	}
 	if text == nil {
-		return orDash(r.short(60))
+		return OrDash(r.Short(60))
 	}
-	return orDash(text(r, now))
+	return OrDash(text(r, now))
 }
 
 // tokenScope formats the rules that restrict a token.
 func tokenScope(info *apiv1.ContextInfo, now time.Time) string {
-	if scoped, there := readingOf(info, "scoped"); !there || valueText(scoped.GetType(), scoped.GetValue()) != "true" {
+	if scoped, there := ReadingOf(info, "scoped"); !there || ValueText(scoped.GetType(), scoped.GetValue()) != "true" {
 		return "all"
 	}
-	if r, there := readingOf(info, "scope"); there {
+	if r, there := ReadingOf(info, "scope"); there {
 		if text := rulesText(r, now); text != "" {
 			return text
 		}
@@ -97,7 +97,7 @@ func tokenScope(info *apiv1.ContextInfo, now time.Time) string {
 	return "nothing"
 }
 
-func newTokenAdd(c *cli) *cobra.Command {
+func newTokenAdd(c *Invocation) *cobra.Command {
 	var user, expires string
 	var scope, from []string
 	cmd := &cobra.Command{
@@ -111,15 +111,15 @@ allowed by both the scope and the user's rights.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			given, err := tokenTerms(args[0], expires, scope, from)
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if user == "" {
-				who, err := ask(ctx, at, "tokens add", model.Address{}, at.session.Who, &apiv1.WhoRequest{})
+				who, err := Ask(ctx, at, "tokens add", model.Address{}, at.Session.Who, &apiv1.WhoRequest{})
 				if err != nil {
 					return err
 				}
@@ -127,22 +127,22 @@ allowed by both the scope and the user's rights.`,
 			}
 			path, err := usersPath.Child(user)
 			if err != nil {
-				return usagef(cmd, "--of: %v", err)
+				return Usagef(cmd, "--of: %v", err)
 			}
-			answer, err := at.call(ctx, model.Address{Path: path, Name: "create_token"}, given)
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "create_token"}, given)
 			if err != nil {
 				return err
 			}
-			token, ends, where := result(answer, "token"), result(answer, "expires"), result(answer, "path")
-			if c.json {
-				return c.printJSON(struct {
+			token, ends, where := Result(answer, "token"), Result(answer, "expires"), Result(answer, "path")
+			if c.JSON {
+				return c.PrintJSON(struct {
 					Token   string `json:"token"`
 					Expires string `json:"expires"`
 					Path    string `json:"path"`
 				}{token, ends, where})
 			}
-			c.note("This token acts as %s until %s; `banyan remove %s` revokes it. It is shown only once:", clean(user), clean(wholeSeconds(ends)), clean(where))
-			return c.printf("%s\n", clean(token))
+			c.Note("This token acts as %s until %s; `banyan remove %s` revokes it. It is shown only once:", Clean(user), Clean(WholeSeconds(ends)), Clean(where))
+			return c.Printf("%s\n", Clean(token))
 		},
 	}
 	cmd.Flags().StringVar(&user, "of", "", "user the token acts as (default you)")
@@ -153,25 +153,22 @@ allowed by both the scope and the user's rights.`,
 }
 
 // tokenTerms returns the arguments for create_token.
-func tokenTerms(name, expires string, scope, from []string) (named, error) {
-	given := named{texts: texts("name", name, "from", strings.Join(from, ",")), values: map[string]*structpb.Value{}}
+func tokenTerms(name, expires string, scope, from []string) (Named, error) {
+	given := Named{Texts: Texts("name", name, "from", strings.Join(from, ",")), Values: map[string]*structpb.Value{}}
 	if expires != "" {
-		lifetime, err := parseDays(expires)
+		lifetime, err := ParseDays(expires)
 		if err != nil {
 			return given, fmt.Errorf("--expires: %q is not a duration: write one like 12h or 30d", expires)
 		}
-		given.texts["lifetime"] = lifetime.String()
+		given.Texts["lifetime"] = lifetime.String()
 	}
 	if len(scope) == 0 {
 		return given, nil
 	}
-	parsed, err := parseRules(scope)
+	parsed, err := ParseRules(scope)
 	if err != nil {
 		return given, err
 	}
-	given.values["scope"], err = parseJSON(string(server.RulesValue(parsed).JSON()))
+	given.Values["scope"], err = ParseJSON(string(server.RulesValue(parsed).JSON()))
 	return given, err
 }
-
-// parseDays reads a duration that may use days.
-func parseDays(text string) (time.Duration, error) { return model.ParseDuration(text) }

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newTopology(c *cli) *cobra.Command {
-	t := &topologyFlags{cli: c}
+func newTopology(c *Invocation) *cobra.Command {
+	t := &topologyFlags{Invocation: c}
 	cmd := &cobra.Command{
 		Use:   "topology",
 		Short: "Run a local multi-node network from a YAML file",
@@ -30,7 +30,7 @@ Networks in different directories are independent.`,
 
 // topologyFlags holds the flags of the topology commands.
 type topologyFlags struct {
-	*cli
+	*Invocation
 	dir    string
 	detach bool
 	keep   bool
@@ -40,12 +40,12 @@ type topologyFlags struct {
 func (t *topologyFlags) config(cmd *cobra.Command, detach bool) (topologies.Config, error) {
 	dir := t.dir
 	if dir == "" {
-		dir = t.net
+		dir = t.Net
 	}
 	if dir == "" {
-		return topologies.Config{}, usagef(cmd, "which network? Give --dir DIR")
+		return topologies.Config{}, Usagef(cmd, "which network? Give --dir DIR")
 	}
-	progress := func(line string) { t.note("%s", clean(line)) }
+	progress := func(line string) { t.Note("%s", Clean(line)) }
 	return topologies.Config{Dir: dir, Detach: detach, Progress: progress}, nil
 }
 
@@ -59,13 +59,13 @@ func (t *topologyFlags) withDir(cmd *cobra.Command) *cobra.Command {
 func (t *topologyFlags) completeNodes(_ *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	dir := t.dir
 	if dir == "" {
-		dir = t.net
+		dir = t.Net
 	}
-	n, err := openNetwork(dir)
+	n, err := OpenNetwork(dir)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return n.names(), cobra.ShellCompDirectiveNoFileComp
+	return n.Names(), cobra.ShellCompDirectiveNoFileComp
 }
 
 func (t *topologyFlags) check() *cobra.Command {
@@ -84,14 +84,14 @@ func (t *topologyFlags) check() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if t.json {
-				return t.printJSON(struct {
+			if t.JSON {
+				return t.PrintJSON(struct {
 					Network string   `json:"network"`
 					Nodes   []string `json:"nodes"`
 					Links   int      `json:"links"`
 				}{topology.Name, topology.Names(), len(topology.Links)})
 			}
-			return t.printf("%s: network %s, %d nodes, %d links\n", clean(args[0]), clean(topology.Name), len(topology.Nodes), len(topology.Links))
+			return t.Printf("%s: network %s, %d nodes, %d links\n", Clean(args[0]), Clean(topology.Name), len(topology.Nodes), len(topology.Links))
 		},
 	}
 }
@@ -120,7 +120,7 @@ Ctrl-C or SIGTERM. With --detach the command returns once the network is up; sto
 			if err := t.printStatus(cmd.Context(), n); err != nil || t.detach {
 				return err
 			}
-			t.note("The network runs until this command ends; press Ctrl-C. Its data stay in %s.", clean(config.Dir))
+			t.Note("The network runs until this command ends; press Ctrl-C. Its data stay in %s.", Clean(config.Dir))
 			<-cmd.Context().Done()
 			return n.Stop(context.WithoutCancel(cmd.Context()))
 		},
@@ -134,10 +134,10 @@ func (t *topologyFlags) printStatus(ctx context.Context, n *topologies.Network) 
 	if err != nil {
 		return err
 	}
-	if t.json {
-		return t.printJSON(status)
+	if t.JSON {
+		return t.PrintJSON(status)
 	}
-	return t.printf("%s", status)
+	return t.Printf("%s", status)
 }
 
 // change completes a command that acts on an existing network.

@@ -24,7 +24,7 @@ The equipment reacts to commands. A card is presented every 15 seconds, a door i
   banyan apply school/hvac.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return topologies.ServeBuilding(cmd.Context(), args[0], port, func(line string) { t.note("%s", clean(line)) })
+			return topologies.ServeBuilding(cmd.Context(), args[0], port, func(line string) { t.Note("%s", Clean(line)) })
 		},
 	}
 	cmd.Flags().Uint16Var(&port, "port", 0, "UDP port of the devices (default free ones)")

@@ -34,9 +34,9 @@ The site has the faults that the file of --faults lists at the moment, one "DEVI
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cfg.Switches < 1 || cfg.Delay < 0 {
-				return usagef(cmd, "--switches must be at least 1, and --delay must not be negative")
+				return Usagef(cmd, "--switches must be at least 1, and --delay must not be negative")
 			}
-			cfg.Settings, cfg.Progress = args[0], func(line string) { t.note("%s", clean(line)) }
+			cfg.Settings, cfg.Progress = args[0], func(line string) { t.Note("%s", Clean(line)) }
 			return topologies.ServeSite(cmd.Context(), cfg)
 		},
 	}

@@ -19,15 +19,15 @@ import (
 // dialogue asks several questions: at a terminal with echo off, otherwise one line of standard input
 // each.
 type dialogue struct {
-	cli   *cli
+	cli   *Invocation
 	lines *bufio.Scanner
 }
 
-func (c *cli) newDialogue() *dialogue { return &dialogue{c, bufio.NewScanner(c.in)} }
+func newDialogue(c *Invocation) *dialogue { return &dialogue{c, bufio.NewScanner(c.In)} }
 
 func (d *dialogue) ask(what string) (string, error) {
-	if person := d.cli.typist(); person != nil {
-		typed, err := d.cli.askUnseen(person, what+": ")
+	if person := d.cli.Typist(); person != nil {
+		typed, err := d.cli.AskUnseen(person, what+": ")
 		return strings.TrimSpace(typed), err
 	}
 	if d.lines.Scan() {
@@ -39,57 +39,49 @@ func (d *dialogue) ask(what string) (string, error) {
 	return "", model.Errorf(model.KindInvalid, "standard input ended before this line: %s", what)
 }
 
-// restartTimeout restarts --timeout after the user has typed something.
-func (c *cli) restartTimeout(ctx context.Context, at *client) (context.Context, func()) {
-	if c.timeout > 0 {
-		at.until = time.Now().Add(c.timeout)
-	}
-	return at.bound(ctx)
-}
-
 // loginWithCode logs in with a password, and asks for a one-time code if the node needs one.
-func (c *cli) loginWithCode(ctx context.Context, at *client, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
-	bounded, stop := c.restartTimeout(ctx, at)
+func loginWithCode(ctx context.Context, c *Invocation, at *Client, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
+	bounded, stop := c.RestartTimeout(ctx, at)
 	defer stop()
-	session, err := at.session.Login(at.prove(bounded), q)
+	session, err := at.Session.Login(at.Prove(bounded), q)
 	if err == nil {
 		return session, nil
 	}
-	err = at.failure(bounded, "login", model.Address{}, err)
+	err = at.Failure(bounded, "login", model.Address{}, err)
 	var refusal *model.Error
 	if !errors.As(err, &refusal) || refusal.Name != "code" || q.GetCode() != "" {
 		return nil, err
 	}
 	refusal.Name, refusal.Remedy = "", "give the code from your authenticator app, or a recovery code, with --code"
-	if c.typist() == nil {
+	if c.Typist() == nil {
 		return nil, refusal
 	}
-	if q.Code, err = c.newDialogue().ask(askCode); err != nil {
+	if q.Code, err = newDialogue(c).ask(askCode); err != nil {
 		return nil, err
 	}
 	if q.Code == "" {
 		return nil, refusal
 	}
-	return c.loginWithCode(ctx, at, q)
+	return loginWithCode(ctx, c, at, q)
 }
 
 const askCode = "One-time code or recovery code"
 
 // askTotp calls a method of the TOTP service.
 func askTotp[Q, S any](
-	c *cli, cmd *cobra.Command, method func(apiv1connect.TotpServiceClient, context.Context, *Q) (*S, error), q *Q,
+	c *Invocation, cmd *cobra.Command, method func(apiv1connect.TotpServiceClient, context.Context, *Q) (*S, error), q *Q,
 ) (*S, error) {
-	c.began = time.Now() // typing does not count towards --timeout
-	ctx, at, stop, err := c.connect(cmd.Context())
+	c.Began = time.Now() // typing does not count towards --timeout
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	service := apiv1connect.NewTotpServiceClient(at.over, at.target.url)
-	return ask(ctx, at, "totp", model.Address{}, func(ctx context.Context, q *Q) (*S, error) { return method(service, ctx, q) }, q)
+	service := apiv1connect.NewTotpServiceClient(at.HTTP, at.Target.URL)
+	return Ask(ctx, at, "totp", model.Address{}, func(ctx context.Context, q *Q) (*S, error) { return method(service, ctx, q) }, q)
 }
 
-func newTotp(c *cli) *cobra.Command {
+func newTotp(c *Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "totp",
 		Short: "Show and manage two-factor authentication",
@@ -102,30 +94,30 @@ many recovery codes you have left.`,
 			if err != nil {
 				return err
 			}
-			return c.printTotp(state)
+			return printTotp(c, state)
 		},
 	}
 	cmd.AddCommand(newTotpOn(c), newTotpOff(c), newTotpReset(c))
 	return cmd
 }
 
-func (c *cli) printTotp(state *apiv1.TotpState) error {
+func printTotp(c *Invocation, state *apiv1.TotpState) error {
 	switch {
-	case c.json:
-		return c.printJSON(struct {
+	case c.JSON:
+		return c.PrintJSON(struct {
 			Enabled  bool   `json:"enabled"`
 			Left     int32  `json:"recovery_codes_left"`
 			Provider string `json:"provider,omitempty"`
 		}{state.GetEnabled(), state.GetRecoveryCodesLeft(), state.GetProvider()})
 	case state.GetProvider() != "":
-		return c.printf("you sign in through %s, which is responsible for a second factor\n", clean(state.GetProvider()))
+		return c.Printf("you sign in through %s, which is responsible for a second factor\n", Clean(state.GetProvider()))
 	case state.GetEnabled():
-		return c.printf("TOTP is on; recovery codes left: %d\n", state.GetRecoveryCodesLeft())
+		return c.Printf("TOTP is on; recovery codes left: %d\n", state.GetRecoveryCodesLeft())
 	}
-	return c.printf("TOTP is off\n")
+	return c.Printf("TOTP is off\n")
 }
 
-func newTotpOn(c *cli) *cobra.Command {
+func newTotpOn(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "on",
 		Short: "Set up an authenticator app",
@@ -135,7 +127,7 @@ end. Without a terminal, the password and the code are read as two lines.`,
 		Example: "  banyan totp on > recovery-codes.txt",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			d := c.newDialogue()
+			d := newDialogue(c)
 			password, err := d.ask("Password")
 			if err != nil {
 				return err
@@ -144,38 +136,38 @@ end. Without a terminal, the password and the code are read as two lines.`,
 			if err != nil {
 				return err
 			}
-			if c.typist() != nil {
-				drawQR(c.errs, begun.GetQrRows())
+			if c.Typist() != nil {
+				drawQR(c.Errs, begun.GetQrRows())
 			}
-			c.note("Key for your authenticator app: %s", clean(begun.GetSecret()))
-			codes, err := c.confirmTotp(cmd, d)
+			c.Note("Key for your authenticator app: %s", Clean(begun.GetSecret()))
+			codes, err := confirmTotp(c, cmd, d)
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(map[string][]string{"recovery_codes": codes})
+			if c.JSON {
+				return c.PrintJSON(map[string][]string{"recovery_codes": codes})
 			}
-			c.note("TOTP is on. Each of these recovery codes replaces the app once. They are not shown again:")
+			c.Note("TOTP is on. Each of these recovery codes replaces the app once. They are not shown again:")
 			for i := range codes {
-				codes[i] = clean(codes[i])
+				codes[i] = Clean(codes[i])
 			}
-			return c.printf("%s\n", strings.Join(codes, "\n"))
+			return c.Printf("%s\n", strings.Join(codes, "\n"))
 		},
 	}
 }
 
 // confirmTotp lets a person correct a mistyped code without scanning a new key.
-func (c *cli) confirmTotp(cmd *cobra.Command, d *dialogue) (recovery []string, err error) {
+func confirmTotp(c *Invocation, cmd *cobra.Command, d *dialogue) (recovery []string, err error) {
 	for {
 		code, err := d.ask("Code from the app")
 		if err != nil {
 			return nil, err
 		}
 		done, err := askTotp(c, cmd, apiv1connect.TotpServiceClient.ConfirmTotp, &apiv1.ConfirmTotpRequest{Code: code})
-		if err == nil || model.KindOf(err) != model.KindInvalid || c.typist() == nil || code == "" {
+		if err == nil || model.KindOf(err) != model.KindInvalid || c.Typist() == nil || code == "" {
 			return done.GetRecoveryCodes(), err
 		}
-		c.note("%s", clean(err.Error()))
+		c.Note("%s", Clean(err.Error()))
 	}
 }
 
@@ -198,7 +190,7 @@ func drawQR(to io.Writer, rows []string) {
 	_, _ = io.WriteString(to, out.String())
 }
 
-func newTotpOff(c *cli) *cobra.Command {
+func newTotpOff(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "off",
 		Short: "Turn off your own two-factor authentication",
@@ -207,7 +199,7 @@ terminal, they are read as two lines.`,
 		Example: "  banyan totp off",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			d, q := c.newDialogue(), &apiv1.RemoveTotpRequest{}
+			d, q := newDialogue(c), &apiv1.RemoveTotpRequest{}
 			if q.Password, err = d.ask("Password"); err != nil {
 				return err
 			}
@@ -218,12 +210,12 @@ terminal, they are read as two lines.`,
 			if err != nil {
 				return err
 			}
-			return c.printTotp(state)
+			return printTotp(c, state)
 		},
 	}
 }
 
-func newTotpReset(c *cli) *cobra.Command {
+func newTotpReset(c *Invocation) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "reset USER [--dir DIR]",
@@ -236,27 +228,27 @@ password stays.`,
 		Example: "  banyan totp reset alice\n  banyan totp reset admin --dir /var/lib/banyan",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.resetTotp(cmd, dir, args[0]); err != nil {
+			if err := resetTotp(c, cmd, dir, args[0]); err != nil {
 				return err
 			}
-			return c.printTotp(&apiv1.TotpState{})
+			return printTotp(c, &apiv1.TotpState{})
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "", "data directory of a stopped node or member; needs no login")
 	return cmd
 }
 
-func (c *cli) resetTotp(cmd *cobra.Command, dir, user string) error {
+func resetTotp(c *Invocation, cmd *cobra.Command, dir, user string) error {
 	if cmd.Flags().Changed("dir") {
-		_, err := c.resetUser(cmd.Context(), dir, server.Reset{User: user}, "")
+		_, err := resetUser(cmd.Context(), c, dir, server.Reset{User: user}, "")
 		return err
 	}
 
-	ctx, at, stop, err := c.connect(cmd.Context())
+	ctx, at, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return err
 	}
 	defer stop()
-	_, err = at.system(ctx, "reset_totp", texts("user", user))
+	_, err = at.System(ctx, "reset_totp", Texts("user", user))
 	return err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newTree(c *cli) *cobra.Command {
+func newTree(c *Invocation) *cobra.Command {
 	w := &treeWalk{cli: c}
 	cmd := &cobra.Command{
 		Use:   "tree [PATH]",
@@ -23,16 +23,16 @@ each context is one line.`,
   banyan tree /regions/north --depth 3
   banyan tree /sites/berlin/devices --values`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: c.completePath,
+		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := parsePath(cmd, args)
+			path, err := ParsePath(cmd, args)
 			if err != nil {
 				return err
 			}
 			if w.limit < 1 || w.depth < 0 {
-				return usagef(cmd, "--limit is at least 1, and --depth at least 0")
+				return Usagef(cmd, "--limit is at least 1, and --depth at least 0")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -48,32 +48,32 @@ each context is one line.`,
 
 // treeWalk shows a tree from the top, depth first.
 type treeWalk struct {
-	cli    *cli
+	cli    *Invocation
 	depth  int
 	limit  int
 	values bool
 
-	at    *client
+	at    *Client
 	now   time.Time
-	table table
+	table Table
 	shown int
 	cut   bool // the output was truncated at the limit
 }
 
-func (w *treeWalk) show(ctx context.Context, at *client, path model.Path) error {
+func (w *treeWalk) show(ctx context.Context, at *Client, path model.Path) error {
 	w.at, w.now = at, time.Now()
-	w.table.add(freshHeads("PATH", false)...)
-	w.table.add(path.String())
+	w.table.Add(freshHeads("PATH", false)...)
+	w.table.Add(path.String())
 	if err := w.below(ctx, path, "", 1); err != nil {
 		return err
 	}
-	if !w.cli.json {
-		if err := w.table.write(w.cli.out); err != nil {
+	if !w.cli.JSON {
+		if err := w.table.Write(w.cli.Out); err != nil {
 			return err
 		}
 	}
 	if w.cut {
-		w.cli.note("There are more than %d contexts: raise --limit, lower --depth, or name a path", w.limit)
+		w.cli.Note("There are more than %d contexts: raise --limit, lower --depth, or name a path", w.limit)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (w *treeWalk) below(ctx context.Context, path model.Path, indent string, de
 		w.cut = true
 		return nil
 	}
-	entries, more, err := w.at.list(ctx, path, "", w.limit-w.shown)
+	entries, more, err := w.at.List(ctx, path, "", w.limit-w.shown)
 	if err != nil {
 		if depth > 1 && model.KindOf(err) == model.KindNotFound {
 			return nil // removed while the tree was being read
@@ -120,20 +120,20 @@ func (w *treeWalk) below(ctx context.Context, path model.Path, indent string, de
 
 // entry adds one context, and with --values its variables.
 func (w *treeWalk) entry(ctx context.Context, e *apiv1.Entry, path model.Path, before, inner string) error {
-	if w.cli.json {
-		if err := w.cli.printJSON(entryForm(e)); err != nil {
+	if w.cli.JSON {
+		if err := w.cli.PrintJSON(entryForm(e)); err != nil {
 			return err
 		}
 	} else {
 		if w.shown == 1 {
-			w.table.rows[0] = freshHeads("PATH", e.GetStatus() != "")
+			w.table.Rows[0] = freshHeads("PATH", e.GetStatus() != "")
 		}
-		w.table.add(append([]string{before + path.Base()}, freshColumns(e, w.now)...)...)
+		w.table.Add(append([]string{before + path.Base()}, freshColumns(e, w.now)...)...)
 	}
 	if !w.values || e.GetNewest() == "" && e.GetQuality() == "" {
 		return nil
 	}
-	info, err := w.at.describe(ctx, path)
+	info, err := w.at.Describe(ctx, path)
 	if err != nil {
 		if model.KindOf(err) == model.KindNotFound {
 			return nil // removed while the tree was being read
@@ -145,14 +145,14 @@ func (w *treeWalk) entry(ctx context.Context, e *apiv1.Entry, path model.Path, b
 		bar = "│  "
 	}
 	for _, v := range info.GetVariables() {
-		r := reading{v.GetReading()}
-		if w.cli.json {
-			if err := w.cli.printJSON(r); err != nil {
+		r := Reading{Reading: v.GetReading()}
+		if w.cli.JSON {
+			if err := w.cli.PrintJSON(r); err != nil {
 				return err
 			}
 			continue
 		}
-		w.table.add(inner+bar+":"+r.GetName(), r.short(30), "", qualityText(r.GetQuality(), r.GetReason()), r.newest(w.now), orDash(age(r.GetSince(), w.now)))
+		w.table.Add(inner+bar+":"+r.GetName(), r.Short(30), "", QualityText(r.GetQuality(), r.GetReason()), r.Newest(w.now), OrDash(Age(r.GetSince(), w.now)))
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -18,11 +17,11 @@ import (
 
 var usersPath = model.MustPath("/users")
 
-func newUsers(c *cli) *cobra.Command {
-	list := listing{usersPath, []string{server.KindUser, server.KindForeign}, "USER", []column{
-		{head: "PERSON", name: "person"}, {head: "ENABLED", name: "enabled"}, {head: "ROLES", name: "roles"}, {head: "RULES", name: "rules", text: rulesText},
+func newUsers(c *Invocation) *cobra.Command {
+	list := Listing{Path: usersPath, Kinds: []string{server.KindUser, server.KindForeign}, Head: "USER", Columns: []Column{
+		{Head: "PERSON", Name: "person"}, {Head: "ENABLED", Name: "enabled"}, {Head: "ROLES", Name: "roles"}, {Head: "RULES", Name: "rules", Text: rulesText},
 	}}
-	cmd := list.command(c, "users", "List and manage users",
+	cmd := list.Command(c, "users", "List and manage users",
 		`List a node's users and their access rules. PERSON is set on entries that restrict a user of
 another node. The first rule whose pattern matches a path decides; if none matches, access
 is denied.`,
@@ -32,13 +31,13 @@ is denied.`,
 }
 
 // rulesText shows a table of rules as PATTERN=RIGHT.
-func rulesText(r reading, _ time.Time) string {
+func rulesText(r Reading, _ time.Time) string {
 	var table struct {
 		Columns []struct{ Name string }
 		Rows    [][]any
 	}
-	if json.Unmarshal(valueJSON(r.GetType(), r.GetValue()), &table) != nil {
-		return r.text()
+	if json.Unmarshal(ValueJSON(r.GetType(), r.GetValue()), &table) != nil {
+		return r.Text()
 	}
 	var rules []string
 	for _, row := range table.Rows {
@@ -55,7 +54,7 @@ func rulesText(r reading, _ time.Time) string {
 	return strings.Join(rules, " ")
 }
 
-func newUserAdd(c *cli) *cobra.Command {
+func newUserAdd(c *Invocation) *cobra.Command {
 	var right, label string
 	var patterns, rules, roles []string
 	cmd := &cobra.Command{
@@ -71,50 +70,50 @@ maintenance windows of what the pattern matches.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := usersPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			for _, pattern := range patterns {
 				rules = append(rules, pattern+"="+right)
 			}
 			if len(rules) == 0 && len(roles) == 0 {
-				return usagef(cmd, "a user without rules may do nothing: give --right with --pattern, --rule, or --role")
+				return Usagef(cmd, "a user without rules may do nothing: give --right with --pattern, --rule, or --role")
 			}
-			parsed, err := parseRules(rules)
+			parsed, err := ParseRules(rules)
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			value, err := parseJSON(string(server.RulesValue(parsed).JSON()))
+			value, err := ParseJSON(string(server.RulesValue(parsed).JSON()))
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			password := server.DrawPassword()
-			taken, err := give(ctx, at, "create", model.Address{Path: path}, at.trees.Create, &apiv1.CreateRequest{
+			taken, err := AskWithSecret(ctx, at, "create", model.Address{Path: path}, at.Trees.Create, &apiv1.CreateRequest{
 				Path: path.String(), Kind: server.KindUser, Label: label,
-				Texts:    texts("roles", strings.Join(roles, ",")),
+				Texts:    Texts("roles", strings.Join(roles, ",")),
 				Settings: map[string]*structpb.Value{"rules": value, "password": structpb.NewStringValue(password)},
 			})
 			if !taken {
 				return err
 			}
-			return c.printPassword(args[0], password, err)
+			return c.PrintPassword(args[0], password, err)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&right, "right", "view", "right to grant on --pattern: "+strings.Join(rightNames, ", "))
+	flags.StringVar(&right, "right", "view", "right to grant on --pattern: "+strings.Join(RightNames, ", "))
 	flags.StringArrayVar(&patterns, "pattern", nil, "path pattern: * matches one segment, ** any number; may be repeated")
 	flags.StringArrayVar(&rules, "rule", nil, "PATTERN=RIGHT or 'PATTERN RIGHT'; may be repeated, the first match decides")
 	flags.StringSliceVar(&roles, "role", nil, "role of the user; may be repeated")
 	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
-	completeWords(cmd, "right", rightNames...)
+	CompleteWords(cmd, "right", RightNames...)
 	return cmd
 }
 
-func newUserRules(c *cli) *cobra.Command {
+func newUserRules(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rules NAME RULE...",
 		Short: "Replace a user's access rules",
@@ -124,74 +123,36 @@ general rules. A RIGHT like operate+related also covers the alerts, checks and m
 windows of what the pattern matches.`,
 		Example:           "  banyan users rules alice '/sites/berlin/devices/plc-7=operate' '/sites/**=view'",
 		Args:              cobra.MinimumNArgs(2),
-		ValidArgsFunction: c.completeChild(usersPath),
+		ValidArgsFunction: c.CompleteChild(usersPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := usersPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			parsed, err := parseRules(args[1:])
+			parsed, err := ParseRules(args[1:])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			value, err := parseJSON(string(server.RulesValue(parsed).JSON()))
+			value, err := ParseJSON(string(server.RulesValue(parsed).JSON()))
 			if err != nil {
 				return err
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			address := model.Address{Path: path, Name: "rules"}
-			done, err := ask(ctx, at, "set", address, at.trees.Set, &apiv1.SetRequest{Address: address.String(), Value: value})
+			done, err := Ask(ctx, at, "set", address, at.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: value})
 			if err != nil {
 				return err
 			}
-			return c.printDone("set "+address.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+			return c.PrintDone("set "+address.String(), DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
 }
 
-// parseRules reads PATTERN=RIGHT or PATTERN RIGHT; paths contain no spaces.
-func parseRules(texts []string) ([]access.Rule, error) {
-	var rules []access.Rule
-	for _, text := range texts {
-		text, related := strings.CutSuffix(strings.TrimSpace(text), access.RelatedSuffix)
-		at := strings.LastIndexAny(text, "= ")
-		if at < 0 {
-			return nil, fmt.Errorf("%q is not a rule: write PATTERN=RIGHT, like /devices/**=view", text)
-		}
-		pattern, err := model.ParsePattern(strings.TrimSpace(text[:at]))
-		if err != nil {
-			return nil, err
-		}
-		right, err := model.ParseRight(text[at+1:])
-		if err != nil {
-			return nil, err
-		}
-		rules = append(rules, access.Rule{Pattern: pattern, Right: right, Related: related})
-	}
-	return rules, nil
-}
-
-// printPassword prints a password alone on standard output, so that it can be piped. lost is the
-// error if it is unknown whether the node stored it, and is returned.
-func (c *cli) printPassword(user, password string, lost error) error {
-	if lost != nil {
-		c.note("The node's response was lost, so user %s may or may not have this password. Try it; if it fails, repeat the command.", clean(user))
-	}
-	if c.json {
-		return cmp.Or(lost, c.printJSON(struct {
-			User     string `json:"user"`
-			Password string `json:"password"`
-		}{user, password}))
-	}
-	c.note("The password of user %s is shown only once:", clean(user))
-	return cmp.Or(lost, c.printf("%s\n", password))
-}
-
-func newUserPassword(c *cli) *cobra.Command {
+func newUserPassword(c *Invocation) *cobra.Command {
 	var dir string
 	var reset server.Reset
 	cmd := &cobra.Command{
@@ -205,34 +166,34 @@ also turns off the user's TOTP, and is audited. It takes effect when the node st
 cluster, stop and use any one member: if the others have a leader, it takes effect at once.`,
 		Example:           "  banyan users password alice\n  banyan users password admin --dir /var/lib/banyan",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeChild(usersPath),
+		ValidArgsFunction: c.CompleteChild(usersPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := usersPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
 			switch reset.User = args[0]; {
 			case dir != "":
-				return c.resetPassword(cmd.Context(), dir, reset)
+				return resetPassword(cmd.Context(), c, dir, reset)
 			case cmd.Flags().Changed("dir"), reset.Admin, reset.KeepTOTP:
-				return usagef(cmd, "give --dir DIR, the data directory of a stopped node")
+				return Usagef(cmd, "give --dir DIR, the data directory of a stopped node")
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			password, address := server.DrawPassword(), model.Address{Path: path, Name: "password"}
-			taken, err := give(ctx, at, "set", address, at.trees.Set, &apiv1.SetRequest{Address: address.String(), Value: structpb.NewStringValue(password)})
+			taken, err := AskWithSecret(ctx, at, "set", address, at.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: structpb.NewStringValue(password)})
 			if !taken {
 				return err
 			}
-			if kept, is := at.target.logins.(*networkLogins); is && err == nil {
-				if err := kept.replace(args[0], password); err != nil {
-					c.note("The network in %s still stores the old password: %v", clean(c.net), err)
+			if kept, is := at.Target.Logins.(*NetworkLogins); is && err == nil {
+				if err := kept.Replace(args[0], password); err != nil {
+					c.Note("The network in %s still stores the old password: %v", Clean(c.Net), err)
 				}
 			}
-			return c.printPassword(args[0], password, err)
+			return c.PrintPassword(args[0], password, err)
 		},
 	}
 	flags := cmd.Flags()
@@ -242,7 +203,7 @@ cluster, stop and use any one member: if the others have a leader, it takes effe
 	return cmd
 }
 
-func newUserLocks(c *cli) *cobra.Command {
+func newUserLocks(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "locks",
 		Short: "List locked-out user names and addresses",
@@ -251,30 +212,30 @@ name or 50 per address within 15 minutes. API tokens and open sessions are not a
 		Example: "  banyan users locks",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.system(ctx, "locks", nil)
+			answer, err := at.System(ctx, "locks", nil)
 			if err != nil {
 				return err
 			}
-			rows := tableOf(answer, "locks")
-			if c.json {
-				return c.printRows(&rows)
+			rows := TableOf(answer, "locks")
+			if c.JSON {
+				return c.PrintRows(&rows)
 			}
-			t, now := &table{}, time.Now()
-			t.add("LOCKED", "KIND", "TRIES", "OPENS")
-			for i := range rows.rows {
-				t.add(orDash(rows.cell(i, "what")), rows.cell(i, "kind"), rows.cell(i, "tries"), ahead(rows.cell(i, "until"), now))
+			t, now := &Table{}, time.Now()
+			t.Add("LOCKED", "KIND", "TRIES", "OPENS")
+			for i := range rows.Rows {
+				t.Add(OrDash(rows.Cell(i, "what")), rows.Cell(i, "kind"), rows.Cell(i, "tries"), ahead(rows.Cell(i, "until"), now))
 			}
-			return t.write(c.out)
+			return t.Write(c.Out)
 		},
 	}
 }
 
-func newUserUnlock(c *cli) *cobra.Command {
+func newUserUnlock(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unlock NAME",
 		Short:   "Clear the lockout of a user name or address",
@@ -282,25 +243,25 @@ func newUserUnlock(c *cli) *cobra.Command {
 		Example: "  banyan users unlock alice",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
-			answer, err := at.system(ctx, "unlock", texts("what", args[0]))
+			answer, err := at.System(ctx, "unlock", Texts("what", args[0]))
 			if err != nil {
 				return err
 			}
-			locked := result(answer, "locked") == "true"
-			if c.json {
-				return c.printJSON(struct {
+			locked := Result(answer, "locked") == "true"
+			if c.JSON {
+				return c.PrintJSON(struct {
 					Locked bool `json:"locked"`
 				}{locked})
 			}
 			if !locked {
-				return c.printf("%s was not locked\n", clean(args[0]))
+				return c.Printf("%s was not locked\n", Clean(args[0]))
 			}
-			return c.printf("unlocked %s\n", clean(args[0]))
+			return c.Printf("unlocked %s\n", Clean(args[0]))
 		},
 	}
 }

@@ -10,37 +10,38 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"banyan/cmd/banyan/internal/setup"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server"
 )
 
 // resetPassword gives a user of a stopped node a new password, and prints it once it is on disk.
-func (c *cli) resetPassword(ctx context.Context, dir string, r server.Reset) error {
+func resetPassword(ctx context.Context, c *Invocation, dir string, r server.Reset) error {
 	password := server.DrawPassword()
-	outcome, err := c.resetUser(ctx, dir, r, password)
+	outcome, err := resetUser(ctx, c, dir, r, password)
 	if err != nil {
 		return err
 	}
 
-	name := clean(r.User)
+	name := Clean(r.User)
 	switch {
 	case outcome.Created:
-		c.note("User %s is added as an administrator.", name)
+		c.Note("User %s is added as an administrator.", name)
 	case r.Admin:
-		c.note("User %s is enabled, and their rules are replaced by /**=administer.", name)
+		c.Note("User %s is enabled, and their rules are replaced by /**=administer.", name)
 	}
 	if outcome.HadTOTP && !r.KeepTOTP {
-		c.note("TOTP is turned off for %s; set it up again with `banyan totp on`.", name)
+		c.Note("TOTP is turned off for %s; set it up again with `banyan totp on`.", name)
 	}
 	if outcome.Tokens > 0 {
-		c.note("API tokens of %s stay valid: %d. `banyan tokens` lists them.", name, outcome.Tokens)
+		c.Note("API tokens of %s stay valid: %d. `banyan tokens` lists them.", name, outcome.Tokens)
 	}
-	return c.printPassword(r.User, password, nil)
+	return c.PrintPassword(r.User, password, nil)
 }
 
 // resetUser applies a reset to a data directory, and says when it takes effect.
-func (c *cli) resetUser(ctx context.Context, dir string, r server.Reset, password string) (server.ResetOutcome, error) {
+func resetUser(ctx context.Context, c *Invocation, dir string, r server.Reset, password string) (server.ResetOutcome, error) {
 	data, err := dataDirectory(dir)
 	if err != nil {
 		return server.ResetOutcome{}, err
@@ -51,12 +52,12 @@ func (c *cli) resetUser(ctx context.Context, dir string, r server.Reset, passwor
 	outcome, err := server.ResetUser(ctx, data, r, password)
 	switch {
 	case err != nil:
-		return outcome, about("reset user", err)
+		return outcome, WithOp("reset user", err)
 	case !outcome.Pending:
 	case outcome.Unanswered != "":
-		c.note("This takes effect once this member runs and has a leader: %s.", clean(outcome.Unanswered))
+		c.Note("This takes effect once this member runs and has a leader: %s.", Clean(outcome.Unanswered))
 	default:
-		c.note("This takes effect when the node next starts, with this version of banyan or a later one.")
+		c.Note("This takes effect when the node next starts, with this version of banyan or a later one.")
 	}
 	return outcome, nil
 }
@@ -73,7 +74,7 @@ func dataDirectory(dir string) (string, error) {
 		return "", &model.Error{Kind: model.KindDenied, Detail: "you may not read " + dir, Remedy: "run the command as the directory's owner, or as root"}
 	}
 
-	config := filepath.Join(dir, configName)
+	config := filepath.Join(dir, setup.ConfigName)
 	if _, err := os.Stat(config); err != nil {
 		return "", &model.Error{Kind: model.KindNotFound, Detail: "there is no node in " + dir, Remedy: "give the node's data directory, such as /var/lib/banyan"}
 	}

@@ -18,7 +18,7 @@ type versionInfo struct {
 	Platform string `json:"platform"` // operating system/architecture
 }
 
-func newVersion(c *cli) *cobra.Command {
+func newVersion(c *Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version",
@@ -26,10 +26,10 @@ func newVersion(c *cli) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			info := versionInfo{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-			if c.json {
-				return c.printJSON(info)
+			if c.JSON {
+				return c.PrintJSON(info)
 			}
-			return c.printf("banyan %s (%s, %s)\n", info.Version, info.Go, info.Platform)
+			return c.Printf("banyan %s (%s, %s)\n", info.Version, info.Go, info.Platform)
 		},
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newWatch(c *cli) *cobra.Command {
+func newWatch(c *Invocation) *cobra.Command {
 	var count int
 	var period time.Duration
 	cmd := &cobra.Command{
@@ -25,17 +25,17 @@ value instead of every change, and is notified of that.`,
   banyan watch /devices/local /devices/sim:p1 --json
   banyan watch /devices/local:cpu_percent --for 1m`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: c.completeAddress(nameReadable),
+		ValidArgsFunction: c.CompleteAddress(NameReadable),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, arg := range args {
 				if _, err := model.ParseAddress(arg); err != nil {
-					return usagef(cmd, "%v", err)
+					return Usagef(cmd, "%v", err)
 				}
 			}
 			if count < 0 || period < 0 {
-				return usagef(cmd, "--count and --for must not be negative")
+				return Usagef(cmd, "--count and --for must not be negative")
 			}
-			return c.watch(cmd.Context(), args, count, period)
+			return watch(cmd.Context(), c, args, count, period)
 		},
 	}
 	cmd.Flags().IntVar(&count, "count", 0, "stop after this many readings; 0 means no limit")
@@ -43,9 +43,9 @@ value instead of every change, and is notified of that.`,
 	return cmd
 }
 
-func (c *cli) watch(ctx context.Context, addresses []string, count int, period time.Duration) error {
-	return c.stream(ctx, "watch", period, func(ctx context.Context, at *client, begun func()) error {
-		stream, err := at.trees.Watch(at.prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
+func watch(ctx context.Context, c *Invocation, addresses []string, count int, period time.Duration) error {
+	return c.Stream(ctx, "watch", period, func(ctx context.Context, at *Client, begun func()) error {
+		stream, err := at.Trees.Watch(at.Prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
 		if err != nil {
 			return err
 		}
@@ -54,15 +54,15 @@ func (c *cli) watch(ctx context.Context, addresses []string, count int, period t
 		for stream.Receive() {
 			begun()
 			for _, r := range stream.Msg().GetReadings() {
-				if err := c.printWatched(reading{r}); err != nil {
+				if err := printWatched(c, Reading{Reading: r}); err != nil {
 					return err
 				}
 				if shown++; shown == count {
-					return errStreamDone
+					return ErrStreamDone
 				}
 			}
 			if stream.Msg().GetConflated() && !told {
-				c.note("Values change faster than they are read, so some are skipped.")
+				c.Note("Values change faster than they are read, so some are skipped.")
 				told = true
 			}
 		}
@@ -70,14 +70,14 @@ func (c *cli) watch(ctx context.Context, addresses []string, count int, period t
 	})
 }
 
-func (c *cli) printWatched(r reading) error {
-	if c.json {
-		return c.printJSON(r)
+func printWatched(c *Invocation, r Reading) error {
+	if c.JSON {
+		return c.PrintJSON(r)
 	}
 	when := "-"
 	if t, err := model.ParseTime(r.GetTime()); err == nil && t != 0 {
 		when = t.Std().Local().Format("15:04:05.000")
 	}
-	_, err := fmt.Fprintf(c.out, "%-12s  %s  %s  %s\n", when, clean(r.address()), clean(r.text()), clean(r.quality(time.Now())))
+	_, err := fmt.Fprintf(c.Out, "%-12s  %s  %s  %s\n", when, Clean(r.Address()), Clean(r.Text()), Clean(r.Quality(time.Now())))
 	return err
 }

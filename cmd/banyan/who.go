@@ -11,12 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// system calls a function of /system.
-func (at *client) system(ctx context.Context, function string, texts map[string]string) (*apiv1.CallResponse, error) {
-	return at.call(ctx, model.Address{Path: systemPath, Name: function}, named{texts: texts})
-}
-
-func newWho(c *cli) *cobra.Command {
+func newWho(c *Invocation) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "who",
@@ -27,32 +22,32 @@ logged in.`,
 		Example: "  banyan who\n  banyan who --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 			if all {
-				return c.showSessions(ctx, at, "")
+				return showSessions(ctx, c, at, "")
 			}
-			who, err := at.who(ctx, &apiv1.WhoRequest{})
+			who, err := askWho(ctx, at, &apiv1.WhoRequest{})
 			if err != nil {
 				return err
 			}
-			return c.printWho(who)
+			return printWho(c, who)
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "list everyone who is logged in")
 	return cmd
 }
 
-func (at *client) who(ctx context.Context, q *apiv1.WhoRequest) (*apiv1.WhoResponse, error) {
-	return ask(ctx, at, "who", model.Address{}, at.session.Who, q)
+func askWho(ctx context.Context, at *Client, q *apiv1.WhoRequest) (*apiv1.WhoResponse, error) {
+	return Ask(ctx, at, "who", model.Address{}, at.Session.Who, q)
 }
 
-func (c *cli) printWho(who *apiv1.WhoResponse) error {
-	if c.json {
-		return c.printJSON(struct {
+func printWho(c *Invocation, who *apiv1.WhoResponse) error {
+	if c.JSON {
+		return c.PrintJSON(struct {
 			Name     string        `json:"name"`
 			Node     string        `json:"node"`
 			Expires  string        `json:"expires,omitempty"`
@@ -64,22 +59,22 @@ func (c *cli) printWho(who *apiv1.WhoResponse) error {
 	}
 	text := who.GetName() + " at node " + who.GetNode()
 	if who.GetExpires() != "" {
-		text += ", until " + wholeSeconds(who.GetExpires())
+		text += ", until " + WholeSeconds(who.GetExpires())
 	}
 	if who.GetToken() != "" {
 		text += ", by the token " + who.GetToken()
 	}
-	if err := c.printf("%s\n", clean(text)); err != nil {
+	if err := c.Printf("%s\n", Clean(text)); err != nil {
 		return err
 	}
-	t := &table{}
-	t.add("RULE", "PATTERN", "RIGHT")
+	t := &Table{}
+	t.Add("RULE", "PATTERN", "RIGHT")
 	addRules(t, "", who.GetRules())
 	addRules(t, "scope ", who.GetScope())
-	if err := t.write(c.out); err != nil {
+	if err := t.Write(c.Out); err != nil {
 		return err
 	}
-	return c.sessionTable(who.GetSessions()).write(c.out)
+	return sessionTable(c, who.GetSessions()).Write(c.Out)
 }
 
 // some turns a nil list into an empty one, so that JSON shows [] instead of null.
@@ -90,10 +85,10 @@ func some(list []string) []string {
 	return list
 }
 
-func addRules(t *table, prefix string, rules []string) {
+func addRules(t *Table, prefix string, rules []string) {
 	for i, rule := range rules {
 		pattern, right, _ := strings.Cut(rule, " ")
-		t.add(prefix+number(int64(i+1)), pattern, right)
+		t.Add(prefix+Number(int64(i+1)), pattern, right)
 	}
 }
 
@@ -120,22 +115,22 @@ func sessionForms(sessions []*apiv1.Session) []sessionJSON {
 }
 
 // sessionTable lists sessions, and marks the current one with a star.
-func (c *cli) sessionTable(sessions []*apiv1.Session) *table {
-	t, now := &table{}, time.Now()
-	t.add("SESSION", "USER", "KIND", "FROM", "SINCE", "USED", "EXPIRES", "STREAMS")
+func sessionTable(c *Invocation, sessions []*apiv1.Session) *Table {
+	t, now := &Table{}, time.Now()
+	t.Add("SESSION", "USER", "KIND", "FROM", "SINCE", "USED", "EXPIRES", "STREAMS")
 	for _, s := range sessions {
 		id := s.GetId()
 		if s.GetCurrent() {
 			id += "*"
 		}
-		t.add(id, s.GetUser(), s.GetKind(), orDash(s.GetFrom()), orDash(age(s.GetSince(), now)), orDash(age(s.GetUsed(), now)), orDash(ahead(s.GetExpires(), now)), number(s.GetStreams()))
+		t.Add(id, s.GetUser(), s.GetKind(), OrDash(s.GetFrom()), OrDash(Age(s.GetSince(), now)), OrDash(Age(s.GetUsed(), now)), OrDash(ahead(s.GetExpires(), now)), Number(s.GetStreams()))
 	}
 	return t
 }
 
 // ahead formats the time until a timestamp.
 func ahead(instant string, now time.Time) string {
-	text := age(instant, now)
+	text := Age(instant, now)
 	if rest, is := strings.CutPrefix(text, "-"); is {
 		return "in " + rest
 	}

@@ -34,8 +34,8 @@ func width(text string) int {
 // pad fills a text up with spaces.
 func pad(text string, to int) string { return text + strings.Repeat(" ", max(to-width(text), 0)) }
 
-// cut truncates a text to a number of columns.
-func cut(text string, to int) string {
+// Cut truncates a text to a number of columns.
+func Cut(text string, to int) string {
 	if width(text) <= to {
 		return text
 	}

@@ -1,74 +1,12 @@
 package main
 
 import (
-	"context"
-	"errors"
-	"slices"
-
 	"banyan/model"
-	"banyan/proto/apiv1"
-	"banyan/settings"
 
 	"github.com/spf13/cobra"
 )
 
-// warnOfLosses says what the nodes above would lose through some edits, before they are made. It asks
-// nothing, so that scripts keep working. It is silent if the edits are refused, since they soon will be.
-func (c *cli) warnOfLosses(ctx context.Context, at *client, edits ...*apiv1.Edit) {
-	edits = slices.DeleteFunc(slices.Clone(edits), func(e *apiv1.Edit) bool {
-		path, _ := model.ParsePath(e.GetPath())
-		return !isOwnLinkOrExport(path)
-	})
-	if len(edits) == 0 {
-		return
-	}
-	answer, _ := ask(ctx, at, "apply", model.Address{}, at.trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true})
-	for _, warning := range answer.GetWarnings() {
-		c.note("warning: %s", clean(warning))
-	}
-}
-
-// tryEdit has the owner check an edit without making it, and prints what would happen.
-func (c *cli) tryEdit(ctx context.Context, at *client, verb string, path model.Path, edit *apiv1.Edit) error {
-	done, err := ask(ctx, at, verb, model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, DryRun: true})
-	if err != nil {
-		if refused := (*model.Error)(nil); errors.As(err, &refused) {
-			refused.Edit = 0 // there is only one edit
-		}
-		return err
-	}
-	for _, warning := range done.GetWarnings() {
-		c.note("warning: %s", clean(warning))
-	}
-	return c.printDone("would "+verb+" "+path.String(), doneJSON{Mirrored: true, Via: done.GetVia()})
-}
-
-// warnOfPlan is warnOfLosses for a settings file.
-func (c *cli) warnOfPlan(ctx context.Context, at *client, plan *settings.Plan) {
-	var edits []*apiv1.Edit
-	for i := range plan.Batches {
-		for _, e := range plan.Batches[i].Edits {
-			if !isOwnLinkOrExport(e.Path) {
-				continue
-			}
-			if wire, err := editOf(e); err == nil {
-				edits = append(edits, wire)
-			}
-		}
-	}
-	c.warnOfLosses(ctx, at, edits...)
-}
-
-func isOwnLinkOrExport(path model.Path) bool {
-	return exportsPath.Contains(path) || linksPath.Contains(path)
-}
-
-// changeOf returns the edit that gives a context some settings.
-func changeOf(path model.Path, given named) *apiv1.Edit {
-	return &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Texts: given.texts, Settings: given.values}}}
-}
-
-func newPurge(c *cli) *cobra.Command {
+func newPurge(c *Invocation) *cobra.Command {
 	var yes, dryRun bool
 	cmd := &cobra.Command{
 		Use:   "purge NAME",
@@ -84,32 +22,32 @@ For a minute after a purge, the link cannot be removed, nor its exports widened.
 Without --yes, the command only says what would be deleted, and exits with 1.`,
 		Example:           "  banyan links purge hq --dry-run\n  banyan links purge hq --yes",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: c.completeChild(linksPath),
+		ValidArgsFunction: c.CompleteChild(LinksPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := linksPath.Child(args[0])
+			path, err := LinksPath.Child(args[0])
 			if err != nil {
-				return usagef(cmd, "%v", err)
+				return Usagef(cmd, "%v", err)
 			}
-			ctx, at, stop, err := c.connect(cmd.Context())
+			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
 			}
 			defer stop()
 
-			given, outcome := named{}, "would purge"
+			given, outcome := Named{}, "would purge"
 			if yes && !dryRun {
-				given, outcome = named{texts: texts("confirm", "true")}, "purged"
+				given, outcome = Named{Texts: Texts("confirm", "true")}, "purged"
 			}
 			address := model.Address{Path: path, Name: "purge"}
-			answer, err := at.call(ctx, address, given)
+			answer, err := at.Call(ctx, address, given)
 			if err != nil {
 				return err
 			}
 
-			if c.json {
-				err = c.printResults(address, answer)
+			if c.JSON {
+				err = c.PrintResults(address, answer)
 			} else {
-				err = c.printf("%s %s\n%s\n", outcome, path, clean(result(answer, "summary")))
+				err = c.Printf("%s %s\n%s\n", outcome, path, Clean(Result(answer, "summary")))
 			}
 			if err != nil || yes || dryRun {
 				return err
