@@ -3,6 +3,7 @@ package structure
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -216,6 +217,8 @@ func forbidden(e edge) string {
 		return fmt.Sprintf("%s has no place in the layers", e.to)
 	}
 	switch {
+	case strings.HasPrefix(e.from, commandsFolder):
+		return forbiddenCommand(e)
 	case from.name == to.name && moduleOf(e.from) != "":
 		return forbiddenModule(e)
 	case from.name == to.name:
@@ -247,6 +250,41 @@ func forbiddenInside(e edge) string {
 		return "" // the conformance suite that lies beside the implementations
 	}
 	return "parts of one folder know the folder around them and not each other; what they share belongs into the parent"
+}
+
+const commandsFolder = "cmd/banyan/internal/"
+
+var (
+	// commandGroups are the packages of commands below commandsFolder.
+	commandGroups = []string{
+		"contexts", "access", "events", "federation", "timeseries", "collection",
+		"alerting", "reporting", "workflows", "admin",
+	}
+	// linkNode are the packages below commandsFolder that may depend on server.
+	linkNode = []string{"access", "collection", "admin", "setup"}
+)
+
+// forbiddenCommand judges an import by a package below commandsFolder.
+func forbiddenCommand(e edge) string {
+	from := strings.TrimPrefix(e.from, commandsFolder)
+	to, sibling := strings.CutPrefix(e.to, commandsFolder)
+	needsNode := e.to == "server" || e.to == "topologies" || sibling && slices.Contains(linkNode, to)
+
+	switch {
+	case e.from == e.to:
+		return "" // a package's own outside test
+	case sibling && slices.Contains(commandGroups, to):
+		return "only main assembles commands; what two groups share belongs in cli"
+	case needsNode && !slices.Contains(linkNode, from):
+		return "each test binary that links a whole node adds about 20 s to the gate; use the API"
+	case !sibling:
+		return "" // cmd is the top layer
+	case slices.Contains(commandGroups, from):
+		return "" // all commands share cli's client, output and exit codes; other siblings do their work
+	case from == "cli" && to == "historyfile":
+		return "" // flags accept the same forms of time as imported files
+	}
+	return forbiddenInside(e)
 }
 
 func TestLayers(t *testing.T) {
@@ -322,6 +360,17 @@ func TestForbidden(t *testing.T) {
 		{edge{from: "proto", to: "proto/linkv1", generated: true}, true},
 		{edge{from: "proto/linkv1", to: "proto/valuev1", generated: true}, true},
 		{edge{from: "proto", to: "proto/other"}, false},
+
+		{edge{from: "cmd/banyan", to: "cmd/banyan/internal/events"}, true},
+		{edge{from: "cmd/banyan/internal/events", to: "cmd/banyan/internal/cli"}, true},
+		{edge{from: "cmd/banyan/internal/admin", to: "cmd/banyan/internal/setup"}, true},
+		{edge{from: "cmd/banyan/internal/admin", to: "topologies"}, true},
+		{edge{from: "cmd/banyan/internal/events", to: "cmd/banyan/internal/alerting"}, false},
+		{edge{from: "cmd/banyan/internal/cli", to: "cmd/banyan/internal/events"}, false},
+		{edge{from: "cmd/banyan/internal/historyfile", to: "cmd/banyan/internal/cli"}, false},
+		{edge{from: "cmd/banyan/internal/cli", to: "server"}, false},
+		{edge{from: "cmd/banyan/internal/events", to: "server", test: true}, false},
+		{edge{from: "cmd/banyan/internal/events", to: "cmd/banyan/internal/setup"}, false},
 	}
 	for _, test := range tests {
 		if reason := forbidden(test.edge); (reason == "") != test.allowed {

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/cmd/banyan/internal/contexts"
 	"banyan/devices"
 	"banyan/devices/simulator"
 	"banyan/internal/seedtest"
@@ -368,16 +370,16 @@ func TestTwoPeopleApply(t *testing.T) {
 	const form = "contexts:\n  /devices/a: {kind: simulator, settings: {poll_interval: 1h, step: %d}}\n  /devices/b: {kind: simulator, settings: {poll_interval: 1h, step: %d}}\n"
 	n.banyan(0, "apply", n.write("f.yaml", fmt.Sprintf(form, 1, 2)))
 	var out, errs bytes.Buffer
-	c := &Invocation{In: strings.NewReader(""), Out: &out, Errs: &errs, Profile: n.name, Timeout: time.Minute, Began: time.Now()}
+	c := &cli.Invocation{In: strings.NewReader(""), Out: &out, Errs: &errs, Profile: n.name, Timeout: time.Minute, Began: time.Now()}
 	mine := n.write("mine.yaml", fmt.Sprintf(form, 5, 5))
-	ctx, at, plan, stop, err := Plan(t.Context(), c, mine, &ApplyFlags{})
+	ctx, at, plan, stop, err := contexts.Plan(t.Context(), c, mine, &contexts.ApplyFlags{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stop()
 	n.banyan(0, "set", "/devices/b:step", "7")
 	before := n.holds()
-	err = Apply(ctx, ctx, c, at, plan, &ApplyFlags{})
+	err = contexts.Apply(ctx, ctx, c, at, plan, &contexts.ApplyFlags{})
 	if model.KindOf(err) != model.KindConflict || !strings.Contains(err.Error(), "mine.yaml:3:3: ") || !strings.Contains(err.Error(), "read it again and reapply your change") {
 		t.Errorf("the second is told %v", err)
 	}
@@ -389,14 +391,14 @@ func TestTwoPeopleApply(t *testing.T) {
 	}
 
 	// A new revision with the same settings, as after a device's first poll, is no conflict.
-	ctx, at, plan, stop, err = Plan(t.Context(), c, mine, &ApplyFlags{})
+	ctx, at, plan, stop, err = contexts.Plan(t.Context(), c, mine, &contexts.ApplyFlags{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stop()
 	n.banyan(0, "set", "/devices/b:step", "8")
 	n.banyan(0, "set", "/devices/b:step", "7")
-	if err := Apply(ctx, ctx, c, at, plan, &ApplyFlags{}); err != nil {
+	if err := contexts.Apply(ctx, ctx, c, at, plan, &contexts.ApplyFlags{}); err != nil {
 		t.Fatal(err)
 	}
 	n.banyan(0, "diff", mine)
@@ -429,11 +431,11 @@ func TestApplySurvivesKills(t *testing.T) {
 		code := run(t.Context(), []string{"--profile", n.name, "apply", file}, strings.NewReader(""), &out, &errs)
 		timer.Stop()
 		kill()
-		if round == 0 && code != ExitOK {
+		if round == 0 && code != cli.ExitOK {
 			t.Fatalf("nobody disturbed it, and the exit code is %d: %s", code, errs.String())
 		}
 		devices := n.devices()
-		if code == ExitOK && devices != 1000 || devices != 0 && devices != 1000 {
+		if code == cli.ExitOK && devices != 1000 || devices != 0 && devices != 1000 {
 			t.Errorf("exit code %d, and %d devices are there", code, devices)
 		}
 		fates[fmt.Sprintf("code %d, %d devices", code, devices)]++

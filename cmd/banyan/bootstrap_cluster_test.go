@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"banyan/cmd/banyan/internal/admin"
+	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -42,7 +44,7 @@ func TestBootstrapGoesOnWhenItsRemovalHasJustEnded(t *testing.T) {
 	}))
 	cluster := httptest.NewTLSServer(routes)
 	defer cluster.Close()
-	b := &Bootstrap{Invocation: &Invocation{}}
+	b := &admin.Bootstrap{Invocation: &cli.Invocation{}}
 	b.Cluster.Member, b.Cluster.URL, b.Cluster.CAFile = "a", cluster.URL, filepath.Join(t.TempDir(), "ca.pem")
 	if err := os.WriteFile(b.Cluster.CAFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cluster.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/doctor"
 )
@@ -18,7 +19,7 @@ func TestDoctorReportsAHungDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		found, err := CheckLocal(t.Context(), config, func(ctx context.Context, _ string) { <-ctx.Done() })
+		found, err := admin.CheckLocal(t.Context(), config, func(ctx context.Context, _ string) { <-ctx.Done() })
 		if err != nil || len(found) != 1 || found[0].Check != "disk" || found[0].State != doctor.Failed {
 			t.Errorf("%+v, %v", found, err)
 		}

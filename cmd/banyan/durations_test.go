@@ -3,11 +3,13 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"banyan/cmd/banyan/internal/cli"
 )
 
 func TestDurationFlagsTakeDays(t *testing.T) {
 	for command, flag := range map[string]string{"queue put": "delay", "queue take": "reserve", "events count": "every", "get": "timeout"} {
-		cmd, _, err := newRoot(&Invocation{}).Find(strings.Fields(command))
+		cmd, _, err := newRoot(&cli.Invocation{}).Find(strings.Fields(command))
 		if err == nil {
 			err = cmd.ParseFlags([]string{"--" + flag, "2d"})
 		}

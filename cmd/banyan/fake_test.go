@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"
@@ -192,7 +193,7 @@ func (f *fakeNode) Describe(_ context.Context, q *apiv1.DescribeRequest) (*apiv1
 }
 
 func (f *fakeNode) Set(_ context.Context, q *apiv1.SetRequest) (*apiv1.SetResponse, error) {
-	f.note("set %s text=%q value=%s expected=%s", q.GetAddress(), q.GetText(), ValueJSON("", q.GetValue()), q.GetExpected())
+	f.note("set %s text=%q value=%s expected=%s", q.GetAddress(), q.GetText(), cli.ValueJSON("", q.GetValue()), q.GetExpected())
 	if q.GetAddress() == "/users/lost:password" {
 		f.lose()
 	}

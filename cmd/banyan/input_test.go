@@ -14,6 +14,8 @@ import (
 	"time"
 	"unsafe"
 
+	"banyan/cmd/banyan/internal/cli"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -33,7 +35,7 @@ func TestInterruptedInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
-	if code := run(t.Context(), []string{"login", f.server.URL, "--ca", ca, "--name", "alice"}, strings.NewReader(fakePassword), io.Discard, io.Discard); code != ExitOK {
+	if code := run(t.Context(), []string{"login", f.server.URL, "--ca", ca, "--name", "alice"}, strings.NewReader(fakePassword), io.Discard, io.Discard); code != cli.ExitOK {
 		t.Fatalf("login ends with %d", code)
 	}
 	for _, line := range []string{"login " + f.server.URL + " --ca " + ca, "events append /system -", "apply -", "set /devices/local:poll_interval -"} {
@@ -49,7 +51,7 @@ func TestInterruptedInput(t *testing.T) {
 		interrupt()
 		select {
 		case code := <-ended:
-			if code != ExitFailed || !strings.Contains(errs.String(), "interrupted") {
+			if code != cli.ExitFailed || !strings.Contains(errs.String(), "interrupted") {
 				t.Errorf("%s ends with %d: %s", line, code, errs.String())
 			}
 		case <-time.After(10 * time.Second):
@@ -87,7 +89,7 @@ func TestInterruptedPassword(t *testing.T) {
 	go func() { ended <- command.Wait() }()
 	select {
 	case err := <-ended:
-		if command.ProcessState.ExitCode() != ExitFailed {
+		if command.ProcessState.ExitCode() != cli.ExitFailed {
 			t.Errorf("it ends with %v", err)
 		}
 	case <-time.After(10 * time.Second):

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/cmd/banyan/internal/admin"
+	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
@@ -208,7 +210,7 @@ func TestSetup(t *testing.T) {
 	}
 	runSetup := func(in string, args ...string) (string, error) {
 		var out bytes.Buffer
-		cmd := NewSetup(&Invocation{In: strings.NewReader(in), Out: &out, Errs: t.Output(), JSON: true, Timeout: 2 * time.Minute}, service)
+		cmd := admin.NewSetup(&cli.Invocation{In: strings.NewReader(in), Out: &out, Errs: t.Output(), JSON: true, Timeout: 2 * time.Minute}, service)
 		cmd.SetArgs(append(args, "-", "--name", "berlin", "--api", at[2], "--links", at[3]))
 		cmd.SilenceUsage, cmd.SilenceErrors = true, true
 		err := cmd.ExecuteContext(t.Context())
@@ -225,7 +227,7 @@ func TestSetup(t *testing.T) {
 
 	// The inviter is down, but the credentials are not lost, and a second run completes the work.
 	out, err := runSetup(token)
-	var made InitJSON
+	var made admin.InitJSON
 	if err == nil || json.Unmarshal([]byte(out), &made) != nil || made.Password == "" || made.Key == "" {
 		t.Fatalf("while the inviter is down: %v, %s", err, out)
 	}

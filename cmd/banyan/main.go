@@ -1,6 +1,6 @@
 // Command banyan runs a node, and is the command-line client for users and scripts.
 //
-// It assembles the commands, and owns the
+// It assembles the commands, which are below internal in one package for each group, and owns the
 // top-level help, the version and the man pages. It does not own what the commands do: they call
 // the public API, so that no feature exists on the command line only.
 package main
@@ -12,18 +12,30 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+
+	"banyan/cmd/banyan/internal/access"
+	"banyan/cmd/banyan/internal/admin"
+	"banyan/cmd/banyan/internal/alerting"
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/cmd/banyan/internal/collection"
+	"banyan/cmd/banyan/internal/contexts"
+	"banyan/cmd/banyan/internal/events"
+	"banyan/cmd/banyan/internal/federation"
+	"banyan/cmd/banyan/internal/reporting"
+	"banyan/cmd/banyan/internal/timeseries"
+	"banyan/cmd/banyan/internal/workflows"
 )
 
 func main() {
-	ctx, stop := UntilSignal(&ExposedKeys)
-	code := run(WithProgram(ctx), os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
+	ctx, stop := cli.UntilSignal(&cli.ExposedKeys)
+	code := run(admin.WithProgram(ctx), os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
 }
 
 // run executes one command line and returns the exit code of the process.
 func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
-	c := NewInvocation(ctx, version, in, out, errs)
+	c := cli.NewInvocation(ctx, version, in, out, errs)
 	root := newRoot(c)
 	root.SetArgs(args)
 	root.SetIn(in)
@@ -61,7 +73,7 @@ const rootExample = `  banyan demo
 
 // newRoot assembles the command tree. Help lists the commands of a group by name, whatever their
 // order here.
-func newRoot(c *Invocation) *cobra.Command {
+func newRoot(c *cli.Invocation) *cobra.Command {
 	var showVersion bool
 	root := &cobra.Command{
 		Use:     "banyan",
@@ -82,25 +94,25 @@ func newRoot(c *Invocation) *cobra.Command {
 	root.Flags().BoolVar(&showVersion, "version", false, "print the version")
 	c.AddFlags(root)
 	root.AddGroup(
-		&cobra.Group{ID: GroupTree, Title: "Contexts, devices and events:"}, &cobra.Group{ID: GroupAccess, Title: "Federation and access control:"},
-		&cobra.Group{ID: GroupNodes, Title: "Nodes and networks:"},
+		&cobra.Group{ID: cli.GroupTree, Title: "Contexts, devices and events:"}, &cobra.Group{ID: cli.GroupAccess, Title: "Federation and access control:"},
+		&cobra.Group{ID: cli.GroupNodes, Title: "Nodes and networks:"},
 	)
-	root.SetHelpCommandGroupID(GroupNodes)
+	root.SetHelpCommandGroupID(cli.GroupNodes)
 
 	root.AddCommand(slices.Concat(
-		contextsCommands(c),
-		accessCommands(c, ExplainAlert(c), ExplainLink(c)),
-		eventsCommands(c),
-		federationCommands(c),
-		timeseriesCommands(c),
-		collectionCommands(c),
-		alertingCommands(c),
-		reportingCommands(c),
-		workflowsCommands(c),
-		adminCommands(c),
-		InGroup(GroupNodes, newVersion(c), NewCompletion(), newMan()),
+		contexts.Commands(c),
+		access.Commands(c, alerting.ExplainAlert(c), federation.ExplainLink(c)),
+		events.Commands(c),
+		federation.Commands(c),
+		timeseries.Commands(c),
+		collection.Commands(c),
+		alerting.Commands(c),
+		reporting.Commands(c),
+		workflows.Commands(c),
+		admin.Commands(c),
+		cli.InGroup(cli.GroupNodes, newVersion(c), cli.NewCompletion(), newMan()),
 	)...)
-	ExplainArguments(root)
-	AcceptDays(root)
+	cli.ExplainArguments(root)
+	cli.AcceptDays(root)
 	return root
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/server"
@@ -67,7 +68,7 @@ func TestNotify(t *testing.T) {
 	}
 	stop()
 	next("STOPPING=1")
-	if code := <-ended; code != ExitOK {
+	if code := <-ended; code != cli.ExitOK {
 		t.Errorf("it ended with %d: %s", code, said.String())
 	}
 }

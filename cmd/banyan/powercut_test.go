@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/fault/disk"
 	"banyan/internal/seedtest"
@@ -89,7 +90,7 @@ func TestConfirmedOutlivesAPowerCut(t *testing.T) {
 		dir, config := filepath.Join(o.dir, "var", "lib", "node"), filepath.Join("var", "lib", "node")
 		confirmed, out := o.do(plan, "init", "--dir", dir, "--name", "n", "--api", "127.0.0.1:0", "--links", "127.0.0.1:0", "--json")
 		if confirmed {
-			var made InitJSON
+			var made admin.InitJSON
 			if err := json.Unmarshal([]byte(out), &made); err != nil {
 				t.Fatal(err)
 			}
@@ -115,7 +116,7 @@ func TestConfirmedOutlivesAPowerCut(t *testing.T) {
 func madeToRestore(t *testing.T, key, saved string) *fileNode {
 	t.Helper()
 	n := &fileNode{t: t, name: "made", dir: filepath.Join(t.TempDir(), "node")}
-	var made InitJSON
+	var made admin.InitJSON
 	out := n.banyanReads("", 0, "init", "--dir", n.dir, "--name", "n", "--api", "127.0.0.1:0", "--links", "127.0.0.1:0", "--recovery-key", key, "--json")
 	if err := json.Unmarshal([]byte(out), &made); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/cmd/banyan/internal/cli"
+
 	"github.com/spf13/cobra"
 )
 
@@ -15,7 +17,7 @@ var referenceFile = flag.String("cli-reference", "", "write the command referenc
 // TestCLIReference checks that docs/cli.md matches the commands' help texts. With
 // -cli-reference it writes the page instead, which is how tools/generate builds it.
 func TestCLIReference(t *testing.T) {
-	page := reference(newRoot(&Invocation{}))
+	page := reference(newRoot(&cli.Invocation{}))
 	if *referenceFile != "" {
 		if err := os.WriteFile(*referenceFile, []byte(page), 0o600); err != nil {
 			t.Fatal(err)

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"banyan/cmd/banyan/internal/admin"
 )
 
 // TestFetchDir: a backup is fetched into the home directory of a service, whose user may write nowhere else, and beside a directory that is not there yet.
@@ -11,7 +13,7 @@ func TestFetchDir(t *testing.T) {
 	home := t.TempDir()
 	missing := filepath.Join(home, "nodes", "berlin")
 	for dir, want := range map[string]string{home: home, home + "/": home, missing: filepath.Dir(missing), missing + "/": filepath.Dir(missing)} {
-		got, err := FetchDir(dir)
+		got, err := admin.FetchDir(dir)
 		if err != nil || filepath.Dir(got) != want {
 			t.Errorf("for %s it is fetched to %s, expected a directory in %s: %v", dir, got, want, err)
 		}

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/porttest"
 	"banyan/pki"
 
@@ -177,7 +178,7 @@ func terminate(ts *testscript.TestScript, _ bool, _ []string) {
 
 // agree is `agree PROFILE ADDRESS...`: what banyan prints and what a plain JSON client is told are the same, field by field.
 func agree(ts *testscript.TestScript, _ bool, args []string) {
-	var p Profile
+	var p cli.Profile
 	ts.Check(json.Unmarshal([]byte(ts.ReadFile(filepath.Join("config", args[0]+".json"))), &p))
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(p.CA))

@@ -4,6 +4,8 @@ import (
 	"runtime"
 
 	"github.com/spf13/cobra"
+
+	"banyan/cmd/banyan/internal/cli"
 )
 
 // version is set by the linker (see the Makefile): the nearest tag and the
@@ -18,7 +20,7 @@ type versionInfo struct {
 	Platform string `json:"platform"` // operating system/architecture
 }
 
-func newVersion(c *Invocation) *cobra.Command {
+func newVersion(c *cli.Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version",

@@ -1,0 +1,153 @@
+package admin
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"banyan/backup"
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/cmd/banyan/internal/setup"
+	"banyan/model"
+	"banyan/server"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+const bootstrapPrefix = "BANYAN_INIT_"
+
+// Bootstrap is one run of `banyan bootstrap`.
+type Bootstrap struct {
+	*cli.Invocation
+	dir, config, recipient  string
+	passwordFile, tokenFile string
+	password, token         string
+	node                    newNode
+	link                    firstLink
+	Cluster                 firstCluster
+	file                    server.File
+}
+
+func newBootstrap(c *cli.Invocation) *cobra.Command {
+	b := &Bootstrap{Invocation: c}
+	cmd := &cobra.Command{
+		Use:   "bootstrap --dir DIR | bootstrap --config FILE",
+		Short: "Run a node, creating it unattended on the first start",
+		Long: `Run a node like "banyan serve". If its data directory is empty, first create it, and then
+redeem an invitation or form a cluster. This is the entry point for containers. An interrupted
+first start is resumed; later starts use only --dir or --config.
+
+Every flag can be set in the environment: --password-file is BANYAN_INIT_PASSWORD_FILE, and
+lists are separated by commas. BANYAN_INIT_PASSWORD and BANYAN_INIT_TOKEN give those secrets
+directly. No secret is generated or logged.
+
+With --members, the member named by --founder creates the cluster, unless another member is
+already listening. All others log in at --cluster-url as "admin" and join. A member that has
+lost its data replaces its earlier self.`,
+		Example: `  banyan bootstrap --dir /data/node --name hq --password-file /run/secrets/admin
+  BANYAN_INIT_TOKEN=banyan1... banyan bootstrap --dir /data/node --password-file /run/secrets/admin`,
+		Args: cobra.NoArgs,
+		RunE: b.runBootstrap,
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&b.dir, "dir", "", "data directory")
+	flags.StringVar(&b.config, "config", "", "node configuration `FILE`; replaces --dir, --name, --api and --links")
+	flags.StringVar(&b.passwordFile, "password-file", "", "`FILE` with the password to give the user admin")
+	flags.StringVar(&b.tokenFile, "token-file", "", "`FILE` with an invitation to redeem")
+	flags.StringVar(&b.recipient, "recovery-recipient", "", "public half (age1...) of the recovery key for backups")
+	b.node.add(cmd, "0.0.0.0")
+	b.link.add(cmd)
+	b.Cluster.add(cmd)
+	return cmd
+}
+
+// flagsFromEnvironment sets the command's own flags that were not given.
+func flagsFromEnvironment(cmd *cobra.Command) (err error) {
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		name := bootstrapPrefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+		if value := os.Getenv(name); value != "" && !f.Changed && f.Value.Set(value) != nil {
+			err = cli.Usagef(cmd, "%s: %q is not a valid %s", name, value, f.Value.Type())
+		}
+	})
+	return err
+}
+
+// secretFrom returns the content of a file, or else a variable's value.
+func secretFrom(file, variable string) (string, error) {
+	value := os.Getenv(variable)
+	switch {
+	case file == "":
+		return value, nil
+	case value != "":
+		return "", model.Errorf(model.KindInvalid, "both %s and the file %s are given: use one of them", variable, file)
+	}
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		return "", model.Errorf(model.KindInvalid, "cannot read a secret: %w", err)
+	}
+	return strings.TrimPrefix(string(raw), "\uFEFF"), nil
+}
+
+func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
+	if err := flagsFromEnvironment(cmd); err != nil {
+		return err
+	}
+	if b.config == "" && b.dir == "" {
+		return cli.Usagef(cmd, "give --dir DIR or --config FILE")
+	}
+	ctx := cmd.Context()
+	b.file, err = server.LoadFile(cmp.Or(b.config, filepath.Join(b.dir, configName)))
+	if err != nil && (b.config != "" || setup.HoldsNode(b.dir)) {
+		return err
+	}
+	if err == nil && setup.Finished(b.file.Data) {
+		return serve(ctx, b.Version, b.file)
+	}
+	if err := b.check(cmd); err != nil {
+		return err
+	}
+	if b.config == "" {
+		if b.file, err = setup.Configure(b.dir, b.node.file()); err != nil {
+			return err
+		}
+	}
+	b.Cluster.Invite = b.InviteSelf
+	first := &setup.FirstStart{
+		File: b.file, Hosts: b.node.hosts, Password: b.password, Recipient: b.recipient, Token: b.token, Join: b.link.texts(), Secrets: b.link.secrets,
+		Cluster: b.Cluster.Cluster, Log: server.NewLogger(b.file.Log, b.file.Name).Named("bootstrap"),
+	}
+	if err := first.CreateNode(ctx); err != nil {
+		if ctx.Err() != nil {
+			return nil // stopped; the next start resumes
+		}
+		return err
+	}
+	return serveAnd(ctx, b.Version, b.file, first.Finish)
+}
+
+func (b *Bootstrap) check(cmd *cobra.Command) (err error) {
+	if b.password, err = secretFrom(b.passwordFile, bootstrapPrefix+"PASSWORD"); err != nil {
+		return err
+	}
+	if b.token, err = secretFrom(b.tokenFile, bootstrapPrefix+"TOKEN"); err != nil {
+		return err
+	}
+	// `banyan login` trims what it reads in the same way.
+	b.password, b.token = strings.TrimSpace(b.password), strings.TrimSpace(b.token)
+	switch {
+	case b.password == "":
+		return cli.Usagef(cmd, "the first start needs a password for admin: set %[1]sPASSWORD_FILE or %[1]sPASSWORD", bootstrapPrefix)
+	case b.token == "" && b.tokenFile != "":
+		return cli.Usagef(cmd, "the token in %s is empty", b.tokenFile)
+	case b.token != "" && len(b.Cluster.Members) > 0:
+		return cli.Usagef(cmd, "a cluster cannot redeem a token on its first start: run `banyan join` afterwards")
+	}
+	if b.recipient != "" {
+		if err := backup.CheckRecipient(b.recipient); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(b.node.check(cmd), b.link.check(cmd, b.token, cmp.Or(b.file.Listeners.Links, b.node.links)), b.Cluster.check(cmd))
+}

@@ -1,0 +1,230 @@
+package alerting
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"strings"
+	"time"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+// maxQueued is the longest that a request can be queued, less a margin for clocks.
+const maxQueued = 167 * time.Hour
+
+func newMaintenance(c *cli.Invocation) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "maintenance",
+		Short: "List, start and end maintenance windows",
+		Long: `List the current, planned and recurring maintenance windows of this node and of all nodes below
+it. During a window, alerts stay listed, but nobody is notified and no corrective action runs.`,
+		Example: `  banyan maintenance start /sites/berlin --for 2h
+  banyan maintenance
+  banyan maintenance end 20260131-180000-3fa2c1`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			windows, err := fetchWindows(ctx, at, "")
+			if err != nil {
+				return err
+			}
+			return printWindows(c, cmd, windows)
+		},
+	}
+	c.Sortable(cmd)
+	cmd.AddCommand(newMaintenanceStart(c), newMaintenanceEnd(c))
+	return cmd
+}
+
+// window is a maintenance window of one node.
+type window struct {
+	Path     string   `json:"path"`
+	State    string   `json:"state"`
+	Paths    string   `json:"paths"` // in the tree of its node
+	From     string   `json:"from,omitempty"`
+	Until    string   `json:"until,omitempty"`
+	Comment  string   `json:"comment,omitempty"`
+	Via      []string `json:"via,omitempty"`
+	Stale    string   `json:"stale,omitempty"`
+	notBegun bool
+}
+
+// fetchWindows returns the windows of all tiers that are not over: all, or those with a name or a path.
+func fetchWindows(ctx context.Context, at *cli.Client, name string) ([]window, error) {
+	found, err := at.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Text: name, Kinds: []string{"maintenance"}}, 1<<30)
+	if err != nil {
+		return nil, err
+	}
+	var all []window
+	now := model.TimeOf(time.Now())
+	for _, e := range found.GetEntries() {
+		if name != "" && !isWindow(e.GetPath(), name) {
+			continue
+		}
+		info, err := cli.AskPage(ctx, at, "maintenance", model.Address{}, at.Trees.Describe, &apiv1.DescribeRequest{Path: e.GetPath()})
+		if model.KindOf(err) == model.KindNotFound {
+			continue // removed in the meantime
+		} else if err != nil {
+			return nil, err
+		}
+		text := func(name string) string {
+			if r, has := cli.ReadingOf(info, name); has && r.GetValue() != nil {
+				return cli.CellText(r.GetType(), r.GetValue())
+			}
+			return ""
+		}
+		w := window{Path: e.GetPath(), State: "current", Paths: text("paths"), From: text("from"), Until: text("until"), Comment: text("comment"), Via: e.GetVia(), Stale: e.GetStale()}
+		if until, err := model.ParseTime(w.Until); err == nil && until <= now {
+			continue
+		}
+		from, err := model.ParseTime(w.From)
+		switch w.notBegun = err == nil && from > now; {
+		case text("enabled") == "false":
+			w.State = "off"
+		case w.notBegun:
+			w.State = "planned"
+		case text("at") != "":
+			w.State = "recurring"
+		}
+		all = append(all, w)
+	}
+	return all, nil
+}
+
+// isWindow reports whether a path is that of a window which the user named by its path or its name.
+func isWindow(p, name string) bool { return p == name || path.Base(p) == name }
+
+func printWindows(c *cli.Invocation, cmd *cobra.Command, windows []window) error {
+	t := &cli.Table{}
+	t.Add("WINDOW", "STATE", "FROM", "UNTIL", "PATHS", "COMMENT")
+	for _, w := range windows {
+		if c.JSON {
+			if err := c.PrintJSON(w); err != nil {
+				return err
+			}
+		}
+		if w.Stale != "" {
+			w.State += " (stale)"
+		}
+		t.Add(w.Path, w.State, cli.OrDash(cli.WholeSeconds(w.From)), cli.OrDash(cli.WholeSeconds(w.Until)), w.Paths, cli.OrDash(w.Comment))
+	}
+	switch {
+	case c.JSON:
+		return nil
+	case len(windows) == 0:
+		return c.Printf("no current or planned windows\n")
+	}
+	return c.PrintListing(cmd, t)
+}
+
+// windowOutcomes reports what each node made of a request about its window, and keeps the worst.
+type windowOutcomes struct {
+	*cli.Invocation
+	failed, queued error
+}
+
+func (o *windowOutcomes) add(verb, path string, request *apiv1.RequestInfo, done cli.DoneJSON, err error) {
+	switch {
+	case err != nil:
+	case request != nil && request.GetFate() != model.FateDone.String():
+		if err = o.PrintQueued(request); cli.OutcomeCode(request) == cli.ExitQueued {
+			o.queued, err = err, nil
+		}
+	case o.JSON:
+		err = o.PrintJSON(struct {
+			Path string `json:"path"`
+			cli.DoneJSON
+		}{path, done})
+	default:
+		err = o.PrintDone(verb+" "+path, done)
+	}
+	if err != nil {
+		o.Note("not %s: %s: %s", verb, cli.Clean(path), cli.Clean(err.Error()))
+		o.failed = cmp.Or[error](o.failed, &model.Error{Kind: model.KindOf(err), Detail: "the window was not " + verb + " on every node"})
+	}
+}
+
+func (o *windowOutcomes) result() error { return cmp.Or(o.failed, o.queued) }
+
+func newMaintenanceEnd(c *cli.Invocation) *cobra.Command {
+	return &cobra.Command{
+		Use:   "end NAME",
+		Short: "End a maintenance window early, or cancel a planned one",
+		Long: `End the windows with this name on all nodes, or the one at this path. One that has begun is kept
+with an earlier end, for availability reports; a planned one is removed. For an unreachable node
+the request is queued, and a window that is still queued is cancelled.`,
+		Example: "  banyan maintenance end 20260131-180000-3fa2c1",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "" {
+				return cli.Usagef(cmd, "name a window")
+			}
+			_, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			ctx, o := cmd.Context(), &windowOutcomes{Invocation: c} // --timeout applies to each request
+			cancelled, err := cancelWindows(ctx, at, args[0], o)
+			if err != nil {
+				return err
+			}
+			windows, err := fetchWindows(ctx, at, args[0])
+			if err != nil {
+				return err
+			}
+			if len(windows)+cancelled == 0 {
+				return &model.Error{Kind: model.KindNotFound, Detail: "no current or planned window is called " + cli.Clean(args[0]), Remedy: "list them with `banyan maintenance`"}
+			}
+			for _, w := range windows {
+				endWindow(ctx, at, &w, o)
+			}
+			return o.result()
+		},
+	}
+}
+
+// cancelWindows cancels the queued requests that would create a window, and counts them.
+func cancelWindows(ctx context.Context, at *cli.Client, name string, o *windowOutcomes) (count int, err error) {
+	for q := (&apiv1.RequestsRequest{Limit: 1000}); ; {
+		page, err := cli.AskPage(ctx, at, "requests", model.Address{}, at.Trees.Requests, q)
+		if err != nil {
+			return 0, err
+		}
+		for _, r := range page.GetRequests() {
+			if q.After = r.GetId(); r.GetOperation() == "create" && isWindow(r.GetPath(), name) && strings.HasSuffix(path.Dir(r.GetPath()), "/maintenance") {
+				_, err := cli.AskPage(ctx, at, "cancel", model.Address{}, at.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: r.GetId()})
+				o.add("cancelled", r.GetPath(), nil, cli.DoneJSON{Mirrored: true}, err)
+				count++
+			}
+		}
+		if !page.GetMore() {
+			return count, nil
+		}
+	}
+}
+
+func endWindow(ctx context.Context, at *cli.Client, w *window, o *windowOutcomes) {
+	deadline := ""
+	if len(w.Via) > 0 {
+		deadline = maxQueued.String()
+	}
+	if w.notBegun {
+		done, err := cli.AskPage(ctx, at, "remove", model.Address{}, at.Trees.Remove, &apiv1.RemoveRequest{Path: w.Path, Until: deadline})
+		o.add("cancelled", w.Path, done.GetRequest(), cli.DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
+		return
+	}
+	done, err := cli.AskPage(ctx, at, "set", model.Address{}, at.Trees.Set, &apiv1.SetRequest{
+		Address: w.Path + ":until", Text: model.TimeOf(time.Now()).String(), Until: deadline,
+	})
+	o.add("ended", w.Path, done.GetRequest(), cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
+}

@@ -1,0 +1,141 @@
+package alerting
+
+import (
+	"fmt"
+	"time"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/rest"
+
+	"github.com/spf13/cobra"
+)
+
+func newStatus(c *cli.Invocation) *cobra.Command {
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "status [PATH]",
+		Short: "Show sites, devices that are down or unknown, and open alerts",
+		Long: `Show on one screen what is wrong on this node and below it: each site, the devices and links
+that are down or whose status is unknown, and the open alerts. The devices of an unreachable
+site are counted and not listed. The last line says how much this node writes to disk, if known.
+
+From best to worst, a status is ok, warning, unknown, error, critical or down. The exit code is 0
+whatever the status is.`,
+		Example:           "  banyan status\n  banyan status /regions/north --limit 100\n  banyan status --json",
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: c.CompletePath,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := cli.ParsePath(cmd, args)
+			if err != nil {
+				return err
+			}
+			if limit < 1 || limit > 10_000 {
+				return cli.Usagef(cmd, "--limit is 1 to 10000")
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			about := model.Address{Path: path}
+			status, err := cli.Ask(ctx, at, "status", about, at.Status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: int32(limit)})
+			if err != nil {
+				return err
+			}
+			open, err := cli.Ask(ctx, at, "status", about, at.Alerts.ListAlerts, &apiv1.ListAlertsRequest{Path: path.String(), Limit: uint32(limit)})
+			if err != nil {
+				return err
+			}
+			defer c.NoteLeftOut(open.GetLeftOut())
+			cannotWrite := failsHealthCheck(ctx, at)
+			defer noteHealth(ctx, c, at, cannotWrite)
+			return printOverview(c, status, open, limit, cannotWrite, fetchDiskWrites(ctx, at))
+		},
+	}
+	cmd.Flags().IntVar(&limit, "limit", 15, "maximum number of rows in each section")
+	return cmd
+}
+
+func printOverview(c *cli.Invocation, s *apiv1.StatusResponse, open *apiv1.ListAlertsResponse, limit int, cannotWrite bool, writes diskWrites) error {
+	if c.JSON {
+		list := []rest.Alert{}
+		for _, a := range open.GetAlerts() {
+			list = append(list, rest.AlertOf(a))
+		}
+		return c.PrintJSON(struct {
+			rest.NetworkStatus
+			OpenAlerts  []rest.Alert `json:"open_alerts"`
+			OpenTotal   int64        `json:"open_total"`
+			CannotWrite bool         `json:"cannot_write,omitempty"`
+			diskWrites
+		}{rest.StatusOf(s), list, open.GetTotal(), cannotWrite, writes})
+	}
+	headline := &cli.Table{}
+	summary := cli.StatusText(s.GetStatus(), s.GetDown(), s.GetUnknown(), s.GetAlerts())
+	if len(open.GetLeftOut()) > 0 {
+		summary += ", but some alerts are left out"
+	}
+	if cannotWrite {
+		summary = "cannot write, so what follows may be out of date"
+	}
+	headline.Add(s.GetNode() + ": " + summary)
+	now := time.Now()
+	sections := []*cli.Table{headline, sitesTable(s.GetSites(), limit, now)}
+	if len(s.GetProblems()) > 0 {
+		t := &cli.Table{}
+		t.Add("DEVICE OR LINK", "STATUS", "STATE", "FOR", "DETAIL")
+		for _, p := range s.GetProblems() {
+			t.Add(p.GetPath(), p.GetStatus(), cli.OrDash(p.GetState()), cli.OrDash(cli.Age(p.GetSince(), now)), p.GetDetail())
+		}
+		sections = append(sections, cli.AndMore(t, int(s.GetOmitted())))
+	}
+	t := &cli.Table{}
+	if len(open.GetAlerts()) == 0 {
+		t.Add(noAlerts(open.GetLeftOut()))
+	} else {
+		t.Add("ALERT", "SEVERITY", "STATE", "AGE", "NODE", "MESSAGE", "NOTES")
+	}
+	for _, a := range open.GetAlerts() {
+		t.Add(a.GetId(), a.GetSeverity(), alertState(a), cli.Age(a.GetSince(), now), a.GetNode(), a.GetMessage(), cli.OrDash(alertNotes(a)))
+	}
+	sections = append(sections, cli.AndMore(t, int(open.GetTotal())-len(open.GetAlerts())))
+	return c.PrintSections(append(sections, writes.sections(s.GetNode())...)...)
+}
+
+// sitesTable lists the sites. If there are too many, those that are ok are left out first.
+func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *cli.Table {
+	forHealthy := limit
+	for _, s := range sites {
+		if s.GetStatus() != "ok" {
+			forHealthy--
+		}
+	}
+	t, shown := &cli.Table{}, 0
+	t.Add("SITE", "PATH", "STATUS", "DEVICES", "DOWN", "UNKNOWN", "ALERTS")
+	for _, s := range sites {
+		if s.GetStatus() == "ok" {
+			if forHealthy--; forHealthy < 0 {
+				continue
+			}
+		}
+		if shown == limit {
+			break
+		}
+		shown++
+		status := s.GetStatus()
+		if s.GetStale() != "" {
+			status = "unreachable for " + cli.Age(s.GetStale(), now)
+		}
+		alerts := fmt.Sprint(s.GetAlerts())
+		if s.GetInMaintenance() > 0 {
+			alerts += fmt.Sprintf(" (%d in maintenance)", s.GetInMaintenance())
+		}
+		if s.GetAlertsLeftOut() {
+			alerts += " (some left out)"
+		}
+		t.Add(s.GetName(), rootOfSite(s), status, fmt.Sprint(s.GetDevices()), fmt.Sprint(s.GetDown()), fmt.Sprint(s.GetUnknown()), alerts)
+	}
+	return cli.AndMore(t, len(sites)-shown)
+}

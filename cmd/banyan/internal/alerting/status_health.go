@@ -1,0 +1,36 @@
+package alerting
+
+import (
+	"context"
+	"net/http"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/proto/apiv1"
+)
+
+// noteHealth warns of what open alerts cannot show: a node that cannot write cannot raise one. It
+// says nothing about what the user may not read.
+func noteHealth(ctx context.Context, c *cli.Invocation, at *cli.Client, cannotWrite bool) {
+	if cannotWrite {
+		c.NoteProblem("the node cannot write, so new alerts are missing here", "run `banyan doctor`")
+	}
+	if reading, err := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: "/system:cluster_problem"}); err == nil {
+		if problem := reading.GetValue().GetStringValue(); problem != "" {
+			c.NoteProblem("the cluster is degraded ("+problem+")", "run `banyan cluster status`")
+		}
+	}
+}
+
+// failsHealthCheck reports whether the node fails its health check.
+func failsHealthCheck(ctx context.Context, at *cli.Client) bool {
+	q, err := http.NewRequestWithContext(ctx, http.MethodGet, at.Target.URL+"/healthz", nil)
+	if err != nil {
+		return false
+	}
+	answer, err := at.HTTP.Do(q)
+	if err != nil {
+		return false
+	}
+	_ = answer.Body.Close() // the status says it all
+	return answer.StatusCode == http.StatusServiceUnavailable
+}

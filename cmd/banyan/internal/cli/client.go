@@ -1,0 +1,330 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"syscall"
+	"time"
+
+	"banyan/internal/httpclient"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/apiv1"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/proto/modelv1"
+
+	"connectrpc.com/connect"
+)
+
+const (
+	// grace is how long the command waits beyond --timeout. The node gives up at --timeout, and its
+	// error says more than "no answer".
+	grace = 300 * time.Millisecond
+	// MaxAnswerBytes bounds one message from a node.
+	MaxAnswerBytes = 64 << 20
+)
+
+// Target is a node's address, with the CA and credentials to use for it.
+type Target struct {
+	What    string // for messages: "node hq of D", "profile default"
+	URL     string
+	members []string // HOST:PORT of the members of a cluster
+	CA      []byte   // CA certificates in PEM; nil for the system's
+	CAFrom  string   // the CA's file, for messages
+	Hint    string   // what to do when the node does not answer
+	Logins  Logins
+}
+
+// Logins stores the session token for a node.
+type Logins interface {
+	// Token returns the stored token, or "" if there is none.
+	Token() string
+	// Renew logs in again, or returns an error that tells the user how to.
+	Renew(ctx context.Context, at *Client) (string, error)
+}
+
+// Client calls the API of one node.
+type Client struct {
+	Target    *Target
+	HTTP      *http.Client
+	Trees     apiv1connect.TreeServiceClient
+	Events    apiv1connect.EventServiceClient
+	Alerts    apiv1connect.AlertServiceClient
+	Status    apiv1connect.StatusServiceClient
+	Session   apiv1connect.SessionServiceClient
+	nodes     apiv1connect.NodeServiceClient
+	Catalog   apiv1connect.CatalogServiceClient
+	Incidents apiv1connect.IncidentServiceClient
+	Sites     apiv1connect.SiteServiceClient
+	Account   apiv1connect.AccountServiceClient
+	Until     time.Time // deadline for the node's response; zero for none
+	Limit     time.Duration
+	Bearer    string
+}
+
+// ErrOverdue is the cause with which a context from Bound ends after the deadline.
+var ErrOverdue = errors.New("no answer in time")
+
+// Connect returns a client for the node that the flags select. The returned context ends just after
+// --timeout; call stop when done.
+func (c *Invocation) Connect(ctx context.Context) (context.Context, *Client, func(), error) {
+	to, err := c.Resolve()
+	if err != nil {
+		return ctx, nil, nil, err
+	}
+	at, err := c.Dial(to)
+	if err != nil {
+		return ctx, nil, nil, err
+	}
+	ctx, stop := at.Bound(ctx)
+	return ctx, at, stop, nil
+}
+
+// Dial makes a client; it connects with the first request.
+func (c *Invocation) Dial(to *Target) (*Client, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS13}
+	if to.CA != nil {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(to.CA) {
+			return nil, model.Errorf(model.KindInvalid, "%s holds no certificate", to.CAFrom)
+		}
+	}
+	transport := httpclient.Transport(httpclient.Config{TLS: config, Dial: to.dialAny, HTTP2: true, KeepAlive: time.Hour})
+	transport.TLSHandshakeTimeout = 10 * time.Second
+	transport.MaxResponseHeaderBytes = 10 << 20 // a report names each gap in a header
+	// A watch can be idle for a long time, so use pings to tell an idle node from a dead one.
+	transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 10 * time.Second}
+	over := &http.Client{Transport: transport}
+	limit := connect.WithClientOptions(connect.WithReadMaxBytes(MaxAnswerBytes), connect.WithInterceptors(RateLimitRetry{}))
+	at := &Client{
+		Target: to, HTTP: over, Trees: apiv1connect.NewTreeServiceClient(over, to.URL, limit),
+		Catalog: apiv1connect.NewCatalogServiceClient(over, to.URL, limit), Account: apiv1connect.NewAccountServiceClient(over, to.URL, limit),
+		Incidents: apiv1connect.NewIncidentServiceClient(over, to.URL, limit),
+		Sites:     apiv1connect.NewSiteServiceClient(over, to.URL, limit),
+		Events:    apiv1connect.NewEventServiceClient(over, to.URL, limit),
+		Alerts:    apiv1connect.NewAlertServiceClient(over, to.URL, limit),
+		Status:    apiv1connect.NewStatusServiceClient(over, to.URL, limit),
+		Session:   apiv1connect.NewSessionServiceClient(over, to.URL, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.URL, limit),
+	}
+	if c.Timeout > 0 {
+		at.Limit, at.Until = c.Timeout, c.Began.Add(c.Timeout)
+	}
+	return at, nil
+}
+
+// Bound returns a context that ends just after the client's deadline.
+func (at *Client) Bound(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	if at.Until.IsZero() {
+		return ctx, func() { cancel(nil) }
+	}
+	timer := time.AfterFunc(time.Until(at.Until)+grace, func() { cancel(ErrOverdue) })
+	return earlyDeadline{ctx, at.Until}, func() { timer.Stop(); cancel(nil) }
+}
+
+// Within gives one of several requests its own timeout; together they may exceed --timeout.
+func (at *Client) Within(ctx context.Context, answer time.Duration) (context.Context, func()) {
+	at.Limit = answer + transitAllowance
+	at.Until = time.Now().Add(at.Limit)
+	return at.Bound(ctx)
+}
+
+// transitAllowance is the allowance for network transit and a preceding login.
+const transitAllowance = 15 * time.Second
+
+// earlyDeadline is a context that reports an earlier deadline than it enforces. The node receives the
+// reported one; if both gave up at the same moment, the node's error would arrive too late.
+type earlyDeadline struct {
+	context.Context //nolint:containedctx // it is a context
+	until           time.Time
+}
+
+// Deadline is the time by which the node must respond.
+func (p earlyDeadline) Deadline() (time.Time, bool) { return p.until, true }
+
+// Ask makes an authenticated request, and logs in again if the session has expired. Errors name op
+// and address.
+func Ask[Q, S any](
+	ctx context.Context, at *Client, op string, address model.Address,
+	method func(context.Context, *Q) (*S, error), q *Q,
+) (*S, error) {
+	if err := at.Authenticate(ctx, false); err != nil {
+		return nil, LoginError(op, address, err)
+	}
+	response, err := method(at.Prove(ctx), q)
+	if connect.CodeOf(err) == connect.CodeUnauthenticated && err != nil {
+		// Authentication fails before anything is executed, so the retry is safe.
+		if err := at.Authenticate(ctx, true); err != nil {
+			return nil, LoginError(op, address, err)
+		}
+		response, err = method(at.Prove(ctx), q)
+	}
+	if err != nil {
+		return nil, at.Failure(ctx, op, address, err)
+	}
+	return response, nil
+}
+
+// LoginError attributes the error of an implicit login: to the request if the node is unreachable, and
+// otherwise to the login.
+func LoginError(op string, address model.Address, err error) error {
+	var e *model.Error
+	if errors.As(err, &e) && (e.Kind == model.KindUnavailable || e.Kind == model.KindTimeout) {
+		e.Op, e.Path, e.Name = op, address.Path, address.Name
+	}
+	return err
+}
+
+// Prove adds the bearer token to the request's context.
+func (at *Client) Prove(ctx context.Context) context.Context {
+	ctx, call := connect.NewClientContext(ctx)
+	if at.Bearer != "" {
+		call.RequestHeader().Set("Authorization", "Bearer "+at.Bearer)
+	}
+	return ctx
+}
+
+// Authenticate uses the stored token, or logs in if there is none or renew is set.
+func (at *Client) Authenticate(ctx context.Context, renew bool) error {
+	if at.Bearer != "" && !renew {
+		return nil
+	}
+	if at.Bearer = at.Target.Logins.Token(); at.Bearer != "" && !renew {
+		return nil
+	}
+	at.Bearer = ""
+	token, err := at.Target.Logins.Renew(ctx, at)
+	at.Bearer = token
+	return err
+}
+
+// Login opens a session.
+func (at *Client) Login(ctx context.Context, name, password string) (*apiv1.LoginResponse, error) {
+	response, err := at.Session.Login(at.Prove(ctx), &apiv1.LoginRequest{Name: name, Password: password})
+	if err != nil {
+		return nil, at.Failure(ctx, "login", model.Address{}, err)
+	}
+	return response, nil
+}
+
+// Failure converts the error of a request: the node's own if it responded, otherwise the reason why
+// it did not.
+func (at *Client) Failure(ctx context.Context, op string, address model.Address, err error) error {
+	var e *model.Error
+	var sent *connect.Error
+	switch {
+	case errors.As(err, &sent) && connect.IsWireError(err):
+		e = told(sent)
+	case errors.Is(context.Cause(ctx), ErrOverdue):
+		e = &model.Error{
+			Kind: model.KindTimeout, Detail: fmt.Sprintf("no answer from %s within %s", at.Target.What, at.Limit), Remedy: "it may still have been done",
+		}
+		if op == "get" || op == "ls" || op == "watch" || op == "login" {
+			e.Remedy = at.Target.Hint
+		}
+	case ctx.Err() != nil:
+		e = &model.Error{Kind: model.KindCanceled, Detail: "interrupted"}
+	default:
+		e = at.unreachable(err)
+	}
+	if e.Op == "" {
+		e.Op = op
+	}
+	if e.Path.IsRoot() && e.Name == "" {
+		e.Path, e.Name = address.Path, address.Name
+	}
+	return e
+}
+
+// told decodes the error that a node sent.
+func told(sent *connect.Error) *model.Error {
+	for _, detail := range sent.Details() {
+		value, err := detail.Value()
+		if err != nil {
+			continue
+		}
+		var e *model.Error
+		if wire, is := value.(*modelv1.Error); is && errors.As(proto.ToError(wire), &e) {
+			return e
+		}
+	}
+	e := &model.Error{Kind: model.KindInternal, Detail: sent.Message()}
+	if kind, known := kindOf[sent.Code()]; known {
+		e.Kind = kind
+	}
+	return e
+}
+
+// kindOf maps status codes to error kinds, for responses without details, such as a proxy's.
+var kindOf = map[connect.Code]model.ErrorKind{
+	connect.CodeCanceled: model.KindCanceled, connect.CodeInvalidArgument: model.KindInvalid, connect.CodeDeadlineExceeded: model.KindTimeout,
+	connect.CodeNotFound: model.KindNotFound, connect.CodeAlreadyExists: model.KindExists, connect.CodePermissionDenied: model.KindDenied,
+	connect.CodeResourceExhausted: model.KindExhausted, connect.CodeAborted: model.KindConflict, connect.CodeUnimplemented: model.KindUnsupported,
+	connect.CodeUnavailable: model.KindUnavailable, connect.CodeDataLoss: model.KindCorrupt, connect.CodeUnauthenticated: model.KindUnauthenticated,
+}
+
+// unreachable explains why a request got no response, with a hint.
+func (at *Client) unreachable(err error) *model.Error {
+	e := &model.Error{Kind: model.KindUnavailable, Detail: at.Target.What + " does not answer at " + at.Target.URL, Remedy: at.Target.Hint}
+	var authority x509.UnknownAuthorityError
+	var host x509.HostnameError
+	var certificate x509.CertificateInvalidError
+	var name *net.DNSError
+	switch {
+	case errors.As(err, &authority):
+		e.Detail = fmt.Sprintf("the certificate of %s is not signed by %s", at.Target.URL, at.trusted())
+		e.Remedy = "give the ca.pem from the node's data directory with `banyan login URL --ca FILE`; that file changes some weeks after the node's root CA is rotated"
+	case errors.As(err, &host):
+		e.Detail = fmt.Sprintf("the certificate of %s is for other names: %v", at.Target.URL, host)
+		e.Remedy = "add the host to /system:api_hosts, and restart the node"
+	case errors.As(err, &certificate):
+		e.Detail = fmt.Sprintf("the certificate of %s is not valid: %v", at.Target.URL, certificate)
+		e.Remedy = "compare the clocks of this machine and the node's"
+	case errors.Is(err, syscall.ECONNREFUSED):
+		e.Detail += ": nothing listens there"
+	case errors.As(err, &name):
+		e.Detail += ": " + name.Error()
+		e.Remedy = "check the host name"
+	default:
+		var sent *connect.Error
+		var inner *url.Error
+		cause := err
+		if errors.As(err, &sent) {
+			cause = sent.Unwrap()
+		}
+		if errors.As(cause, &inner) {
+			cause = inner.Err
+		}
+		e.Detail += ": " + cause.Error()
+	}
+	return e
+}
+
+func (at *Client) trusted() string {
+	if at.Target.CA == nil {
+		return "a CA that this machine trusts"
+	}
+	return at.Target.CAFrom
+}
+
+// APIURL normalises https://HOST:PORT or HOST:PORT to the URL of an API.
+func APIURL(text string) (string, error) {
+	if !strings.Contains(text, "://") {
+		text = "https://" + text
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		return "", fmt.Errorf("%q is not the address of a node: write https://HOST:PORT", text)
+	}
+	if u.Scheme != "https" {
+		return "", fmt.Errorf("%q is not encrypted: a node accepts only https", text)
+	}
+	return strings.TrimRight(u.String(), "/"), nil
+}

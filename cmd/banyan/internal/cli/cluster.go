@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"banyan/failover"
+	"banyan/proto/apiv1"
+)
+
+// ClusterStatus is the state of a cluster, as --json shows it.
+type ClusterStatus struct {
+	Leader    string       `json:"leader"`
+	Tolerance int          `json:"tolerance"`
+	Members   []MemberJSON `json:"members"`
+	Version   string       `json:"version,omitempty"` // of the cluster
+	// Problem and Hint say why there is no leader, and what to do.
+	Problem string `json:"problem,omitempty"`
+	Hint    string `json:"hint,omitempty"`
+}
+
+// MemberJSON is one member of a ClusterStatus.
+type MemberJSON struct {
+	Member  string `json:"member"`
+	Role    string `json:"role"`
+	Voter   bool   `json:"voter"`
+	Up      bool   `json:"up"`
+	Behind  uint64 `json:"behind"`
+	Version string `json:"version"`
+	Address string `json:"address"`
+	API     string `json:"api"`
+	Links   string `json:"links"`
+	State   string `json:"state"`
+	Problem string `json:"problem,omitempty"`
+	Hint    string `json:"hint,omitempty"`
+	// These are empty with --dir, and from an older leader.
+	HistoryBehind string `json:"history_behind,omitempty"`
+	HistoryState  string `json:"history_state,omitempty"`
+}
+
+// History says how much history the member lacks, or else why that is not known.
+func (m *MemberJSON) History() string {
+	if m.HistoryState == "copying" {
+		return m.HistoryBehind
+	}
+	return m.HistoryState
+}
+
+// Add appends a member, and records it if it is the leader.
+func (s *ClusterStatus) Add(m MemberJSON) {
+	if m.State == "" { // from an older leader
+		m.State = map[bool]string{true: failover.StateUp, false: failover.StateDown}[m.Up]
+	}
+	if s.Members = append(s.Members, m); m.Role == failover.RoleLeader {
+		s.Leader = m.Member
+	}
+}
+
+// Addresses returns the members' API addresses.
+func (s *ClusterStatus) Addresses() (all []string) {
+	for _, m := range s.Members {
+		all = append(all, m.API)
+	}
+	return all
+}
+
+// ClusterStatus fetches the state of the cluster.
+func (at *Client) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
+	answer, err := at.System(ctx, "cluster_status", nil)
+	if err != nil {
+		return nil, err
+	}
+	status, rows := &ClusterStatus{}, TableOf(answer, "members")
+	status.Tolerance, _ = strconv.Atoi(Result(answer, "tolerance"))
+	status.Version = Result(answer, "version")
+	for i := range rows.Rows {
+		cell := func(name string) string { return rows.Cell(i, name) }
+		behind, _ := strconv.ParseUint(cell("behind"), 10, 64)
+		status.Add(MemberJSON{
+			cell("member"), cell("role"), cell("voter") == "true", cell("up") == "true", behind, cell("version"), cell("address"), cell("api"), cell("links"),
+			cell("state"), cell("problem"), cell("hint"), cell("history_behind"), cell("history_state"),
+		})
+	}
+	return status, nil
+}
+
+// MemberAddresses returns none for a single node, an older one, or a user who may not see /system.
+// It reads a variable first, because a refused call would be audited.
+func (at *Client) MemberAddresses(ctx context.Context) []string {
+	if _, err := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: "/system:cluster_problem"}); err != nil {
+		return nil
+	}
+	status, err := at.ClusterStatus(ctx)
+	if err != nil {
+		return nil
+	}
+	return status.Addresses()
+}
+
+// nextMemberAfter is how long an address gets before the next member is tried as well.
+const nextMemberAfter = 300 * time.Millisecond
+
+// dialAny connects to the node, or to whichever member of its cluster accepts first. The certificate
+// is checked against the node's URL in either case. An error is that of the node's own address.
+func (to *Target) dialAny(ctx context.Context, network, address string) (net.Conn, error) {
+	dialer := &net.Dialer{Timeout: 10 * time.Second}
+	if u, err := url.Parse(to.URL); err != nil || len(to.members) == 0 || u.Host != address && u.Host+":443" != address {
+		return dialer.DialContext(ctx, network, address) // a single node, or a proxy
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	addresses := append([]string{address}, slices.DeleteFunc(slices.Clone(to.members), func(m string) bool { return m == address })...)
+	conns, problems := make(chan net.Conn), make([]error, len(addresses))
+	for started, failed := 0, 0; failed < len(addresses); {
+		if i := started; i < len(addresses) {
+			started++
+			go func() {
+				var conn net.Conn
+				conn, problems[i] = dialer.DialContext(ctx, network, addresses[i])
+				select {
+				case conns <- conn:
+				case <-ctx.Done():
+					if conn != nil {
+						_ = conn.Close()
+					}
+				}
+			}()
+		}
+		select {
+		case conn := <-conns:
+			if conn != nil {
+				return conn, nil
+			}
+			failed++
+		case <-time.After(nextMemberAfter):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	return nil, problems[0]
+}

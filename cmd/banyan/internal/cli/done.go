@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/rest"
+)
+
+// PrintDone prints the outcome of a change, and the node that made it.
+func (c *Invocation) PrintDone(what string, done DoneJSON) error {
+	if c.JSON {
+		return c.PrintJSON(done)
+	}
+	if done.Revision != "" {
+		what += ", revision " + done.Revision
+	}
+	if len(done.Via) > 0 {
+		what += ", at " + Route(done.Via)
+	}
+	if !done.Mirrored {
+		what += " (this node does not show it yet)"
+	}
+	return c.Printf("%s\n", Clean(what))
+}
+
+// DoneJSON is the outcome of a change.
+type DoneJSON struct {
+	ID       string   `json:"id,omitempty"`
+	Revision string   `json:"revision,omitempty"`
+	Mirrored bool     `json:"mirrored"`
+	Via      []string `json:"via,omitempty"`
+}
+
+// PrintReferences prints the report of a move or a handover.
+func (c *Invocation) PrintReferences(report []rest.MoveReference, rights bool) error {
+	if len(report) == 0 {
+		return nil
+	}
+
+	t := &Table{}
+	t.Add("OUTCOME", "NODE", "SETTING", "BEFORE", "AFTER", "DETAIL")
+	for _, r := range report {
+		t.Add(r.Outcome, r.Node, OrDash(strings.Trim(r.Path+":"+r.Setting, ":")), OrDash(r.Before), OrDash(r.After), r.Detail)
+	}
+	if err := t.Write(c.Out); err != nil {
+		return err
+	}
+
+	if !rights && slices.ContainsFunc(report, func(r rest.MoveReference) bool { return r.Outcome == "needs-rights" }) {
+		c.Note("Access rules and exports follow a move only with --rights.")
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package cli
+
+import (
+	"context"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+)
+
+// Find collects up to limit matches, page by page.
+func (at *Client) Find(ctx context.Context, path model.Path, request *apiv1.FindRequest, limit int) (*apiv1.FindResponse, error) {
+	all := &apiv1.FindResponse{}
+	for {
+		request.Limit = int32(min(limit-len(all.GetEntries()), PageSize))
+		page, err := Ask(ctx, at, "find", model.Address{Path: path}, at.Catalog.Find, request)
+		if err != nil {
+			return nil, err
+		}
+		all.Entries, all.Next, all.Total = append(all.Entries, page.GetEntries()...), page.GetNext(), page.GetTotal()
+		if page.GetNext() == "" || len(all.GetEntries()) >= limit {
+			return all, nil
+		}
+		request.After = page.GetNext()
+	}
+}
+
+// Describe fetches a context with its settings, variables and functions.
+func (at *Client) Describe(ctx context.Context, path model.Path) (*apiv1.ContextInfo, error) {
+	return Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+}
+
+// List fetches up to limit children of a path, page by page, and reports whether there are more.
+func (at *Client) List(ctx context.Context, path model.Path, after string, limit int) ([]*apiv1.Entry, bool, error) {
+	var entries []*apiv1.Entry
+	for {
+		page, err := Ask(ctx, at, "ls", model.Address{Path: path}, at.Trees.List, &apiv1.ListRequest{
+			Path: path.String(), After: after, Limit: int32(min(limit-len(entries), PageSize)),
+		})
+		if err != nil {
+			return nil, false, err
+		}
+		entries = append(entries, page.GetEntries()...)
+		if !page.GetMore() || len(page.GetEntries()) == 0 || len(entries) >= limit {
+			return entries, page.GetMore(), nil
+		}
+		last, err := model.ParsePath(entries[len(entries)-1].GetPath())
+		if err != nil {
+			return nil, false, err
+		}
+		after = last.Base()
+	}
+}
+
+// PageSize is the API's maximum number of entries per request.
+const PageSize = 1000
+
+// AskPage makes one request of several. --timeout applies to each.
+func AskPage[Q, S any](ctx context.Context, at *Client, op string, address model.Address, method func(context.Context, *Q) (*S, error), q *Q) (*S, error) {
+	if at.Limit > 0 {
+		at.Until = time.Now().Add(at.Limit)
+	}
+	ctx, stop := at.Bound(ctx)
+	defer stop()
+	return Ask(ctx, at, op, address, method, q)
+}

@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"context"
+	"testing"
+
+	"banyan/model"
+)
+
+// TestPlainKeysOutlastSignals: no second signal kills the program while a backup that is taken apart lies on the disk, and the next one does when it is gone.
+func TestPlainKeysOutlastSignals(t *testing.T) {
+	var keys PlainKeys
+	ctx, interrupt := context.WithCancel(t.Context())
+	killable := false
+	if err := keys.While(ctx, func() error {
+		interrupt()
+		keys.whenGone(func() { killable = true })
+		if killable {
+			t.Error("a signal kills the program while the keys are there")
+		}
+		return nil
+	}); err != nil || !killable {
+		t.Errorf("when they are gone: %v, a signal kills the program: %v", err, killable)
+	}
+	err := keys.While(ctx, func() error {
+		t.Error("keys are written when a signal may kill the program")
+		return nil
+	})
+	if model.KindOf(err) != model.KindCanceled {
+		t.Errorf("after the signal: %v", err)
+	}
+}

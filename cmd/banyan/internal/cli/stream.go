@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+)
+
+// ErrStreamDone ends a stream when --for or --count is reached.
+var ErrStreamDone = errors.New("watched for long enough")
+
+// Stream reads a stream until the user interrupts, period elapses, or read returns ErrStreamDone.
+// --timeout limits the time until read calls begun.
+func (c *Invocation) Stream(ctx context.Context, op string, period time.Duration, read func(ctx context.Context, at *Client, begun func()) error) error {
+	to, err := c.Resolve()
+	if err != nil {
+		return err
+	}
+	at, err := c.Dial(to)
+	if err != nil {
+		return err
+	}
+	interrupted := ctx.Done()
+	opening, opened := at.Bound(ctx)
+	defer opened()
+	// A stream cannot be retried after a login, so a unary request checks the session first.
+	if _, err := Ask(opening, at, op, model.Address{}, at.Session.Who, &apiv1.WhoRequest{}); err != nil {
+		return err
+	}
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	if period > 0 {
+		timer := time.AfterFunc(period, func() { end(ErrStreamDone) })
+		defer timer.Stop()
+	}
+	waiting := context.AfterFunc(opening, func() { end(context.Cause(opening)) })
+	err = read(ctx, at, func() { waiting() })
+	select {
+	case <-interrupted:
+		return nil
+	default:
+	}
+	if errors.Is(err, ErrStreamDone) || errors.Is(context.Cause(ctx), ErrStreamDone) {
+		return nil
+	}
+	if err == nil {
+		return &model.Error{Kind: model.KindUnavailable, Op: op, Detail: "the node ended the stream", Remedy: "try again"}
+	}
+	return at.Failure(ctx, op, model.Address{}, err)
+}

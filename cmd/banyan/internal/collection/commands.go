@@ -1,0 +1,15 @@
+// Package collection has the commands that discover devices, list their profiles, neighbours and
+// ports, and import the configuration of other products. It does not run drivers, and leaves each
+// conversion to a package of its own, such as zabbixtemplate.
+package collection
+
+import (
+	"banyan/cmd/banyan/internal/cli"
+
+	"github.com/spf13/cobra"
+)
+
+// Commands returns the top-level commands of this package.
+func Commands(c *cli.Invocation) []*cobra.Command {
+	return cli.InGroup(cli.GroupTree, newDiscover(c), newProfiles(c), newNeighbours(c), newPorts(c), newImport(c))
+}

@@ -1,0 +1,211 @@
+package collection
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+// discoverTimeout is the default of --timeout. Scanning a /20 without devices takes about two
+// minutes.
+const discoverTimeout = 10 * time.Minute
+
+// discoverFlags holds the flags of discover.
+type discoverFlags struct {
+	at     string
+	kinds  string
+	hints  []string
+	stdin  string
+	create string
+	each   time.Duration
+}
+
+func newDiscover(c *cli.Invocation) *cobra.Command {
+	var d discoverFlags
+	cmd := &cobra.Command{
+		Use:   "discover SUBNET",
+		Short: "Discover devices in a subnet",
+		Long: `Scan a subnet from the node and list the devices that answer. SUBNET is a comma-separated
+list of prefixes, ranges and addresses, with at most 4096 addresses in total.
+
+--hint gives a setting to use for every address; pass secrets with --stdin to keep them out
+of the process list. --create adds each new device to the tree. When interrupted, or after
+--timeout (default 10m), the command ends with the devices found so far.`,
+		Example: `  banyan discover 10.0.0.0/24 --kinds snmp --hint community=public
+  echo "$COMMUNITY" | banyan discover 10.0.0.0/22 --stdin community --create /devices/hall
+  banyan discover 10.0.5.0/24 --kinds bacnet
+  banyan discover 192.168.7.1-192.168.7.40 --at /sites/berlin/devices`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !cmd.Flags().Changed("timeout") {
+				c.Timeout = discoverTimeout
+			}
+			at, err := cli.ParsePath(cmd, []string{d.at})
+			if err != nil {
+				return err
+			}
+			given, err := d.arguments(c, cmd, args[0])
+			if err != nil {
+				return err
+			}
+			if err = discover(cmd.Context(), c, at, given); err == nil && d.kinds == "" && !c.JSON {
+				c.Note("To find building controllers, which takes a broadcast, add --kinds bacnet.")
+			}
+			return err
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&d.at, "at", "/devices", "devices folder of the node that runs the scan")
+	flags.StringVar(&d.kinds, "kinds", "", "comma-separated device kinds (default all discoverable kinds except bacnet)")
+	flags.StringArrayVar(&d.hints, "hint", nil, "setting to use for every address, as `NAME=VALUE`")
+	flags.StringVar(&d.stdin, "stdin", "", "`NAME` of a hint to read from standard input")
+	flags.StringVar(&d.create, "create", "", "create devices below this `PATH` on the scanning node")
+	flags.DurationVar(&d.each, "each", 0, "timeout per address (default 2s)")
+	return cmd
+}
+
+// arguments returns the arguments for the function discover.
+func (d *discoverFlags) arguments(c *cli.Invocation, cmd *cobra.Command, subnet string) (cli.Named, error) {
+	given := cli.Named{Texts: map[string]string{"subnet": subnet}, Values: map[string]*structpb.Value{}}
+	if d.kinds != "" {
+		given.Texts["kinds"] = d.kinds
+	}
+	if d.each != 0 {
+		given.Texts["timeout"] = d.each.String()
+	}
+	if d.create != "" {
+		given.Texts["create"], given.Texts["under"] = "true", d.create
+	}
+	hints, err := cli.ParseNamed(d.hints)
+	if err != nil || len(hints.Values) > 0 {
+		return given, cli.Usagef(cmd, "--hint is NAME=VALUE")
+	}
+	if d.stdin != "" {
+		if hints.Has(d.stdin) {
+			return given, cli.Usagef(cmd, "the hint %s is given twice", d.stdin)
+		}
+		if hints.Texts[d.stdin], err = c.ReadInput(); err != nil {
+			return given, err
+		}
+	}
+	if len(hints.Texts) == 0 {
+		return given, nil
+	}
+	var rows []any
+	for name, text := range hints.Texts {
+		rows = append(rows, []any{name, text})
+	}
+	column := func(name string) any { return map[string]any{"name": name, "type": "string"} }
+	given.Values["hints"], err = structpb.NewValue(map[string]any{"columns": []any{column("name"), column("value")}, "rows": rows})
+	return given, err
+}
+
+func discover(interrupted context.Context, c *cli.Invocation, at model.Path, given cli.Named) error {
+	// The first interrupt cancels the scan but waits for its results; a second one ends the program.
+	ctx, node, stop, err := c.Connect(context.WithoutCancel(interrupted))
+	if err != nil {
+		return err
+	}
+	defer stop()
+	address := model.Address{Path: at, Name: "discover"}
+	defer context.AfterFunc(interrupted, func() {
+		_, _ = node.Call(ctx, model.Address{Path: at, Name: "cancel_discovery"}, cli.Named{})
+	})()
+	if err := node.Authenticate(ctx, false); err != nil {
+		return cli.LoginError("call", address, err)
+	}
+	clear := showProgress(ctx, c, node, at)
+	answer, err := node.Call(ctx, address, given)
+	clear()
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintResults(address, answer)
+	}
+	return printDiscovered(c, answer)
+}
+
+// showProgress shows a progress line on a terminal. The returned function stops and clears it.
+func showProgress(ctx context.Context, c *cli.Invocation, node *cli.Client, at model.Path) (clear func()) {
+	file, isFile := c.Errs.(*os.File)
+	if !isFile || !term.IsTerminal(int(file.Fd())) {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		var addresses []string
+		for _, name := range []string{"done", "total", "found"} {
+			addresses = append(addresses, model.Address{Path: at, Name: "discovery_" + name}.String())
+		}
+		stream, err := node.Trees.Watch(node.Prove(ctx), &apiv1.WatchRequest{Addresses: addresses})
+		if err != nil {
+			return
+		}
+		defer stream.Close()
+		now := map[string]string{}
+		for stream.Receive() {
+			for _, r := range stream.Msg().GetReadings() {
+				now[r.GetName()] = cli.ValueText(r.GetType(), r.GetValue())
+			}
+			_, _ = fmt.Fprintf(file, "\r\x1b[K%s of %s addresses scanned, %s found ", cli.Clean(now["discovery_done"]), cli.Clean(now["discovery_total"]), cli.Clean(now["discovery_found"]))
+		}
+	}()
+	return func() {
+		cancel()
+		<-done
+		_, _ = fmt.Fprint(file, "\r\x1b[K")
+	}
+}
+
+// printDiscovered prints the devices that were found, and why the scan ended if it is incomplete.
+func printDiscovered(c *cli.Invocation, answer *apiv1.CallResponse) error {
+	found := cli.TableOf(answer, "found")
+	t := &cli.Table{}
+	if len(found.Rows) > 0 {
+		t.Add("ADDRESS", "KIND", "PROFILE", "NAME", "DEVICE", "DESCRIPTION")
+	}
+
+	place := func(row int) string { return found.Cell(row, "kind") + " " + found.Cell(row, "address") }
+	devicesAt := map[string]int{}
+	for row := range found.Rows {
+		devicesAt[place(row)]++
+	}
+
+	for row := range found.Rows {
+		description := found.Cell(row, "description")
+		switch problem := found.Cell(row, "problem"); {
+		case problem != "" && devicesAt[place(row)] > 1: // only the description tells them apart
+			description += ": " + problem
+		case problem != "":
+			description = problem
+		}
+		t.Add(found.Cell(row, "address"), found.Cell(row, "kind"), found.Cell(row, "profile"), found.Cell(row, "name"), found.Cell(row, "device"), description)
+	}
+	if err := t.Write(c.Out); err != nil {
+		return err
+	}
+	if problems := cli.Result(answer, "problems"); problems != "" {
+		c.Note("The scan was incomplete: %s", cli.Clean(problems))
+	}
+	switch ended := cli.Result(answer, "ended"); ended {
+	case "complete":
+		c.Note("Scanned %s addresses and found %d devices.", cli.Clean(cli.Result(answer, "done")), len(found.Rows))
+	case "deadline":
+		c.Note("Timed out after %s of %s addresses; raise --timeout.", cli.Clean(cli.Result(answer, "done")), cli.Clean(cli.Result(answer, "total")))
+	default:
+		c.Note("Ended after %s of %s addresses: %s.", cli.Clean(cli.Result(answer, "done")), cli.Clean(cli.Result(answer, "total")), cli.Clean(ended))
+	}
+	return nil
+}

@@ -1,0 +1,316 @@
+package contexts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/settings"
+	"banyan/yamlfile"
+
+	"github.com/spf13/cobra"
+	protobuf "google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+const (
+	// maxApplyBytes is the largest request that a node takes.
+	maxApplyBytes    = 4 << 20
+	maxApplyAttempts = 8
+)
+
+// ApplyFlags are what diff and apply have in common.
+type ApplyFlags struct {
+	secrets string
+	renew   bool
+	prune   bool
+	dryRun  bool
+	keep    cli.QueueFlags
+}
+
+func (f *ApplyFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.secrets, "secrets", "", "a YAML `FILE` of secrets by name")
+	cmd.Flags().BoolVar(&f.renew, "renew-secrets", false, "also replace secrets that are already set")
+	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove contexts below the file's path that the file does not list")
+}
+
+const filesHelp = `FILE has the format that "banyan export" writes; - reads standard input. Settings that a
+listed context does not name are reset to their defaults. {secret: NAME} is looked up in
+--secrets FILE, then in the environment: users/alice/password is
+BANYAN_SECRET_USERS_ALICE_PASSWORD. Secrets that are already set are left unchanged, and so is
+a {secret: NAME, optional: true} that is not found.`
+
+func newDiff(c *cli.Invocation) *cobra.Command {
+	f := &ApplyFlags{}
+	cmd := &cobra.Command{
+		Use:   "diff FILE",
+		Short: "Show what applying a settings file would change",
+		Long: `Show what applying a settings file would change. The exit code is 0 if there are no changes,
+1 if there are changes, and 2 on error.
+
+` + filesHelp,
+		Example: `  banyan diff site.yaml
+  banyan diff site.yaml --prune --json`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			_, _, plan, stop, err := Plan(cmd.Context(), c, args[0], f)
+			if err != nil {
+				return cli.EndedWith{Code: 2, Err: err}
+			}
+			defer stop()
+			if err := printPlan(c, plan); err != nil {
+				return cli.EndedWith{Code: 2, Err: err}
+			}
+			if !plan.Empty() {
+				return cli.EndedWith{Code: 1, Err: nil}
+			}
+			return nil
+		},
+	}
+	f.register(cmd)
+	return cmd
+}
+
+func newApply(c *cli.Invocation) *cobra.Command {
+	f := &ApplyFlags{}
+	cmd := &cobra.Command{
+		Use:   "apply FILE",
+		Short: "Apply a settings file to a node",
+		Long: `Apply a settings file and print the changes. The changes for each owning node are applied
+atomically. If someone else changes the same settings during the comparison, nothing is
+applied and the command reports the conflict.
+
+` + filesHelp,
+		Example: `  banyan apply site.yaml --dry-run
+  banyan apply site.yaml --secrets secrets.yaml
+  banyan export /devices | banyan --profile other apply -`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.keep.Check(cmd); err != nil {
+				return err
+			}
+			ctx, at, plan, stop, err := Plan(cmd.Context(), c, args[0], f)
+			if err != nil {
+				return err
+			}
+			defer stop()
+			return Apply(cmd.Context(), ctx, c, at, plan, f)
+		},
+	}
+	f.register(cmd)
+	f.keep.Register(cmd)
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "validate the changes on the node without applying them")
+	return cmd
+}
+
+// Plan reads a file and compares it with the node.
+func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (context.Context, *cli.Client, *settings.Plan, func(), error) {
+	refuse := func(err error) (context.Context, *cli.Client, *settings.Plan, func(), error) {
+		var problems yamlfile.Problems
+		if errors.As(err, &problems) {
+			err = &model.Error{Kind: model.KindInvalid, Detail: "the settings file", Err: problems}
+		}
+		return ctx, nil, nil, nil, err
+	}
+	source, err := c.ReadFile(name)
+	if err != nil {
+		return refuse(err)
+	}
+	file, err := settings.Read(name, source, cli.Beside(name))
+	if err != nil {
+		return refuse(err)
+	}
+	for _, note := range file.Notes {
+		c.Note("%s", cli.Clean(note))
+	}
+	secrets, err := readSecretsFile(f.secrets)
+	if err != nil {
+		return refuse(err)
+	}
+	ctx, at, stop, err := c.Connect(ctx)
+	if err != nil {
+		return refuse(err)
+	}
+	state, err := fetchState(ctx, at, file.Scope)
+	if model.KindOf(err) == model.KindNotFound { // the path does not exist yet; its ancestors show who will own it
+		state, err = fetchState(ctx, at, model.Root)
+	}
+	var plan *settings.Plan
+	if err == nil {
+		plan, err = compareFile(ctx, c, at, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune})
+	}
+	if err != nil {
+		stop()
+		return refuse(err)
+	}
+	noteUnusedSecrets(c, secrets, plan)
+	warnOfPlan(ctx, c, at, plan)
+	return ctx, at, plan, stop, nil
+}
+
+// Apply sends a plan, one batch per owning node. Several batches are dry-run first, unless --until
+// queues them, since an owner may be offline. forever has no deadline and is used for --wait.
+func Apply(forever, ctx context.Context, c *cli.Invocation, at *cli.Client, plan *settings.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
+	dryRun := f.dryRun
+	for i := range plan.Batches { // if one node would refuse, change none
+		if !dryRun && (len(plan.Batches) == 1 || f.keep.Until != "") {
+			break
+		}
+		if _, err := applyRenewing(ctx, at, plan.Scope, &plan.Batches[i], true, ""); err != nil {
+			return err
+		}
+	}
+	if dryRun || plan.Empty() {
+		return printPlan(c, plan)
+	}
+	var kept error
+	for i := range plan.Batches {
+		b := &plan.Batches[i]
+		done, err := applyRenewing(ctx, at, plan.Scope, b, false, f.keep.Until)
+		if err != nil {
+			if i > 0 {
+				c.Note("The changes for earlier nodes were applied. Fix this error, then apply the file again.")
+			}
+			return err
+		}
+		if i == 0 {
+			if err := printLines(c, plan.Heading()); err != nil {
+				return err
+			}
+		}
+		if err := printBatch(c, b); err != nil {
+			return err
+		}
+		finished, err := c.Settled(forever, at, &f.keep, done.GetRequest())
+		var left cli.EndedWith
+		switch {
+		case errors.As(err, &left) && left.Code == cli.ExitQueued:
+			kept = err // the batch was queued; continue with the other owners
+			continue
+		case err != nil:
+			return err
+		case !finished:
+			continue
+		}
+		what := fmt.Sprintf("%d done", len(b.Edits))
+		if err := c.PrintDone(what, cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}); err != nil {
+			return err
+		}
+	}
+	return kept
+}
+
+// applyRenewing sends a batch again if it was refused only because drivers have changed revisions.
+func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
+	for attempt := 1; ; attempt++ {
+		done, err := applyBatch(ctx, at, b, dryRun, until)
+		if model.KindOf(err) != model.KindConflict || attempt == maxApplyAttempts {
+			return done, err
+		}
+		later, unread := fetchState(ctx, at, scope)
+		if unread != nil {
+			return done, err
+		}
+		var paths []model.Path
+		for _, e := range b.Edits {
+			if len(e.Secrets) > 0 {
+				paths = append(paths, e.Path)
+			}
+		}
+		if askSecrets(ctx, at, later, paths); !b.Renew(later) {
+			return done, err
+		}
+	}
+}
+
+// applyBatch sends the edits of one node. Errors name their positions in the file.
+func applyBatch(ctx context.Context, at *cli.Client, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
+	request := &apiv1.ApplyRequest{DryRun: dryRun, Until: until}
+	for _, e := range b.Edits {
+		wire, err := editOf(e)
+		if err != nil {
+			return nil, err
+		}
+		request.Edits = append(request.Edits, wire)
+	}
+	if size := protobuf.Size(request); size > maxApplyBytes {
+		return nil, &model.Error{
+			Kind: model.KindExhausted, Op: "apply", Detail: fmt.Sprintf("%d changes need %d bytes, but a node accepts at most %d bytes in one request", len(b.Edits), size, maxApplyBytes),
+			Remedy: "split the file, and give each part a path of its own",
+		}
+	}
+	done, err := cli.Ask(ctx, at, "apply", model.Address{}, at.Trees.Apply, request)
+	var refused *model.Error
+	if errors.As(err, &refused) && refused.Edit > 0 {
+		return nil, refusedEdits(b, refused)
+	}
+	return done, err
+}
+
+func editOf(e *settings.Edit) (*apiv1.Edit, error) {
+	wire := &apiv1.Edit{Path: e.Path.String()}
+	if !e.Expected.IsZero() {
+		wire.Expected = e.Expected.String()
+	}
+	values := map[string]*structpb.Value{}
+	for _, a := range e.Settings {
+		values[a.Name] = structpb.NewNullValue()
+		if !a.Value.IsNone() {
+			value, err := cli.ParseJSON(string(a.Value.JSON()))
+			if err != nil {
+				return nil, model.Errorf(model.KindInvalid, "setting %s of %s cannot be sent", a.Name, e.Path)
+			}
+			values[a.Name] = value
+		}
+	}
+	switch e.Op {
+	case settings.Create:
+		create := &apiv1.CreateEdit{Kind: e.Kind, Settings: values, Tags: e.Tags}
+		if e.Label != nil {
+			create.Label = *e.Label
+		}
+		wire.Operation = &apiv1.Edit_Create{Create: create}
+	case settings.Change:
+		wire.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values, Label: e.Label, Tags: e.Tags}}
+	case settings.Remove:
+		wire.Operation = &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{}}
+	}
+	return wire, nil
+}
+
+// refusedEdits turns a node's errors into one line each, with the position in the file.
+func refusedEdits(b *settings.Batch, refused *model.Error) error {
+	all := append([]*model.Error{refused}, refused.Also...)
+	told := cli.Refusals{Kind: refused.Kind}
+	for _, e := range all {
+		line := *e
+		line.Edit, line.Also = 0, nil
+		text := cli.ErrorText(&line)
+		if e.Edit >= 1 && e.Edit <= len(b.Edits) {
+			if at, stands := b.Edits[e.Edit-1].Place(e.Name); stands {
+				text = fmt.Sprintf("%s:%d:%d: %s", at.File, at.Line, at.Column, text)
+			}
+		}
+		told.Lines = append(told.Lines, text)
+	}
+	return told
+}
+
+// warnOfPlan is WarnOfLosses for a settings file.
+func warnOfPlan(ctx context.Context, c *cli.Invocation, at *cli.Client, plan *settings.Plan) {
+	var edits []*apiv1.Edit
+	for i := range plan.Batches {
+		for _, e := range plan.Batches[i].Edits {
+			if !cli.IsOwnLinkOrExport(e.Path) {
+				continue
+			}
+			if wire, err := editOf(e); err == nil {
+				edits = append(edits, wire)
+			}
+		}
+	}
+	c.WarnOfLosses(ctx, at, edits...)
+}

@@ -1,0 +1,61 @@
+package contexts
+
+import (
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+func newCreate(c *cli.Invocation) *cobra.Command {
+	var flags cli.NamedFlags
+	var label string
+	var keep cli.QueueFlags
+	cmd := &cobra.Command{
+		Use:   "create PATH KIND [NAME=VALUE]...",
+		Short: "Create a context",
+		Long: `Create a context of the given kind on the node that owns the path. NAME=VALUE gives a
+setting, parsed according to its type; NAME:=JSON takes the JSON form. --stdin NAME reads
+one setting from standard input, such as a table in CSV. Other settings take their defaults.`,
+		Example: `  banyan create /devices/sim simulator points=100 poll_interval=1s
+  banyan create /sites/berlin/devices/hall folder --label "Hall 3"
+  banyan create /rules/owners processor when=true match=source --stdin table < owners.csv
+  banyan create /roles/viewers role --values '{"rules":{"columns":[{"name":"pattern","type":"string"},{"name":"right","type":"string"}],"rows":[["/**","view"]]}}'`,
+		Args:              cobra.MinimumNArgs(2),
+		ValidArgsFunction: c.CompletePath,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := cli.ParsePath(cmd, args)
+			if err == nil {
+				err = keep.Check(cmd)
+			}
+			if err != nil {
+				return err
+			}
+			given, err := flags.Read(c, cmd, args[2:])
+			if err != nil {
+				return err
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			done, err := cli.Ask(ctx, at, "create", model.Address{Path: path}, at.Trees.Create, &apiv1.CreateRequest{
+				Path: path.String(), Kind: args[1], Label: label, Texts: given.Texts, Settings: given.Values, Until: keep.Until,
+			})
+			if err != nil {
+				return err
+			}
+			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+				return err
+			}
+			warnOfRoute(ctx, c, at, path)
+			return c.PrintDone("created "+path.String(), cli.DoneJSON{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+		},
+	}
+	flags.Register(cmd)
+	keep.Register(cmd)
+	cmd.Flags().StringVar(&label, "label", "", "display name (any Unicode text)")
+	return cmd
+}

@@ -1,0 +1,166 @@
+package contexts
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/settings"
+
+	"github.com/spf13/cobra"
+)
+
+func newExport(c *cli.Invocation) *cobra.Command {
+	return &cobra.Command{
+		Use:   "export [PATH]",
+		Short: "Export settings as a YAML file",
+		Long: `Write a consistent snapshot of the settings at and below a path as YAML. It contains the
+non-default settings that you may see. Secrets are written as {secret: NAME}. Contexts
+discovered by devices, mounted contexts, links and tokens are omitted, and counted in the
+file's header.`,
+		Example: `  banyan export > site.yaml
+  banyan export /devices > devices.yaml`,
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: c.CompletePath,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := cli.ParsePath(cmd, args)
+			if err != nil {
+				return err
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			state, err := fetchState(ctx, at, path)
+			if err != nil {
+				return err
+			}
+			reasons := askSecrets(ctx, at, state, state.UnknownSecrets(path))
+			noteUnknownSecrets(c, state, state.UnknownSecrets(path), reasons, "the file lists them as optional")
+			noteUnreachable(ctx, c, at, []string{state.OwnerOf(path)})
+			_, err = c.Out.Write(settings.Write(state, path))
+			return err
+		},
+	}
+}
+
+// fetchState fetches the settings at and below a path.
+func fetchState(ctx context.Context, at *cli.Client, path model.Path) (*settings.State, error) {
+	// A stream cannot be retried after a login, so a unary request checks the session first.
+	if _, err := cli.Ask(ctx, at, "export", model.Address{Path: path}, at.Session.Who, &apiv1.WhoRequest{}); err != nil {
+		return nil, err
+	}
+	stream, err := at.Trees.Export(at.Prove(ctx), &apiv1.ExportRequest{Path: path.String()})
+	if err != nil {
+		return nil, at.Failure(ctx, "export", model.Address{Path: path}, err)
+	}
+	defer func() { _ = stream.Close() }()
+	r := stateReader{state: &settings.State{Kinds: map[string]*settings.Kind{}, Contexts: map[model.Path]*settings.Context{}}, kinds: map[uint32]*settings.Kind{}}
+	complete := false
+	for stream.Receive() {
+		part := stream.Msg()
+		if err := r.read(part); err != nil {
+			return nil, err
+		}
+		complete = part.GetComplete()
+	}
+	if err := stream.Err(); err != nil {
+		return nil, at.Failure(ctx, "export", model.Address{Path: path}, err)
+	}
+	if !complete {
+		return nil, &model.Error{Kind: model.KindUnavailable, Op: "export", Path: path, Detail: "the node ended the answer before it was complete", Remedy: "try again"}
+	}
+	return r.state, nil
+}
+
+// stateReader assembles the parts of an export.
+type stateReader struct {
+	state *settings.State
+	kinds map[uint32]*settings.Kind
+}
+
+func (r *stateReader) read(part *apiv1.ExportResponse) error {
+	for _, k := range part.GetKinds() {
+		kind, err := kindOfExport(k)
+		if err != nil {
+			return err
+		}
+		r.kinds[k.GetKey()] = kind
+		if _, known := r.state.Kinds[kind.Name]; !known { // the node's own kinds take precedence
+			r.state.Kinds[kind.Name] = kind
+		}
+	}
+	for _, c := range part.GetContexts() {
+		made, err := r.context(c)
+		if err != nil {
+			return err
+		}
+		r.state.Contexts[made.Path] = made
+	}
+	r.state.Node, r.state.Change = part.GetNode(), part.GetChange()
+	return nil
+}
+
+func kindOfExport(k *apiv1.ExportKind) (*settings.Kind, error) {
+	kind := &settings.Kind{Name: k.GetName(), Creatable: k.GetCreatable(), Whole: k.GetWhole()}
+	for _, s := range k.GetSettings() {
+		t, err := model.ParseType(s.GetType())
+		if err != nil {
+			return nil, err
+		}
+		setting := settings.Setting{Name: s.GetName(), Type: t, Secret: s.GetSecret(), Local: s.GetLocal()}
+		if s.GetDefault() != nil {
+			if setting.Default, err = typedValue(t, s.GetDefault()); err != nil {
+				return nil, err
+			}
+		}
+		kind.Settings = append(kind.Settings, setting)
+	}
+	return kind, nil
+}
+
+func (r *stateReader) context(c *apiv1.ExportContext) (*settings.Context, error) {
+	path, err := model.ParsePath(c.GetPath())
+	if err != nil {
+		return nil, err
+	}
+	revision, err := model.ParsePosition(c.GetRevision())
+	if err != nil {
+		return nil, err
+	}
+	kind := r.kinds[c.GetKind()]
+	if kind == nil {
+		return nil, model.Errorf(model.KindCorrupt, "the node sent %s before its kind", path)
+	}
+	made := &settings.Context{
+		Path: path, Kind: kind, Label: c.GetLabel(), Usual: c.GetUsualLabel(), Revision: revision, Owner: strings.Join(c.GetVia(), " > "),
+		Values: map[string]model.Value{}, Secrets: map[string]bool{}, Fixed: c.GetFixed(), Found: c.GetFound(), Tags: c.GetTags(),
+	}
+	for _, name := range c.GetSecrets() {
+		made.Secrets[name] = true
+	}
+	for i := range kind.Settings {
+		s := &kind.Settings[i]
+		value, set := c.GetSettings()[s.Name]
+		if !set {
+			continue
+		}
+		if made.Values[s.Name], err = typedValue(s.Type, value); err != nil {
+			return nil, err
+		}
+	}
+	return made, nil
+}
+
+// typedValue decodes a value from the JSON form that the API uses.
+func typedValue(t model.Type, value interface{ MarshalJSON() ([]byte, error) }) (model.Value, error) {
+	raw, err := json.Marshal(value)
+	if err != nil {
+		return model.Value{}, err
+	}
+	return model.DecodeJSON(t, raw)
+}

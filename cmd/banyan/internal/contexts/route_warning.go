@@ -1,0 +1,33 @@
+package contexts
+
+import (
+	"context"
+	"strings"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+)
+
+// warnOfRoute says what is wrong with a route that has just been saved. It only warns, so it is silent
+// if the path is no route, or if the owner is too old to tell.
+func warnOfRoute(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) {
+	if !strings.Contains(path.String(), "/routes/") {
+		return
+	}
+	got, err := at.Describe(ctx, path)
+	if err != nil || got.GetKind() != "route" {
+		return
+	}
+
+	address := model.Address{Path: path, Name: "check"}
+	answer, err := cli.Ask(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{Path: path.String(), Function: address.Name})
+	if err != nil {
+		return
+	}
+	for _, result := range answer.GetResults() {
+		if detail := result.GetValue().GetStringValue(); result.GetName() == "detail" && detail != "" {
+			c.Note("warning: %s: %s", path, cli.Clean(detail))
+		}
+	}
+}

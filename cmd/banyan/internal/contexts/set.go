@@ -1,0 +1,174 @@
+package contexts
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+func newSet(c *cli.Invocation) *cobra.Command {
+	var value, expected string
+	var standard bool
+	var keep cli.QueueFlags
+	var several cli.NamedFlags
+	var many selectionFlags
+	cmd := &cobra.Command{
+		Use:   "set PATH:NAME VALUE | set PATH... NAME=VALUE...",
+		Short: "Change settings or write a variable",
+		Long: `Change a setting or write a variable on the node that owns it. Exit code 0 means that the
+owner has committed the change to disk.
+
+VALUE is parsed according to the type: 2s, true, 12, some text. With -, it is read from
+standard input, which keeps it out of the process list. A table is read as CSV with a header
+line; a header such as text:int64 also gives the column's type. --value takes the JSON form
+of any value.
+
+With PATH NAME=VALUE, several settings of one context change together, or none does. NAME:=JSON
+takes the JSON form, and NAME:=null resets a setting. --stdin NAME reads one of them from
+standard input.
+
+With several paths, a pattern, --tags, --kind, --secrets or --dry-run, it changes a selection of
+devices on all tiers, and prints the outcome for each. One that is refused or unreachable does not
+hold back the others, and makes the exit code nonzero. Secrets cannot be arguments then: use
+--stdin NAME, which prompts at a terminal, or --secrets FILE.`,
+		Example: `  banyan set /sites/berlin/devices/local:poll_interval 2s
+  banyan set /sites/berlin/devices/switch address=10.0.0.9 --stdin community < community.txt
+  banyan set /devices/sim:offset -- -5
+  banyan set /users/bob:rules --value '{"columns":[{"name":"pattern","type":"string"},{"name":"right","type":"string"}],"rows":[["/**","view"]]}'
+  banyan set /users/bob:password - < password.txt
+  banyan set /rules/owners:table - < owners.csv
+  banyan set /devices/local:poll_interval --default
+  banyan set /sites/berlin/devices/plc:limit 40 --until 2h
+  banyan set '/sites/*/devices/**' --tags env=prod poll_interval=30s --dry-run
+  banyan set '/sites/**' --kind snmp --stdin community`,
+		Args:              cobra.MinimumNArgs(1),
+		ValidArgsFunction: c.CompleteAddress(cli.NameSettable),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			hasValueArgument := len(args) == 2 && args[1] != "-"
+			if path, name, isAddress := strings.Cut(args[0], ":"); many.dryRun && isAddress && hasValueArgument {
+				args = []string{path, name + "=" + args[1]} // a dry run is a selection of one
+			}
+			if many.selects(args) {
+				return setSelection(c, cmd, args, &many, &several, &keep)
+			}
+			if several != (cli.NamedFlags{}) || len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=") {
+				return setSeveral(c, cmd, args, &several, &keep, expected)
+			}
+			address, err := cli.ParseAddress(cmd, args[0])
+			if err == nil {
+				err = keep.Check(cmd)
+			}
+			if err != nil {
+				return err
+			}
+			given := len(args) - 1
+			for _, name := range []string{"value", "default"} {
+				if cmd.Flags().Changed(name) {
+					given++
+				}
+			}
+			if given != 1 {
+				return cli.Usagef(cmd, "give VALUE, --value JSON or --default, but only one of them")
+			}
+			request := &apiv1.SetRequest{Address: address.String(), Expected: expected, Until: keep.Until}
+			switch {
+			case standard:
+				request.Value = structpb.NewNullValue()
+			case len(args) == 1:
+				if request.Value, err = cli.ParseJSON(value); err != nil {
+					return cli.Usagef(cmd, "%v", err)
+				}
+			case args[1] == "-":
+				text, err := c.ReadInput()
+				if err != nil {
+					return err
+				}
+				request.Text, request.Value = typed(text)
+			default:
+				request.Text, request.Value = typed(args[1])
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			c.WarnOfLosses(ctx, at, cli.ChangeOf(address.Path, settingIn(request, address.Name)))
+			done, err := cli.Ask(ctx, at, "set", address, at.Trees.Set, request)
+			if err != nil {
+				return err
+			}
+			if ended, err := c.Settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
+				return err
+			}
+			warnOfRoute(ctx, c, at, address.Path)
+			return c.PrintDone("set "+address.String(), cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+		},
+	}
+	keep.Register(cmd)
+	several.Register(cmd)
+	many.register(cmd)
+	cmd.Flags().StringVar(&value, "value", "", "the value in the JSON form of its type")
+	cmd.Flags().BoolVar(&standard, "default", false, "reset the setting to its default")
+	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")
+	return cmd
+}
+
+// settingIn returns the value of a request under a name.
+func settingIn(request *apiv1.SetRequest, name string) cli.Named {
+	if request.GetValue() != nil {
+		return cli.Named{Values: map[string]*structpb.Value{name: request.GetValue()}}
+	}
+	return cli.Named{Texts: map[string]string{name: request.GetText()}}
+}
+
+// setSeveral changes settings of one context in one commit. Some changes are accepted only
+// together, such as a device's address and its password.
+func setSeveral(c *cli.Invocation, cmd *cobra.Command, args []string, flags *cli.NamedFlags, keep *cli.QueueFlags, expected string) error {
+	if strings.Contains(args[0], ":") || cmd.Flags().Changed("value") || cmd.Flags().Changed("default") {
+		return cli.Usagef(cmd, "PATH:NAME, --value and --default cannot be combined with NAME=VALUE, --values or --stdin")
+	}
+	path, err := cli.ParsePath(cmd, args)
+	if err = cmp.Or(err, keep.Check(cmd)); err != nil {
+		return err
+	}
+	given, err := flags.Read(c, cmd, args[1:])
+	if err != nil {
+		return err
+	}
+	ctx, at, stop, err := c.Connect(cmd.Context())
+	if err != nil {
+		return err
+	}
+	defer stop()
+	edit := cli.ChangeOf(path, given)
+	edit.Expected = expected
+	c.WarnOfLosses(ctx, at, edit)
+	done, err := cli.Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}, Until: keep.Until})
+	if err != nil {
+		if refused := (*model.Error)(nil); errors.As(err, &refused) {
+			refused.Edit = 0 // omit the edit number, since there is only one edit
+		}
+		return err
+	}
+	if ended, err := c.Settled(cmd.Context(), at, keep, done.GetRequest()); !ended || err != nil {
+		return err
+	}
+	warnOfRoute(ctx, c, at, path)
+	return c.PrintDone("set "+path.String(), cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+}
+
+// typed returns the fields of a request for typed text. The wire cannot distinguish empty text from
+// none, so that is sent as JSON.
+func typed(text string) (string, *structpb.Value) {
+	if text == "" {
+		return "", structpb.NewStringValue("")
+	}
+	return text, nil
+}

@@ -1,0 +1,170 @@
+package events
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+func newEventsAppend(c *cli.Invocation) *cobra.Command {
+	var severity, name, source, happened, log string
+	var fields []string
+	cmd := &cobra.Command{
+		Use:   "append PATH MESSAGE | PATH -",
+		Short: "Append an event to a node's log",
+		Long: `Append an event to the log of the node that owns PATH. The command returns once the event is
+on disk. With -, each line of standard input becomes an event. Requires the operate right on
+the context.
+
+Use --log alert for urgent events: the alert log is replicated ahead of the event log.`,
+		Example: `  banyan events append /system "maintenance begins" --severity notice
+  banyan events append /devices/plc-7 "door opened" --field door=north --source gate-2
+  banyan events append /devices/plc-7 "pressure too high" --severity critical --log alert
+  journalctl -f -o cat | banyan events append /system -`,
+		Args: cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if _, err := model.ParseSeverity(severity); err != nil {
+				return cli.Usagef(cmd, "--severity: %v", err)
+			}
+			if _, err := model.ParsePath(args[0]); err != nil {
+				return cli.Usagef(cmd, "%v", err)
+			}
+			to := &apiv1.AppendRequest{Path: args[0], Log: log}
+			pattern := &apiv1.Event{Severity: severity, Name: name, Source: source, Time: happened}
+			for _, text := range fields {
+				field, value, given := strings.Cut(text, "=")
+				if !given || field == "" {
+					return cli.Usagef(cmd, "--field %q: write NAME=VALUE", text)
+				}
+				pattern.Fields = append(pattern.Fields, &apiv1.EventField{Name: field, Value: structpb.NewStringValue(value)})
+			}
+			if args[1] == "-" {
+				return appendLines(cmd.Context(), c, to, pattern, c.In)
+			}
+			pattern.Message = args[1]
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			answer, err := appendEvents(ctx, at, to, []*apiv1.Event{pattern})
+			if err != nil {
+				return err
+			}
+			position := answer.GetPosition()
+			if c.JSON {
+				return c.PrintJSON(map[string]string{"position": position})
+			}
+			if position == "" {
+				return c.Printf("not stored: a processor dropped it; `banyan ls /rules` lists them\n")
+			}
+			return c.Printf("stored as %s\n", cli.Clean(position))
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&severity, "severity", "info", strings.Join(severities, ", "))
+	flags.StringVar(&name, "name", "message", "event name")
+	flags.StringVar(&source, "source", "", "event source, such as a host name or address")
+	flags.StringVar(&happened, "time", "", "time of the event, such as 2026-01-02T15:04:05Z")
+	flags.StringArrayVar(&fields, "field", nil, "a field as NAME=VALUE; may be repeated")
+	cli.CompleteWords(cmd, "severity", severities...)
+	addLogFlag(cmd, &log)
+	return cmd
+}
+
+func appendEvents(ctx context.Context, at *cli.Client, to *apiv1.AppendRequest, events []*apiv1.Event) (*apiv1.AppendResponse, error) {
+	parsed, err := model.ParsePath(to.GetPath())
+	if err != nil {
+		return nil, err
+	}
+	return cli.Ask(ctx, at, "events append", model.Address{Path: parsed}, at.Events.Append, &apiv1.AppendRequest{Path: to.GetPath(), Log: to.GetLog(), Events: events})
+}
+
+// keptOf is how many of the sent events were stored. An older node reports only whether any was.
+func keptOf(answer *apiv1.AppendResponse, sent int) int {
+	if answer.GetPosition() != "" && answer.GetKept() == 0 {
+		return sent
+	}
+	return int(answer.GetKept())
+}
+
+// maxAppendLines is the maximum number of lines in one request.
+const maxAppendLines = 1000
+
+// appendLines appends lines until the input ends, batching those that are already available.
+// --timeout applies to each request.
+func appendLines(ctx context.Context, c *cli.Invocation, in *apiv1.AppendRequest, pattern *apiv1.Event, from io.Reader) error {
+	to, err := c.Resolve()
+	if err != nil {
+		return err
+	}
+	at, err := c.Dial(to)
+	if err != nil {
+		return err
+	}
+	sent, kept, lines := 0, 0, bufio.NewReaderSize(from, 1<<20)
+	for {
+		events, ended, err := readLines(lines, pattern)
+		if len(events) > 0 {
+			within, stop := ctx, func() {}
+			if c.Timeout > 0 {
+				within, stop = context.WithTimeoutCause(ctx, c.Timeout, cli.ErrOverdue)
+			}
+			answer, problem := appendEvents(within, at, in, events)
+			stop()
+			if problem != nil {
+				c.Note("%d lines were stored before the error.", kept)
+				return problem
+			}
+			sent += len(events)
+			kept += keptOf(answer, len(events))
+		}
+		if err != nil {
+			return fmt.Errorf("reading standard input, after %d lines were stored: %w", kept, err)
+		}
+		if ended {
+			if c.JSON {
+				return c.PrintJSON(map[string]int{"kept": kept, "left_out": sent - kept})
+			}
+			if sent > kept {
+				c.Note("%d lines were not stored: a processor dropped them; `banyan ls /rules` lists them", sent-kept)
+			}
+			return c.Printf("%d lines stored\n", kept)
+		}
+	}
+}
+
+// readLines waits for one line, and adds those that are already buffered.
+func readLines(from *bufio.Reader, pattern *apiv1.Event) (events []*apiv1.Event, ended bool, err error) {
+	for len(events) < maxAppendLines && (len(events) == 0 || from.Buffered() > 0) {
+		line, err := from.ReadString('\n')
+		if text := strings.TrimSuffix(line, "\n"); text != "" {
+			e := &apiv1.Event{
+				Severity: pattern.GetSeverity(), Name: pattern.GetName(), Source: pattern.GetSource(), Time: pattern.GetTime(), Fields: pattern.GetFields(),
+				Message: strings.ToValidUTF8(cmp.Or(strings.TrimSuffix(text, "\r"), text), "\uFFFD"),
+			}
+			if e.GetMessage() != text {
+				e.Raw = []byte(text)
+			}
+			events = append(events, e)
+		}
+		if errors.Is(err, io.EOF) {
+			return events, true, nil
+		}
+		if err != nil {
+			return events, false, err
+		}
+	}
+	return events, false, nil
+}

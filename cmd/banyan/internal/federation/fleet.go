@@ -1,0 +1,221 @@
+package federation
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+var fleetFolder = model.MustPath("/fleet")
+
+func newFleet(c *cli.Invocation) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "fleet",
+		Short: "List all nodes below this one, and assign settings to them",
+		Long: `List this node and all nodes below it with their health, version, platform, addresses and
+certificate expiry. Details need an export that includes the node's /system; those of an offline
+node are the last known. MANAGED says whether a site has opted in to assignments.`,
+		Example: `  banyan fleet
+  banyan fleet assign base --sites '/sites/*' --file base.yaml
+  banyan fleet status base --diff`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			rows, err := allPages(ctx, at, model.Address{Path: model.MustPath("/system"), Name: "inventory"}, "nodes")
+			if err != nil {
+				return err
+			}
+			if c.JSON {
+				return c.PrintRows(&rows)
+			}
+			t := &cli.Table{}
+			t.Add("NAME", "PATH", "CONNECTION", "STATUS", "VERSION", "PLATFORM", "CERTIFICATE", "MANAGED", "ADDRESSES")
+			for i := range rows.Rows {
+				cell := func(name string) string { return cli.OrDash(rows.Cell(i, name)) }
+				day, _, _ := strings.Cut(cell("certificate_expires"), "T")
+				status := cell("status")
+				if status == "down" { // the node itself is up; some of its devices or links are down
+					status = strings.TrimPrefix(cell("down")+" down below", "0 ")
+				}
+				t.Add(cell("name"), cell("path"), cell("connection"), status, cell("version"), cell("platform"), day, cell("managed"), cell("addresses"))
+			}
+			return c.PrintListing(cmd, t)
+		},
+	}
+	c.Sortable(cmd)
+	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetPrune(c))
+	return cmd
+}
+
+// allPages calls a function that returns a table in pages.
+func allPages(ctx context.Context, at *cli.Client, function model.Address, name string) (all cli.ResultTable, err error) {
+	for offset := ""; offset != "0"; {
+		answer, err := at.Call(ctx, function, cli.Named{Texts: cli.Texts("offset", offset)})
+		if err != nil {
+			return all, err
+		}
+		page := cli.TableOf(answer, name)
+		page.Rows = append(all.Rows, page.Rows...)
+		if all, offset = page, cli.Result(answer, "next"); offset == "" {
+			break
+		}
+	}
+	return all, nil
+}
+
+// assignmentPath takes a name, or the path of an assignment at another node.
+func assignmentPath(cmd *cobra.Command, name string) (model.Path, error) {
+	if strings.HasPrefix(name, "/") {
+		return cli.ParsePath(cmd, []string{name})
+	}
+	path, err := fleetFolder.Child(name)
+	if err != nil {
+		return path, cli.Usagef(cmd, "%v", err)
+	}
+	return path, nil
+}
+
+func newFleetStatus(c *cli.Invocation) *cobra.Command {
+	var diff bool
+	cmd := &cobra.Command{
+		Use:   "status [NAME]",
+		Short: "Show the state of assignments at each site",
+		Long: `Show for one assignment, or for all, the state of each site that it matches:
+
+  in-sync      the site is as assigned
+  pending      it does not have the current version yet, for example because it is offline
+  drifted      it was changed after it got the current version
+  failed       it refused the assignment, or the file does not fit it
+  offline      it was in sync when it was last seen
+  not-managed  it has not opted in`,
+		Example: "  banyan fleet status\n  banyan fleet status base --diff",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			if len(args) == 0 {
+				found, err := at.Find(ctx, fleetFolder, &apiv1.FindRequest{Path: fleetFolder.String(), Kinds: []string{"fleet-assignment"}}, 1000)
+				if err != nil {
+					return err
+				}
+				for _, e := range found.GetEntries() {
+					args = append(args, e.GetPath())
+				}
+			}
+			if len(args) == 0 {
+				c.Note(`There are no assignments. Make one with "banyan fleet assign".`)
+			}
+			var paths []model.Path
+			for _, name := range args {
+				path, err := assignmentPath(cmd, name)
+				if err != nil {
+					return err
+				}
+				paths = append(paths, path)
+			}
+			return printFleetStatus(ctx, c, at, paths, diff)
+		},
+	}
+	cmd.Flags().BoolVar(&diff, "diff", false, "also show what differs at each site")
+	return cmd
+}
+
+// noteNoSites says what can keep an assignment from matching any site.
+func noteNoSites(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) {
+	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
+	info, err := at.Describe(ctx, path)
+	if err != nil {
+		return // the first note is useful without the second
+	}
+	if tags, _ := cli.ReadingOf(info, "site_tags"); tags.GetValue().GetStringValue() != "" {
+		c.Note("It is only for sites whose tags match %s. To tag one, run there: `banyan tags /system KEY=VALUE`.", cli.Clean(tags.GetValue().GetStringValue()))
+	}
+}
+
+func printFleetStatus(ctx context.Context, c *cli.Invocation, at *cli.Client, assignments []model.Path, diff bool) error {
+	t := &cli.Table{}
+	t.Add("ASSIGNMENT", "SITE", "STATE", "DETAIL")
+	var differences []string
+	for _, path := range assignments {
+		rows, err := allPages(ctx, at, model.Address{Path: path, Name: "status"}, "sites")
+		if err != nil {
+			return err
+		}
+		if len(rows.Rows) == 0 {
+			noteNoSites(ctx, c, at, path)
+		}
+		for _, row := range rows.Rows {
+			form := map[string]string{"assignment": path.Base()}
+			for i, cell := range row.GetListValue().GetValues()[:min(len(rows.Names), len(row.GetListValue().GetValues()))] {
+				form[rows.Names[i]] = cell.GetStringValue()
+			}
+			if c.JSON {
+				if err := c.PrintJSON(form); err != nil {
+					return err
+				}
+				continue
+			}
+			detail := form["detail"]
+			if n, _ := strconv.Atoi(form["leftovers"]); n > 0 {
+				detail = strings.TrimPrefix(detail+"; ", "; ") + form["leftovers"] + " no longer assigned: see banyan fleet prune " + path.Base()
+			}
+			t.Add(path.Base(), form["site"], form["state"], cli.OrDash(detail))
+			if diff && form["differences"] != "" {
+				differences = append(differences, "", "--- "+form["site"], "+++ "+path.String())
+				differences = append(differences, strings.Split(strings.TrimSuffix(form["differences"], "\n"), "\n")...)
+			}
+		}
+	}
+	if len(t.Rows) == 1 {
+		return nil
+	}
+	err := t.Write(c.Out)
+	for i := 0; i < len(differences) && err == nil; i++ {
+		err = c.Printf("%s\n", cli.Clean(differences[i]))
+	}
+	return err
+}
+
+func newFleetSync(c *cli.Invocation) *cobra.Command {
+	return &cobra.Command{
+		Use:   "sync NAME [SITE]",
+		Short: "Apply an assignment again where it has drifted or failed",
+		Long: `Overwrite the drift of an assignment, and retry where it failed: at all its sites, or at the one
+with the path SITE. It returns at once; a site that is offline gets it when it is back.`,
+		Example: "  banyan fleet sync base\n  banyan fleet sync base /sites/berlin",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := assignmentPath(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			answer, err := at.Call(ctx, model.Address{Path: path, Name: "sync"}, cli.Named{Texts: cli.Texts("site", strings.Join(args[1:], ""))})
+			if err != nil {
+				return err
+			}
+			n, _ := strconv.Atoi(cli.Result(answer, "sites"))
+			if c.JSON {
+				return c.PrintJSON(map[string]int{"sites": n})
+			}
+			return c.Printf("sites to be updated: %d\n", n)
+		},
+	}
+}

@@ -1,0 +1,246 @@
+package federation
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/model"
+	"banyan/pki"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+func newInvite(c *cli.Invocation) *cobra.Command {
+	var as, mount, right, dials, again, below string
+	var exports, addresses []string
+	var expires time.Duration
+	var secrets bool
+	var proxy cli.ProxyFlags
+	cmd := &cobra.Command{
+		Use:   "invite NAME --as consumer|provider | invite --again LINK",
+		Short: "Create a link and a one-time invitation to it",
+		Long: `Create the link NAME and a one-time token that another node redeems with "banyan join". As
+consumer, this node mounts the peer's tree at --mount. As provider, it exports its own tree
+according to --export and --right. The peer supplies its side when it joins. The token goes
+to standard output, the instructions to standard error. For a customer's site, see
+"banyan tenants probes invite".
+
+--below has a mounted node, such as a region, invite a probe of its own. You need administer
+on its /links, in your rules and in every export on the way.
+
+--again repairs an existing link, for example after a root CA expired or an address changed.
+"banyan join TOKEN" on the peer makes both pin the current roots, and gives the node that
+dials the other's addresses. Exports, mounts and data are kept.`,
+		Example: `  banyan invite berlin --as consumer --mount /sites/berlin
+  banyan invite hq --as provider --export '/devices/**,/sites/**' --right operate --dials inviter
+  banyan invite kiel --below /regions/north --mount /regions/north/sites/kiel
+  banyan invite --again berlin
+  banyan --profile north invite berlin --as consumer --mount /sites/berlin | ssh berlin banyan join -`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if again != "" {
+				return cobra.NoArgs(cmd, args)
+			}
+			return cobra.ExactArgs(1)(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("below") {
+				if again != "" || as != "" && as != "consumer" {
+					return cli.Usagef(cmd, "--below invites a new probe, so it takes neither --again nor --as provider")
+				}
+				return inviteBelow(c, cmd, below, mount, cli.Named{Texts: cli.Texts("name", args[0], "addresses", strings.Join(addresses, ","), "expires", expires.String())})
+			}
+			if again != "" {
+				return inviteAgain(c, cmd, again, strings.Join(addresses, ","), expires)
+			}
+			if err := checkPart(cmd, as, mount, right, exports); err != nil {
+				return err
+			}
+			given := cli.Named{Texts: cli.Texts("name", args[0], "role", as, "mount", mount, "paths", strings.Join(exports, ","), "right", right,
+				"dials", dials, "addresses", strings.Join(addresses, ","))}
+			if cmd.Flags().Changed("expires") {
+				given.Texts["expires"] = expires.String()
+			}
+			if secrets { // only if set: earlier versions do not know the parameter
+				given.Texts["secrets"] = "true"
+			}
+			if related := cmd.Flags().Lookup("related"); related.Changed {
+				given.Texts["related"] = related.Value.String()
+			}
+			if err := proxy.Give(c, cmd, &given); err != nil {
+				return err
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "invite"}, given)
+			if err != nil && cli.ProbeRoot.MatchString(mount) {
+				c.Note("`banyan tenants probes invite TENANT NAME` invites a tenant's probe, also as its administrator or through a front node.")
+			}
+			if err != nil {
+				return err
+			}
+			return c.PrintInvitation(answer, "This token joins another node to link "+cli.Clean(args[0]), "On the other node, run:\n  banyan join -"+joinHint(as))
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&again, "again", "", "existing `LINK` to renew; combines only with --address and --expires")
+	flags.StringVar(&below, "below", "", "`PATH` of a mounted node that invites instead of this one, as consumer")
+	flags.StringVar(&as, "as", "", "role of this node: consumer or provider")
+	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
+	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
+	flags.BoolVar(&secrets, "secrets", false, cli.SecretsUsage)
+	flags.Bool("related", true, relatedUsage)
+	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
+	flags.StringVar(&dials, "dials", "", "which node opens the connections: joiner (default) or inviter")
+	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
+	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the peer reaches this node (default the announced addresses and the listen address, or this host's names and addresses if it listens on all interfaces)")
+	proxy.Add(cmd)
+	cli.CompleteWords(cmd, "as", "consumer", "provider")
+	_ = cmd.RegisterFlagCompletionFunc("again", c.CompleteChild(cli.LinksPath))
+	_ = cmd.RegisterFlagCompletionFunc("below", c.CompletePath)
+	cli.CompleteWords(cmd, "dials", "joiner", "inviter")
+	cli.CompleteWords(cmd, "right", cli.RightNames...)
+	return cmd
+}
+
+// checkPart rejects flags that do not apply to this node's role.
+func checkPart(cmd *cobra.Command, as, mount, right string, exports []string) error {
+	switch {
+	case as != "consumer" && as != "provider":
+		return cli.Usagef(cmd, "--as is consumer (this node sees the other's tree) or provider (it shows its own)")
+	case as == "consumer" && mount == "":
+		return cli.Usagef(cmd, "a consumer needs --mount PATH: where to mount the peer's tree")
+	case as == "consumer" && len(exports) > 0:
+		return cli.Usagef(cmd, "--export needs --as provider; a consumer exports nothing")
+	case as == "consumer" && right != "":
+		return cli.Usagef(cmd, "--right needs --as provider; a consumer gets the right that its peer grants with `banyan join --right`")
+	case as == "provider" && mount != "":
+		return cli.Usagef(cmd, "--mount needs --as consumer; a provider mounts nothing")
+	}
+	return nil
+}
+
+// inviteAgain creates an invitation that renews an existing link.
+func inviteAgain(c *cli.Invocation, cmd *cobra.Command, link, addresses string, expires time.Duration) error {
+	for _, other := range []string{"as", "mount", "right", "export", "secrets", "related", "dials", "proxy"} {
+		if f := cmd.Flags().Lookup(other); f != nil && f.Changed {
+			return cli.Usagef(cmd, "--%s cannot be combined with --again: the link keeps its settings", other)
+		}
+	}
+	path, err := cli.LinksPath.Child(link)
+	if err != nil {
+		return cli.Usagef(cmd, "%v", err)
+	}
+	given := cli.Named{Texts: cli.Texts("addresses", addresses)}
+	if cmd.Flags().Changed("expires") {
+		given.Texts["expires"] = expires.String()
+	}
+	ctx, at, stop, err := c.Connect(cmd.Context())
+	if err != nil {
+		return err
+	}
+	defer stop()
+	answer, err := at.Call(ctx, model.Address{Path: path, Name: "invite_again"}, given)
+	if err != nil {
+		return err
+	}
+	return c.PrintInvitation(answer, "This token renews link "+cli.Clean(link)+" with its current peer", "On the peer, run:\n  banyan join -")
+}
+
+// joinHint is the flags that the other node adds to "banyan join".
+func joinHint(as string) string {
+	if as == "consumer" {
+		return " --export '/**' --right view    (the paths that it exports, and the highest right that it grants)"
+	}
+	return " --mount PATH    (where to mount this node's tree)"
+}
+
+func newJoin(c *cli.Invocation) *cobra.Command {
+	var name, mount, right string
+	var exports, addresses []string
+	var secrets bool
+	var proxy cli.ProxyFlags
+	cmd := &cobra.Command{
+		Use:   "join TOKEN | join -",
+		Short: "Redeem another node's invitation",
+		Long: `Redeem a token that "banyan invite" printed on another node. With -, the token is read from
+standard input, which keeps it out of the process list. If this node is the provider,
+--export and --right set what the peer may see and do, and --secrets lets it give devices
+their credentials. If it is the consumer, --mount sets where the peer's tree is mounted.
+
+The command waits a few seconds for the link to come up, and says why if it does not.`,
+		Example: `  banyan join - < token.txt
+  banyan join TOKEN --export '/devices/**' --right configure --secrets
+  banyan join TOKEN --mount /regions/north --name north
+  banyan join - --proxy http://proxy.example.org:3128 --proxy-user berlin --proxy-password-file /run/secrets/proxy < token.txt`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			token := args[0]
+			if token == "-" {
+				var err error
+				if token, err = c.ReadInput(); err != nil {
+					return err
+				}
+			}
+			if token = strings.TrimSpace(token); token == "" {
+				return cli.Usagef(cmd, "the token is empty")
+			}
+			parsed, _ := pki.ParseToken(token) // the node says what is wrong with it
+			if parsed.JoinDials && len(addresses) > 0 {
+				c.Note("--address is ignored, since this node dials. To reach the inviter elsewhere, give that address to `banyan invite`.")
+			}
+			given := cli.Named{
+				Texts: cli.Texts("name", name, "mount", mount, "right", right, "paths", strings.Join(exports, ","), "addresses", strings.Join(addresses, ",")),
+				// As a JSON value, so that the node does not parse the text.
+				Values: map[string]*structpb.Value{"token": structpb.NewStringValue(token)},
+			}
+			if secrets { // only if set: earlier versions do not know the parameter
+				given.Texts["secrets"] = "true"
+			}
+			if related := cmd.Flags().Lookup("related"); related.Changed {
+				given.Texts["related"] = related.Value.String()
+			}
+			if err := proxy.Give(c, cmd, &given); err != nil {
+				return err
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "join"}, given)
+			if err != nil {
+				return err
+			}
+			link, peer := cli.Result(answer, "link"), cli.Result(answer, "peer")
+			within := newLinkWithin
+			if parsed.Again {
+				within = renewedLinkWithin
+			}
+			noteLinkDown(cmd.Context(), c, at, link, within)
+			if c.JSON {
+				return c.PrintJSON(struct {
+					Link string `json:"link"`
+					Peer string `json:"peer"`
+				}{link, peer})
+			}
+			return c.Printf("%s\n", cli.Clean(fmt.Sprintf("linked with %s, link %s; `banyan links` shows its state", peer, link)))
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&name, "name", "", "local name of the link (default the peer's name)")
+	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
+	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
+	flags.BoolVar(&secrets, "secrets", false, cli.SecretsUsage)
+	flags.Bool("related", true, relatedUsage)
+	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
+	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the inviter reaches this node, if the inviter dials")
+	proxy.Add(cmd)
+	cli.CompleteWords(cmd, "right", cli.RightNames...)
+	return cmd
+}

@@ -1,0 +1,47 @@
+package federation
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/proto/apiv1"
+)
+
+// How long join waits for a new link to come up, and for a renewed one, whose peer may be in a
+// backoff of up to 10 s.
+const (
+	newLinkWithin     = 5 * time.Second
+	renewedLinkWithin = 12 * time.Second
+)
+
+// noteLinkDown waits for a link to connect, and says why if it does not. The join has succeeded
+// either way, so it returns no error.
+func noteLinkDown(ctx context.Context, c *cli.Invocation, at *cli.Client, link string, within time.Duration) {
+	path, err := cli.LinksPath.Child(link)
+	if err != nil {
+		return
+	}
+	ctx, stop := at.Within(ctx, within)
+	defer stop()
+	read := func(name string) (string, error) {
+		address := model.Address{Path: path, Name: name}
+		r, err := cli.Ask(ctx, at, "get", address, at.Trees.Get, &apiv1.GetRequest{Address: address.String()})
+		return r.GetValue().GetStringValue(), err
+	}
+
+	for end := time.Now().Add(within); ; backoff.Sleep(ctx, 50*time.Millisecond) {
+		state, err := read("state")
+		if err != nil || slices.Contains([]string{"up", "idle"}, state) {
+			return
+		}
+		if state == "disabled" || time.Now().After(end) {
+			detail, _ := read("detail") // the state says enough
+			c.Note("The link is not up. It is %s: %s. `banyan explain link %s` says what to do.", cli.Clean(state), cli.Clean(cli.OrDash(detail)), cli.Clean(link))
+			return
+		}
+	}
+}

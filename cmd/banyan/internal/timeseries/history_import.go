@@ -1,0 +1,258 @@
+package timeseries
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/cmd/banyan/internal/historyfile"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+// importManner is how the node is to store the samples of a file.
+type importManner struct {
+	hold            string
+	dryRun, replace bool
+}
+
+func newHistoryImport(c *cli.Invocation) *cobra.Command {
+	var o historyfile.Options
+	var zone string
+	var how importManner
+	cmd := &cobra.Command{
+		Use:   "import PATH:NAME FILE",
+		Short: "Add past values of a variable from a CSV file or a workbook",
+		Long: `Add past values to a variable, at the node that owns it. FILE is CSV or .xlsx, or - for standard
+input. It has a header, a column of times (or one of dates and one of times of day), a column of
+values and, optionally, one of qualities: words, or the codes of OPC DA or UA. An empty value is
+a gap. Of a file with many variables, --column chooses a column and --tag chooses rows.
+
+The whole file is checked before anything is sent. Where it is ambiguous, the error names the
+line and the flag that settles it. --dry-run shows how the file is read, and has the node check
+rights, retention and disk space.
+
+Stored samples stay unless you give --replace. An import can be repeated, and needs the right
+configure.`,
+		Example: `  banyan history import /devices/meter:power power-2025.csv --zone Europe/Berlin --dry-run
+  banyan history import /devices/meter:energy export.xlsx --tag Hall.Energy --date-order mdy`,
+		Args: cobra.ExactArgs(2),
+	}
+	flags := cmd.Flags()
+	flags.BoolVar(&how.dryRun, "dry-run", false, "show how the file is read and what would be added, without storing anything")
+	flags.BoolVar(&how.replace, "replace", false, "let the rows correct the stored samples of their times")
+	flags.StringVar(&zone, "zone", "UTC", "time `ZONE` of times that name none, like Europe/Berlin or +01:00")
+	flags.StringVar(&how.hold, "hold", "", "how long a sample is valid if no other follows, as a `DURATION` (default three times their median interval)")
+	flags.StringVar(&o.Column, "column", "", "`NAME` or number of the column with the values (default value, the variable's name, or the only one)")
+	flags.StringVar(&o.TimeColumn, "time-column", "", "`NAME` or number of the column with the times, or DATE,TIME for two")
+	flags.StringVar(&o.QualityColumn, "quality-column", "", "`NAME` or number of the column with the qualities, or none")
+	flags.StringVar(&o.TagColumn, "tag-column", "", "`NAME` or number of the column that names each row's variable, or none")
+	flags.StringVar(&o.Tag, "tag", "", "import only the rows of this `TAG`")
+	flags.StringVar(&o.Unit, "unit", "", "`UNIT` of the file's numbers, which are converted to the variable's")
+	flags.StringVar(&o.Sheet, "sheet", "", "`NAME` of the sheet of a workbook")
+	flags.StringVar(&o.Encoding, "encoding", "", "`ENCODING` of a text file, like windows-1250")
+	choices := []struct {
+		value       *string
+		name, usage string
+		allowed     []string
+	}{
+		{&o.DateOrder, "date-order", "`ORDER` of day, month and year", []string{"dmy", "mdy", "ymd"}},
+		{&o.DateSystem, "date-system", "`YEAR` from which a spreadsheet's day numbers count", []string{"1900", "1904"}},
+		{&o.RepeatedHour, "repeated-hour", "`WHICH` pass of the repeated hour in autumn is meant, if the order of rows does not tell", []string{"first", "second", "both"}},
+		{&o.Decimal, "decimal", "decimal `MARK` of numbers like 1.234", []string{"point", "comma"}},
+		{&o.QualityCodes, "quality-codes", "OPC `STANDARD` of numeric qualities", []string{"da", "ua"}},
+		{&o.Empty, "empty", "`MEANING` of a row without a value", []string{"gap", "skip"}},
+		{&o.Duplicates, "duplicates", "`WHICH` of different rows with the same time counts", []string{"first", "last"}},
+	}
+	for _, f := range choices {
+		flags.StringVar(f.value, f.name, "", f.usage+": "+strings.Join(f.allowed, ", "))
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		address, err := cli.ParseAddress(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		for _, f := range choices {
+			if *f.value != "" && !slices.Contains(f.allowed, *f.value) {
+				return cli.Usagef(cmd, "--%s %q: write one of %s", f.name, *f.value, strings.Join(f.allowed, ", "))
+			}
+		}
+		if flags.Changed("zone") {
+			if o.Zone, err = historyfile.ParseZone(zone); err != nil {
+				return cli.Usagef(cmd, "--zone %q: write a time zone like Europe/Berlin, or an offset like +01:00", zone)
+			}
+		}
+		return importFile(cmd.Context(), c, address, args[1], o, how)
+	}
+	return cmd
+}
+
+func importFile(ctx context.Context, c *cli.Invocation, address model.Address, name string, o historyfile.Options, how importManner) (err error) {
+	var source []byte
+	if name == "-" {
+		source, err = io.ReadAll(c.In)
+	} else {
+		source, err = os.ReadFile(name)
+	}
+	if err != nil {
+		return err
+	}
+	_, at, stop, err := c.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	about, err := cli.AskPage(ctx, at, "history import", address, historyClient(at).History, &apiv1.HistoryRequest{Address: address.String(), Limit: 1})
+	if err != nil {
+		return err
+	}
+	o.Variable, o.VariableUnit = address.Name, about.GetUnit()
+	if o.Type, err = model.ParseType(about.GetType()); err != nil {
+		return err
+	}
+	file, err := historyfile.Parse(source, o)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if how.hold = cmp.Or(how.hold, historyfile.DefaultHold(file.Samples).String()); how.dryRun {
+		return dryImport(ctx, c, at, address, file, how)
+	}
+	for _, note := range file.Notes {
+		c.Note("%s", cli.Clean(note))
+	}
+	return importHistory(ctx, c, at, address, file.Samples, how)
+}
+
+// dryImport shows how a file was read, with its first and last samples, and what the node would do.
+func dryImport(ctx context.Context, c *cli.Invocation, at *cli.Client, address model.Address, file *historyfile.File, how importManner) error {
+	const ends = 5
+	type sample struct {
+		Time    string          `json:"time"`
+		Value   json.RawMessage `json:"value"`
+		Quality string          `json:"quality"`
+	}
+	if d, err := model.ParseText(model.TypeDuration, how.hold); err != nil || d.Duration() < time.Millisecond {
+		return model.Errorf(model.KindInvalid, "--hold %q is not a duration like 15m", how.hold)
+	}
+	form := struct {
+		Samples      int            `json:"samples"`
+		Qualities    map[string]int `json:"qualities"`
+		Hold         string         `json:"hold"`
+		Notes        []string       `json:"notes"`
+		Preview      []sample       `json:"preview"`
+		*importTotal                // absent if the node cannot tell
+	}{Samples: len(file.Samples), Qualities: map[string]int{}, Hold: how.hold, Notes: file.Notes}
+	t := &cli.Table{}
+	t.Add("TIME", "VALUE", "QUALITY")
+	for i, s := range file.Samples {
+		value, _ := json.Marshal(s.Wire.GetValue().AsInterface()) // it was made from JSON
+		shown := sample{s.Wire.GetTime(), value, cmp.Or(s.Wire.GetQuality(), "good")}
+		if form.Qualities[shown.Quality]++; i < ends || i >= len(file.Samples)-ends {
+			form.Preview = append(form.Preview, shown)
+			t.Add(shown.Time, cli.Clean(string(value)), shown.Quality)
+		} else if i == ends {
+			t.Add("...", "", "")
+		}
+	}
+	total, refusal := sendImport(ctx, at, address, file.Samples, how)
+	if refusal == nil && total.checked {
+		form.importTotal = &total
+	} else if refusal == nil {
+		file.Notes = append(file.Notes, "The node is too old to check retention, disk space and what is stored already.")
+	}
+	if c.JSON && refusal != nil {
+		return refusal
+	} else if c.JSON {
+		return c.PrintJSON(form)
+	}
+	for _, note := range file.Notes {
+		c.Note("%s", cli.Clean(note))
+	}
+	if err := t.Write(c.Out); err != nil {
+		return err
+	}
+	q := form.Qualities
+	err := c.Printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], how.hold)
+	if err != nil || form.importTotal == nil {
+		return cmp.Or(err, refusal)
+	}
+	noteSkipped(c, total)
+	return c.Printf("%d samples would be added, %s\n", total.Added, total.rest())
+}
+
+// importTotal is what became of the samples of a file.
+type importTotal struct {
+	Added       int32 `json:"added"`
+	Skipped     int32 `json:"skipped"`
+	Conflicting int32 `json:"conflicting,omitempty"`
+	Replaced    int32 `json:"replaced,omitempty"`
+
+	checked bool // the node knows dry runs
+}
+
+// rest says what became of the samples that were not added.
+func (t importTotal) rest() string {
+	if t.Replaced > 0 {
+		return fmt.Sprintf("%d replaced, %d skipped", t.Replaced, t.Skipped)
+	}
+	return fmt.Sprintf("%d skipped", t.Skipped)
+}
+
+func sendImport(ctx context.Context, at *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) (total importTotal, err error) {
+	for len(samples) > 0 {
+		var batch []*apiv1.HistorySample
+		for _, s := range samples[:historyfile.FirstBatch(samples)] {
+			batch = append(batch, s.Wire)
+		}
+		samples = samples[len(batch):]
+		q := &apiv1.ImportHistoryRequest{Address: address.String(), Hold: how.hold, Replace: how.replace, Samples: batch, Following: int64(len(samples))}
+		if how.dryRun {
+			q.Samples, q.DryRunSamples = nil, batch
+		}
+		done, err := cli.AskPage(ctx, at, "history import", address, historyClient(at).ImportHistory, q)
+		if err != nil {
+			return total, err
+		}
+		total.Added += done.GetAdded()
+		total.Skipped += done.GetSkipped()
+		total.Conflicting += done.GetConflicting()
+		total.Replaced += done.GetReplaced()
+		total.checked = done.GetDryRun()
+		if how.replace && total.Conflicting > 0 { // the file has no two rows with one time
+			return total, model.Errorf(model.KindUnsupported, "the node is too old to replace samples: upgrade it, or delete that range first")
+		}
+	}
+	return total, nil
+}
+
+func importHistory(ctx context.Context, c *cli.Invocation, at *cli.Client, address model.Address, samples []historyfile.Sample, how importManner) error {
+	total, err := sendImport(ctx, at, address, samples, how)
+	if err != nil {
+		if total.Added > 0 {
+			c.Note("%d samples were added before the error. The import can be repeated.", total.Added)
+		}
+		return err
+	}
+	if c.JSON {
+		return c.PrintJSON(total)
+	}
+	noteSkipped(c, total)
+	return c.Printf("%d samples added, %s\n", total.Added, total.rest())
+}
+
+func noteSkipped(c *cli.Invocation, total importTotal) {
+	if total.Conflicting > 0 {
+		c.Note("%d of the skipped samples differ from what is stored at their time, which stays. To correct it, add --replace.", total.Conflicting)
+	} else if total.Skipped > 0 {
+		c.Note("Skipped samples have the time of a stored one.")
+	}
+}
