@@ -8,8 +8,7 @@ import (
 	"banyan/cmd/banyan/internal/cli"
 )
 
-// version is set by the linker (see the Makefile): the nearest tag and the
-// commit, ending in "-dirty" when the build had changes that no commit holds.
+// version is set by the linker to what tools/version prints.
 // A build that did not go through the Makefile says "devel".
 var version = "devel"
 

@@ -10,6 +10,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"banyan/internal/clip"
 )
 
 const (
@@ -160,10 +162,7 @@ func printable(text string) string {
 
 // shorten makes one line of at most so many bytes.
 func shorten(text string, most int) string {
-	if text = strings.Join(strings.Fields(printable(text)), " "); len(text) > most {
-		return strings.ToValidUTF8(text[:most-3], "") + "..."
-	}
-	return text
+	return clip.Marked(strings.Join(strings.Fields(printable(text)), " "), most, "...")
 }
 
 // names is a set of names that are taken.

@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"math"
 	"slices"
 
 	"banyan/model"
@@ -20,8 +19,8 @@ const maxCachedSchemas = 10_000
 // bindings maps variables to the instances that watch them. Patterns and rights are evaluated when
 // a context or a definition changes, never for a sample.
 type bindings struct {
-	seen     uint64 // the change number up to which the tree is known
-	overlays uint64 // the generation of staleness markers
+	cursor   tree.Cursor // up to which the tree is known
+	overlays uint64      // the generation of staleness markers
 
 	bySlot     []*instance // heads of lists linked by input.sibling
 	byPath     map[model.Path][]*instance
@@ -44,7 +43,7 @@ func (e *engine) sync() {
 		e.decider = d
 		all = true
 	}
-	if e.Tree.ChangeHead() != e.seen || all {
+	if e.Tree.ChangeHead() != e.cursor.Seen || all {
 		e.applyChanges(all)
 	}
 	if generation := e.Tree.OverlayGeneration(); generation != e.overlays {
@@ -60,10 +59,8 @@ func (e *engine) sync() {
 }
 
 func (e *engine) applyChanges(rightsChanged bool) {
-	delta := e.Tree.ChangesOf(e.seen, math.MaxInt32,
+	delta, missed := e.cursor.Next(e.Tree,
 		func(c *tree.Context) bool { return c.Schema.Kind != KindOpen }, func(t *tree.Tombstone) bool { return t.Kind != KindOpen })
-	missed := e.seen+1 < delta.Horizon
-	e.seen = delta.Through
 	if len(delta.Contexts)+len(delta.Tombstones) == 0 && !missed && !rightsChanged {
 		return
 	}

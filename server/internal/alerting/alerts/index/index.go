@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -32,7 +31,7 @@ type Index struct {
 	wake chan struct{} // capacity 1
 
 	mu          sync.Mutex // guards the rest
-	seen        uint64
+	cursor      tree.Cursor
 	basis       basis
 	expiry      model.Time // when time alone changes an alert next
 	entries     map[model.Path]*stored
@@ -151,15 +150,14 @@ func (x *Index) refresh(ctx context.Context) {
 		x.noteEnds(path, next)
 	}
 
-	delta := x.Tree.ChangesSince(x.seen, math.MaxInt32, func(c *tree.Context) bool { return c.Schema.Kind == access.KindOpenAlert })
-	if x.seen+1 < delta.Horizon {
+	delta, missed := x.cursor.Next(x.Tree, func(c *tree.Context) bool { return c.Schema.Kind == access.KindOpenAlert }, nil)
+	if missed {
 		for _, path := range slices.AppendSeq(slices.Collect(maps.Keys(x.entries)), maps.Keys(x.closed)) {
 			if _, there := x.Tree.Lookup(path); !there {
 				replace(path, nil)
 			}
 		}
 	}
-	x.seen = delta.Through
 	for i := range delta.Tombstones {
 		t := &delta.Tombstones[i]
 		if s := cmp.Or(x.entries[t.Path], x.closed[t.Path]); s != nil && s.contextID == t.ID {

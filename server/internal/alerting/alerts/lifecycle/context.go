@@ -3,8 +3,8 @@ package lifecycle
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"strings"
 
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/server/internal/core/subjects"
 )
@@ -49,10 +49,4 @@ func Digest(text string) string {
 }
 
 // Shorten limits a text to a number of bytes, and shows that it did.
-func Shorten(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	const ellipsis = "…"
-	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
-}
+func Shorten(text string, limit int) string { return clip.Marked(text, limit, "…") }
