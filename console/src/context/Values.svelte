@@ -15,6 +15,7 @@
   import { toneOf } from '../format/tones';
   import DataTable from '../ui/DataTable.svelte';
   import Icon from '../ui/Icon.svelte';
+  import SearchField from '../ui/SearchField.svelte';
   import Mark from '../ui/Mark.svelte';
   import SortedTable from '../ui/SortedTable.svelte';
   import Status from '../ui/Status.svelte';
@@ -57,14 +58,7 @@
 
 {#if context.variables.length > 30}
   <div class="bar">
-    <label class="search grow">
-      <Icon name="search" /><input
-        class="input"
-        aria-label="Filter values"
-        placeholder="Filter {context.variables.length} values"
-        bind:value={filter}
-      />
-    </label>
+    <SearchField label="Filter values" placeholder="Filter {context.variables.length} values" bind:value={filter} />
   </div>
 {/if}
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->

@@ -8,7 +8,7 @@
   import Trend from '../history/Trend.svelte';
   import { labelOf } from '../state/labels.svelte';
   import Failure from '../ui/Failure.svelte';
-  import Icon from '../ui/Icon.svelte';
+  import SearchField from '../ui/SearchField.svelte';
   import Loaded from '../ui/Loaded.svelte';
   import Mark from '../ui/Mark.svelte';
   import { Sort } from '../ui/sort.svelte';
@@ -109,16 +109,12 @@
         {#if ports.readings.problem}<Failure problem={ports.readings.problem} />{/if}
         <div><PortStrip ports={ports.all} {link} /></div>
         <div class="row wrapping filters">
-          <label class="search grow">
-            <Icon name="search" /><input
-              class="input"
-              type="search"
-              aria-label="Filter ports"
-              placeholder="Filter by name, description, state or neighbour"
-              bind:value={filter}
-              oninput={() => (first = 0)}
-            />
-          </label>
+          <SearchField
+            label="Filter ports"
+            placeholder="Filter by name, description, state or neighbour"
+            bind:value={filter}
+            oninput={() => (first = 0)}
+          />
           <label class="row">
             <input type="checkbox" bind:checked={inUse} oninput={() => (first = 0)} />Only ports in use
           </label>

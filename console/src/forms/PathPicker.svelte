@@ -6,7 +6,7 @@
   import { title as titleOf, within } from '../format/paths';
   import { useSites } from '../state/overview.svelte';
   import Dialog from '../ui/Dialog.svelte';
-  import Icon from '../ui/Icon.svelte';
+  import SearchField from '../ui/SearchField.svelte';
   import Loaded from '../ui/Loaded.svelte';
 
   interface Props {
@@ -49,10 +49,7 @@
 </script>
 
 <Dialog {title} submit="Choose" onsubmit={choose} {close}>
-  <label class="search">
-    <Icon name="search" />
-    <input class="input" type="search" aria-label="Search" placeholder="Search by name or path" bind:value={text} />
-  </label>
+  <SearchField label="Search" placeholder="Search by name or path" bind:value={text} grow={false} />
   <Loaded from={found}>
     {#snippet children(page)}
       <div class="stack tight">

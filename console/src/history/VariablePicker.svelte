@@ -9,7 +9,7 @@
   import { useSites } from '../state/overview.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Empty from '../ui/Empty.svelte';
-  import Icon from '../ui/Icon.svelte';
+  import SearchField from '../ui/SearchField.svelte';
   import Loaded from '../ui/Loaded.svelte';
   import Value from '../ui/Value.svelte';
   import { isCharted, splitAddress } from './series';
@@ -63,16 +63,13 @@
   wide
   {close}
 >
-  <label class="search">
-    <Icon name="search" />
-    <input
-      class="input"
-      aria-label="Find a device"
-      placeholder="Find a device or another context by its name or path"
-      bind:value={text}
-      oninput={() => (opened = '')}
-    />
-  </label>
+  <SearchField
+    label="Find a device"
+    placeholder="Find a device or another context by its name or path"
+    bind:value={text}
+    oninput={() => (opened = '')}
+    grow={false}
+  />
   <div class="panes">
     <div class="pane" role="group" aria-label="Contexts">
       <Loaded from={found}>

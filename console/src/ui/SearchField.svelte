@@ -15,7 +15,7 @@
   let { label, value = $bindable(''), grow = true, main = false, ...input }: Props = $props();
 </script>
 
-<label class="search" class:grow>
+<label class={['search', { grow }]}>
   <Icon name="search" />
   <input class="input" type="search" aria-label={label} data-search={main || undefined} bind:value {...input} />
 </label>

@@ -7,7 +7,7 @@
   import { route, type Params } from '../../state/route.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Failure from '../../ui/Failure.svelte';
-  import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import ObjectRows from './ObjectRows.svelte';
   import { FILTERS, isGood, listObjects, matches } from './objects';
@@ -52,16 +52,12 @@
 <Loaded from={objects}>
   {#if all.length}
     <div class="bar">
-      <label class="search grow">
-        <Icon name="search" /><input
-          class="input"
-          type="search"
-          aria-label="Search objects"
-          placeholder="Search objects"
-          value={search}
-          oninput={(event) => choose({ objects: event.currentTarget.value })}
-        />
-      </label>
+      <SearchField
+        label="Search objects"
+        placeholder="Search objects"
+        value={search}
+        oninput={(event) => choose({ objects: event.currentTarget.value })}
+      />
       <select
         class="input fit"
         aria-label="Object type"
@@ -101,7 +97,7 @@
   .bar {
     border-top: 1px solid var(--line);
   }
-  .search {
+  .bar :global(.search) {
     min-width: 180px;
   }
   .bar select {

@@ -14,6 +14,7 @@
   import Empty from '../../ui/Empty.svelte';
   import { Held } from '../../ui/held.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import { Sort, type Column } from '../../ui/sort.svelte';
   import SortHeaders from '../../ui/SortHeaders.svelte';
@@ -76,17 +77,13 @@
 </script>
 
 <div class="bar">
-  <label class="search grow">
-    <Icon name="search" /><input
-      class="input"
-      type="search"
-      data-search
-      aria-label="Filter devices"
-      placeholder="Filter {page.value?.total ? plural(page.value.total, 'device') : 'devices'}"
-      bind:value={text}
-      oninput={() => (pages = [''])}
-    />
-  </label>
+  <SearchField
+    main
+    label="Filter devices"
+    placeholder="Filter {page.value?.total ? plural(page.value.total, 'device') : 'devices'}"
+    bind:value={text}
+    oninput={() => (pages = [''])}
+  />
   {#if !sort.column && page.value?.whole === false}
     <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>
     <button class="button" disabled={!page.value?.next} onclick={() => pages.push(page.value?.next ?? '')}>Next</button>

@@ -16,6 +16,7 @@
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import { onDemand } from '../../ui/onDemand';
   import { defineAlert } from '../admin/sections';
@@ -112,17 +113,13 @@
     </button>
   </div>
   {#if show !== 'summary'}<div class="bar">
-      <label class="search grow">
-        <Icon name="search" /><input
-          class="input"
-          type="search"
-          data-search
-          aria-label="Filter alerts"
-          placeholder="Filter"
-          value={q}
-          oninput={(e) => set('q', e.currentTarget.value)}
-        />
-      </label>
+      <SearchField
+        main
+        label="Filter alerts"
+        placeholder="Filter"
+        value={q}
+        oninput={(e) => set('q', e.currentTarget.value)}
+      />
       <select
         class="input fit"
         aria-label="Severity"
@@ -186,9 +183,6 @@
 <style>
   h1 {
     margin-right: 8px;
-  }
-  .search {
-    min-width: 120px;
   }
   .segments {
     flex-wrap: wrap;

@@ -8,6 +8,7 @@
   import { useSites } from '../../state/overview.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import { Sort } from '../../ui/sort.svelte';
   import Status from '../../ui/Status.svelte';
@@ -89,16 +90,12 @@
       />
     {:else}
       <div class="bar">
-        <label class="search grow">
-          <Icon name="search" /><input
-            class="input"
-            type="search"
-            aria-label="Filter checks"
-            placeholder="Filter checks"
-            bind:value={filter}
-            oninput={() => (first = 0)}
-          />
-        </label>
+        <SearchField
+          label="Filter checks"
+          placeholder="Filter checks"
+          bind:value={filter}
+          oninput={() => (first = 0)}
+        />
         {#each PROBLEMS as state (state)}
           {const count = $derived(problems.filter((check) => check.state === state).length)}
           {#if count}<Status word={state} text="{count.toLocaleString('en')} {state}" badge />{/if}

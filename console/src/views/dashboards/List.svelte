@@ -6,6 +6,7 @@
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import DetailsDialog from './DetailsDialog.svelte';
   import Preview from './Preview.svelte';
@@ -18,10 +19,7 @@
 <div class="view">
   <header class="bar">
     <h1 class="grow">Dashboards</h1>
-    <label class="search">
-      <Icon name="search" />
-      <input class="input" data-search aria-label="Find a dashboard" placeholder="Find a dashboard" bind:value={text} />
-    </label>
+    <SearchField main label="Find a dashboard" placeholder="Find a dashboard" bind:value={text} grow={false} />
     {#if session.canAnywhere('configure')}<button class="button primary" onclick={add}>
         <Icon name="add" />New dashboard
       </button>{/if}
@@ -59,7 +57,7 @@
     padding: 16px;
   }
   @media (max-width: 760px) {
-    .search {
+    header :global(.search) {
       order: 1;
       width: 100%;
     }

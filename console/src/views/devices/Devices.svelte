@@ -14,6 +14,7 @@
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import { Sort } from '../../ui/sort.svelte';
   import { addDevice } from '../admin/sections';
@@ -87,18 +88,14 @@
 <div class="view">
   <div class="bar">
     <h1 class="wide-only">Devices</h1>
-    <label class="search grow">
-      <Icon name="search" /><input
-        class="input"
-        type="search"
-        data-search
-        aria-label="Search devices"
-        placeholder="Name, IP, MAC or serial number"
-        maxlength="1024"
-        value={q}
-        oninput={(e) => set({ q: e.currentTarget.value })}
-      />
-    </label>
+    <SearchField
+      main
+      label="Search devices"
+      placeholder="Name, IP, MAC or serial number"
+      maxlength={1024}
+      value={q}
+      oninput={(e) => set({ q: e.currentTarget.value })}
+    />
     <div class="row filters">
       <select class="input" aria-label="Status" value={status} onchange={(e) => set({ status: e.currentTarget.value })}>
         <option value="">Any status</option>
@@ -184,7 +181,7 @@
   strong {
     margin-right: 8px;
   }
-  .search {
+  .bar :global(.search) {
     flex-basis: 240px;
   }
   .filters {

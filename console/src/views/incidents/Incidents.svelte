@@ -11,6 +11,7 @@
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import { person } from '../alerts/actions';
   import { mayOpen } from './actions';
@@ -77,18 +78,13 @@
     {/if}
   </div>
   <div class="bar">
-    <label class="search grow">
-      <Icon name="search" />
-      <input
-        class="input"
-        type="search"
-        data-search
-        aria-label="Filter incidents"
-        placeholder="Filter"
-        value={q}
-        oninput={(e) => set('q', e.currentTarget.value)}
-      />
-    </label>
+    <SearchField
+      main
+      label="Filter incidents"
+      placeholder="Filter"
+      value={q}
+      oninput={(e) => set('q', e.currentTarget.value)}
+    />
     <select
       class="input fit"
       aria-label="Severity"

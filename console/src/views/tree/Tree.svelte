@@ -10,6 +10,7 @@
   import { route } from '../../state/route.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import SearchField from '../../ui/SearchField.svelte';
   import { kindIcon } from '../../ui/icons';
   import Loaded from '../../ui/Loaded.svelte';
   import VirtualList from '../../ui/VirtualList.svelte';
@@ -67,17 +68,13 @@
   <section class="view outline" aria-label="Contexts">
     <div class="bar">
       <h1 class="unseen">Tree</h1>
-      <label class="search grow">
-        <Icon name="search" /><input
-          class="input"
-          type="search"
-          data-search
-          aria-label="Find contexts"
-          placeholder="Find by name or label"
-          value={text}
-          oninput={(e) => route.replace(route.with({ q: e.currentTarget.value }))}
-        />
-      </label>
+      <SearchField
+        main
+        label="Find contexts"
+        placeholder="Find by name or label"
+        value={text}
+        oninput={(e) => route.replace(route.with({ q: e.currentTarget.value }))}
+      />
       <button
         class="button"
         aria-pressed={abnormal}

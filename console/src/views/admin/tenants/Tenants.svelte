@@ -10,7 +10,7 @@
   import { session } from '../../../state/session.svelte';
   import Confirm from '../../../ui/Confirm.svelte';
   import Empty from '../../../ui/Empty.svelte';
-  import Icon from '../../../ui/Icon.svelte';
+  import SearchField from '../../../ui/SearchField.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
   import Menu, { type MenuItem } from '../../../ui/Menu.svelte';
   import Pager from '../../../ui/Pager.svelte';
@@ -52,17 +52,13 @@
 
 {#if !session.tenant}
   <div class="bar">
-    <label class="search grow">
-      <Icon name="search" /><input
-        class="input"
-        type="search"
-        data-search
-        aria-label="Filter tenants"
-        placeholder="Filter {listing.page.value?.total ? plural(listing.page.value.total, 'tenant') : 'tenants'}"
-        bind:value={text}
-        oninput={() => listing.rewind()}
-      />
-    </label>
+    <SearchField
+      main
+      label="Filter tenants"
+      placeholder="Filter {listing.page.value?.total ? plural(listing.page.value.total, 'tenant') : 'tenants'}"
+      bind:value={text}
+      oninput={() => listing.rewind()}
+    />
     <Pager of={listing} padded={false} />
   </div>
 {/if}

@@ -10,7 +10,7 @@
   import { route } from '../../../state/route.svelte';
   import Health from '../../../context/Health.svelte';
   import Empty from '../../../ui/Empty.svelte';
-  import Icon from '../../../ui/Icon.svelte';
+  import SearchField from '../../../ui/SearchField.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
   import { loadNetwork } from './api';
   import Diagram from './Diagram.svelte';
@@ -76,17 +76,13 @@
     {#snippet children({ sites, devices, cables })}
       {#if cables.length}
         <div class="bar">
-          <label class="search grow">
-            <Icon name="search" /><input
-              class="input"
-              type="search"
-              aria-label="Find a device on the map"
-              placeholder="Find a device"
-              data-search
-              bind:value={search}
-              oninput={() => unfolded.clear()}
-            />
-          </label>
+          <SearchField
+            label="Find a device on the map"
+            placeholder="Find a device"
+            main
+            bind:value={search}
+            oninput={() => unfolded.clear()}
+          />
           <span class="muted small number" role="status">{shown.length} of {plural(stations.length, 'device')}</span>
           <div class="segments" role="group" aria-label="Show">
             {#each Object.entries(MODES) as [id, label] (id)}

@@ -6,7 +6,7 @@
   import { plural } from '../../../format/words';
   import { route } from '../../../state/route.svelte';
   import Empty from '../../../ui/Empty.svelte';
-  import Icon from '../../../ui/Icon.svelte';
+  import SearchField from '../../../ui/SearchField.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
   import { Sort } from '../../../ui/sort.svelte';
   import SortedTable from '../../../ui/SortedTable.svelte';
@@ -52,15 +52,7 @@
 <section aria-label="Busiest ports">
   <div class="bar">
     <h2 class="grow">Busiest ports</h2>
-    <label class="search">
-      <Icon name="search" /><input
-        class="input"
-        type="search"
-        aria-label="Filter ports"
-        placeholder="Device, port or description"
-        bind:value={filter}
-      />
-    </label>
+    <SearchField label="Filter ports" placeholder="Device, port or description" bind:value={filter} grow={false} />
   </div>
   <Loaded from={list}>
     {#snippet children({ ports, total, not_current })}
