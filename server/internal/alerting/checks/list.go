@@ -146,29 +146,29 @@ func (s *Service) row(state *State) []model.Value {
 }
 
 // explanation is the detail that a list shows beside a state, given its thresholds. It may be empty.
-func (state *State) explanation(l *rule.Limits) string {
-	r := state.Rule
+func (s *State) explanation(l *rule.Limits) string {
+	r := s.Rule
 	overridden := len(r.Overrides) > 0 && r.Severity == 0
 	readsState := r.Warning.When+r.Critical.When != ""
 
 	switch {
-	case state.Detail != "":
-		return state.Detail
+	case s.Detail != "":
+		return s.Detail
 	case l.Reversed():
 		return "the warning threshold has no effect, because it is beyond the critical one"
 
 	// Whoever has moved the threshold expects the check to pass.
-	case overridden && readsState && state.failsWithin(l):
+	case overridden && readsState && s.failsWithin(l):
 		return "the device itself reports this state, whatever the limit; change it on the device, or disable the check"
 	}
 	return ""
 }
 
 // failsWithin reports whether a check is at a level whose threshold its measure does not reach.
-func (state *State) failsWithin(l *rule.Limits) bool {
-	measure := state.Reading.Measure
+func (s *State) failsWithin(l *rule.Limits) bool {
+	measure := s.Reading.Measure
 	for _, level := range []rule.Level{rule.Warning, rule.Critical} {
-		if state.State == level.String() {
+		if s.State == level.String() {
 			known := !math.IsNaN(measure) && !math.IsNaN(l.At(level))
 			return known && l.Level(measure, level) < level
 		}
