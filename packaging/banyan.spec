@@ -55,6 +55,7 @@ fi
 %doc /usr/share/man/man1/banyan*.1.gz
 %dir /usr/share/doc/banyan
 %license /usr/share/doc/banyan/*LICENSE*
+%doc /usr/share/doc/banyan/CHANGELOG.md
 %doc /usr/share/doc/banyan/clients
 %doc /usr/share/doc/banyan/devices
 %doc /usr/share/doc/banyan/docs
