@@ -33,6 +33,7 @@ var unfuzzed = map[string]string{
 	"devices/devicetest.suite.read":                "reads test cases that lie beside it",
 	"failover/failovertest.ParseConfirmation":      "reads the ledger of a test",
 	"fault.readOffset":                             "is there only where faults can be planted",
+	"internal/capool.Parse":                        "leaves all decoding to crypto/x509",
 	"internal/testplan.Pattern.UnmarshalText":      "reads this repository's own list of suites",
 	"internal/testrun.report.read":                 "reads the output of go test",
 	"profiles.Registry.read":                       "reads a file for Parse, which is fuzzed",

@@ -15,7 +15,8 @@ func Parse(setting, text string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(text)) {
-		return nil, invalid.Setting(setting, "", "it contains no certificate; expected PEM text beginning with -----BEGIN CERTIFICATE-----, not a file name")
+		return nil, invalid.Setting(setting, "give the content of the file, which begins with -----BEGIN CERTIFICATE-----",
+			"it contains no certificate; expected PEM text, not a file name")
 	}
 	return pool, nil
 }
