@@ -30,7 +30,7 @@ var listens = map[string]string{
 	"topologies/internal/refsite/agent.go":            "simulates a device on loopback, and is no part of a node",
 	"topologies/internal/refbuilding/*.go":            "simulates controllers on loopback, and is no part of a node",
 	"topologies/bench/*.go":                           "measures, and is no part of a node",
-	"topologies/hostile/*.go":                         "throws bombs, and is no part of a node",
+	"topologies/hostile/*.go":                         "sends malicious messages, and is no part of a node",
 	"topologies/trials/*.go":                          "tries, and is no part of a node",
 	"topologies/soak/*.go":                            "tries, and is no part of a node",
 }

@@ -126,7 +126,7 @@ func Report(to io.Writer, err error) int {
 // ErrorText formats what happened, where, and what to do. It names the node that responded, unless
 // the detail already does.
 func ErrorText(err error) string {
-	e, is := err.(*model.Error) //nolint:errorlint // a wrapped one is told by whoever wrapped it
+	e, is := err.(*model.Error) //nolint:errorlint // a wrapped error is reported with the text of its wrapper
 	if !is {
 		return err.Error()
 	}

@@ -157,7 +157,7 @@ func (s *State) explanation(l *rule.Limits) string {
 	case l.Reversed():
 		return "the warning threshold has no effect, because it is beyond the critical one"
 
-	// Whoever has moved the threshold expects the check to pass.
+	// A user who has changed the threshold expects the check to pass.
 	case overridden && readsState && s.failsWithin(l):
 		return "the device itself reports this state, whatever the limit; change it on the device, or disable the check"
 	}
