@@ -15,7 +15,7 @@ linters:
     - containedctx     # a context in a struct outlives the call it belongs to
     - errorlint        # errors are wrapped, so == and type assertions miss them
     - gochecknoinits   # init() runs behind the back of whoever composes a node
-    - godox            # do the work, or list it in docs/limitations.md
+    - godox            # do the work, or list it in docs/reference/limitations.md
     - misspell
     - nolintlint       # an exception names its linter and says why
     - rowserrcheck     # a query that broke off halfway looks like one that ended

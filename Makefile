@@ -118,7 +118,7 @@ test-due: peers-long $(SUITE_PACKAGES) ## run the suites that failed, or else th
 test-race: peers-long $(SUITE_PACKAGES) ## run the Go tests of one SUITE (race) under the race detector, unrecorded
 	@$(TESTRUN) tests $(or $(SUITE),race) -race
 
-# DATA has recordings of real devices, logs and series; see docs/testing.md.
+# DATA has recordings of real devices, logs and series; see docs/develop/testing.md.
 DATA ?= ../shared/data
 
 .PHONY: realdata

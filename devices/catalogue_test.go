@@ -25,7 +25,7 @@ import (
 	"banyan/profiles"
 )
 
-var updateChecks = flag.Bool("update-checks", false, "rewrite the table in docs/shipped-checks.md")
+var updateChecks = flag.Bool("update-checks", false, "rewrite the table in docs/reference/shipped-checks.md")
 
 var profileKinds = map[string]profiles.Check{snmp.Kind: snmp.Check, modbus.Kind: modbus.Check, prometheus.Kind: prometheus.Check, sql.Kind: sql.Check}
 
@@ -39,7 +39,7 @@ func shippedProfiles(t *testing.T) *profiles.Registry {
 
 // TestTableOfShippedChecks compares the manual's table with what drivers and profiles declare.
 func TestTableOfShippedChecks(t *testing.T) {
-	const page, begin, end = "../docs/shipped-checks.md", "-update-checks -->\n", "<!-- end of the table -->"
+	const page, begin, end = "../docs/reference/shipped-checks.md", "-update-checks -->\n", "<!-- end of the table -->"
 	registry := shippedProfiles(t)
 	from := map[string][]string{}
 	add := func(source string, checks []profiles.DeviceCheck) {

@@ -38,7 +38,7 @@ func TestRootsLeaveUsersContextsAlone(t *testing.T) {
 	}
 }
 
-// counterStory is step 3 of docs/adding-a-feature.md.
+// counterStory is step 3 of docs/develop/adding-a-feature.md.
 const counterStory = `package server
 
 import (
@@ -57,10 +57,10 @@ func TestCounter(t *testing.T) {
 }
 `
 
-// TestHeavyAddingAFeature follows docs/adding-a-feature.md literally, in an overlay of the checkout.
+// TestHeavyAddingAFeature follows docs/develop/adding-a-feature.md literally, in an overlay of the checkout.
 func TestHeavyAddingAFeature(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/adding-a-feature.md")
+	page, err := os.ReadFile("../docs/develop/adding-a-feature.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,7 +57,7 @@ func saveProfiles(t *testing.T, dir string, hour int) {
 }
 
 // Limits of growth after the first hour, for all four nodes together. Buffers and pools that have
-// their own limits are still filling then; see "Memory over time" in docs/performance.md.
+// their own limits are still filling then; see "Memory over time" in docs/reference/performance.md.
 const (
 	heapGrowthPerHour = 3 << 10 // KiB
 	sqliteGrowth      = 24 << 10

@@ -52,7 +52,7 @@ func (p *parser) ruled(e yamlfile.Entry, as ruled) (Device, bool) {
 		return rule, false
 	}
 	if err := server.CheckRule(rule.Kind, given); err != nil {
-		remedy := "docs/events.md has examples"
+		remedy := "docs/reference/events.md has examples"
 		var e *model.Error
 		if errors.As(err, &e) && e.Remedy != "" {
 			err, remedy = errors.New(e.Detail), e.Remedy

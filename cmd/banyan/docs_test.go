@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,18 +22,23 @@ import (
 //   - A comment that begins with "test" holds commands that readers need not see.
 func TestDocs(t *testing.T) {
 	t.Parallel()
-	pages, err := filepath.Glob("../../docs/*.md")
+	err := filepath.WalkDir("../../docs", func(page string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && entry.Name() == "networks": // TestHeavyReferenceNetworks runs these
+			return fs.SkipDir
+		case filepath.Ext(page) == ".md" && page != gettingStarted:
+			runPage(t, page)
+		}
+		return nil
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range pages {
-		if page != gettingStarted {
-			runPage(t, page)
-		}
-	}
 }
 
-const gettingStarted = "../../docs/getting-started.md"
+const gettingStarted = "../../docs/guides/getting-started.md"
 
 // TestGettingStarted runs the one page that is part of the gate.
 func TestGettingStarted(t *testing.T) {

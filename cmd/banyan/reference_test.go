@@ -14,7 +14,7 @@ import (
 
 var referenceFile = flag.String("cli-reference", "", "write the command reference to this file")
 
-// TestCLIReference checks that docs/cli.md matches the commands' help texts. With
+// TestCLIReference checks that docs/reference/cli.md matches the commands' help texts. With
 // -cli-reference it writes the page instead, which is how tools/generate builds it.
 func TestCLIReference(t *testing.T) {
 	page := reference(newRoot(&cli.Invocation{}))
@@ -24,12 +24,12 @@ func TestCLIReference(t *testing.T) {
 		}
 		return
 	}
-	committed, err := os.ReadFile("../../docs/cli.md")
+	committed, err := os.ReadFile("../../docs/reference/cli.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if string(committed) != page {
-		t.Error("docs/cli.md is stale: run 'make gen' or 'tools/generate --cli'")
+		t.Error("docs/reference/cli.md is stale: run 'make gen' or 'tools/generate --cli'")
 	}
 }
 

@@ -78,7 +78,7 @@ export class Office {
     const request =
       'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=proxy -addext subjectAltName=IP:127.0.0.1';
     execFileSync('openssl', [...request.split(' '), '-keyout', key, '-out', this.certificate], { stdio: 'pipe' });
-    const manual = readFileSync(resolve(import.meta.dirname, '../../docs/sign-in.md'), 'utf8');
+    const manual = readFileSync(resolve(import.meta.dirname, '../../docs/reference/sign-in.md'), 'utf8');
     const site = (/```nginx\n([^`]+)```/.exec(manual)?.[1] ?? '')
       .replace('listen 443', `listen 127.0.0.1:${front}`)
       .replaceAll('127.0.0.1:8080', `127.0.0.1:${back}`)

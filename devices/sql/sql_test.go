@@ -154,7 +154,7 @@ func TestProfilesInTheManual(t *testing.T) {
 	example, _, _ := strings.Cut(rest, "```")
 	devicetest.Profile(t, Check, example)
 
-	page, err := os.ReadFile("../../docs/monitor-databases.md")
+	page, err := os.ReadFile("../../docs/guides/monitor-databases.md")
 	if err != nil {
 		t.Fatal(err)
 	}

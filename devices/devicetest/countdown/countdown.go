@@ -1,4 +1,4 @@
-// Package countdown is the example driver of docs/writing-a-driver.md: it reports the time left
+// Package countdown is the example driver of docs/develop/writing-a-driver.md: it reports the time left
 // until a deadline. It is not part of any program.
 package countdown
 

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestDocumentation: the driver that docs/writing-a-driver.md shows is the one that is tried here, file by file.
+// TestDocumentation: the driver that docs/develop/writing-a-driver.md shows is the one that is tried here, file by file.
 func TestDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/writing-a-driver.md")
+	page, err := os.ReadFile("../../../docs/develop/writing-a-driver.md")
 	if err != nil {
 		t.Fatal(err)
 	}

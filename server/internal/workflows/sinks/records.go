@@ -13,7 +13,7 @@ import (
 	to "banyan/server/internal/workflows/sinks/destination"
 )
 
-// Layouts are published in docs/sinks.md, and users' tables depend on them: never rename a column.
+// Layouts are published in docs/reference/sinks.md, and users' tables depend on them: never rename a column.
 var (
 	eventLayout = to.Layout{
 		{Name: "id"}, {Name: "time", Type: to.Time}, {Name: "received", Type: to.Time}, {Name: "node"}, {Name: "path"},

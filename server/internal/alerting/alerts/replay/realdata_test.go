@@ -90,7 +90,7 @@ func TestRealData(t *testing.T) {
 		fmt.Fprintf(&table, " %d, %d |", total[0], total[1])
 	}
 	t.Log("\n" + table.String())
-	if !strings.Contains(string(must(os.ReadFile("../../../../../docs/alerts-on-history.md"))), table.String()) {
-		t.Error("docs/alerts-on-history.md has other figures")
+	if !strings.Contains(string(must(os.ReadFile("../../../../../docs/reference/alerts-on-history.md"))), table.String()) {
+		t.Error("docs/reference/alerts-on-history.md has other figures")
 	}
 }
