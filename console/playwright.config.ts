@@ -13,5 +13,6 @@ export default defineConfig({
     { name: 'stories', testMatch: '*.spec.ts', retries: 1 },
     { name: 'bench', testMatch: 'bench.ts' },
     { name: 'screenshots', testMatch: 'screenshots.ts' },
+    { name: 'manual', testMatch: 'manual.ts' },
   ],
 });

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -28,7 +29,7 @@ func TestDocs(t *testing.T) {
 			return err
 		case entry.IsDir() && entry.Name() == "networks": // TestHeavyReferenceNetworks runs these
 			return fs.SkipDir
-		case filepath.Ext(page) == ".md" && page != gettingStarted:
+		case filepath.Ext(page) == ".md" && !slices.Contains(firstSteps, page):
 			runPage(t, page)
 		}
 		return nil
@@ -38,13 +39,15 @@ func TestDocs(t *testing.T) {
 	}
 }
 
-const gettingStarted = "../../docs/guides/getting-started.md"
+var firstSteps = []string{"../../docs/guides/getting-started.md", "../../docs/guides/remote-site.md"}
 
-// TestGettingStarted runs the one page that is part of the gate.
+// TestGettingStarted runs the pages that are part of the gate: a first node, and a link to a second.
 func TestGettingStarted(t *testing.T) {
 	t.Parallel()
-	if !runPage(t, gettingStarted) {
-		t.Error("the page has no examples")
+	for _, page := range firstSteps {
+		if !runPage(t, page) {
+			t.Errorf("%s has no examples", page)
+		}
 	}
 }
 

@@ -5,7 +5,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# 1 for a single node; 3 or 5 for a failover cluster. Read docs/guides/install.md before changing it later.
+# 1 for a single node; 3 or 5 for a failover cluster. Read docs/reference/containers.md before changing it later.
 members: 1
 # Whether the first pod may create the cluster. Set it to false once the cluster runs, so that a
 # first pod with an empty volume always waits for the others.
