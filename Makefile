@@ -7,12 +7,9 @@ MAKEFLAGS   += --no-builtin-rules
 .ONESHELL:
 .DEFAULT_GOAL := help
 
-# One set of flags for building, testing, vetting and linting: SQLite is C code
-# that takes about 45 s to compile, and each set of flags compiles it anew.
-#   sqlite_fts5      needed by releases up to 0.3.0, which the checks build from the same cache
-#   -trimpath        no local paths in the program, and one build cache for all worktrees
-#   -buildvcs=false  the version is given by VERSION below, and by nothing else
-export GOFLAGS := -tags=sqlite_fts5 -trimpath -buildvcs=false
+# One set of flags for building, testing, vetting and linting; tools/env.bash gives the reasons.
+export GOFLAGS    := $(shell . tools/env.bash && echo "$$GOFLAGS")
+export CGO_CFLAGS := $(shell . tools/env.bash && echo "$$CGO_CFLAGS")
 
 # From the file VERSION; a build between releases also names its commit.
 VERSION := $(shell tools/version)
@@ -29,7 +26,7 @@ help: ## show this
 
 .PHONY: build
 build: ## build bin/banyan, stripped and without local paths
-	go build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/banyan ./cmd/banyan
+	@tools/build-program '$(VERSION)'
 
 # exec: make passes SIGTERM on to the shell, which would end and leave the program behind.
 .PHONY: demo
