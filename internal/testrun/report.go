@@ -13,9 +13,6 @@ import (
 	"sync"
 )
 
-// slowest is how many tests the report lists by time.
-const slowest = 20
-
 // crash matches a panic or a race report, also in the log of a node that a test has printed.
 var crash = regexp.MustCompile(`\bpanic: |\bfatal error: |WARNING: DATA RACE|race detected during`)
 
@@ -172,15 +169,11 @@ func (r *report) passed(test string) bool {
 	return slices.ContainsFunc(r.finished, func(e event) bool { return e.Test == test && e.Action == "pass" })
 }
 
-// times prints the slowest tests, and returns a table of all, the slowest first.
+// times returns a table of all tests and subtests, the slowest first.
 func (r *report) times() (table []byte) {
 	slices.SortStableFunc(r.finished, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
-	fmt.Fprintf(r.out, "\nThe slowest of %d tests and subtests:\n", len(r.finished))
-	for i, e := range r.finished {
+	for _, e := range r.finished {
 		table = fmt.Appendf(table, "%.2f\t%s\t%s\t%s\n", e.Elapsed, e.Action, e.Package, e.Test)
-		if i < slowest {
-			fmt.Fprintf(r.out, "%7.1f s  %s %s\n", e.Elapsed, e.Package, e.Test)
-		}
 	}
 	return table
 }

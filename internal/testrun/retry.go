@@ -14,8 +14,8 @@ import (
 const maxFlaky = 3
 
 // retry runs each failed test once more, alone and with the same seed. It prints those that then
-// pass as flaky, and returns an error that names the others.
-func (g goTest) retry(first *report, chosen selection) error {
+// pass as flaky, and returns their number and an error that names the others.
+func (g goTest) retry(first *report, chosen selection) (flaky int, err error) {
 	var errs []error
 	for _, f := range first.failures {
 		switch {
@@ -29,9 +29,10 @@ func (g goTest) retry(first *report, chosen selection) error {
 			errs = append(errs, fmt.Errorf("FAILED %s: it passed alone, but its package failed again", f))
 		default:
 			fmt.Fprintf(g.out, "FLAKY %s\nIt passed alone. Its first run printed:\n%s", f, f.output)
+			flaky++
 		}
 	}
-	return errors.Join(errs...)
+	return flaky, errors.Join(errs...)
 }
 
 // passesAlone requires a pass, and not a skip, of the test and of each subtest that had failed.

@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -63,14 +64,22 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 	}
 
 	g := newGoTest(suite, flags, races, out)
-	first := g.newReport()
-	return errors.Join(
-		g.runPhases(first, chosen.phases()),
-		os.WriteFile(filepath.Join(timesFolder, name+".tsv"), first.times(), 0o600),
-		g.retry(first, chosen),
-		chosen.checkAllRan(first),
-		checkRaces(races, out),
-	)
+	first, began := g.newReport(), time.Now()
+	stop := showProgress(first, chosen, progressInterval)
+	ran := g.runPhases(first, chosen.phases())
+	stop()
+
+	timed := os.WriteFile(filepath.Join(timesFolder, name+".tsv"), first.times(), 0o600)
+	flaky, retried := g.retry(first, chosen)
+	err = errors.Join(ran, timed, retried, chosen.checkAllRan(first), checkRaces(races, out))
+
+	// The numbers are the last line, whether the run passed or failed.
+	summary := first.totals().summary(flaky, time.Since(began))
+	if err != nil {
+		return fmt.Errorf("%w\n\nThe run failed. %s", err, summary)
+	}
+	fmt.Fprintf(out, "\n%s\n", summary)
+	return nil
 }
 
 func newGoTest(suite testplan.Suite, flags []string, races string, out io.Writer) goTest {

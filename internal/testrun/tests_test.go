@@ -52,7 +52,7 @@ func TestGateVerdicts(t *testing.T) {
 		"always fails":   {source(`t.Error("wrong")`), "wrong", "Test0: twice"},
 		"fails or skips": {source(`if first(t) { t.Fatal("wrong") }; t.Skip()`), "wrong", "Test0: twice"},
 		"part skips":     {source(`f := first(t); t.Run("p", func(t *testing.T) { if f { t.Fatal("wrong") }; t.Skip() })`), "wrong", "Test0: twice"},
-		"never runs":     {source("") + "func TestMain(*testing.M) {}", "of 0 tests", "a Test0: it did not run"},
+		"never runs":     {source("") + "func TestMain(*testing.M) {}", "", "a Test0: it did not run\n\nThe run failed. Tests: 0 passed"},
 		"hides a leak":   {source(once, "leaked = true") + leakCheck, "unlucky", "its package failed again"},
 		"hides no leak":  {source(once, "") + leakCheck, "FLAKY sample/a Test0", ""},
 		"panics once":    {source(`if first(t) { panic("boom") }`), "boom", "no second run"},
@@ -121,9 +121,13 @@ func TestEachTestRunsWhereItBelongs(t *testing.T) {
 		if err := run([]string{"tests", set}, &out); err != nil {
 			t.Fatal(err)
 		}
-		for _, text := range append(want, fmt.Sprintf("of %d tests", len(want))) {
-			if !strings.Contains(out.String(), text) {
-				t.Errorf("the output of %s lacks %q:\n%s", set, text, &out)
+		times, err := os.ReadFile(timesFolder + "/" + set + ".tsv")
+		if err != nil || strings.Count(string(times), "\n") != len(want) {
+			t.Errorf("%s did not run %d tests: %v\n%s", set, len(want), err, times)
+		}
+		for _, test := range want {
+			if !strings.Contains(string(times), strings.ReplaceAll(test, " ", "\t")) {
+				t.Errorf("%s did not run %q:\n%s", set, test, times)
 			}
 		}
 	}
