@@ -53,6 +53,8 @@ var folders = []folder{
 		above: "injecting a bug converts no values"},
 	{name: "internal/clip", layer: 1, shared: true,
 		above: "injecting a bug shortens no text"},
+	{name: "internal/lazyregexp", layer: 1, shared: true,
+		above: "injecting a bug matches no text"},
 	{name: "internal/backoff", layer: 1, shared: true,
 		above: "injecting a bug is never retried"},
 	{name: "internal/bacnet/wire", layer: 1, shared: true,

@@ -5,7 +5,6 @@ package nats
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/internal/consumer"
 	"banyan/internal/connection"
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
@@ -24,9 +24,9 @@ const Kind = "nats"
 const minAckWait = time.Second
 
 var (
-	validName    = regexp.MustCompile(`^[^\s\pC.*>/\\]+$`)
-	filePath     = regexp.MustCompile(`^(([/~.\\]|[A-Za-z]:\\|\w+/).*|.*\.\w{1,5})$`)
-	validSubject = regexp.MustCompile(`^(([^\s\pC.*>]+|\*)\.)*([^\s\pC.*>]+|\*|>)$`)
+	validName    = lazyregexp.New(`^[^\s\pC.*>/\\]+$`)
+	filePath     = lazyregexp.New(`^(([/~.\\]|[A-Za-z]:\\|\w+/).*|.*\.\w{1,5})$`)
+	validSubject = lazyregexp.New(`^(([^\s\pC.*>]+|\*)\.)*([^\s\pC.*>]+|\*|>)$`)
 )
 
 var schema = &model.Schema{

@@ -38,7 +38,7 @@ var (
 func (Driver) Kind() string { return Kind }
 
 // Schema declares what every SNMP device has. Profiles add variables to it, and tables as children.
-func (Driver) Schema() *model.Schema { return driverSchema }
+func (Driver) Schema() *model.Schema { return driverSchema() }
 
 // SecretsGoBy names the settings that determine where and how credentials are sent.
 func (Driver) SecretsGoBy() []string {

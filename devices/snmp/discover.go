@@ -44,7 +44,7 @@ func (dr Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Sett
 	}
 	for _, version := range versions {
 		given["version"] = model.String(version)
-		settings, err := devices.Resolve(devices.Complete(driverSchema), given)
+		settings, err := devices.Resolve(devices.Complete(driverSchema()), given)
 		if err != nil {
 			return devices.Found{}, false, err
 		}

@@ -1,13 +1,13 @@
 package snmp
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
 	"banyan/devices"
+	"banyan/internal/lazyregexp"
 )
 
 // part is a row as it is, or was, shown.
@@ -21,7 +21,7 @@ type part struct {
 }
 
 // indexSuffix matches what is appended to tell two rows with one name apart.
-var indexSuffix = regexp.MustCompile(`^(.+) \(([0-9.]+)\)$`)
+var indexSuffix = lazyregexp.New(`^(.+) \(([0-9.]+)\)$`)
 
 func storedPart(child devices.StoredChild) part {
 	if m := indexSuffix.FindStringSubmatch(child.Label); m != nil {

@@ -21,7 +21,7 @@ func (pl *plan) merge() {
 			// it.
 			feeds := slices.ContainsFunc(sources, func(s *source) bool { return healthVariables[s.variable].Name == declared.Name })
 			if !taken && !feeds {
-				variable = len(driverSchema.Variables) + len(merged.Points)
+				variable = len(driverSchema().Variables) + len(merged.Points)
 				merged.Points = append(merged.Points, *declared)
 			} else if len(sources) == 0 && !computes && nameplateField(declared) < 0 {
 				continue
@@ -39,7 +39,7 @@ func (pl *plan) merge() {
 	pl.sources = slices.DeleteFunc(pl.sources, func(s *source) bool {
 		return s.table != nil && !slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared == s.table })
 	})
-	pl.schema = merged.Schema(driverSchema)
+	pl.schema = merged.Schema(driverSchema())
 	pl.addNameplate(merged)
 	pl.firstHealth = len(pl.schema.Variables)
 	for variable := range healthVariables {

@@ -1,11 +1,11 @@
 package snmp
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -35,7 +35,7 @@ const redundancy = "redundancy"
 // slotAndPort matches the names of ports on stack members and line cards, such as Gi2/0/1, 10GE2/0/1,
 // 2:1, 2/A1, 2/g1 and "Unit: 2 Slot: 0 Port: 1 Gigabit - Level". Other interfaces are not kept, because
 // many come and go in normal operation.
-var slotAndPort = regexp.MustCompile(`^(?:(?:\d*[A-Za-z-]+ ?)?\d+(?:/[A-Za-z]{0,3}\d+)+(?::\d+)?|\d+(?::\d+)+|(?i:unit):? ?\d+.* (?i:port):? ?\d+.*)$`)
+var slotAndPort = lazyregexp.New(`^(?:(?:\d*[A-Za-z-]+ ?)?\d+(?:/[A-Za-z]{0,3}\d+)+(?::\d+)?|\d+(?::\d+)+|(?i:unit):? ?\d+.* (?i:port):? ?\d+.*)$`)
 
 // missingParts are the rows of hardware that the device no longer lists. They keep their children,
 // and so their alerts and what checks have learned, for vanishedFor.

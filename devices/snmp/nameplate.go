@@ -2,12 +2,12 @@ package snmp
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -23,7 +23,7 @@ var nameplate = [...]struct {
 }
 
 // placeholder matches what devices send in place of a text that they do not have.
-var placeholder = regexp.MustCompile(`(?i)^([-0 .]*|n/?a|none|null|unknown|not (available|specified|set|applicable)|default string|to be filled.*|system (serial number|product name))$`)
+var placeholder = lazyregexp.New(`(?i)^([-0 .]*|n/?a|none|null|unknown|not (available|specified|set|applicable)|default string|to be filled.*|system (serial number|product name))$`)
 
 // nameplateField returns the index in nameplate for which a point is a source, or -1. A point of such
 // a name that is not a read-only text stays an ordinary point.

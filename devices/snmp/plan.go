@@ -70,12 +70,12 @@ const maxWith = 16
 
 // newPlan makes a plan for a device with these profiles, the best fit first.
 func newPlan(chosen []*profiles.Profile, named func(name string) (*profiles.Profile, error)) (*plan, error) {
-	made := &plan{chosen: chosen, schema: driverSchema, objects: []oid{
+	made := &plan{chosen: chosen, schema: driverSchema(), objects: []oid{
 		objectUptime: oidUptime + ".0", objectEngineTime: ".1.3.6.1.6.3.10.2.1.3.0", objectEngineBoots: ".1.3.6.1.6.3.10.2.1.2.0",
 	}}
-	made.points = made.newPoints(builtin.Points, ownVariables)
+	made.points = made.newPoints(builtin().Points, ownVariables)
 	if !slices.ContainsFunc(chosen, func(p *profiles.Profile) bool { return !p.Driver.(*extras).interfaces }) {
-		made.tables = append(made.tables, newTablePlan(&builtin.Tables[0], true))
+		made.tables = append(made.tables, newTablePlan(&builtin().Tables[0], true))
 	}
 	for i, p := range chosen {
 		parts, err := gather(p, named, nil)

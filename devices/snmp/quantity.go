@@ -2,21 +2,21 @@ package snmp
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
 // quantity is a number followed by an optional unit, and perhaps by the same in another unit:
 // "41 degree Celsius", "0,52 A", "41 C/105 F". Other digits make it no number: "3 days 4 hours".
-var quantity = regexp.MustCompile(`^([+-]?(?:\d+[.,]?\d*|\.\d+)(?:[eE][+-]?\d+)?)\s*(?:([\pL%°℃℉][^\d(]*?)\s*(?:/\s*[+-]?\d.*|\(.*)?)?$`)
+var quantity = lazyregexp.New(`^([+-]?(?:\d+[.,]?\d*|\.\d+)(?:[eE][+-]?\d+)?)\s*(?:([\pL%°℃℉][^\d(]*?)\s*(?:/\s*[+-]?\d.*|\(.*)?)?$`)
 
 // grouped is a number whose comma may separate thousands as well as decimals.
-var grouped = regexp.MustCompile(`^[+-]?[1-9]\d{0,2},\d{3}$`)
+var grouped = lazyregexp.New(`^[+-]?[1-9]\d{0,2},\d{3}$`)
 
-var fahrenheitUnit = regexp.MustCompile(`(?i)^(?:℉|(?:°|deg(?:rees?|\.)?)?\s*f(?:ahrenheit)?)$`)
+var fahrenheitUnit = lazyregexp.New(`(?i)^(?:℉|(?:°|deg(?:rees?|\.)?)?\s*f(?:ahrenheit)?)$`)
 
 var unitPrefixes = map[string]int{"µ": -6, "u": -6, "m": -3, "k": 3, "K": 3, "M": 6, "G": 9, "T": 12}
 

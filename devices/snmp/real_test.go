@@ -194,7 +194,7 @@ func TestWrongUsers(t *testing.T) {
 			given["profile"] = model.String("")
 			d := open(t, Driver{}, given)
 			began := time.Now()
-			err := pollWithin(t, d, devicetest.NewRecorder(driverSchema), 1500*time.Millisecond)
+			err := pollWithin(t, d, devicetest.NewRecorder(driverSchema()), 1500*time.Millisecond)
 			if kind := model.KindOf(err); kind != c.kind && !(name == "privacy password" && kind == model.KindTimeout) {
 				t.Errorf("got %v (%s)", err, kind)
 			}
@@ -214,7 +214,7 @@ func TestStoppedAgent(t *testing.T) {
 	const interval, timeout = 300 * time.Millisecond, 400 * time.Millisecond
 	victim, other := startSnmpd(t), startSnmpd(t)
 	records := map[uint64]*devicetest.Recorder{}
-	shape := devices.Complete(driverSchema)
+	shape := devices.Complete(driverSchema())
 	for id := range uint64(4) {
 		records[id+1] = devicetest.NewRecorder(shape)
 	}

@@ -141,7 +141,7 @@ func readRecordings(t *testing.T, folder string) []result {
 func readRecording(t *testing.T, r recording, address, community string) result {
 	got := result{recording: r}
 	driver := &opened{Driver: Driver{Profiles: shippedProfiles(t)}}
-	got.record = devicetest.NewRecorder(devices.Complete(driverSchema))
+	got.record = devicetest.NewRecorder(devices.Complete(driverSchema()))
 	m, err := devices.New(devices.Config{Drivers: []devices.Driver{driver}, Sink: func(model.ContextID) devices.Sink { return got.record }})
 	if err != nil {
 		t.Fatal(err)

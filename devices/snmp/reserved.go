@@ -11,8 +11,8 @@ func (Driver) Reserved() []string {
 		"profile", "interfaces", "max_rows", "max_oids", "max_repetitions", "retries",
 		"uptime", "boot_time", "restarts", "profile_used", "problems",
 	}
-	for i := range builtin.Points {
-		names = append(names, builtin.Points[i].Name)
+	for i := range builtin().Points {
+		names = append(names, builtin().Points[i].Name)
 	}
 	return names
 }

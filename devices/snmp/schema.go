@@ -2,6 +2,7 @@ package snmp
 
 import (
 	_ "embed"
+	"sync"
 
 	"banyan/devices"
 	"banyan/model"
@@ -82,12 +83,12 @@ var base = &model.Schema{
 var builtinYAML []byte
 
 // builtin is the profile that is read from every device. A test checks that it is valid.
-var builtin = func() *profiles.Profile {
+var builtin = sync.OnceValue(func() *profiles.Profile {
 	p, err := profiles.Parse("builtin.yaml", builtinName, builtinYAML, map[string]profiles.Check{Kind: Check})
 	if err != nil {
 		panic(err)
 	}
 	return withUsage(p)
-}()
+})
 
-var driverSchema = builtin.Schema(base)
+var driverSchema = sync.OnceValue(func() *model.Schema { return builtin().Schema(base) })

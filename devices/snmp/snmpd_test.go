@@ -136,7 +136,7 @@ func (s *snmpd) walked(t *testing.T, root string) map[oid]string {
 }
 
 func settings(given devices.Settings) devices.Settings {
-	resolved, err := devices.Resolve(devices.Complete(driverSchema), given)
+	resolved, err := devices.Resolve(devices.Complete(driverSchema()), given)
 	if err != nil {
 		panic(err)
 	}
@@ -157,7 +157,7 @@ func open(t testing.TB, dr Driver, given devices.Settings) *device {
 func polled(t testing.TB, d *device) *devicetest.Recorder {
 	t.Helper()
 	if d.planned() == nil {
-		if err := poll(t, d, devicetest.NewRecorder(driverSchema)); !errors.Is(err, devices.ErrReshaped) {
+		if err := poll(t, d, devicetest.NewRecorder(driverSchema())); !errors.Is(err, devices.ErrReshaped) {
 			t.Fatalf("the first poll: %v", err)
 		}
 	}

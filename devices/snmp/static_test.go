@@ -59,7 +59,7 @@ func (s stepping) Open(given devices.Settings) (devices.Device, error) {
 
 func manage(t *testing.T, driver devices.Driver, given devices.Settings) managed {
 	t.Helper()
-	record := devicetest.NewRecorder(devices.Complete(driverSchema))
+	record := devicetest.NewRecorder(devices.Complete(driverSchema()))
 	m, err := devices.New(devices.Config{
 		Drivers: []devices.Driver{driver}, Sink: func(model.ContextID) devices.Sink { return record }, FirstWithin: time.Hour,
 		Random: func() float64 { return 0.9 },

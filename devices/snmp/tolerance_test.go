@@ -228,7 +228,7 @@ func TestTrueCauses(t *testing.T) {
 				"auth_password": model.String("keeper-password"), "priv_protocol": model.String("aes"), "priv_password": model.String("keeper-secret"),
 			}
 			maps.Copy(given, devices.Settings{c.setting: model.String(c.value)})
-			err := pollWithin(t, open(t, Driver{}, given), devicetest.NewRecorder(driverSchema), 4*time.Second)
+			err := pollWithin(t, open(t, Driver{}, given), devicetest.NewRecorder(driverSchema()), 4*time.Second)
 			if text := fmt.Sprint(err); !strings.Contains(text, c.want) || strings.Contains(text, "request IDs") {
 				t.Errorf("got %v, expected %q", err, c.want)
 			}

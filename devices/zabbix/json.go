@@ -4,10 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 // maxJSONValues limits the memory of a decoded reply, which is many times its size.
@@ -32,9 +33,9 @@ type equality struct {
 const equalitySyntax = `\s*@((?:\.[\w-]+)+)\s*==\s*(?:'([^']*)'|"([^"]*)")\s*`
 
 var (
-	pathStep   = regexp.MustCompile(`^(?:\.([^.\[\]()*\s]+)|\.?\[(?:(\d+)|'([^']*)'|"([^"]*)")\])`)
-	filterStep = regexp.MustCompile(`^\.?\[\?\(` + equalitySyntax + `(?:&&` + equalitySyntax + `)*\)\]`)
-	filterTest = regexp.MustCompile(equalitySyntax)
+	pathStep   = lazyregexp.New(`^(?:\.([^.\[\]()*\s]+)|\.?\[(?:(\d+)|'([^']*)'|"([^"]*)")\])`)
+	filterStep = lazyregexp.New(`^\.?\[\?\(` + equalitySyntax + `(?:&&` + equalitySyntax + `)*\)\]`)
+	filterTest = lazyregexp.New(equalitySyntax)
 )
 
 // parsePath reads the part of JSONPath that selects a single value.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
@@ -19,9 +20,9 @@ const maxKey = 2048
 const hostMacro = "{HOST.CONN}"
 
 var (
-	keyName      = regexp.MustCompile(`^[0-9A-Za-z_.-]+`)
-	macroPattern = regexp.MustCompile(`\{#[A-Z0-9_.]+\}`)
-	anyMacro     = regexp.MustCompile(macroPattern.String() + "|" + secretPattern.String() + "|" + regexp.QuoteMeta(hostMacro))
+	keyName      = lazyregexp.New(`^[0-9A-Za-z_.-]+`)
+	macroPattern = lazyregexp.New(`\{#[A-Z0-9_.]+\}`)
+	anyMacro     = lazyregexp.New(macroPattern.String() + "|" + secretPattern.String() + "|" + regexp.QuoteMeta(hostMacro))
 )
 
 // key is an item key: a name, with optional parameters in brackets.

@@ -1,10 +1,10 @@
 package zabbix
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -57,7 +57,7 @@ func (r renaming) of(name string) string {
 	return name
 }
 
-var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+var notInName = lazyregexp.New(`[^a-z0-9]+`)
 
 // renamings finds free names for the points, tables and checks of a profile, and takes them. Checks
 // with a standard name keep it, since it means the same everywhere.
@@ -94,7 +94,7 @@ func renamings(p *profiles.Profile, taken map[string]bool) (values, checks renam
 	return take("value ", "_", valueNames), take("check ", "-", checkNames)
 }
 
-var variableUse = regexp.MustCompile(`\b(vars(?:\.|\[\s*["']))(\w+)`)
+var variableUse = lazyregexp.New(`\b(vars(?:\.|\[\s*["']))(\w+)`)
 
 func renamedCheck(c profiles.DeviceCheck, values, checks renaming) profiles.DeviceCheck {
 	parents := strings.Split(c.DependsOn, ",")

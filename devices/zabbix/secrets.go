@@ -2,18 +2,18 @@ package zabbix
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"banyan/devices"
+	"banyan/internal/lazyregexp"
 	"banyan/profiles"
 )
 
 const settingSecrets = "secret_macros"
 
-var secretPattern = regexp.MustCompile(`\{\$[A-Z0-9_.]+\}`)
+var secretPattern = lazyregexp.New(`\{\$[A-Z0-9_.]+\}`)
 
 // secrets are the values of a device's secret macros, by {$NAME}.
 type secrets map[string]string

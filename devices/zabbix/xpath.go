@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 // element is an element of an XML document, or the document itself.
@@ -64,8 +65,8 @@ const (
 )
 
 var (
-	xpathEnding = regexp.MustCompile(`^/(` + xmlEnding + `)$`)
-	xpathStep   = regexp.MustCompile(`^/(` + xmlName + `)(?:\[\s*(?:([1-9]\d{0,5})|((?:` + xmlName + `/)*(?:` + xmlEnding + `))\s*=\s*(?:'([^']*)'|"([^"]*)"))\s*\])?`)
+	xpathEnding = lazyregexp.New(`^/(` + xmlEnding + `)$`)
+	xpathStep   = lazyregexp.New(`^/(` + xmlName + `)(?:\[\s*(?:([1-9]\d{0,5})|((?:` + xmlName + `/)*(?:` + xmlEnding + `))\s*=\s*(?:'([^']*)'|"([^"]*)"))\s*\])?`)
 )
 
 func parseXPath(text string) (steps xpath, err error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
-	"regexp"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -13,9 +12,10 @@ import (
 
 	"banyan/egress"
 	"banyan/internal/invalid"
+	"banyan/internal/lazyregexp"
 )
 
-var kafkaTopic = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+var kafkaTopic = lazyregexp.New(`^[A-Za-z0-9._-]{1,249}$`)
 
 // CheckTopic validates the setting topic.
 func CheckTopic(topic string) error {

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/internal/severity"
 	"banyan/model"
 
@@ -26,8 +26,8 @@ const (
 
 // Names that a node accepts.
 var (
-	LabelName  = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]{0,199}$`)
-	MetricName = regexp.MustCompile(`^[a-zA-Z_:][a-zA-Z0-9_:]{0,199}$`)
+	LabelName  = lazyregexp.New(`^[a-zA-Z_][a-zA-Z0-9_]{0,199}$`)
+	MetricName = lazyregexp.New(`^[a-zA-Z_:][a-zA-Z0-9_:]{0,199}$`)
 )
 
 // Note is something that was left out, or that works differently.
@@ -72,7 +72,7 @@ func (im *Import) Add(name string, source []byte) error {
 	return nil
 }
 
-var notInSegment = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
+var notInSegment = lazyregexp.New(`[^A-Za-z0-9_.-]+`)
 
 func segment(name string) string {
 	return cmp.Or(strings.Trim(fmt.Sprintf("%.80s", notInSegment.ReplaceAllString(name, "-")), "-."), "rules")
@@ -177,8 +177,8 @@ func checkQuery(text string) error {
 var nativeOnly = []string{"histogram_avg", "histogram_count", "histogram_sum", "histogram_stddev", "histogram_stdvar"}
 
 var (
-	external = regexp.MustCompile(`\{\{[^}]*\b([eE]xternal(Labels|URL)|pathPrefix)`)
-	ofValue  = regexp.MustCompile(`\{\{[^}]*(\$value|\.Value)`)
+	external = lazyregexp.New(`\{\{[^}]*\b([eE]xternal(Labels|URL)|pathPrefix)`)
+	ofValue  = lazyregexp.New(`\{\{[^}]*(\$value|\.Value)`)
 )
 
 // differences lists where a converted alerting rule does not work as in Prometheus.

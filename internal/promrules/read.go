@@ -8,11 +8,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/yamlfile"
 
@@ -54,8 +54,8 @@ func (r *reader) note(at yamlfile.Mark, format string, args ...any) {
 }
 
 var (
-	separator = regexp.MustCompile(`(?m)^---(?:[ \t]|\r?$)`)
-	content   = regexp.MustCompile(`(?m)^(?:---)?[ \t]*(?:[^\s#%-]|-\s)`)
+	separator = lazyregexp.New(`(?m)^---(?:[ \t]|\r?$)`)
+	content   = lazyregexp.New(`(?m)^(?:---)?[ \t]*(?:[^\s#%-]|-\s)`)
 )
 
 const maxDocuments = 2000

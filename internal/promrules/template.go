@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"net/url"
 	"reflect"
-	"regexp"
 	"strings"
 	"text/template/parse"
 	"time"
+
+	"banyan/internal/lazyregexp"
 
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql"
@@ -99,7 +100,7 @@ func guard(node parse.Node) bool {
 }
 
 // wide finds a verb of printf whose width or precision could take much memory.
-var wide = regexp.MustCompile(`%[^a-zA-Z%]*(\*|\d{3})`)
+var wide = lazyregexp.New(`%[^a-zA-Z%]*(\*|\d{3})`)
 
 // guards returns the functions that count the steps of one expansion.
 func guards() map[string]any {
@@ -169,7 +170,7 @@ func (t Template) Expand(ctx context.Context, in Input) string {
 	return strings.ToValidUTF8(text, "?")
 }
 
-var position = regexp.MustCompile(`^(error executing template t: )?template: t:(\d+)(:\d+)?: (executing "t" )?`)
+var position = lazyregexp.New(`^(error executing template t: )?template: t:(\d+)(:\d+)?: (executing "t" )?`)
 
 // plain takes the template's internal name out of an error.
 func plain(err error) error {

@@ -14,10 +14,11 @@ type unit struct {
 }
 
 // table has no unit that means different things in different places, such as gal, ton, KB or C.
+// It uses strings.Fields: a loop over FieldsSeq, inlined at each call, takes seconds to compile.
 var table = sync.OnceValue(func() map[string]unit {
 	all := map[string]unit{}
 	add := func(quantity string, scale float64, spellings string) {
-		for name := range strings.FieldsSeq(spellings) {
+		for _, name := range strings.Fields(spellings) {
 			all[name] = unit{quantity: quantity, scale: scale}
 		}
 	}
@@ -27,8 +28,8 @@ var table = sync.OnceValue(func() map[string]unit {
 	}
 	prefixed := func(quantity string, scale float64, spellings, allowed string) {
 		add(quantity, scale, spellings)
-		for name := range strings.FieldsSeq(spellings) {
-			for prefix := range strings.FieldsSeq(allowed) {
+		for _, name := range strings.Fields(spellings) {
+			for _, prefix := range strings.Fields(allowed) {
 				add(quantity, scale*prefixes[prefix], prefix+name)
 			}
 		}
@@ -73,10 +74,10 @@ var table = sync.OnceValue(func() map[string]unit {
 	prefixed("bit/s", 8, "B/s By/s", data)
 	add("%", 1, "% percent")
 	add("K", 1, "K kelvin")
-	for name := range strings.FieldsSeq("°C ℃ degC Cel celsius") {
+	for _, name := range strings.Fields("°C ℃ degC Cel celsius") {
 		all[name] = unit{"K", 1, 273.15}
 	}
-	for name := range strings.FieldsSeq("°F ℉ degF fahrenheit") {
+	for _, name := range strings.Fields("°F ℉ degF fahrenheit") {
 		all[name] = unit{"K", 5.0 / 9, 459.67 * 5 / 9}
 	}
 	return all

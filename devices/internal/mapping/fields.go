@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
@@ -101,7 +101,7 @@ func flatten(fields []Field, pointer string, object map[string]any, depth int) [
 }
 
 // identifier matches what would parse as a number, but is not how measurements are written.
-var identifier = regexp.MustCompile(`^(?:` + strings.Join([]string{
+var identifier = lazyregexp.New(`^(?:` + strings.Join([]string{
 	`0\d+`,                     // leading zeros
 	`\d+[eE]\d+`,               // hexadecimal digits; printf gives an exponent a sign
 	`\+\d{7,}`,                 // a telephone number

@@ -3,11 +3,11 @@ package mapping
 import (
 	"encoding/json"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
@@ -136,7 +136,7 @@ func (s *lineScanner) metric(series *Series) (map[string]any, error) {
 	return metric, nil
 }
 
-var influxFloat = regexp.MustCompile(`^-?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
+var influxFloat = lazyregexp.New(`^-?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 
 // value consumes the value of a field. The protocol has no NaN, but firmware prints it: it is null.
 func (s *lineScanner) value() (any, bool) {

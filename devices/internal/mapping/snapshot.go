@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -261,7 +261,7 @@ func (s *Snapshot) updates(points []profiles.Point, first int, prefix string, ro
 }
 
 // decimalNumber matches the numbers that are cheap to hold exactly.
-var decimalNumber = regexp.MustCompile(`^[-+]?\d{1,400}(\.\d{0,400})?([eE][-+]?\d{1,3})?$`)
+var decimalNumber = lazyregexp.New(`^[-+]?\d{1,400}(\.\d{0,400})?([eE][-+]?\d{1,3})?$`)
 
 // exactly returns a number without rounding it, or nil.
 func exactly(text string) *big.Rat {

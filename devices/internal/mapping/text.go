@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 
 	"golang.org/x/text/encoding/unicode"
@@ -35,8 +35,8 @@ func unquoted(text string) string {
 }
 
 var (
-	decimalComma = regexp.MustCompile(`^[-+]?\d+,\d+$`)
-	thousands    = regexp.MustCompile(`^[-+]?[1-9]\d{0,2},\d{3}$`)
+	decimalComma = lazyregexp.New(`^[-+]?\d+,\d+$`)
+	thousands    = lazyregexp.New(`^[-+]?[1-9]\d{0,2},\d{3}$`)
 )
 
 // PlainNumber rewrites a number for strconv: without quotes, with a decimal point, in base 10. It
@@ -76,7 +76,7 @@ func decodeJSON(text string) (value any, err error) {
 }
 
 var (
-	jsonToken = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|,\s*[}\]]|[^\s"'{}\[\]:,]+`)
+	jsonToken = lazyregexp.New(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|,\s*[}\]]|[^\s"'{}\[\]:,]+`)
 
 	// bareWords are what printf, Arduino and Python write where JSON has null, true and false.
 	bareWords = map[string]string{

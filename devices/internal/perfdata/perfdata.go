@@ -8,11 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"banyan/internal/lazyregexp"
 )
 
 // Limits of one output.
@@ -88,10 +89,10 @@ func Parse(output []byte) Output {
 // itemPattern finds a label, quoted or not, and its fields. Like Icinga, it allows spaces in a
 // label without quotes. Some plugins also print spaces around the equals sign, or more text and
 // another |.
-var itemPattern = regexp.MustCompile(`^(?:'((?:[^']|'')*)' *|([^'=|][^=|]*))=( +[-+.\d][^ =]*(?: |$)|[-+.,\d]+ [\pL%°/]+(?:;[^ ]*| *$)|[^ =]*(?:=[^ ,;]*)?)`)
+var itemPattern = lazyregexp.New(`^(?:'((?:[^']|'')*)' *|([^'=|][^=|]*))=( +[-+.\d][^ =]*(?: |$)|[-+.,\d]+ [\pL%°/]+(?:;[^ ]*| *$)|[^ =]*(?:=[^ ,;]*)?)`)
 
 // nextItem finds an item that follows the fields of another without a space.
-var nextItem = regexp.MustCompile(`[,;]('|[^,;=]*=)`)
+var nextItem = lazyregexp.New(`[,;]('|[^,;=]*=)`)
 
 func (p *parser) parseItems(number int, line string, at int) {
 	for {
@@ -153,7 +154,7 @@ func (p *parser) parseItem(label, text string) error {
 	return nil
 }
 
-var quantityPattern = regexp.MustCompile(`^([-+]?(?:\d+[.,]?\d*|[.,]\d+)(?:[eE][-+]?\d+)?) ?([\pL%°][\pL%°/²³_]{0,15}[23]?)?$`)
+var quantityPattern = lazyregexp.New(`^([-+]?(?:\d+[.,]?\d*|[.,]\d+)(?:[eE][-+]?\d+)?) ?([\pL%°][\pL%°/²³_]{0,15}[23]?)?$`)
 
 // parseQuantity reads a number with a decimal point or comma, and its unit.
 func parseQuantity(text string) (number float64, unit string, err error) {

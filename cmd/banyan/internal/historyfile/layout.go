@@ -3,12 +3,12 @@ package historyfile
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/yamlfile/sheet"
 )
@@ -28,7 +28,7 @@ var (
 
 	totalNames = strings.Fields(`total totals grandtotal sum summe gesamt somme totale totaal итого 合計 合计`)
 
-	bracketed = regexp.MustCompile(`\s*[(\[]([^()\[\]]*)[)\]]\s*$`)
+	bracketed = lazyregexp.New(`\s*[(\[]([^()\[\]]*)[)\]]\s*$`)
 )
 
 // fold reduces a name to its letters and digits in lower case, without a remark in brackets.

@@ -2,11 +2,12 @@ package historyfile
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"banyan/internal/lazyregexp"
 )
 
 // stamp is a time as a file spells it.
@@ -26,15 +27,15 @@ const (
 )
 
 var (
-	numericDate = regexp.MustCompile(`^(\d{1,4})([-./年]) ?(\d{1,2})[-./月] ?(\d{1,4})[.日]?` + dateEnd)
-	dayFirst    = regexp.MustCompile(`^(\d{1,2}|\d{4})(?:st|nd|rd|th)?[-./ ]*(\pL{3,})[-./, ]*(\d{4}|\d{1,2})` + dateEnd)
-	monthFirst  = regexp.MustCompile(`^(\pL{3,})[-./ ]+(\d{1,2})(?:st|nd|rd|th)?[-,/ ]+(\d{4}|\d\d)` + dateEnd)
-	compactDate = regexp.MustCompile(`^((?:19[7-9]|20\d)\d)(0[1-9]|1[0-2])([0-3]\d)(?:[t _]?([0-2]\d):?([0-5]\d)(?::?([0-5]\d(?:[.,]\d+)?))?(z|[-+][\d:]+)?)?$`)
-	weekday     = regexp.MustCompile(`^(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*|mo|di|mi|do|fr|sa|so|[a-z]+tag|mittwoch)[.,]* `)
-	clockText   = regexp.MustCompile(`^(?:` + clockPattern + `)?` + zonePattern + `$`)
-	onlyClock   = regexp.MustCompile(`(?i)^` + clockPattern + zonePattern + `$`)
-	dayFraction = regexp.MustCompile(`^(?:0(?:[.,]\d+)?|\d[.,]\d+[eE]-\d+)$`)
-	plainNumber = regexp.MustCompile(`^[-+]?\d+(?:[.,]\d+)?(?:[eE][-+]?\d+)?$`)
+	numericDate = lazyregexp.New(`^(\d{1,4})([-./年]) ?(\d{1,2})[-./月] ?(\d{1,4})[.日]?` + dateEnd)
+	dayFirst    = lazyregexp.New(`^(\d{1,2}|\d{4})(?:st|nd|rd|th)?[-./ ]*(\pL{3,})[-./, ]*(\d{4}|\d{1,2})` + dateEnd)
+	monthFirst  = lazyregexp.New(`^(\pL{3,})[-./ ]+(\d{1,2})(?:st|nd|rd|th)?[-,/ ]+(\d{4}|\d\d)` + dateEnd)
+	compactDate = lazyregexp.New(`^((?:19[7-9]|20\d)\d)(0[1-9]|1[0-2])([0-3]\d)(?:[t _]?([0-2]\d):?([0-5]\d)(?::?([0-5]\d(?:[.,]\d+)?))?(z|[-+][\d:]+)?)?$`)
+	weekday     = lazyregexp.New(`^(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*|mo|di|mi|do|fr|sa|so|[a-z]+tag|mittwoch)[.,]* `)
+	clockText   = lazyregexp.New(`^(?:` + clockPattern + `)?` + zonePattern + `$`)
+	onlyClock   = lazyregexp.New(`(?i)^` + clockPattern + zonePattern + `$`)
+	dayFraction = lazyregexp.New(`^(?:0(?:[.,]\d+)?|\d[.,]\d+[eE]-\d+)$`)
+	plainNumber = lazyregexp.New(`^[-+]?\d+(?:[.,]\d+)?(?:[eE][-+]?\d+)?$`)
 
 	// months has the beginnings of their names in English, German, French, Spanish, Italian and Dutch.
 	months = [12]string{
@@ -171,7 +172,7 @@ func (s *stamp) day(order string) (time.Time, bool) {
 	return t, int(t.Month()) == month && t.Day() == day
 }
 
-var offsetText = regexp.MustCompile(`^(?:utc|gmt)? ?([-+])(\d\d?):?([0-5]\d)?$`)
+var offsetText = lazyregexp.New(`^(?:utc|gmt)? ?([-+])(\d\d?):?([0-5]\d)?$`)
 
 // ParseZone reads the name of a time zone, or a fixed offset such as +01:00.
 func ParseZone(text string) (*time.Location, error) {

@@ -3,20 +3,20 @@ package historyfile
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
 var (
 	orderNames = map[string]string{"dmy": "day, month, year", "mdy": "month, day, year", "ymd": "year, month, day"}
-	titleZone  = regexp.MustCompile(`(?i)(?:time ?zone|zeitzone)[\s:=;,"]+([^\s;,"]+)`)
+	titleZone  = lazyregexp.New(`(?i)(?:time ?zone|zeitzone)[\s:=;,"]+([^\s;,"]+)`)
 	// headerZone finds what the name of a column says of its zone.
-	headerZone = regexp.MustCompile(`(?i)(?:^|[^\pL])((?:utc|gmt)(?: ?[-+][\d:]+)?|local|lokal|ortszeit|[cew]es?t|mes?z|[ecmp][sd]t|bst|jst|ist|(?:europe|america|asia|africa|australia)/\w+)(?:$|[^\pL])`)
+	headerZone = lazyregexp.New(`(?i)(?:^|[^\pL])((?:utc|gmt)(?: ?[-+][\d:]+)?|local|lokal|ortszeit|[cew]es?t|mes?z|[ecmp][sd]t|bst|jst|ist|(?:europe|america|asia|africa|australia)/\w+)(?:$|[^\pL])`)
 )
 
 func (r *reader) timeText(row []model.Cell) string {

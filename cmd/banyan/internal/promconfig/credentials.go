@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"crypto/x509"
 	"encoding/pem"
-	"regexp"
 	"strings"
 
 	"banyan/devices"
+	"banyan/internal/lazyregexp"
 	"banyan/yamlfile"
 )
 
@@ -114,7 +114,7 @@ func (j *job) certificates(tls *section, key string) string {
 }
 
 // embeddedSecret matches a URL parameter with a name like token, and a password before a host.
-var embeddedSecret = regexp.MustCompile(`(?i)([?&]|__param_)([\w.-]*(token|secret|passw(or)?d|community|(api|access|auth)[_-]?key)|key|pass|pwd|sig)\b|:[^\s/@]+@[\w\[]`)
+var embeddedSecret = lazyregexp.New(`(?i)([?&]|__param_)([\w.-]*(token|secret|passw(or)?d|community|(api|access|auth)[_-]?key)|key|pass|pwd|sig)\b|:[^\s/@]+@[\w\[]`)
 
 // refuseSecretIn refuses a job that has a secret where a node has no secret setting for it.
 func (j *job) refuseSecretIn(key, text string) {

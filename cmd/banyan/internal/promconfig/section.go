@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/internal/promrules"
 	"banyan/model"
 	"banyan/yamlfile"
@@ -65,7 +65,7 @@ func (f *file) failure() error {
 	return &model.Error{Kind: model.KindInvalid, Detail: "the configuration", Err: problems}
 }
 
-var onlyComments = regexp.MustCompile(`^(\s|#[^\r\n]*)*$`)
+var onlyComments = lazyregexp.New(`^(\s|#[^\r\n]*)*$`)
 
 func (f *file) note(at yamlfile.Mark, format string, args ...any) {
 	f.notes = append(f.notes, promrules.Note{File: f.File, Line: at.Line, Text: fmt.Sprintf(format, args...)})
@@ -163,7 +163,7 @@ func (s *section) duration(key string) time.Duration {
 }
 
 // leadingWord is the part of an unknown key that is safe to show: {password:abc} is one key.
-var leadingWord = regexp.MustCompile(`^[\w-]{0,64}`)
+var leadingWord = lazyregexp.New(`^[\w-]{0,64}`)
 
 // finish reports the keys that nobody has asked for. One that Prometheus does not know either is a problem.
 func (s *section) finish(tables ...omissions) {

@@ -2,11 +2,11 @@ package promconfig
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/internal/promrules"
 	"banyan/model"
 
@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-var plain = regexp.MustCompile(`^[\w/][\w./-]*$`)
+var plain = lazyregexp.New(`^[\w/][\w./-]*$`)
 
 // scalar writes a text as YAML. Its readers take any scalar but null as text, so numbers need no quotes.
 func scalar(text string) string {
@@ -25,7 +25,7 @@ func scalar(text string) string {
 }
 
 // block matches lines that YAML can hold as they are.
-var block = regexp.MustCompile(`^([!-~][^\pC\p{Zl}\p{Zp}]*\n)+$`)
+var block = lazyregexp.New(`^([!-~][^\pC\p{Zl}\p{Zp}]*\n)+$`)
 
 // set writes a setting, unless it is empty.
 func (j *job) set(name, text string) {

@@ -2,10 +2,11 @@ package registerlist
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 // formats are the driver's formats, with their size in registers and the names that vendors use.
@@ -33,7 +34,7 @@ var widthless = map[string]string{
 }
 
 // sizedString matches a folded type such as String[8].
-var sizedString = regexp.MustCompile(`^(?:string|str|ascii|char)(\d{1,3})$`)
+var sizedString = lazyregexp.New(`^(?:string|str|ascii|char)(\d{1,3})$`)
 
 // formatOf returns the format that a type name stands for, or "", and its size in registers.
 func formatOf(text string) (string, int) {
@@ -47,7 +48,7 @@ func formatOf(text string) (string, int) {
 	return "", 0
 }
 
-var functionCode = regexp.MustCompile(`^(?:fc ?|0x)?0?([1-4])(?:h|\.0+)?(?:$|[ ,/;&(])`)
+var functionCode = lazyregexp.New(`^(?:fc ?|0x)?0?([1-4])(?:h|\.0+)?(?:$|[ ,/;&(])`)
 
 // areaOf returns the area that a name or a read function's code stands for, or "".
 func areaOf(text string) string {
@@ -67,7 +68,7 @@ func areaOf(text string) string {
 	return ""
 }
 
-var areaHeading = regexp.MustCompile(`(?i)\b(?:(?:holding|input) ?registers?\b|discrete (?:in|out)puts?\b|coils\b|coil(?: status)?$)`)
+var areaHeading = lazyregexp.New(`(?i)\b(?:(?:holding|input) ?registers?\b|discrete (?:in|out)puts?\b|coils\b|coil(?: status)?$)`)
 
 // headingArea returns the one area that a heading names, or "". It is stricter than areaOf: "Input" and
 // "3 phase values" are headings of measurements.
@@ -93,14 +94,14 @@ func orderOf(text string) string {
 }
 
 var (
-	addressForm = regexp.MustCompile(`^(\w+)(?:[.:](\d{1,2})| ?(?:-|–|~|\.\.\.?|/|to) ?(\w+))?$`)
-	bareHex     = regexp.MustCompile(`^(?:\d[0-9A-Fa-f]{0,3}|[0-9A-Fa-f]{4})$`)
+	addressForm = lazyregexp.New(`^(\w+)(?:[.:](\d{1,2})| ?(?:-|–|~|\.\.\.?|/|to) ?(\w+))?$`)
+	bareHex     = lazyregexp.New(`^(?:\d[0-9A-Fa-f]{0,3}|[0-9A-Fa-f]{4})$`)
 )
 
 var (
-	wholeNumber   = regexp.MustCompile(`^\d+$`)
-	roundThousand = regexp.MustCompile(`^\d+[,.]000$`)
-	groupedNumber = regexp.MustCompile(`^([1-9]|[1-6]\d)[,. '’](\d{3})$`)
+	wholeNumber   = lazyregexp.New(`^\d+$`)
+	roundThousand = lazyregexp.New(`^\d+[,.]000$`)
+	groupedNumber = lazyregexp.New(`^([1-9]|[1-6]\d)[,. '’](\d{3})$`)
 )
 
 // ungrouped removes the thousands separator that a spreadsheet puts into an address up to 65,535. It
@@ -126,7 +127,7 @@ func (c *converter) number(text string) (int, error) {
 	return int(n), nil
 }
 
-var namedValue = regexp.MustCompile(`^(-?\d{1,9}) ?[=:] ?([^=:]+)$`)
+var namedValue = lazyregexp.New(`^(-?\d{1,9}) ?[=:] ?([^=:]+)$`)
 
 // namedValues reads "0=Off; 1=On" as YAML. It returns "" for any other text.
 func namedValues(text string) string {

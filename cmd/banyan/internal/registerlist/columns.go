@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 	"banyan/yamlfile/sheet"
 )
@@ -37,9 +37,9 @@ var roles = []role{
 }
 
 // hints are parts of headers that suggest a role. Overlooking such a column would give wrong values.
-var hints = map[string]*regexp.Regexp{
-	"scale": regexp.MustCompile(`(?i)scal|fa[ck]tor|gain|multipl|divi|coeff|ratio\b|resolution|precision|accuracy|magnif|exponent|\bsf\b`),
-	"unit":  regexp.MustCompile(`(?i)[ _-]units?$`),
+var hints = map[string]*lazyregexp.Regexp{
+	"scale": lazyregexp.New(`(?i)scal|fa[ck]tor|gain|multipl|divi|coeff|ratio\b|resolution|precision|accuracy|magnif|exponent|\bsf\b`),
+	"unit":  lazyregexp.New(`(?i)[ _-]units?$`),
 }
 
 // fold keeps the letters and digits of a text, in lower case.

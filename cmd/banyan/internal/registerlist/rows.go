@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
@@ -255,12 +255,12 @@ func (c *converter) format(p *point, row []model.Cell) error {
 }
 
 var (
-	namedValueStart = regexp.MustCompile(`^-?\d+ ?=`)
+	namedValueStart = lazyregexp.New(`^-?\d+ ?=`)
 	// scaledUnit matches 0.1 V and 10W, dividedUnit V/10 and 1/10 V. Both say what one step is worth.
-	scaledUnit  = regexp.MustCompile(`^(-?(?:0[.,]\d{1,9}|10{0,9}|1[.,]00?)) ?([\pL°%℃].*)?$`)
-	dividedUnit = regexp.MustCompile(`^(?:1/(10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+) ?/ ?(10{1,9}))$`)
+	scaledUnit  = lazyregexp.New(`^(-?(?:0[.,]\d{1,9}|10{0,9}|1[.,]00?)) ?([\pL°%℃].*)?$`)
+	dividedUnit = lazyregexp.New(`^(?:1/(10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+) ?/ ?(10{1,9}))$`)
 	// timesUnit matches x10 V and V*10, which vendors use for a factor as well as for a divisor.
-	timesUnit = regexp.MustCompile(`^(?:[x×*] ?(0[.,]\d{1,9}|10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+?) ?[x×*] ?(0[.,]\d{1,9}|10{1,9}))$`)
+	timesUnit = lazyregexp.New(`^(?:[x×*] ?(0[.,]\d{1,9}|10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+?) ?[x×*] ?(0[.,]\d{1,9}|10{1,9}))$`)
 )
 
 // splitUnit separates the number in a unit from it. isFactor is false if it could be a divisor.

@@ -5,16 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 // activeOnly are the keys that an agent answers only in active checks.
 var activeOnly = []string{"log", "logrt", "log.count", "logrt.count", "eventlog", "eventlog.count", "mqtt.get"}
 
 // addressMacro stands for the address of the host's interface. A device has one address for all.
-var addressMacro = regexp.MustCompile(`\{(?:HOST\.(?:CONN|IP|DNS)|IPADDRESS)1?\}`)
+var addressMacro = lazyregexp.New(`\{(?:HOST\.(?:CONN|IP|DNS)|IPADDRESS)1?\}`)
 
 const connMacro = "{HOST.CONN}"
 
@@ -24,8 +25,8 @@ const pathSteps = `(?:\.[^.\[\]()*\s]+|\.?\[(?:\d+|'[^']*'|"[^"]*")\])*`
 
 // The parts of JSONPath that select one value: a plain path, and one with a filter and first().
 var (
-	plainPath    = regexp.MustCompile(`^\$` + pathSteps + `$`)
-	filteredPath = regexp.MustCompile(`^(\$` + pathSteps + `\.?\[\?\(` + equality + `(?:&&` + equality + `)*\)\]` + pathSteps + `)\.first\(\)$`)
+	plainPath    = lazyregexp.New(`^\$` + pathSteps + `$`)
+	filteredPath = lazyregexp.New(`^(\$` + pathSteps + `\.?\[\?\(` + equality + `(?:&&` + equality + `)*\)\]` + pathSteps + `)\.first\(\)$`)
 )
 
 // checkKey refuses a key that the driver cannot ask for.

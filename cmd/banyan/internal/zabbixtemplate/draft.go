@@ -3,7 +3,6 @@ package zabbixtemplate
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"banyan/internal/clip"
+	"banyan/internal/lazyregexp"
 )
 
 const (
@@ -136,8 +136,8 @@ func (f *fields) value(key string, v any) { *f = append(*f, fmt.Sprint(key, ": "
 func (f fields) String() string { return "{" + strings.Join(f, ", ") + "}" }
 
 var (
-	plain     = regexp.MustCompile(`^(?:[A-Za-z][\w./-]*(?: [\w./-]+)*|\d+(?:\.\d+){2,})$`)
-	ambiguous = regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n)$`)
+	plain     = lazyregexp.New(`^(?:[A-Za-z][\w./-]*(?: [\w./-]+)*|\d+(?:\.\d+){2,})$`)
+	ambiguous = lazyregexp.New(`^(?i:null|true|false|yes|no|on|off|y|n)$`)
 )
 
 func quote(text string) string {
@@ -178,9 +178,9 @@ func (n names) take(name, separator string) string {
 }
 
 var (
-	anyMacro = regexp.MustCompile(`\{[^{}]*(?:\{[^{}]*\}[^{}]*)*\}|\$\d`)
-	word     = regexp.MustCompile(`[a-z0-9]+`)
-	accents  = regexp.MustCompile(`\pM`)
+	anyMacro = lazyregexp.New(`\{[^{}]*(?:\{[^{}]*\}[^{}]*)*\}|\$\d`)
+	word     = lazyregexp.New(`[a-z0-9]+`)
+	accents  = lazyregexp.New(`\pM`)
 )
 
 // withoutMacros removes the macros from a name, and the punctuation that they leave behind.

@@ -3,9 +3,10 @@ package zabbixtemplate
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 func (s step) active() bool { return !s.passive() }
@@ -57,8 +58,8 @@ func (t *template) addXPath(p *point, s *scope, of *step) error {
 const scriptMacro = `['"](\{#[A-Z0-9_.]+\})['"]`
 
 var (
-	linesScript = regexp.MustCompile(`^returnJSON\.stringify\(value\.split\(['"]\\n['"]\)\.map\(function\((\w+)\)\{return\(?\{` + scriptMacro + `:(\w+)\}\)?\}\)\)$`)
-	matchScript = regexp.MustCompile(`^var(\w+)=value\.match\(/([^/]+)/\)if\((\w+)\)\{returnJSON\.stringify\(\[\{` + scriptMacro + `:(\w+)\[1\]\}\]\)\}return['"]\[\]['"]$`)
+	linesScript = lazyregexp.New(`^returnJSON\.stringify\(value\.split\(['"]\\n['"]\)\.map\(function\((\w+)\)\{return\(?\{` + scriptMacro + `:(\w+)\}\)?\}\)\)$`)
+	matchScript = lazyregexp.New(`^var(\w+)=value\.match\(/([^/]+)/\)if\((\w+)\)\{returnJSON\.stringify\(\[\{` + scriptMacro + `:(\w+)\[1\]\}\]\)\}return['"]\[\]['"]$`)
 )
 
 // rowPattern reads a script that discovers a row for each line of a text, or one for the first match of

@@ -3,12 +3,12 @@ package zabbixtemplate
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"banyan/condition"
+	"banyan/internal/lazyregexp"
 )
 
 // function translates a function on other terms.
@@ -282,7 +282,7 @@ func (c *call) test(operator, pattern string) (sign, operand string) {
 	return sign, c.asNumber(literal(pattern)).cel
 }
 
-var fromSeven = regexp.MustCompile(`^(?:[7-9]|\d\d)\.`)
+var fromSeven = lazyregexp.New(`^(?:[7-9]|\d\d)\.`)
 
 // escapesBackslashes reports whether the export doubles backslashes in the parameters of functions.
 func (c *call) escapesBackslashes() bool { return fromSeven.MatchString(c.export.get("version")) }

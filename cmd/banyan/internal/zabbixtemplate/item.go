@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"banyan/internal/lazyregexp"
 )
 
 // itemTypes are by their numbers in old exports.
@@ -204,7 +205,7 @@ func (p *point) has(key string) bool {
 	return slices.ContainsFunc(p.keys, func(entry string) bool { return strings.HasPrefix(entry, key+":") })
 }
 
-var position = regexp.MustCompile(`\$[1-9]`)
+var position = lazyregexp.New(`\$[1-9]`)
 
 // describe returns the name of an item, in which $1 stands for the first parameter of its key.
 func (t *template) describe(n *node) string {
@@ -219,7 +220,7 @@ func (t *template) describe(n *node) string {
 	return withoutMacros(text)
 }
 
-var indexed = regexp.MustCompile(`^([^{]*)\.(\{#[A-Z0-9_.]+\})((?:\.(?:0|[1-9]\d{0,8}))*)$`)
+var indexed = lazyregexp.New(`^([^{]*)\.(\{#[A-Z0-9_.]+\})((?:\.(?:0|[1-9]\d{0,8}))*)$`)
 
 // addOID gives a point its OID, and returns the steps that remain.
 func (t *template) addOID(p *point, s *scope, o origin) (steps []step, err error) {

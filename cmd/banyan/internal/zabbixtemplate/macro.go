@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
@@ -20,8 +21,8 @@ const maxText = 16 << 10
 const macroSyntax = `\{\$([A-Z0-9_.]+)(?::\s*(regex:\s*)?(?:"((?:[^"\\]|\\.)*)"\s*|([^}]*)))?\}`
 
 var (
-	userMacro      = regexp.MustCompile(macroSyntax)
-	discoveryMacro = regexp.MustCompile(`\{#[A-Z0-9_.]+\}`)
+	userMacro      = lazyregexp.New(macroSyntax)
+	discoveryMacro = lazyregexp.New(`\{#[A-Z0-9_.]+\}`)
 )
 
 // macro is a definition or a use of a user macro.
@@ -182,7 +183,7 @@ func (t *template) pattern(text string) (string, error) {
 const numberSyntax = `(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?`
 
 var (
-	suffixed = regexp.MustCompile(`^([+-]?` + numberSyntax + `)([KMGTsmhdw]?)$`)
+	suffixed = lazyregexp.New(`^([+-]?` + numberSyntax + `)([KMGTsmhdw]?)$`)
 	suffixes = map[string]float64{"": 1, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30, "T": 1 << 40, "s": 1, "m": 60, "h": 3600, "d": 86400, "w": 7 * 86400}
 )
 

@@ -2,9 +2,10 @@ package zabbixtemplate
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 // standardNames lists, for a parent, the names of its children from the number 1 on. They are the
@@ -37,8 +38,8 @@ var standardOIDs = func() map[string]string {
 }()
 
 var (
-	standardName = regexp.MustCompile(`^(?:(?:SNMPv2-SMI|SNMPv2-MIB|IF-MIB|RFC1213-MIB|HOST-RESOURCES-MIB|DISMAN-EVENT-MIB|DISMAN-EXPRESSION-MIB)::)?([a-z][\w-]*)(.*)$`)
-	numericOID   = regexp.MustCompile(`^(?:[01]\.[1-3]?\d|2\.(?:0|[1-9]\d{0,8}))(?:\.(?:0|[1-9]\d*))*$`)
+	standardName = lazyregexp.New(`^(?:(?:SNMPv2-SMI|SNMPv2-MIB|IF-MIB|RFC1213-MIB|HOST-RESOURCES-MIB|DISMAN-EVENT-MIB|DISMAN-EXPRESSION-MIB)::)?([a-z][\w-]*)(.*)$`)
+	numericOID   = lazyregexp.New(`^(?:[01]\.[1-3]?\d|2\.(?:0|[1-9]\d{0,8}))(?:\.(?:0|[1-9]\d*))*$`)
 )
 
 // numeric returns an OID in numbers.
@@ -106,7 +107,7 @@ func splitParameters(text string, closing byte) (list []string, rest string, ok 
 	}
 }
 
-var leadingMacro = regexp.MustCompile(`^` + macroSyntax)
+var leadingMacro = lazyregexp.New(`^` + macroSyntax)
 
 // macroAt returns the user macro with which a text begins, or is empty.
 func macroAt(text string) string {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"banyan/condition"
+	"banyan/internal/lazyregexp"
 	"banyan/profiles"
 )
 
@@ -76,7 +77,7 @@ func (t *template) tableOf(n *node, items []*node) (*scope, error) {
 	return s, nil
 }
 
-var transientRows = regexp.MustCompile(`^(?:docker\.|kube\.|proc\.get|service\.discovery|systemd\.unit\.discovery|net\.if\.discovery|vfs\.dev\.discovery|wmi\.getall)`)
+var transientRows = lazyregexp.New(`^(?:docker\.|kube\.|proc\.get|service\.discovery|systemd\.unit\.discovery|net\.if\.discovery|vfs\.dev\.discovery|wmi\.getall)`)
 
 // isTransient reports whether the loss of a rule's row is no fault: the rule deletes it at once, or finds
 // what an operating system makes on demand. Other rows, such as fans, file systems and the servers of a
@@ -91,7 +92,7 @@ func isTransient(rule *node, o origin) bool {
 	return deletes || o.kind == kindAgent && transientRows.MatchString(o.address)
 }
 
-var fillers = regexp.MustCompile(`(?i)\b(discovery|discover|lld)\b`)
+var fillers = lazyregexp.New(`(?i)\b(discovery|discover|lld)\b`)
 
 // snmpTable adds a column for each macro. As in Zabbix, a row exists if one of them has a value.
 func (t *template) snmpTable(s *scope, o origin) error {
@@ -239,7 +240,7 @@ func (t *template) filterOf(n *node, s *scope) (string, error) {
 	return filter, brief(err)
 }
 
-var formulaToken = regexp.MustCompile(`\w+|\S`)
+var formulaToken = lazyregexp.New(`\w+|\S`)
 
 // conditionOf translates a condition. As in Zabbix, a pattern neither matches nor fails to match a
 // macro that has no value.
@@ -285,7 +286,7 @@ const storageType = "1.3.6.1.2.1.25.2.3.1.2"
 
 var (
 	storageTypes = strings.Fields("Other Ram VirtualMemory FixedDisk RemovableDisk FloppyDisk CompactDisc RamDisk FlashMemory NetworkDisk")
-	dottedOID    = regexp.MustCompile(`(?:^|[(|^])\\?\.1\\?\.3\\?\.6\\?\.`)
+	dottedOID    = lazyregexp.New(`(?:^|[(|^])\\?\.1\\?\.3\\?\.6\\?\.`)
 )
 
 // matching writes the test of a macro's column against a valid pattern. Zabbix sees an OID with a

@@ -9,14 +9,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 // Banyan runs no JavaScript. This file recognises the scripts that need no interpreter.
 
 var (
-	scriptComments = regexp.MustCompile(`(?s)/\*.*?\*/|//[^\n]*`)
-	returned       = regexp.MustCompile(`^return\b[ \t]*([^\n;]{1,500})[\s;]*$`)
-	decimal        = regexp.MustCompile(`^(?:(?:0|[1-9]\d*)(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$`)
+	scriptComments = lazyregexp.New(`(?s)/\*.*?\*/|//[^\n]*`)
+	returned       = lazyregexp.New(`^return\b[ \t]*([^\n;]{1,500})[\s;]*$`)
+	decimal        = lazyregexp.New(`^(?:(?:0|[1-9]\d*)(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$`)
 )
 
 func withoutComments(script string) string {
@@ -95,9 +97,9 @@ func (s step) compact() string {
 }
 
 var (
-	projection = regexp.MustCompile(`^var(\w+)=JSON\.parse\(value\)(?:var)?(\w+)=(\w+)\.map\(function\((\w+)\)\{return\{([^{}]+)\}\}\)returnJSON\.stringify\((\w+)\)$`)
-	replacer   = regexp.MustCompile(`^returnJSON\.stringify\(JSON\.parse\(value\),\[['"\w,]+\]\)$`)
-	member     = regexp.MustCompile(`^['"]?(\w+)['"]?:(\w+)\.(\w+)$`)
+	projection = lazyregexp.New(`^var(\w+)=JSON\.parse\(value\)(?:var)?(\w+)=(\w+)\.map\(function\((\w+)\)\{return\{([^{}]+)\}\}\)returnJSON\.stringify\((\w+)\)$`)
+	replacer   = lazyregexp.New(`^returnJSON\.stringify\(JSON\.parse\(value\),\[['"\w,]+\]\)$`)
+	member     = lazyregexp.New(`^['"]?(\w+)['"]?:(\w+)\.(\w+)$`)
 )
 
 // projects reports whether a step only drops members from the objects of a list. Zabbix's own
@@ -112,8 +114,8 @@ func (s step) projects() bool {
 }
 
 var (
-	splitter = regexp.MustCompile(`return\s+JSON\.stringify\(value\.trim\(\)\.split\(/( |\\s)\+/\)\)`)
-	element  = regexp.MustCompile(`^\$\.?\[(\d{1,2})\]$`)
+	splitter = lazyregexp.New(`return\s+JSON\.stringify\(value\.trim\(\)\.split\(/( |\\s)\+/\)\)`)
+	element  = lazyregexp.New(`^\$\.?\[(\d{1,2})\]$`)
 )
 
 // withFields replaces a script that splits a line at spaces, and the JSONPath that picks one field,
@@ -130,7 +132,7 @@ func withFields(steps []step) []step {
 	return steps
 }
 
-var rounding = regexp.MustCompile(`^return(?:\+?(?:parseFloat|Number)\(value\)\.toFixed\(\d\)|Math\.round\(value\))$`)
+var rounding = lazyregexp.New(`^return(?:\+?(?:parseFloat|Number)\(value\)\.toFixed\(\d\)|Math\.round\(value\))$`)
 
 const (
 	scriptText    = `(?:"[^"\\\n]*"|'[^'\\\n]*')`
@@ -138,9 +140,9 @@ const (
 )
 
 var (
-	switchScript = regexp.MustCompile(`(?s)^(?:var\s+(\w+)\s*;\s*)?switch\s*\(\s*value\s*\)\s*\{(.*)\}[\s;]*(?:return\s+(\w+)[\s;]*)?$`)
-	switchCase   = regexp.MustCompile(`^\s*(?:case\s*(` + scriptText + `)|default)\s*:\s*(?:return[ \t]+(` + scriptLiteral + `)|(\w+)\s*=\s*(` + scriptLiteral + `)[\s;]*(break\b)?)[\s;]*`)
-	choiceScript = regexp.MustCompile(`^return[ \t(]+value\s*===?\s*(` + scriptText + `)\s*\?\s*(` + scriptLiteral + `)\s*:\s*value[\s);]*$`)
+	switchScript = lazyregexp.New(`(?s)^(?:var\s+(\w+)\s*;\s*)?switch\s*\(\s*value\s*\)\s*\{(.*)\}[\s;]*(?:return\s+(\w+)[\s;]*)?$`)
+	switchCase   = lazyregexp.New(`^\s*(?:case\s*(` + scriptText + `)|default)\s*:\s*(?:return[ \t]+(` + scriptLiteral + `)|(\w+)\s*=\s*(` + scriptLiteral + `)[\s;]*(break\b)?)[\s;]*`)
+	choiceScript = lazyregexp.New(`^return[ \t(]+value\s*===?\s*(` + scriptText + `)\s*\?\s*(` + scriptLiteral + `)\s*:\s*value[\s);]*$`)
 )
 
 // mapScript reads a script that replaces whole texts: a switch on the value with a default, or a choice
@@ -179,8 +181,8 @@ func mapScript(script string) (keys fields) {
 }
 
 var (
-	renaming = regexp.MustCompile(`^(?:var)?(\w+)=JSON\.parse\(value\)\.map\(function\((\w+)\)\{return\{(.+)\}\}\)returnJSON\.stringify\((?:(\w+)|\{['"]?data['"]?:(\w+)\})\)$`)
-	renamed  = regexp.MustCompile(`^['"](\{#[A-Z0-9_.]+\})['"]:(\w+)\.(\w+)$`)
+	renaming = lazyregexp.New(`^(?:var)?(\w+)=JSON\.parse\(value\)\.map\(function\((\w+)\)\{return\{(.+)\}\}\)returnJSON\.stringify\((?:(\w+)|\{['"]?data['"]?:(\w+)\})\)$`)
+	renamed  = lazyregexp.New(`^['"](\{#[A-Z0-9_.]+\})['"]:(\w+)\.(\w+)$`)
 )
 
 // renames returns the paths of the macros that a step of a discovery rule makes from members of each
@@ -205,7 +207,7 @@ func (s step) renames() map[string]string {
 	return paths
 }
 
-var blanking = regexp.MustCompile(`^try\{vardata=JSON\.parse\(value\)\}catch\(error\)\{throw'[^']*'\}varfields=\[([^\]]*)\]` +
+var blanking = lazyregexp.New(`^try\{vardata=JSON\.parse\(value\)\}catch\(error\)\{throw'[^']*'\}varfields=\[([^\]]*)\]` +
 	regexp.QuoteMeta(`data.forEach(function(element){fields.forEach(function(field){element[field]=element[field]||''})})returnJSON.stringify(data)`) + `$`)
 
 // blanks returns the macros to which a step of a discovery rule gives the empty text where they are

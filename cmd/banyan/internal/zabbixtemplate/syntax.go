@@ -2,9 +2,10 @@ package zabbixtemplate
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"banyan/internal/lazyregexp"
 )
 
 // Limits of an expression.
@@ -41,12 +42,12 @@ func (t *term) String() string {
 var operators = [][]string{{"or", "|"}, {"and", "&"}, {"=", "<>", "#"}, {"<=", ">=", "<", ">"}, {"+", "-"}, {"*", "/"}}
 
 var (
-	numberToken = regexp.MustCompile(`^` + numberSyntax + `[KMGTsmhdw]?`)
-	macroToken  = regexp.MustCompile(`^(?:` + macroSyntax + `|\{#[A-Z0-9_.]+\}|\{TRIGGER\.VALUE\})[KMGTsmhdw]?`)
-	callToken   = regexp.MustCompile(`^([a-z][a-z0-9_]*)\s*\(\s*`)
-	hostToken   = regexp.MustCompile(`^/([^/,()]*)/`)
-	oldHost     = regexp.MustCompile(`^([\w. -]+):`)
-	keyToken    = regexp.MustCompile(`^(?:[\w.-]|\{#[A-Z0-9_.]+\})+`)
+	numberToken = lazyregexp.New(`^` + numberSyntax + `[KMGTsmhdw]?`)
+	macroToken  = lazyregexp.New(`^(?:` + macroSyntax + `|\{#[A-Z0-9_.]+\}|\{TRIGGER\.VALUE\})[KMGTsmhdw]?`)
+	callToken   = lazyregexp.New(`^([a-z][a-z0-9_]*)\s*\(\s*`)
+	hostToken   = lazyregexp.New(`^/([^/,()]*)/`)
+	oldHost     = lazyregexp.New(`^([\w. -]+):`)
+	keyToken    = lazyregexp.New(`^(?:[\w.-]|\{#[A-Z0-9_.]+\})+`)
 )
 
 type parser struct {
@@ -86,7 +87,7 @@ func (p *parser) accept(token string) (found bool) {
 	return found
 }
 
-func (p *parser) match(token *regexp.Regexp) []string {
+func (p *parser) match(token *lazyregexp.Regexp) []string {
 	parts := token.FindStringSubmatch(p.rest)
 	if parts != nil {
 		p.rest = p.rest[len(parts[0]):]

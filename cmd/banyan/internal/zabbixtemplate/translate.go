@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"banyan/condition"
+	"banyan/internal/lazyregexp"
 	"banyan/model"
 )
 
@@ -244,7 +244,7 @@ func logic(or bool, a, b value) value {
 	return value{cel: a.cel + " && " + b.cel, typ: isTruth, compound: true}
 }
 
-var sampleBefore = regexp.MustCompile(`ago\([\w.]+, 1\)`)
+var sampleBefore = lazyregexp.New(`ago\([\w.]+, 1\)`)
 
 func (tr *translator) arithmetic(operator string, a, b value) value {
 	n := map[string]float64{"+": a.number + b.number, "-": a.number - b.number, "*": a.number * b.number, "/": a.number / b.number}[operator]

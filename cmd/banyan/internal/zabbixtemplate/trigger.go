@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"banyan/internal/lazyregexp"
 	"banyan/profiles"
 )
 
@@ -46,7 +46,7 @@ func (t *template) convertTriggers() {
 const severities = "NOT_CLASSIFIED INFO WARNING AVERAGE HIGH DISASTER"
 
 // onHost would leave a dangling "on" in the name of a check.
-var onHost = regexp.MustCompile(`(?i)\bon \{HOST[A-Z.]*\}`)
+var onHost = lazyregexp.New(`(?i)\bon \{HOST[A-Z.]*\}`)
 
 func (t *template) convertTrigger(tr *trigger) error {
 	x := &translator{template: t, group: tr.group, own: tr.key}
@@ -125,7 +125,7 @@ func (tr *translator) recovery(of *trigger) (recovery value, err error) {
 	return recovery, tr.err
 }
 
-var entersState = regexp.MustCompile(`^((?:.* && )?value ([=!]= -?\d+)) && (?:value != ago\(value, 1\)|\(double\(value\) - double\(ago\(value, 1\)\)\) != 0\.0)$`)
+var entersState = lazyregexp.New(`^((?:.* && )?value ([=!]= -?\d+)) && (?:value != ago\(value, 1\)|\(double\(value\) - double\(ago\(value, 1\)\)\) != 0\.0)$`)
 
 // asState rewrites a trigger that fires when a state is entered and recovers when it is left, such as
 // "link down", as a check on that state that learns. It then also sees a change during a restart or failover.
@@ -193,7 +193,7 @@ func (t *template) addEnd(tr *trigger, x *translator, problem value) {
 	}
 }
 
-var anyChange = regexp.MustCompile(`^value != ago\(value, 1\)(?: && double\(size\(value\)\) > 0)?$`)
+var anyChange = lazyregexp.New(`^value != ago\(value, 1\)(?: && double\(size\(value\)\) > 0)?$`)
 
 // remarkOn tells how a check differs from its trigger.
 func (t *template) remarkOn(tr *trigger, x *translator, severity string) {
@@ -222,7 +222,7 @@ func (t *template) remarkOn(tr *trigger, x *translator, severity string) {
 	}
 }
 
-var itemMacro = regexp.MustCompile(`^\{ITEM\.(?:LAST)?VALUE([1-9]?)\}$`)
+var itemMacro = lazyregexp.New(`^\{ITEM\.(?:LAST)?VALUE([1-9]?)\}$`)
 
 // message translates the name of a trigger, or of its events. limit is its threshold, or nil.
 func (tr *translator) message(of *trigger, limit *value) string {
@@ -254,7 +254,7 @@ func (tr *translator) message(of *trigger, limit *value) string {
 	return b.String() + escape(name[done:])
 }
 
-var hostMacro = regexp.MustCompile(`^\{(?:HOSTNAME|HOST\.(NAME|HOST|IP|DNS|CONN))[1-9]?\}$`)
+var hostMacro = lazyregexp.New(`^\{(?:HOSTNAME|HOST\.(NAME|HOST|IP|DNS|CONN))[1-9]?\}$`)
 
 // thresholdMacro stands for the threshold while a message is translated.
 const thresholdMacro = "{threshold}"

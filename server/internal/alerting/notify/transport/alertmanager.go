@@ -5,11 +5,11 @@ import (
 	"maps"
 	"net/http"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"banyan/internal/lazyregexp"
 	"banyan/server/internal/alerting/notify/message"
 )
 
@@ -21,7 +21,7 @@ const validFor = 24 * time.Hour
 // LabelID marks an alert in Alertmanager as one of Banyan's.
 const LabelID = "banyan_id"
 
-var labelName = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
+var labelName = lazyregexp.New(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
 // alertmanager posts alerts to the API v2 of Prometheus Alertmanager.
 type alertmanager struct{ *Endpoint }

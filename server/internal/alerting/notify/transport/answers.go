@@ -3,9 +3,10 @@ package transport
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
+
+	"banyan/internal/lazyregexp"
 )
 
 // The functions here find a failure in the body of a 2xx answer. A body that says nothing of one is
@@ -39,7 +40,7 @@ func slackFailure(answer []byte) *Failure {
 	return &Failure{Text: string(answer), Permanent: !slices.Contains(temporary, a.Error)}
 }
 
-var teamsError = regexp.MustCompile(`Microsoft Teams endpoint returned HTTP error (\d{3})|delivery failed`)
+var teamsError = lazyregexp.New(`Microsoft Teams endpoint returned HTTP error (\d{3})|delivery failed`)
 
 // teamsFailure reads the sentence in which a connector passes on the status that it got.
 func teamsFailure(answer []byte) *Failure {

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"banyan/internal/invalid"
+	"banyan/internal/lazyregexp"
 	"banyan/server/internal/alerting/notify/message"
 )
 
@@ -20,9 +20,9 @@ const (
 )
 
 var (
-	phoneNumber = regexp.MustCompile(`^\+[1-9]\d{3,14}$`) // E.164
-	accountSID  = regexp.MustCompile(`^AC[0-9a-zA-Z]{32}$`)
-	serviceSID  = regexp.MustCompile(`^MG[0-9a-zA-Z]{32}$`)
+	phoneNumber = lazyregexp.New(`^\+[1-9]\d{3,14}$`) // E.164
+	accountSID  = lazyregexp.New(`^AC[0-9a-zA-Z]{32}$`)
+	serviceSID  = lazyregexp.New(`^MG[0-9a-zA-Z]{32}$`)
 )
 
 // twilio sends SMS through the Messages resource of Twilio's API.

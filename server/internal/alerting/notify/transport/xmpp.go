@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/xmppo/go-xmpp"
 
 	"banyan/internal/invalid"
+	"banyan/internal/lazyregexp"
 	"banyan/server/internal/alerting/notify/message"
 )
 
@@ -28,7 +28,7 @@ const (
 )
 
 // bareJID matches name@domain (RFC 7622), without the characters that are special in XML.
-var bareJID = regexp.MustCompile(`^[^\s\pC"&'/:<>@]{1,255}@[^\s\pC"&'/:<>@]{1,255}$`)
+var bareJID = lazyregexp.New(`^[^\s\pC"&'/:<>@]{1,255}@[^\s\pC"&'/:<>@]{1,255}$`)
 
 // chat sends messages to XMPP users and rooms, on a new connection each time.
 type chat struct {
@@ -273,7 +273,7 @@ func (t *conversation) refuse(jid, condition string) {
 	}
 }
 
-var firstElement = regexp.MustCompile(`<([a-z-]+)`)
+var firstElement = lazyregexp.New(`<([a-z-]+)`)
 
 // conditionOf returns the defined condition of a message of the type error (RFC 6120, section 8.3).
 func conditionOf(message xmpp.Chat) string {

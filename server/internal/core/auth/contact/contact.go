@@ -3,10 +3,10 @@
 package contact
 
 import (
-	"regexp"
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/internal/lazyregexp"
 	"banyan/internal/schedule"
 	"banyan/model"
 )
@@ -38,14 +38,14 @@ const maxBytes = 254 // of each setting; the longest mail address
 // which some servers route by. Telegram's groups have negative IDs.
 var media = []struct {
 	Medium
-	pattern       *regexp.Regexp
+	pattern       *lazyregexp.Regexp
 	what, example string
 }{
-	{Email, regexp.MustCompile(`^\w[\w'+&=-]*(\.[\w'+&=-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$`), "mail address", "name@example.com"},
-	{Phone, regexp.MustCompile(`^\+[1-9]\d{3,14}$`), "phone number", "+15555550100"},
-	{XMPP, regexp.MustCompile(`^[\pL\pN._+-]+@[\pL\pN.-]+$`), "XMPP address", "name@example.com"},
-	{Telegram, regexp.MustCompile(`^[1-9]\d{0,18}$`), "private Telegram chat ID", "123456789"},
-	{Ntfy, regexp.MustCompile(`^[\w-]{1,64}$`), "ntfy topic", "pager-7f3k9q"},
+	{Email, lazyregexp.New(`^\w[\w'+&=-]*(\.[\w'+&=-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$`), "mail address", "name@example.com"},
+	{Phone, lazyregexp.New(`^\+[1-9]\d{3,14}$`), "phone number", "+15555550100"},
+	{XMPP, lazyregexp.New(`^[\pL\pN._+-]+@[\pL\pN.-]+$`), "XMPP address", "name@example.com"},
+	{Telegram, lazyregexp.New(`^[1-9]\d{0,18}$`), "private Telegram chat ID", "123456789"},
+	{Ntfy, lazyregexp.New(`^[\w-]{1,64}$`), "ntfy topic", "pager-7f3k9q"},
 }
 
 // Example returns a valid address.
