@@ -23,10 +23,16 @@ type Conn struct {
 	inside   atomic.Bool
 	gone     chan struct{} // closed by Close
 	once     sync.Once     // closes gone
+	outer    *Conn         // the connection that carries this one, if it was adopted
 
-	pending, counted bool // counted as unauthenticated, or as authenticated; guarded by the listener's mutex
+	// Guarded by the listener's mutex.
+	pending, counted bool   // counted as unauthenticated, or as authenticated
+	crowd            string // the source that it is counted against
 
-	left    int         // bytes that may still be read before LetIn; used only by the reader
+	// Used only by the reader.
+	left   int    // bytes that may still be read before LetIn
+	unread []byte // read ahead by peekProtocols
+
 	wrote   atomic.Bool // the first response has been written
 	hasSlot atomic.Bool // it holds the handshake slot (see Bench)
 
@@ -57,10 +63,19 @@ func (c *Conn) LetIn() bool {
 	l.stats.Inside++
 	c.counted = true
 	c.timer.Stop()
-	c.inside.Store(true)
-	close(c.in)
-	c.releaseSlot() // its first response may take long, as when it waits for the disk
+	c.lift()
 	return true
+}
+
+// lift ends the limit on bytes, also of the connection that carries this one.
+func (c *Conn) lift() {
+	if c.inside.CompareAndSwap(false, true) {
+		close(c.in)
+	}
+	c.releaseSlot() // its first response may take long, as when it waits for the disk
+	if c.outer != nil {
+		c.outer.lift()
+	}
 }
 
 // Inside reports whether the connection is authenticated.
@@ -97,33 +112,47 @@ func (c *Conn) Close() error {
 		l := c.listener
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.leave(c)
-		if c.counted {
-			c.counted = false
-			l.stats.Inside--
-		}
-		c.timer.Stop()
+		l.forget(c)
 	})
 	return c.Conn.Close()
 }
 
 // Read implements net.Conn. Until the first write, it acquires the handshake slot before returning
 // data, so that only one handshake is computed at a time.
-func (c *Conn) Read(p []byte) (int, error) {
-	if c.inside.Load() {
+func (c *Conn) Read(p []byte) (n int, err error) {
+	if c.inside.Load() && len(c.unread) == 0 {
 		return c.Conn.Read(p)
 	}
 	c.releaseSlot()
+	if len(c.unread) > 0 {
+		n = takeFrom(&c.unread, p)
+	} else {
+		n, err = c.readLimited(p)
+	}
+	if n > 0 && !c.wrote.Load() && !c.inside.Load() {
+		c.acquireSlot()
+	}
+	return n, err
+}
+
+// readLimited reads within the limit on bytes. At the limit, it waits for LetIn.
+func (c *Conn) readLimited(p []byte) (int, error) {
 	if c.left <= 0 {
 		if err := c.await(); err != nil {
 			return 0, err
 		}
 		return c.Conn.Read(p)
 	}
+
+	cfg := &c.listener.cfg
+	first := c.left == cfg.Bytes && c.outer == nil
 	n, err := c.Conn.Read(p[:min(len(p), c.left)])
 	c.left -= n
-	if n > 0 && !c.wrote.Load() {
-		c.acquireSlot()
+	if first && cfg.StrayProxyHeader != nil && beginsWithProxyHeader(p[:n]) {
+		cfg.StrayProxyHeader(c.RemoteAddr())
+		answerAndLinger(c.Conn, UnexpectedProxyHeader)
+		_ = c.Close()
+		return 0, errProxyHeader
 	}
 	return n, err
 }

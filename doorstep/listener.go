@@ -36,6 +36,9 @@ type Config struct {
 	// Bench serializes handshakes; nil creates a new one. Listeners that share a Bench use at most
 	// one CPU for handshakes between them.
 	Bench *Bench
+	// StrayProxyHeader, if set, is told of a connection that begins with a header of the PROXY
+	// protocol. That connection gets UnexpectedProxyHeader as its answer, and is closed.
+	StrayProxyHeader func(sender net.Addr)
 }
 
 func (c *Config) validate() {
@@ -99,18 +102,46 @@ func (l *Listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{Conn: raw, listener: l, source: Source(raw.RemoteAddr()), since: time.Now(), left: l.cfg.Bytes, gone: make(chan struct{}), in: make(chan struct{})}
+	c := l.limit(raw)
+	l.admit(c)
+	return c, nil
+}
+
+func (l *Listener) limit(raw net.Conn) *Conn {
+	source := Source(raw.RemoteAddr())
+	return &Conn{
+		Conn: raw, listener: l, source: source, crowd: source, since: time.Now(), left: l.cfg.Bytes,
+		gone: make(chan struct{}), in: make(chan struct{}),
+	}
+}
+
+// admit counts a new connection as unauthenticated, and evicts another if there is no room.
+func (l *Listener) admit(c *Conn) {
 	if victim := l.enter(c); victim != nil {
 		_ = victim.Close()
 	}
-	return c, nil
 }
 
 // enter registers an unauthenticated connection and returns the one to evict for it, if any.
 func (l *Listener) enter(c *Conn) (victim *Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	crowd := l.pendingBySource[c.source]
+	victim = l.chooseVictim(c.crowd)
+	if victim != nil && fault.Planted(fault.StrangersInFront) {
+		l.stats.Crowded++
+		c.timer = time.AfterFunc(0, func() { _ = c.Close() })
+		return nil
+	}
+
+	l.join(c, victim)
+	c.timer = time.AfterFunc(c.Left(), c.closeIfPending)
+	return victim
+}
+
+// chooseVictim returns the connection that must make room for one more of a source, or nil. l.mu
+// must be held.
+func (l *Listener) chooseVictim(source string) *Conn {
+	crowd := l.pendingBySource[source]
 	switch {
 	case len(crowd) >= l.cfg.OfSource:
 	case l.count >= l.cfg.Room:
@@ -124,23 +155,30 @@ func (l *Listener) enter(c *Conn) (victim *Conn) {
 			crowd = l.randomSource()
 		}
 	default:
-		crowd = nil
-	}
-	if len(crowd) > 0 && fault.Planted(fault.StrangersInFront) {
-		l.stats.Crowded++
-		c.timer = time.AfterFunc(0, func() { _ = c.Close() })
 		return nil
 	}
-	if len(crowd) > 0 {
-		victim = crowd[rand.IntN(len(crowd))]
+	return crowd[rand.IntN(len(crowd))]
+}
+
+// join counts c as unauthenticated, in place of victim if that is not nil. l.mu must be held.
+func (l *Listener) join(c, victim *Conn) {
+	if victim != nil {
 		l.stats.Crowded++
 		l.leave(victim)
 	}
-	l.pendingBySource[c.source] = append(l.pendingBySource[c.source], c)
+	l.pendingBySource[c.crowd] = append(l.pendingBySource[c.crowd], c)
 	l.count++
 	c.pending = true
-	c.timer = time.AfterFunc(l.cfg.Within, c.closeIfPending)
-	return victim
+}
+
+// forget stops counting and timing c. l.mu must be held.
+func (l *Listener) forget(c *Conn) {
+	l.leave(c)
+	if c.counted {
+		c.counted = false
+		l.stats.Inside--
+	}
+	c.timer.Stop()
 }
 
 // randomSource returns the connections of a random source. It is used when every source has just one.
@@ -162,7 +200,7 @@ func (l *Listener) leave(c *Conn) {
 	}
 	c.pending = false
 	l.count--
-	crowd := l.pendingBySource[c.source]
+	crowd := l.pendingBySource[c.crowd]
 	for i, other := range crowd {
 		if other == c {
 			crowd[i] = crowd[len(crowd)-1]
@@ -172,9 +210,9 @@ func (l *Listener) leave(c *Conn) {
 		}
 	}
 	if len(crowd) == 0 {
-		delete(l.pendingBySource, c.source)
+		delete(l.pendingBySource, c.crowd)
 	} else {
-		l.pendingBySource[c.source] = crowd
+		l.pendingBySource[c.crowd] = crowd
 	}
 }
 

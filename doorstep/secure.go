@@ -15,7 +15,7 @@ func (l *Listener) Secure(config *tls.Config, frames *Frames) net.Listener {
 }
 
 type secured struct {
-	*Listener
+	net.Listener
 	config *tls.Config
 	frames *Frames
 }

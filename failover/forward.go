@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"banyan/doorstep"
 	"banyan/internal/backoff"
 )
 
@@ -76,7 +77,9 @@ func (g *Group) findLeader(life context.Context, listener string, client net.Con
 			return nil, nil, false
 		}
 		attempt, stop := g.whileLeader(ctx, leader)
-		upstream, _, _ = g.network.call(attempt, leader, &request{Kind: kindForward, Listener: listener, From: client.RemoteAddr().String()})
+		from := client.RemoteAddr()
+		forward := &request{Kind: kindForward, Listener: listener, From: from.String(), Proxied: doorstep.IsProxied(from)}
+		upstream, _, _ = g.network.call(attempt, leader, forward)
 		stop()
 		<-g.dialling
 		if upstream != nil {
@@ -88,10 +91,15 @@ func (g *Group) findLeader(life context.Context, listener string, client net.Con
 
 // serveForwarded hands a connection from a follower to the node, once that is serving.
 func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request) (kept bool, err error) {
-	from, err := netip.ParseAddrPort(q.From)
+	client, err := netip.ParseAddrPort(q.From)
 	if err != nil {
 		return false, refuse(conn, errBadMessage)
 	}
+	var from net.Addr = net.TCPAddrFromAddrPort(client)
+	if q.Proxied {
+		from = doorstep.ProxiedAddr{Addr: from}
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, holdWithin)
 	defer cancel()
 	ctx, stop := g.whileLeader(ctx, &g.member)
@@ -101,7 +109,7 @@ func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request
 			if err := errors.Join(send(conn, &reply{}), conn.SetDeadline(time.Time{})); err != nil {
 				return false, err
 			}
-			return l.offer(ctx, forwardedConn{conn, net.TCPAddrFromAddrPort(from)}), nil
+			return l.offer(ctx, forwardedConn{conn, from}), nil
 		}
 		select {
 		case <-changed:

@@ -37,6 +37,7 @@ type request struct {
 	Index    uint64 `json:"index,omitempty"`    // of a snapshot
 	Listener string `json:"listener,omitempty"` // that accepted a forwarded connection
 	From     string `json:"from,omitempty"`     // the client's address
+	Proxied  bool   `json:"proxied,omitempty"`  // From was stated in the PROXY protocol
 
 	Term     uint64     `json:"term,omitempty"`     // the caller's
 	Progress []progress `json:"progress,omitempty"` // of the caller's files
