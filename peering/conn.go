@@ -43,6 +43,8 @@ type peerConn struct {
 	once sync.Once
 	done chan struct{}
 
+	route, transport string // as in Status
+
 	dialling sync.Mutex // guards client
 	client   *grpc.ClientConn
 

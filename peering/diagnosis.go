@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -28,11 +30,18 @@ type Reach struct {
 	Tries      []Try    // one per address
 	Err        error    // proxy or configuration error
 	Conn       net.Conn // nil if no connection was made
+	// IP is what Conn is connected to.
+	IP netip.AddrPort
 
 	Looked bool // a connection was made, and Seen describes who answered
 	Seen   pki.Seen
 	Wrong  error // why the server that answered is not the expected peer
+	// Transport is the way by which the peer answered, as in Status.
+	Transport string
 }
+
+// answers reports whether the expected peer was found.
+func (r Reach) answers() bool { return r.Looked && r.Wrong == nil }
 
 // Try is one connection attempt.
 type Try struct {
@@ -60,10 +69,12 @@ type Told struct {
 	Skew time.Duration
 }
 
-// probeTimeout limits probing one address, and inspectTimeout a request to the peer.
+// probeTimeout limits one handshake of a probe, diagnoseTimeout all that a diagnosis tries, and
+// inspectTimeout a request to the peer.
 const (
-	probeTimeout   = 5 * time.Second
-	inspectTimeout = 5 * time.Second
+	probeTimeout    = 5 * time.Second
+	diagnoseTimeout = 22 * time.Second
+	inspectTimeout  = 5 * time.Second
 )
 
 // Diagnose reports a link's status, the result of each step of dialling, and the peer's view. It
@@ -84,7 +95,14 @@ func (h *Hub) Diagnose(ctx context.Context, name string) (Diagnosis, bool) {
 		d.Peer = &who
 		d.Theirs, d.Unsaid = l.inspect(ctx)
 	} else if l.cfg.Dials && !l.cfg.Refused {
-		work.Go(func() { d.Reach = h.probe(ctx, l, l.addresses()) })
+		ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
+		defer cancel()
+		work.Go(func() {
+			d.Reach = h.probe(ctx, l, l.addresses())
+			if !slices.ContainsFunc(d.Reach, Reach.answers) {
+				time.AfterFunc(time.Second, cancel) // the link is more patient, but will fail as well
+			}
+		})
 		work.Go(func() { d.Tried = l.try(ctx) })
 	}
 	work.Wait()
@@ -110,35 +128,48 @@ func (l *link) activeConn() *peerConn {
 
 // probe checks who answers at each of a link's addresses.
 func (h *Hub) probe(ctx context.Context, l *link, addresses []string) []Reach {
-	to := Destination{addresses, l.cfg.Proxy}
+	plan := l.plan(addresses)
+	plan.link = "" // no injected faults, and not the link's traffic
+
 	var found []Reach
 	if examiner, can := h.cfg.Dial.(Examiner); can {
-		found = examiner.Examine(ctx, to)
+		found = examiner.Examine(ctx, plan.to)
 	} else {
-		for _, address := range to.Addresses {
-			dialled, err := h.cfg.Dial.Dial(ctx, Destination{[]string{address}, to.Proxy})
+		for _, address := range addresses {
+			dialled, err := h.cfg.Dial.Dial(ctx, Destination{Addresses: []string{address}, Proxy: plan.to.Proxy})
 			found = append(found, Reach{Address: address, Conn: dialled.Conn, Tries: []Try{{To: address, Err: err}}})
 		}
 	}
+
 	var work sync.WaitGroup
 	for i := range found {
-		f := &found[i]
-		if f.Conn == nil {
-			continue
+		if r := &found[i]; r.Conn != nil {
+			work.Go(func() { h.glance(ctx, r, plan, l.pkiConfig()) })
 		}
-		work.Go(func() {
-			protocol := pki.ProtocolConsumer
-			if l.cfg.Role == pki.RoleProvider {
-				protocol = pki.ProtocolProvider
-			}
-			config := h.pkiConfig(protocol)
-			config.Node, config.Timeout = l.cfg.Peer, probeTimeout
-			f.Seen, f.Wrong = pki.Glance(ctx, f.Conn, config)
-			f.Conn, f.Looked = nil, true
-		})
 	}
 	work.Wait()
 	return found
+}
+
+// glance tries each way to reach the peer where r has connected, without authenticating this node.
+func (h *Hub) glance(ctx context.Context, r *Reach, plan dialPlan, config pki.Config) {
+	s := search{hub: h, dialPlan: plan, config: config, limit: probeTimeout}
+	s.handshake = func(ctx context.Context, conn net.Conn, config pki.Config) (pki.Peer, error) {
+		seen, err := pki.Glance(ctx, conn, config)
+		if len(seen.Certificates) > 0 {
+			r.Seen = seen
+		}
+		return seen.Peer, err
+	}
+
+	e := s.reach(Dialled{Conn: r.Conn, Address: r.Address, IP: r.IP}, false)
+	r.Conn, r.Looked = nil, true
+	if s.tryOtherWays(ctx) != nil {
+		r.Transport = e.way.transport()
+	} else {
+		r.Wrong = e.cause()
+	}
+	e.discard()
 }
 
 // try cuts the link's reconnect backoff short and waits for the result of the attempt.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,24 @@ import (
 type Destination struct {
 	Addresses []string // host:port, the preferred one first
 	Proxy     Proxy
+
+	// Skip lists what has been tried. If nothing else is left, or all of it fails at addresses that are
+	// listed here, Dial returns ErrAllTried.
+	Skip []Endpoint
+	// IP, if valid, is connected to in place of what the address or the proxy's name resolves to.
+	IP netip.AddrPort
+	// SmallSegments asks for TCP segments that pass a network which loses large packets.
+	SmallSegments bool
 }
+
+// Endpoint is one of the IP addresses by which an address is reached. It is the proxy's, if there is one.
+type Endpoint struct {
+	Address string
+	IP      netip.AddrPort
+}
+
+// ErrAllTried is the error of a Dial that has nothing to add; see Destination.Skip.
+var ErrAllTried = errors.New("all addresses have been tried")
 
 // Proxy is the proxy of a link.
 type Proxy struct {
@@ -30,9 +48,11 @@ type Dialled struct {
 	Conn    net.Conn
 	Address string // the destination address that answered
 	Route   string // for display; never contains a password
+	// IP is what was connected to. If a Dialer leaves it zero, each address counts as one endpoint.
+	IP netip.AddrPort
 }
 
-// Dialer opens connections within a few seconds. Its error is of kind unavailable, and gives the
+// Dialer opens connections, and limits the time that this takes. Its error is of kind unavailable, and gives the
 // cause for each address.
 type Dialer interface {
 	Dial(ctx context.Context, to Destination) (Dialled, error)
@@ -59,44 +79,32 @@ func (d DialEach) Dial(ctx context.Context, to Destination) (Dialled, error) {
 	return Dialled{}, &model.Error{Kind: model.KindUnavailable, Detail: strings.Join(problems, "; ")}
 }
 
-// handshakeTimeout limits authentication at one address while others remain to be tried.
-const handshakeTimeout = 3 * time.Second
-
-// connectTo connects to the first address where the expected peer authenticates. Addresses are
-// raced only until one answers, so the peer never sees a redundant authenticated connection. link
-// selects the fault injection and byte counter that apply; it is empty while joining.
-func (h *Hub) connectTo(ctx context.Context, link string, to Destination, config pki.Config) (*peerConn, string, error) {
+// connectTo connects to the first address where the expected peer authenticates, by the first way
+// that works.
+func (h *Hub) connectTo(ctx context.Context, plan dialPlan, config pki.Config) (*peerConn, error) {
 	config.Admit = func(pki.Peer) error { return nil }
-	left := slices.Clone(to.Addresses)
-	var problems []error
-	for len(left) > 0 {
-		dialled, err := h.dialOver(ctx, link, Destination{left, to.Proxy})
+	var proven *peerConn
+	s := search{hub: h, dialPlan: plan, config: config}
+	s.handshake = func(ctx context.Context, conn net.Conn, config pki.Config) (pki.Peer, error) {
+		secured, who, err := pki.Connect(ctx, doorstep.Gather(conn), config)
 		if err != nil {
-			problems = append(problems, err)
-			break
+			return who, err
 		}
-		left = slices.DeleteFunc(left, func(address string) bool { return address == dialled.Address })
-		config.Timeout = 0
-		if len(left) > 0 {
-			config.Timeout = handshakeTimeout
+		if err := h.succeed(ctx, who); err != nil {
+			_ = secured.Close()
+			return who, err
 		}
-		metered := &meteredConn{Conn: dialled.Conn}
-		if link != "" {
-			metered.attach(h.meters.of(link))
-		}
-		secured, who, err := pki.Connect(ctx, doorstep.Gather(metered), config)
-		if err == nil {
-			if err = h.succeed(ctx, who); err != nil {
-				_ = secured.Close()
-			}
-		}
-		if err == nil {
-			who.Address = dialled.Address
-			return h.newPeerConn(secured, who), dialled.Route, nil
-		}
-		problems = append(problems, failedAt{err, dialled.Address})
+		proven = h.newPeerConn(secured, who)
+		return who, nil
 	}
-	return nil, "", bestError(problems)
+
+	found, err := s.run(ctx)
+	if err != nil {
+		return nil, err
+	}
+	h.ways.remember(found.Address, found.way, h.now())
+	proven.peer.Address, proven.route, proven.transport = found.Address, found.Route, found.way.transport()
+	return proven, nil
 }
 
 // addresses returns the addresses of a link in the order in which they are to be dialled.
@@ -118,39 +126,3 @@ func (l *link) noteAddress(address string, lasted time.Duration) {
 		l.first = slices.Index(l.allAddresses(), address) + 1
 	}
 }
-
-// failedAt is the error of a handshake at one address.
-type failedAt struct {
-	error
-	address string
-}
-
-// Unwrap returns the handshake's error.
-func (f failedAt) Unwrap() error { return f.error }
-
-// otherServer lists the refusals that any server at an address can cause, such as the one that has
-// taken over the peer's former address.
-var otherServer = []pki.Refusal{pki.NoCertificate, pki.UnknownNode, pki.WrongFingerprint, pki.WrongClass, pki.WrongProtocol, pki.Plaintext}
-
-// bestError returns the peer's own refusal if there is one, and otherwise all the errors combined.
-func bestError(problems []error) error {
-	var texts []string
-	for _, err := range problems {
-		text := err.Error()
-		if at := (failedAt{}); errors.As(err, &at) {
-			err, text = at.error, at.address+": "+text
-		}
-		reason, refused := pki.RefusalOf(err)
-		if len(problems) == 1 || refused && !slices.Contains(otherServer, reason) {
-			return err
-		}
-		texts = append(texts, text)
-	}
-	return &model.Error{Kind: model.KindUnavailable, Detail: strings.Join(texts, "; "), Err: quiet{errors.Join(problems...)}}
-}
-
-// quiet wraps an error whose text is already shown elsewhere.
-type quiet struct{ error }
-
-func (quiet) Error() string   { return "" }
-func (q quiet) Unwrap() error { return q.error }

@@ -27,7 +27,8 @@ func (plainLines) Wrap(conn net.Conn) (net.Conn, func(string) error) {
 }
 func (plainLines) Forget(func(string) bool) {}
 
-// dialOver opens a connection, subject to the link's fault injection unless link is empty.
+// dialOver opens a connection, subject to the link's fault injection and counted as its traffic,
+// unless link is empty.
 func (h *Hub) dialOver(ctx context.Context, link string, to Destination) (Dialled, error) {
 	if link == "" {
 		return h.cfg.Dial.Dial(ctx, to)
@@ -42,6 +43,8 @@ func (h *Hub) dialOver(ctx context.Context, link string, to Destination) (Dialle
 		return Dialled{}, err
 	}
 	wrapped, join := h.cfg.Lines.Wrap(dialled.Conn)
-	dialled.Conn = wrapped
+	metered := &meteredConn{Conn: wrapped}
+	metered.attach(h.meters.of(link))
+	dialled.Conn = metered
 	return dialled, join(link)
 }

@@ -114,7 +114,9 @@ type Hub struct {
 	speak    uint32 // protocol version; lower in tests
 	log      hclog.Logger
 	listener *connListener
+	handed   chan handedConn // from Accept
 
+	ways    learnedWays
 	traffic traffic
 	wishes  wishes
 	meters  meters
@@ -172,6 +174,7 @@ func NewHub(cfg HubConfig) *Hub {
 	h := &Hub{
 		cfg: cfg, speak: protocolVersion, made: time.Now(), log: cfg.Logger.Named("peering"), listener: newConnListener(), server: newServer(), wake: make(chan struct{}, 1),
 		links: make(map[string]*running), refusals: make(map[string]pki.Refusal), listings: make(chan struct{}, 2),
+		handed: make(chan handedConn),
 	}
 	for _, service := range Services {
 		h.server.RegisterService(budgeted(*service), h)
@@ -205,6 +208,7 @@ func (h *Hub) Run(ctx context.Context, listener net.Listener) error {
 	var work sync.WaitGroup
 	work.Go(func() { _ = h.server.Serve(h.listener) })
 	work.Go(func() { h.watch(ctx) })
+	work.Go(func() { h.acceptHanded(ctx) })
 	if listener != nil {
 		work.Go(func() { h.accept(ctx, listener) })
 		context.AfterFunc(ctx, func() { _ = listener.Close() })

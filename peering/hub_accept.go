@@ -1,15 +1,16 @@
 package peering
 
 import (
-	"banyan/doorstep"
-	"banyan/internal/backoff"
-	"banyan/model"
-	"banyan/pki"
 	"context"
 	"errors"
 	"net"
 	"slices"
 	"sync"
+
+	"banyan/doorstep"
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/pki"
 )
 
 // Doorstep is the connection limiter's hold on an accepted connection. Unless LetIn is called, the
@@ -30,12 +31,40 @@ func (h *Hub) accept(ctx context.Context, listener net.Listener) {
 			backoff.Sleep(ctx, tickTime)
 			continue
 		}
-		work.Go(func() { h.authenticate(ctx, conn) })
+		work.Go(func() { h.authenticate(ctx, conn, TransportDirect) })
+	}
+}
+
+type handedConn struct {
+	conn      net.Conn
+	transport string
+}
+
+// Accept takes a connection that arrived at another listener, and authenticates it like one of its
+// own. It closes conn if the hub is not running by the time that ctx ends.
+func (h *Hub) Accept(ctx context.Context, conn net.Conn, transport string) {
+	select {
+	case h.handed <- handedConn{conn, transport}:
+	case <-ctx.Done():
+		_ = conn.Close()
+	}
+}
+
+func (h *Hub) acceptHanded(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	for {
+		select {
+		case next := <-h.handed:
+			work.Go(func() { h.authenticate(ctx, next.conn, next.transport) })
+		case <-ctx.Done():
+			return
+		}
 	}
 }
 
 // authenticate runs the TLS handshake and passes the connection on if the peer is expected.
-func (h *Hub) authenticate(ctx context.Context, conn net.Conn) {
+func (h *Hub) authenticate(ctx context.Context, conn net.Conn, transport string) {
 	config := h.pkiConfig(pki.ProtocolConsumer, pki.ProtocolProvider, pki.ProtocolJoin)
 	config.Invited, config.Admit = h.invited, h.admit
 	step, _ := conn.(Doorstep)
@@ -52,7 +81,7 @@ func (h *Hub) authenticate(ctx context.Context, conn net.Conn) {
 		return
 	}
 	proven := h.newPeerConn(secured, who)
-	proven.step = step
+	proven.step, proven.transport = step, transport
 	if who.Protocol == pki.ProtocolJoin { // not trusted until its token has been checked
 		h.listener.hand(proven)
 		return
@@ -67,6 +96,7 @@ func (h *Hub) authenticate(ctx context.Context, conn net.Conn) {
 	if join(l.cfg.Name) != nil {
 		return // refused by fault injection
 	}
+	l.noteRoute(proven)
 	l.arrived(proven)
 	l.offer(proven)
 }

@@ -8,12 +8,18 @@ import (
 	"banyan/proto/linkv1"
 )
 
+// planFor says how to reach the node that made a token.
+func planFor(token pki.Token, proxy Proxy) dialPlan {
+	return dialPlan{to: Destination{Addresses: token.Addresses, Proxy: proxy}, serverName: true}
+}
+
 // Join redeems an invitation at the first of its addresses where the inviter authenticates,
 // dialling through proxy. It returns the authenticated inviter and that address.
 func (h *Hub) Join(ctx context.Context, token pki.Token, proxy Proxy, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, pki.Peer, string, error) {
+	h.ways.expire(h.now())
 	config := h.pkiConfig(pki.ProtocolJoin)
 	config.Node = token.Node
-	proven, _, err := h.connectTo(ctx, "", Destination{token.Addresses, proxy}, config)
+	proven, err := h.connectTo(ctx, planFor(token, proxy), config)
 	if err != nil {
 		return nil, pki.Peer{}, "", err
 	}

@@ -28,6 +28,9 @@ type LinkConfig struct {
 	Refused   bool // the link must not be used now; Refusal says why
 	Purged    bool // with pki.Revoked: the consumer is to delete what it has copied
 
+	// ServerName has the first attempt send the host's name (SNI). Either way, the other is tried next.
+	ServerName bool
+
 	FollowMembers bool     // also dial the addresses that the peer announces
 	Members       []string // those that were stored; read only at start
 
@@ -78,7 +81,7 @@ func (l *link) beat() time.Duration {
 func (c *LinkConfig) sameLink(other *LinkConfig) bool {
 	return c.ID == other.ID && c.Name == other.Name && c.Peer == other.Peer && c.Role == other.Role && c.Dials == other.Dials &&
 		slices.Equal(c.Addresses, other.Addresses) && c.Proxy == other.Proxy && c.Beat == other.Beat && c.Refused == other.Refused && c.Refusal == other.Refusal &&
-		c.FollowMembers == other.FollowMembers && c.Purged == other.Purged
+		c.FollowMembers == other.FollowMembers && c.Purged == other.Purged && c.ServerName == other.ServerName
 }
 
 // link is one running link: an authenticated connection that carries feeds on a consumer, or export
@@ -91,6 +94,8 @@ type link struct {
 	ticking atomic.Bool              // a tick is running
 	pinged  atomic.Pointer[peerConn] // the connection of shared, for use without mu
 	judging sync.Mutex               // held while a consumer's epoch is checked and accepted
+
+	logged outageLog
 
 	announce  atomic.Bool // this node's addresses have changed since the provider was told
 	learning  sync.Mutex  // held while the peer's addresses are stored
@@ -179,6 +184,7 @@ func (l *link) begin(cfg *LinkConfig) {
 
 // run keeps the link connected until ctx ends, and then notifies the peer.
 func (l *link) run(ctx context.Context) {
+	l.logged.until(ctx)
 	defer l.finish()
 	switch {
 	case l.cfg.Refused && l.cfg.Refusal == pki.Revoked && l.cfg.Role == pki.RoleProvider && l.cfg.Dials:
@@ -275,6 +281,7 @@ func (l *link) connect(ctx context.Context) (*peerConn, error) {
 			return nil, ctx.Err()
 		}
 	}
+	l.hub.ways.expire(l.hub.now())
 	return l.dial(ctx)
 }
 
@@ -285,19 +292,33 @@ func (l *link) dial(ctx context.Context) (*peerConn, error) {
 			Kind: model.KindInvalid, Detail: "link " + l.cfg.Name + " has no address to dial", Remedy: "set its addresses to host:port",
 		}
 	}
+	conn, err := l.hub.connectTo(ctx, l.plan(addresses), l.pkiConfig())
+	if err == nil {
+		l.noteRoute(conn)
+		l.arrived(conn)
+	}
+	return conn, err
+}
+
+func (l *link) plan(addresses []string) dialPlan {
+	return dialPlan{link: l.cfg.Name, to: Destination{Addresses: addresses, Proxy: l.cfg.Proxy}, serverName: l.cfg.ServerName}
+}
+
+// pkiConfig returns how the link authenticates when it dials.
+func (l *link) pkiConfig() pki.Config {
 	config := l.hub.pkiConfig(pki.ProtocolConsumer)
 	if l.cfg.Role == pki.RoleProvider {
 		config = l.hub.pkiConfig(pki.ProtocolProvider)
 	}
 	config.Node = l.cfg.Peer
-	conn, route, err := l.hub.connectTo(ctx, l.cfg.Name, Destination{addresses, l.cfg.Proxy}, config)
-	if err == nil {
-		l.mu.Lock()
-		l.status.Route = route
-		l.mu.Unlock()
-		l.arrived(conn)
-	}
-	return conn, err
+	return config
+}
+
+// noteRoute records how the newest connection came about.
+func (l *link) noteRoute(conn *peerConn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.status.Route, l.status.Transport = conn.route, conn.transport
 }
 
 // offer takes a connection that the peer dialled. A consumer opens its urgent or bulk streams on

@@ -46,6 +46,8 @@ type Status struct {
 	Loop     string        // route by which this node's own data came back and was refused
 	Beat     time.Duration // longest heartbeat interval among the feeds
 	Feeds    []FeedStatus  // sorted by name; read-only
+
+	Transport string // how the newest connection is carried: TransportDirect or TransportWebSocket, and any remark
 }
 
 // FeedStatus is the status of one feed: a mount on a consumer, or a subscribed export on a
@@ -193,8 +195,11 @@ func (l *link) continueOutage(added *feed) {
 	}
 }
 
-// notify passes the link's status to HubConfig.Changed.
-func (l *link) notify() { l.hub.changed(l.cfg.Name, l.statusNow()) }
+// notify passes the link's status to the log and to HubConfig.Changed.
+func (l *link) notify() {
+	l.logged.write(l.hub.log, l.cfg.Name, l.statusNow, l.hub.now())
+	l.hub.changed(l.cfg.Name, l.statusNow())
+}
 
 // statusAsOf returns the link's status with statistics as of now.
 func (l *link) statusAsOf(now model.Time) Status {

@@ -47,9 +47,12 @@ func (l *link) ownUptake() *linkv1.LearnedAddresses {
 // checkAddresses tries the known addresses, through the link's proxy. It reports only where the peer
 // itself answers, so that the peer learns nothing about other hosts.
 func (l *link) checkAddresses(ctx context.Context, learned *linkv1.LearnedAddresses) {
+	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
+	defer cancel()
+
 	var reached []string
 	for _, r := range l.hub.probe(ctx, l, l.knownAddresses()) {
-		if r.Looked && r.Wrong == nil {
+		if r.answers() {
 			reached = append(reached, r.Address)
 		}
 	}

@@ -120,7 +120,7 @@ type Fetching struct {
 func (h *Hub) Fetch(ctx context.Context, f Fetching) error {
 	config := h.pkiConfig(pki.ProtocolJoin)
 	config.Node = f.Token.Node
-	proven, _, err := h.connectTo(ctx, "", Destination{f.Token.Addresses, f.Proxy}, config)
+	proven, err := h.connectTo(ctx, planFor(f.Token, f.Proxy), config)
 	if err != nil {
 		return err
 	}

@@ -39,6 +39,9 @@ type Config struct {
 	// Node is the expected peer. Connect requires it (for ProtocolJoin, use Token.Node); Accept
 	// does not allow it.
 	Node model.NodeID
+	// ServerName is sent by Connect (SNI), for load balancers that route by it. It has no part in
+	// authentication. An IP address is not sent.
+	ServerName string
 	// Pins supplies the roots of known nodes. Required unless the only protocol is ProtocolJoin.
 	Pins Pins
 	// Invited returns nil if any invitation is open, and otherwise an error from Refuse. It is
@@ -178,6 +181,7 @@ func (a *attempt) tlsConfig() *tls.Config {
 		},
 	}
 	if a.dialled {
+		config.ServerName = a.config.ServerName
 		config.InsecureSkipVerify = true // there is no host name to verify; VerifyConnection calls identify instead
 		if a.config.CertificateFor != nil && a.config.Protocols[0] != ProtocolJoin {
 			config.NextProtos = []string{a.config.Protocols[0], clockText(a.config.Clock())}
@@ -281,6 +285,9 @@ func (a *attempt) incident(cause error) string {
 	about := []any{
 		"incident", incident, "refusal", reason.String(), "reason", cause.Error(),
 		"address", fmt.Sprint(a.raw.RemoteAddr()), "node", a.peer.Node.String(), "serial", a.peer.Serial,
+	}
+	if a.dialled && reason == WrongProtocol {
+		return incident // as from a reverse proxy: nobody will ask about it, and the caller tries another way
 	}
 	if !a.known {
 		left, write := a.config.Notes.take(time.Now())

@@ -27,6 +27,8 @@ const (
 // through asks the proxy on conn for a tunnel to address, and returns the tunnel. It closes conn on
 // error.
 func (d *Dialer) through(ctx context.Context, conn net.Conn, p *proxy, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, proxyTimeout)
+	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	through, err := d.ask(ctx, conn, p, address)
 	if !stop() && err == nil {
@@ -35,7 +37,7 @@ func (d *Dialer) through(ctx context.Context, conn net.Conn, p *proxy, address s
 	if err != nil {
 		_ = conn.Close()
 		if ctx.Err() != nil || isTimeout(err) {
-			err = proxyError(p, "does not answer", "check that it works and can reach "+address)
+			err = proxySilent(p, address)
 		}
 		return nil, err
 	}
@@ -99,6 +101,10 @@ func verdict(p *proxy, address string, answer *http.Response, early int) error {
 		return nil
 	case answer.StatusCode == http.StatusProxyAuthRequired:
 		return unauthorised(p, answer)
+	case answer.StatusCode == http.StatusUnauthorized && p.hasCredentials: // as from tinyproxy
+		return proxyError(p, "rejected this link's user name and password (401)", "set proxy_user and proxy_password again")
+	case answer.StatusCode == http.StatusUnauthorized:
+		return proxyError(p, "requires a user name and password (401)", "set proxy_user and proxy_password")
 	case answer.StatusCode == http.StatusForbidden:
 		return proxyError(p, "does not allow connections to "+address+" ("+status+")", "allow the address and port on the proxy, or use another proxy")
 	case answer.StatusCode == http.StatusMethodNotAllowed, answer.StatusCode == http.StatusNotImplemented, answer.StatusCode == http.StatusBadRequest, answer.StatusCode == http.StatusNotFound:
@@ -157,6 +163,14 @@ func tlsError(p *proxy, err error) error {
 	return proxyError(p, "cannot be trusted: "+err.Error(), "have its certificate signed by an authority that this machine trusts")
 }
 
-func proxyError(p *proxy, what, remedy string) error {
+var errProxySilent = errors.New("does not answer")
+
+func proxySilent(p *proxy, address string) error {
+	err := proxyError(p, errProxySilent.Error(), "check that it works and can reach "+address)
+	err.Err = wordless{errProxySilent}
+	return err
+}
+
+func proxyError(p *proxy, what, remedy string) *model.Error {
 	return &model.Error{Kind: model.KindUnavailable, Detail: "the proxy " + p.String() + " " + what, Remedy: remedy}
 }

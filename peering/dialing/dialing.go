@@ -3,6 +3,7 @@ package dialing
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"net"
 	"net/http"
 	"net/netip"
@@ -29,9 +30,22 @@ type Config struct {
 	// default 250 ms (RFC 8305). Each unresponsive address costs this long. A shorter value makes
 	// duplicate connections to distant peers.
 	Stagger time.Duration
-	// Within is the overall timeout, including any proxy; default 5 s.
+	// Within is an overall timeout, including any proxy. By default there is none, and each stage has
+	// its own.
 	Within time.Duration
 }
+
+// How long each stage of a connection may take. A resolver waits 5 s for each name server that is
+// down, and TCP needs about 15 s to get past four lost packets. Waiting longer would delay a link's
+// return after an outage, since TCP retries ever more rarely.
+const (
+	resolveTimeout = 30 * time.Second
+	connectTimeout = 20 * time.Second
+	proxyTimeout   = 30 * time.Second
+	// refusedPatience is how long other addresses are waited for once one has refused. That machine
+	// is reachable, and a node that restarts there must not wait for an address that never answers.
+	refusedPatience = 5 * time.Second
+)
 
 // Dialer opens connections.
 type Dialer struct{ cfg Config }
@@ -43,19 +57,11 @@ func New(cfg Config) *Dialer {
 	if cfg.Resolve == nil {
 		cfg.Resolve = net.DefaultResolver.LookupNetIP
 	}
-	if cfg.Connect == nil {
-		cfg.Connect = func(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "tcp", to.String())
-		}
-	}
 	if cfg.Environment == nil {
 		cfg.Environment = http.ProxyFromEnvironment
 	}
 	if cfg.Stagger == 0 {
 		cfg.Stagger = 250 * time.Millisecond
-	}
-	if cfg.Within == 0 {
-		cfg.Within = 5 * time.Second
 	}
 	return &Dialer{cfg}
 }
@@ -64,9 +70,9 @@ func New(cfg Config) *Dialer {
 // not answered within Stagger. Addresses are tried in order, alternating between a name's IPv6 and
 // IPv4 addresses. The error gives the cause for each address.
 func (d *Dialer) Dial(ctx context.Context, to peering.Destination) (peering.Dialled, error) {
-	ctx, cancel := context.WithTimeout(ctx, d.cfg.Within)
+	ctx, cancel := d.limited(ctx)
 	defer cancel()
-	r := &race{dialer: d, outcomes: make(chan outcome), resolved: make(chan resolution)}
+	r := &race{dialer: d, to: to, outcomes: make(chan outcome), resolved: make(chan resolution)}
 	for _, address := range to.Addresses {
 		l := &candidate{address: address}
 		var err error
@@ -82,21 +88,50 @@ func (d *Dialer) Dial(ctx context.Context, to peering.Destination) (peering.Dial
 	return r.run(ctx)
 }
 
+// limited applies Config.Within.
+func (d *Dialer) limited(ctx context.Context) (context.Context, context.CancelFunc) {
+	if d.cfg.Within == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, d.cfg.Within)
+}
+
+func (d *Dialer) resolve(ctx context.Context, family, host string) ([]netip.Addr, error) {
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
+	ips, err := d.cfg.Resolve(ctx, family, host)
+	if name := (*net.DNSError)(nil); err != nil && !errors.As(err, &name) {
+		err = &net.DNSError{Name: host, Err: err.Error(), IsTimeout: isTimeout(err)}
+	}
+	return ips, err
+}
+
+func (d *Dialer) connect(ctx context.Context, to netip.AddrPort, small bool) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	if d.cfg.Connect != nil {
+		return d.cfg.Connect(ctx, to)
+	}
+	return connectTCP(ctx, to, small)
+}
+
 // attempt opens one connection.
-func (d *Dialer) attempt(ctx context.Context, l *candidate, to netip.AddrPort) (peering.Dialled, error) {
-	conn, err := d.cfg.Connect(ctx, to)
-	if err != nil && l.proxy != nil {
-		return peering.Dialled{}, proxyError(l.proxy, "cannot be reached: "+reason(err), "check its address, and that it is running")
+func (d *Dialer) attempt(ctx context.Context, l *candidate, to netip.AddrPort, small bool) (peering.Dialled, error) {
+	conn, err := d.connect(ctx, to, small)
+	if err != nil {
+		return peering.Dialled{}, connectError(l.proxy, to, err)
+	}
+	if l.proxy == nil {
+		return peering.Dialled{Conn: conn, Address: l.address, IP: to, Route: to.String()}, nil
+	}
+
+	conn, err = d.through(ctx, conn, l.proxy, l.address)
+	mayLoseLarge := l.proxy.secured && !small && ctx.Err() == nil // its TLS handshake has large packets
+	if mayLoseLarge && errors.Is(err, errProxySilent) {
+		return d.attempt(ctx, l, to, true)
 	}
 	if err != nil {
 		return peering.Dialled{}, err
 	}
-	route := to.String()
-	if l.proxy != nil {
-		if conn, err = d.through(ctx, conn, l.proxy, l.address); err != nil {
-			return peering.Dialled{}, err
-		}
-		route = l.address + " through " + l.proxy.String()
-	}
-	return peering.Dialled{Conn: conn, Address: l.address, Route: route}, nil
+	return peering.Dialled{Conn: conn, Address: l.address, IP: to, Route: l.address + " through " + l.proxy.String()}, nil
 }

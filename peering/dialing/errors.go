@@ -1,14 +1,19 @@
 package dialing
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
+	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 
 	"banyan/model"
+	"banyan/peering"
 )
 
 // reason returns a short description of a connection error.
@@ -21,6 +26,8 @@ func reason(err error) string {
 		return strings.TrimPrefix(known.Error(), ": ")
 	case errors.As(err, &name) && name.IsNotFound:
 		return "no such host " + name.Name
+	case errors.As(err, &name) && !name.IsTimeout && strings.Contains(name.Err, "misbehaving"):
+		return "the name " + name.Name + " cannot be resolved: the name server reports a failure"
 	case errors.As(err, &name):
 		return "the name " + name.Name + " cannot be resolved: the name server does not answer"
 	case isTimeout(err):
@@ -31,12 +38,46 @@ func reason(err error) string {
 	return err.Error()
 }
 
+// wordless keeps a cause in an error's chain without adding to its text.
+type wordless struct{ error }
+
+func (wordless) Error() string   { return "" }
+func (w wordless) Unwrap() error { return w.error }
+
+// resolveError explains why the name of an address, or of its proxy, has no IP address.
+func resolveError(p *proxy, err error) error {
+	remedy := "check that this machine's name server works and is reachable (/etc/resolv.conf), or use an IP address"
+	if name := (*net.DNSError)(nil); !errors.As(err, &name) || name.IsNotFound {
+		remedy = "correct the name, or add it to this machine's DNS"
+	}
+	if p != nil {
+		return proxyError(p, "cannot be reached: "+reason(err), remedy)
+	}
+	return &model.Error{Kind: model.KindUnavailable, Detail: reason(err), Remedy: remedy}
+}
+
+// connectError explains why an IP address has not accepted a connection.
+func connectError(p *proxy, to netip.AddrPort, err error) error {
+	failed := &model.Error{Kind: model.KindUnavailable, Detail: reason(err), Err: wordless{err}}
+	switch {
+	case p != nil:
+		failed = proxyError(p, "cannot be reached: "+reason(err), "check that the proxy is running, and its address")
+	case isTimeout(err):
+		failed.Remedy = fmt.Sprintf("a firewall drops the traffic, or no machine has that address: allow TCP port %d to the other node, or set the link's proxy if this network has one", to.Port())
+	case errors.Is(err, syscall.ECONNREFUSED):
+		failed.Remedy = "nothing listens at the port: check that the other node is running, and that its listeners.links or listeners.api has this port"
+	default:
+		failed.Remedy = "check this machine's network, and the address"
+	}
+	return failed
+}
+
 func isTimeout(err error) bool {
 	var timeout interface{ Timeout() bool }
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// failures collects the last error of each address.
+// failures collects the most telling error of each address.
 type failures struct {
 	order []string
 	said  map[string]error
@@ -46,25 +87,35 @@ func (f *failures) add(address string, err error) {
 	if f.said == nil {
 		f.said = map[string]error{}
 	}
-	if _, before := f.said[address]; !before {
+	before, said := f.said[address]
+	if !said {
 		f.order = append(f.order, address)
+	}
+	if errors.Is(before, syscall.ECONNREFUSED) || said && errors.Is(err, syscall.ENETUNREACH) {
+		return // an IP address that is reachable says more than one that is not
 	}
 	f.said[address] = err
 }
 
-// err combines the errors of all addresses.
-func (f *failures) err() error {
+// err combines the errors of all addresses, apart from those that have answered elsewhere.
+func (f *failures) err(answered []peering.Endpoint) error {
 	e := &model.Error{Kind: model.KindUnavailable}
 	var parts []string
 	for _, address := range f.order {
+		if slices.ContainsFunc(answered, func(e peering.Endpoint) bool { return e.Address == address }) {
+			continue
+		}
 		err := f.said[address]
 		var known *model.Error
 		if errors.As(err, &known) && known.Remedy != "" {
 			bare := *known
 			bare.Remedy = ""
-			e.Remedy, err = known.Remedy, &bare
+			e.Remedy, err = cmp.Or(e.Remedy, known.Remedy), &bare // that of the preferred address
 		}
 		parts = append(parts, "dialling "+address+": "+reason(err))
+	}
+	if len(parts) == 0 {
+		return peering.ErrAllTried
 	}
 	e.Detail = strings.Join(parts, "; ")
 	return e

@@ -2,22 +2,25 @@ package dialing
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"banyan/peering"
 )
 
 var _ peering.Examiner = (*Dialer)(nil)
 
+// examineTimeout limits connecting, and then a proxy's answer, since a user is waiting.
+const examineTimeout = 5 * time.Second
+
 // Examine tries all addresses of a destination in parallel, each to completion, and reports every
 // step. The caller closes the connections.
 func (d *Dialer) Examine(ctx context.Context, to peering.Destination) []peering.Reach {
-	ctx, cancel := context.WithTimeout(ctx, d.cfg.Within)
+	ctx, cancel := d.limited(ctx)
 	defer cancel()
 	found := make([]peering.Reach, len(to.Addresses))
 	var work sync.WaitGroup
@@ -47,11 +50,13 @@ func (d *Dialer) examine(ctx context.Context, address string, of peering.Proxy) 
 	}
 	ips, err := d.resolveAll(ctx, host, &r)
 	if err != nil {
-		r.Unresolved = errors.New(reason(err))
+		r.Unresolved = resolveError(p, err)
 		return r
 	}
-	d.connectAll(ctx, ips, uint16(port), &r)
+	d.connectAll(ctx, p, ips, uint16(port), &r)
 	if r.Conn != nil && p != nil {
+		ctx, cancel := context.WithTimeout(ctx, examineTimeout)
+		defer cancel()
 		if r.Conn, r.Err = d.through(ctx, r.Conn, p, address); r.Err != nil {
 			r.Conn = nil
 		}
@@ -71,23 +76,20 @@ func (d *Dialer) resolveAll(ctx context.Context, host string, r *peering.Reach) 
 	}
 	var work sync.WaitGroup
 	for i, family := range []string{"ip6", "ip4"} {
-		work.Go(func() { answers[i].ips, answers[i].err = d.cfg.Resolve(ctx, family, host) })
+		work.Go(func() { answers[i].ips, answers[i].err = d.resolve(ctx, family, host) })
 	}
 	work.Wait()
 	var ips []netip.Addr
 	var failed error
 	for _, a := range answers {
-		var name *net.DNSError
-		if failed == nil || a.err != nil && !(errors.As(a.err, &name) && name.IsNotFound) {
-			failed = a.err // prefer a DNS failure to "no such name"
-		}
+		failed = worseLookup(failed, a.err)
 		ips = append(ips, a.ips[:min(len(a.ips), maxPerName)]...)
 	}
 	for _, ip := range ips {
 		r.Answers = append(r.Answers, ip.Unmap().String())
 	}
 	if len(ips) == 0 && failed == nil {
-		failed = errors.New("its name has no address")
+		failed = errNoAddress
 	}
 	if len(ips) > 0 {
 		failed = nil
@@ -96,17 +98,20 @@ func (d *Dialer) resolveAll(ctx context.Context, host string, r *peering.Reach) 
 }
 
 // connectAll connects to all addresses in parallel, and keeps the first in order that succeeds.
-func (d *Dialer) connectAll(ctx context.Context, ips []netip.Addr, port uint16, r *peering.Reach) {
+func (d *Dialer) connectAll(ctx context.Context, p *proxy, ips []netip.Addr, port uint16, r *peering.Reach) {
+	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
+	defer cancel()
+
 	conns := make([]net.Conn, len(ips))
 	r.Tries = make([]peering.Try, len(ips))
 	var work sync.WaitGroup
 	for i, ip := range ips {
 		work.Go(func() {
 			to := netip.AddrPortFrom(ip.Unmap(), port)
-			conn, err := d.cfg.Connect(ctx, to)
+			conn, err := d.connect(ctx, to, false)
 			r.Tries[i] = peering.Try{To: to.String()}
 			if err != nil {
-				r.Tries[i].Err, r.Tries[i].Silent = errors.New(reason(err)), isTimeout(err)
+				r.Tries[i].Err, r.Tries[i].Silent = connectError(p, to, err), isTimeout(err)
 			} else {
 				conns[i] = conn
 			}
@@ -117,7 +122,7 @@ func (d *Dialer) connectAll(ctx context.Context, ips []netip.Addr, port uint16, 
 	for i, conn := range conns {
 		switch {
 		case i == first:
-			r.Conn = conn
+			r.Conn, r.IP = conn, netip.AddrPortFrom(ips[i].Unmap(), port)
 		case conn != nil:
 			_ = conn.Close()
 		}

@@ -1,11 +1,14 @@
 package dialing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
+	"syscall"
 	"time"
 
 	"banyan/peering"
@@ -26,12 +29,23 @@ type candidate struct {
 	asking  int              // DNS lookups in progress
 	found   []netip.AddrPort // resolved addresses that have not been tried yet
 	started int              // number of addresses tried so far
+	last    netip.AddrPort   // the latest of them
+	unknown error            // why its name was not resolved, in either family
+}
+
+// target returns the HOST:PORT to connect to.
+func (l *candidate) target() string {
+	if l.proxy != nil {
+		return l.proxy.address
+	}
+	return l.address
 }
 
 // race is the state of one Dial. Only run's goroutine uses its fields; attempts and lookups report
 // over the channels.
 type race struct {
 	dialer     *Dialer
+	to         peering.Destination
 	candidates []*candidate
 	failed     failures
 	running    int
@@ -61,6 +75,7 @@ func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 	}
 	timer := time.NewTimer(r.dialer.cfg.Stagger)
 	defer timer.Stop()
+	var enough <-chan time.Time
 	ready, patient := true, false // ready: the next attempt may start; patient: stop waiting for unresolved names
 	for {
 		for ready && r.running < maxAttempts {
@@ -73,7 +88,7 @@ func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 			timer.Reset(r.dialer.cfg.Stagger)
 		}
 		if r.over() {
-			return peering.Dialled{}, r.failed.err()
+			return peering.Dialled{}, r.failed.err(r.to.Skip)
 		}
 		select {
 		case found := <-r.resolved:
@@ -86,11 +101,19 @@ func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 			}
 			r.failed.add(done.candidate.address, done.err)
 			ready = true
+			if enough == nil && errors.Is(done.err, syscall.ECONNREFUSED) {
+				enough = time.After(refusedPatience)
+			}
+		case <-enough:
+			if !r.resolving() {
+				return peering.Dialled{}, r.late(context.DeadlineExceeded)
+			}
+			enough = time.After(refusedPatience)
 		case <-timer.C:
 			ready, patient = true, true
 			timer.Reset(r.dialer.cfg.Stagger)
 		case <-ctx.Done():
-			return peering.Dialled{}, r.late(ctx)
+			return peering.Dialled{}, r.late(ctx.Err())
 		}
 	}
 }
@@ -112,11 +135,11 @@ func (r *race) next(patient bool) *candidate {
 
 func (r *race) start(ctx context.Context, l *candidate) {
 	to := l.found[0]
-	l.found = l.found[1:]
+	l.found, l.last = l.found[1:], to
 	l.started++
 	r.running++
 	go func() {
-		got, err := r.dialer.attempt(ctx, l, to)
+		got, err := r.dialer.attempt(ctx, l, to, r.to.SmallSegments)
 		select {
 		case r.outcomes <- outcome{l, got, err}:
 		case <-ctx.Done(): // another attempt won
@@ -130,10 +153,11 @@ func (r *race) start(ctx context.Context, l *candidate) {
 // resolve finds a candidate's IP addresses. It looks up both families in parallel, so a DNS server
 // that answers for only one causes no delay.
 func (r *race) resolve(ctx context.Context, l *candidate) {
-	target := l.address
-	if l.proxy != nil {
-		target = l.proxy.address
+	if r.to.IP.IsValid() {
+		l.found = []netip.AddrPort{r.to.IP}
+		return
 	}
+	target := l.target()
 	host, portText, err := net.SplitHostPort(target)
 	port, badPort := strconv.ParseUint(portText, 10, 16)
 	if err != nil || badPort != nil {
@@ -141,13 +165,13 @@ func (r *race) resolve(ctx context.Context, l *candidate) {
 		return
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
-		l.found = []netip.AddrPort{netip.AddrPortFrom(ip, uint16(port))}
+		l.found = r.untried(l, []netip.AddrPort{netip.AddrPortFrom(ip, uint16(port))})
 		return
 	}
 	l.asking = 2
 	for _, family := range []string{"ip6", "ip4"} {
 		go func() {
-			ips, err := r.dialer.cfg.Resolve(ctx, family, host)
+			ips, err := r.dialer.resolve(ctx, family, host)
 			found := resolution{candidate: l, err: err}
 			for _, ip := range ips[:min(len(ips), maxPerName)] {
 				found.found = append(found.found, netip.AddrPortFrom(ip.Unmap(), uint16(port)))
@@ -164,7 +188,7 @@ func (r *race) resolve(ctx context.Context, l *candidate) {
 func (r *race) learn(found resolution) {
 	l := found.candidate
 	l.asking--
-	first, second := l.found, found.found
+	first, second := l.found, r.untried(l, found.found)
 	if l.started > 0 {
 		first, second = second, first
 	}
@@ -178,20 +202,34 @@ func (r *race) learn(found resolution) {
 		}
 	}
 	l.found = mixed
+
 	// Many names have only IPv4 or only IPv6 addresses, so report an error only if there are neither.
+	l.unknown = worseLookup(l.unknown, found.err)
 	if l.asking == 0 && l.started == 0 && len(l.found) == 0 {
-		if found.err == nil {
-			found.err = errors.New("its name has no address")
-		}
-		r.failed.add(l.address, r.unresolved(l, found.err))
+		r.failed.add(l.address, resolveError(l.proxy, cmp.Or(l.unknown, errNoAddress)))
 	}
 }
 
-func (r *race) unresolved(l *candidate, err error) error {
-	if l.proxy != nil {
-		return proxyError(l.proxy, "cannot be reached: "+reason(err), "check its name")
+var errNoAddress = errors.New("its name has no address")
+
+// worseLookup returns the error to report of two for one name: a failure of DNS before "no such name".
+func worseLookup(a, b error) error {
+	if name := (*net.DNSError)(nil); a == nil || b != nil && errors.As(a, &name) && name.IsNotFound {
+		return b
 	}
-	return err
+	return a
+}
+
+// untried removes the IP addresses that the caller has tried already.
+func (r *race) untried(l *candidate, found []netip.AddrPort) []netip.AddrPort {
+	return slices.DeleteFunc(found, func(ip netip.AddrPort) bool {
+		return slices.Contains(r.to.Skip, peering.Endpoint{Address: l.address, IP: ip})
+	})
+}
+
+// resolving reports whether a name has yet to get its first IP address.
+func (r *race) resolving() bool {
+	return slices.ContainsFunc(r.candidates, func(l *candidate) bool { return l.asking > 0 && l.started == 0 })
 }
 
 // over reports whether nothing is left to be tried or waited for.
@@ -207,18 +245,21 @@ func (r *race) over() bool {
 	return true
 }
 
-// late returns the error after a timeout. Addresses without a result count as unresponsive.
-func (r *race) late(ctx context.Context) error {
+// late returns the error after a timeout. It blames the stage that each address has reached.
+func (r *race) late(cause error) error {
 	for _, l := range r.candidates {
 		if _, said := r.failed.said[l.address]; said {
 			continue
 		}
 		switch {
+		case l.asking > 0 && l.started == 0:
+			host, _, _ := net.SplitHostPort(l.target())
+			r.failed.add(l.address, resolveError(l.proxy, &net.DNSError{Name: host, IsTimeout: true}))
 		case l.proxy != nil:
-			r.failed.add(l.address, proxyError(l.proxy, "does not answer", "check that it works and can reach "+l.address))
+			r.failed.add(l.address, proxySilent(l.proxy, l.address))
 		default:
-			r.failed.add(l.address, ctx.Err())
+			r.failed.add(l.address, connectError(nil, l.last, cause))
 		}
 	}
-	return r.failed.err()
+	return r.failed.err(r.to.Skip)
 }

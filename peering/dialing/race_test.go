@@ -112,8 +112,23 @@ func TestRace(t *testing.T) {
 			addresses: []string{"10.0.0.1:1", "10.0.0.2:1"}, to: "10.0.0.1:1", took: 300 * ms, tries: "10.0.0.1@0s 10.0.0.2@250ms",
 		},
 		"all are silent": {
-			addresses: []string{"10.0.0.1:1", "10.0.0.2:1"}, took: 5 * time.Second, tries: "10.0.0.1@0s 10.0.0.2@250ms",
-			says: []string{"dialling 10.0.0.1:1: connection timed out", "dialling 10.0.0.2:1: connection timed out"},
+			addresses: []string{"10.0.0.1:1", "10.0.0.2:1"}, took: 20*time.Second + 250*ms, tries: "10.0.0.1@0s 10.0.0.2@250ms",
+			says: []string{"dialling 10.0.0.1:1: connection timed out", "dialling 10.0.0.2:1: connection timed out", "a firewall drops"},
+		},
+		"a refusal shortens the wait for a silent one": {
+			nature: nature{refuses: map[string]time.Duration{"10.0.0.1": 10 * ms}}, addresses: []string{"10.0.0.1:1", "10.0.0.2:1"},
+			took: 5*time.Second + 10*ms, says: []string{"10.0.0.1:1: connection refused", "10.0.0.2:1: connection timed out", "nothing listens"},
+		},
+		"each stage has its own time": {
+			nature: nature{
+				names: map[string][]string{"hq/ip4": {"10.0.0.1"}}, answers: map[string]time.Duration{"10.0.0.1": 15 * time.Second},
+				slow: map[string]time.Duration{"hq/ip6": 20 * time.Second, "hq/ip4": 20 * time.Second},
+			},
+			addresses: []string{"hq:1"}, to: "hq:1", took: 35 * time.Second,
+		},
+		"a silent name server is named": {
+			nature: nature{slow: map[string]time.Duration{"hq/ip4": time.Hour}}, addresses: []string{"hq:1"},
+			took: 30 * time.Second, says: []string{"the name hq cannot be resolved: the name server does not answer", "/etc/resolv.conf"},
 		},
 		"all refuse": {
 			nature:    nature{refuses: map[string]time.Duration{"10.0.0.1": 10 * ms, "10.0.0.2": 10 * ms}},
@@ -177,6 +192,31 @@ func TestRace(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestEachAddressOfANameIsOfferedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{nature: nature{
+			names: map[string][]string{"hq/ip4": {"10.0.0.1", "10.0.0.2", "10.0.0.3"}}, answers: map[string]time.Duration{"10.0.0.1": 0, "10.0.0.3": 0},
+			refuses: map[string]time.Duration{"10.0.0.2": 0},
+		}}
+		d, to := w.dialer(), peering.Destination{Addresses: []string{"hq:1"}}
+		for _, want := range []string{"10.0.0.1:1", "10.0.0.3:1"} {
+			got, err := d.Dial(t.Context(), to)
+			if err != nil || got.IP.String() != want {
+				t.Fatalf("connected to %s, want %s: %v", got.IP, want, err)
+			}
+			to.Skip = append(to.Skip, peering.Endpoint{Address: got.Address, IP: got.IP})
+		}
+		if _, err := d.Dial(t.Context(), to); !errors.Is(err, peering.ErrAllTried) {
+			t.Errorf("after both: %v", err)
+		}
+
+		again, err := d.Dial(t.Context(), peering.Destination{Addresses: []string{"unknown:1"}, IP: to.Skip[1].IP})
+		if err != nil || again.IP != to.Skip[1].IP {
+			t.Errorf("a given IP address needs no name, but: %s, %v", again.IP, err)
+		}
+	})
 }
 
 // TestLosersAreClosed: of connections that come after the first one none stays open.

@@ -1,0 +1,169 @@
+package peering
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"banyan/doorstep"
+	"banyan/model"
+	"banyan/pki"
+)
+
+// notConnected is the error of an attempt that got no connection, where an earlier one did.
+type notConnected struct{ error }
+
+// Unwrap returns the dialler's error.
+func (n notConnected) Unwrap() error { return n.error }
+
+// cause explains why no way has led to the peer at an endpoint. Joining, a link's state and its
+// diagnosis all give this one answer. Each way fails in its own words, and most of those mislead: the
+// cases are in the order of how much they reveal.
+func (e *endpoint) cause() error {
+	if len(e.failed) == 0 {
+		return model.Errorf(model.KindTimeout, "there was no time left for a TLS handshake")
+	}
+
+	if f := e.find(func(f *failure) bool { return !f.node.IsZero() && !isTimeout(f) }); f != nil {
+		return f.err // a node has answered, and it or this one has said what is wrong
+	}
+	if f := e.find(func(f *failure) bool { return errors.As(f.err, &webAnswer{}) }); f != nil {
+		return f.err
+	}
+	if e.find(answeredWith(doorstep.UnexpectedProxyHeader)) != nil {
+		return plaintextRefusal("a load balancer sends the PROXY protocol to the other node, which does not expect it",
+			"add the balancer's address to listeners.proxy_protocol in the other node's configuration file, or turn that off on the balancer")
+	}
+	if e.find(answeredWith(doorstep.MissingProxyHeader)) != nil {
+		return plaintextRefusal("the other node expects the PROXY protocol on this connection, and got none",
+			"turn it on at the load balancer, or remove the sender from listeners.proxy_protocol in the other node's configuration file")
+	}
+	if f := e.find(isRefusal); f != nil {
+		return e.foreign(f.err)
+	}
+
+	last := &e.failed[len(e.failed)-1]
+	switch {
+	case errors.As(last.err, &notConnected{}), model.KindOf(last.err) == model.KindCanceled:
+		return last.err
+	case e.find(func(f *failure) bool { return !f.node.IsZero() }) != nil:
+		return e.failed[0].err // the node is there, but slow
+	case e.find(isTimeout) != nil:
+		return e.silent()
+	case model.KindOf(e.failed[0].err) == model.KindUnavailable:
+		return e.hungUp()
+	}
+	return e.failed[0].err
+}
+
+// find returns the last failure that matches, or nil.
+func (e *endpoint) find(matches func(*failure) bool) *failure {
+	for i := range slices.Backward(e.failed) {
+		if matches(&e.failed[i]) {
+			return &e.failed[i]
+		}
+	}
+	return nil
+}
+
+func isTimeout(f *failure) bool { return model.KindOf(f.err) == model.KindTimeout }
+
+// isRefusal matches a direct attempt at which something other than a node has answered.
+func isRefusal(f *failure) bool {
+	_, refused := pki.RefusalOf(f.err)
+	return refused && !f.way.tunnel
+}
+
+// answeredWith matches a plaintext answer, of which pki quotes the first 12 bytes.
+func answeredWith(text string) func(*failure) bool {
+	return func(f *failure) bool { return strings.Contains(f.err.Error(), strconv.Quote(text[:12])) }
+}
+
+func plaintextRefusal(detail, remedy string) error {
+	err := pki.Refuse(pki.Plaintext, detail)
+	err.Remedy = remedy
+	return err
+}
+
+// foreign explains that something other than a node has answered a direct attempt. If that ends TLS,
+// the fate of the WebSocket is what matters.
+func (e *endpoint) foreign(refusal error) error {
+	reason, _ := pki.RefusalOf(refusal)
+	tunnel := e.find(func(f *failure) bool { return f.way.tunnel })
+	var plaintext *model.Error
+	if reason == pki.Plaintext && errors.As(refusal, &plaintext) {
+		return plaintextRefusal(plaintext.Detail, "set the address of the listener for links of the other node (port 7443 by default), or its HTTPS address")
+	}
+	if tunnel == nil {
+		return refusal
+	}
+
+	what := "something other than a node ends TLS at this address, such as a reverse proxy or a firewall that inspects TLS"
+	err := pki.Refuse(reason, what+", and no link gets through it as a WebSocket: "+tunnel.err.Error())
+	err.Remedy = "check the address; let a proxy pass WebSockets to the path " + TunnelPath + ", or exempt this address from inspection"
+	return err
+}
+
+func (e *endpoint) silent() error {
+	detail := "the connection is accepted, but the TLS handshake gets no answer"
+	if e.find(func(f *failure) bool { return f.way.small && isTimeout(f) }) != nil {
+		detail += ", not even in small packets"
+	}
+	return &model.Error{
+		Kind: model.KindTimeout, Detail: detail,
+		Remedy: "if the other node is only busy, this ends by itself; otherwise check what listens there, and whether a firewall drops TLS to it or packets of 1,280 bytes",
+	}
+}
+
+func (e *endpoint) hungUp() error {
+	remedy := "check that the other node is running behind it, and that a load balancer or firewall which routes by name has a rule for " + hostName(e.Address)
+	if hostName(e.Address) == "" {
+		remedy = "check that the other node is running behind it; if a load balancer routes by name, dial that name and not an IP address"
+	}
+	return &model.Error{
+		Kind: model.KindUnavailable, Detail: "what listens at this address closes the connection without answering the TLS handshake",
+		Remedy: remedy, Err: quiet{e.failed[0].err},
+	}
+}
+
+// failedAt is the error of a handshake at one address.
+type failedAt struct {
+	error
+	address string
+}
+
+// Unwrap returns the handshake's error.
+func (f failedAt) Unwrap() error { return f.error }
+
+// otherServer lists the refusals that any server at an address can cause, such as the one that has
+// taken over the peer's former address.
+var otherServer = []pki.Refusal{pki.NoCertificate, pki.UnknownNode, pki.WrongFingerprint, pki.WrongClass, pki.WrongProtocol, pki.Plaintext}
+
+// bestError returns the peer's own refusal if there is one, and otherwise all the errors combined.
+func bestError(problems []error) error {
+	var texts []string
+	for _, err := range problems {
+		text := err.Error()
+		if at := (failedAt{}); errors.As(err, &at) {
+			err, text = at.error, at.address+": "+text
+		}
+		reason, refused := pki.RefusalOf(err)
+		if len(problems) == 1 || refused && !slices.Contains(otherServer, reason) {
+			return err
+		}
+		if !slices.Contains(texts, text) { // the IP addresses of one name usually fail alike
+			texts = append(texts, text)
+		}
+	}
+	if at := (failedAt{}); len(texts) == 1 && errors.As(problems[0], &at) {
+		return at.error
+	}
+	return &model.Error{Kind: model.KindUnavailable, Detail: strings.Join(texts, "; "), Err: quiet{errors.Join(problems...)}}
+}
+
+// quiet wraps an error whose text is already shown elsewhere.
+type quiet struct{ error }
+
+func (quiet) Error() string   { return "" }
+func (q quiet) Unwrap() error { return q.error }

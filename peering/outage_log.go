@@ -1,0 +1,84 @@
+package peering
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"banyan/model"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// The first few causes of an outage are logged as they change, and later ones at most every causeInterval.
+const (
+	firstCauses   = 3
+	causeInterval = 10 * time.Minute
+)
+
+// outageLog writes to the node's log when a link drops and when it returns.
+type outageLog struct {
+	mu      sync.Mutex
+	stopped <-chan struct{} // closed when the link is stopped on purpose
+	up      bool
+	dropped model.Time // zero if it has not been up yet
+	cause   string     // the last one written
+	causes  int        // how many have followed the drop
+	causeAt model.Time
+}
+
+// until keeps the end of the link, which comes with ctx, from being logged as an outage.
+func (o *outageLog) until(ctx context.Context) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.stopped = ctx.Done()
+}
+
+// write logs what has changed. It reads the status itself, so that concurrent calls keep their order.
+func (o *outageLog) write(log hclog.Logger, link string, status func() Status, now model.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	select {
+	case <-o.stopped:
+		return
+	default:
+	}
+
+	s := status()
+	switch s.State {
+	case StateUp, StatePartial, StateIdle:
+		if !o.up {
+			o.returned(log, link, &s, now)
+		}
+	case StateConnecting, StateStale, StateRefused:
+		o.failed(log, link, &s, now)
+	default: // on its way, or connected with a problem of one export
+	}
+}
+
+func (o *outageLog) returned(log hclog.Logger, link string, s *Status, now model.Time) {
+	about := []any{"link", link, "address", s.Address, "transport", s.Transport}
+	if o.dropped != 0 {
+		about = append(about, "was_down_for", time.Duration(now-o.dropped).Round(time.Second))
+	}
+	log.Info("a link is up", about...)
+	o.up, o.cause, o.causes = true, "", 0
+}
+
+func (o *outageLog) failed(log hclog.Logger, link string, s *Status, now model.Time) {
+	newCause := s.Detail != "" && s.Detail != o.cause
+	due := o.causes < firstCauses || time.Duration(now-o.causeAt) >= causeInterval
+	switch {
+	case o.up:
+		reason := s.Detail
+		if reason == "" {
+			reason = "the connection has ended"
+		}
+		log.Warn("a link is down", "link", link, "state", string(s.State), "reason", reason)
+		o.up, o.dropped, o.cause = false, now, s.Detail
+
+	case newCause && due && s.State != StateStale: // why it does not return often differs from why it dropped
+		log.Warn("a link cannot connect", "link", link, "reason", s.Detail)
+		o.cause, o.causeAt, o.causes = s.Detail, now, o.causes+1
+	}
+}

@@ -1,0 +1,184 @@
+package peering
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/coder/websocket"
+)
+
+// A tunnel is a WebSocket that carries a link's own mutual TLS unchanged, through whatever ends the
+// outer TLS. The link trusts nothing about it: not its certificate, and none of its headers.
+const (
+	// TunnelPath is where a node's API accepts links.
+	TunnelPath     = "/link"
+	tunnelProtocol = "banyan-link"
+
+	// tunnelHeader marks a refusal as the node's own, and not a proxy's. Its values follow.
+	tunnelHeader    = "Banyan-Link"
+	tunnelOff       = "off"
+	tunnelNoUpgrade = "no-upgrade"
+
+	// tunnelTimeout limits the outer TLS handshake and the upgrade. A proxy that inspects TLS makes a
+	// connection of its own in that time.
+	tunnelTimeout = 15 * time.Second
+	// tunnelIdle is the longest silence. Proxies close an idle connection, the quickest after 30 s.
+	tunnelIdle = 25 * time.Second
+
+	maxTunnelHeaderBytes = 32 << 10
+)
+
+// openTunnel upgrades a connection to address. It closes raw if it fails.
+func openTunnel(ctx context.Context, raw net.Conn, address string, limit time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
+
+	socket, err := upgrade(ctx, raw, address)
+	if !stop() {
+		err = tunnelTimedOut(ctx, limit)
+	}
+	if err != nil {
+		_ = raw.Close()
+		if socket != nil {
+			_ = socket.CloseNow()
+		}
+		return nil, err
+	}
+	return newTunnel(socket, raw, raw.RemoteAddr()), nil
+}
+
+func upgrade(ctx context.Context, raw net.Conn, address string) (*websocket.Conn, error) {
+	outer := tls.Client(raw, &tls.Config{
+		ServerName: hostName(address), NextProtos: []string{"http/1.1"}, MinVersion: tls.VersionTLS12,
+		InsecureSkipVerify: true, // the link's own TLS authenticates the peer, and nothing else is sent
+	})
+	if err := outer.HandshakeContext(ctx); err != nil {
+		return nil, tunnelBroken(err)
+	}
+
+	client := &http.Client{
+		Transport: &http.Transport{
+			DialTLSContext:         func(context.Context, string, string) (net.Conn, error) { return outer, nil },
+			MaxResponseHeaderBytes: maxTunnelHeaderBytes, DisableCompression: true,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	// The address goes into the Host header alone, where an IPv6 zone needs no escaping.
+	socket, answer, err := websocket.Dial(ctx, "https://peer"+TunnelPath, &websocket.DialOptions{ //nolint:bodyclose // the library has closed it
+		HTTPClient: client, Host: strings.TrimSuffix(address, ":443"), Subprotocols: []string{tunnelProtocol},
+		HTTPHeader: http.Header{"User-Agent": {tunnelProtocol}},
+	})
+	switch {
+	case err == nil:
+		return socket, nil
+	case answer == nil:
+		return nil, tunnelBroken(err)
+	}
+	return nil, tunnelRefused(answer, outer.ConnectionState().PeerCertificates)
+}
+
+// RefuseTunnel answers a request for TunnelPath on a node that accepts no links there.
+func RefuseTunnel(w http.ResponseWriter) {
+	w.Header().Set(tunnelHeader, tunnelOff)
+	http.Error(w, "this node does not accept links at this address", http.StatusForbidden)
+}
+
+// AcceptTunnel upgrades a request for TunnelPath, which came over below. The result is not
+// authenticated, and has the request's remote address. If it is nil, the request has been answered.
+func AcceptTunnel(w http.ResponseWriter, r *http.Request, below net.Conn) net.Conn {
+	if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") || !asksForUpgrade(r) {
+		w.Header().Set(tunnelHeader, tunnelNoUpgrade)
+		http.Error(w, "links between nodes connect here, as a WebSocket", http.StatusUpgradeRequired)
+		return nil
+	}
+	socket, err := websocket.Accept(w, r, &websocket.AcceptOptions{Subprotocols: []string{tunnelProtocol}})
+	if err != nil {
+		return nil
+	}
+
+	remote := below.RemoteAddr()
+	if client, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
+		remote = net.TCPAddrFromAddrPort(client)
+	}
+	return newTunnel(socket, below, remote)
+}
+
+func asksForUpgrade(r *http.Request) bool {
+	return strings.Contains(strings.ToLower(strings.Join(r.Header.Values("Connection"), ",")), "upgrade")
+}
+
+// tunnel is the stream of bytes inside a WebSocket.
+type tunnel struct {
+	net.Conn
+	socket *websocket.Conn
+	below  net.Conn
+	remote net.Addr
+
+	opened time.Time
+	wrote  atomic.Int64 // when it last did, as a time.Duration since opened
+	idle   *time.Timer
+	closed atomic.Bool
+}
+
+func newTunnel(socket *websocket.Conn, below net.Conn, remote net.Addr) *tunnel {
+	t := &tunnel{
+		Conn: websocket.NetConn(context.Background(), socket, websocket.MessageBinary), socket: socket, below: below, remote: remote,
+		opened: time.Now(),
+	}
+	t.idle = time.AfterFunc(time.Hour, t.keepOpen)
+	t.idle.Reset(tunnelIdle) // only now, since keepOpen uses the field
+	return t
+}
+
+// keepOpen sends an empty message after a silence. Heartbeats may be rarer than a proxy allows, and a
+// link's second connection has none.
+func (t *tunnel) keepOpen() {
+	silence := time.Since(t.opened) - time.Duration(t.wrote.Load())
+	if silence >= tunnelIdle {
+		if _, err := t.Write(nil); err != nil {
+			return
+		}
+		silence = 0
+	}
+	if !t.closed.Load() {
+		t.idle.Reset(tunnelIdle - silence)
+	}
+}
+
+// Read implements net.Conn.
+func (t *tunnel) Read(p []byte) (int, error) {
+	n, err := t.Conn.Read(p)
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = io.EOF // as from TCP, without the library's words around it
+	}
+	return n, err
+}
+
+// Write implements net.Conn.
+func (t *tunnel) Write(p []byte) (int, error) {
+	t.wrote.Store(int64(time.Since(t.opened)))
+	return t.Conn.Write(p)
+}
+
+// RemoteAddr implements net.Conn.
+func (t *tunnel) RemoteAddr() net.Addr { return t.remote }
+
+// Close closes the connection at once. The closing handshakes of WebSocket and TLS would wait for a
+// peer that does not read.
+func (t *tunnel) Close() error {
+	t.closed.Store(true)
+	t.idle.Stop()
+	err := t.below.Close()
+	_ = t.socket.CloseNow()
+	_ = t.Conn.Close() // stops its timers
+	return err
+}
