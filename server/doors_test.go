@@ -198,11 +198,22 @@ func badCertificates(t *testing.T, f *forger) []badCard {
 // knockWith makes the handshake of a door for nodes, and says what the node's verdict is, or that there was none.
 func knockWith(t *testing.T, address, protocol string, row badCard) (conn *tls.Conn, verdict string) {
 	t.Helper()
+	return knockOver(t, dialTCP(t, address), protocol, row)
+}
+
+func dialTCP(t *testing.T, address string) net.Conn {
+	t.Helper()
 	raw, err := net.Dial("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = raw.Close() })
+	return raw
+}
+
+// knockOver is knockWith on an open connection.
+func knockOver(t *testing.T, raw net.Conn, protocol string, row badCard) (conn *tls.Conn, verdict string) {
+	t.Helper()
 	_ = raw.SetDeadline(time.Now().Add(20 * time.Second))
 	config := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{protocol}, ClientSessionCache: tls.NewLRUClientSessionCache(4), ServerName: "x"}
 	if row.certificate != nil {

@@ -26,6 +26,7 @@ import (
 	"banyan/server/internal/events/correlation"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/federation/links"
 	"banyan/server/internal/timeseries/query"
 	"banyan/store"
 )
@@ -204,6 +205,9 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 		}
 		if place.Kind == controller.KindNode {
 			create.Settings = append(create.Settings, store.Setting{Name: query.SettingNamesDefault, Value: model.Bool(true)})
+		}
+		if place.Kind == controller.KindLinks {
+			create.Settings = []store.Setting{{Name: links.SettingAcceptOnAPI, Value: model.Bool(true)}}
 		}
 		first.Changes = append(first.Changes, create)
 	}

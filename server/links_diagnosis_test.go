@@ -196,7 +196,7 @@ func TestExplainLink(t *testing.T) {
 		},
 		"a name that is wrong": func(p *pair) {
 			p.dial("hq.exmaple:" + p.port)
-			p.berlin.explains("hq", false, "Name hq.exmaple: no such host hq.exmaple", "correct the name, with `banyan set /links/hq:addresses`")
+			p.berlin.explains("hq", false, "Name hq.exmaple: no such host hq.exmaple", "correct the name", "`banyan set /links/hq:addresses` changes the name")
 		},
 		"a name server that does not answer": func(p *pair) {
 			p.dial("slow.example:" + p.port)
@@ -240,8 +240,9 @@ func TestExplainLink(t *testing.T) {
 			p.berlin.explains("hq", false, "TLS "+address+": what answers at this address is plaintext", `"HTTP/1.1 400`, "set the address of the listener for links of hq")
 		},
 		"the port for people": func(p *pair) {
+			p.hq.set("/links", links.SettingAcceptOnAPI, model.Bool(false))
 			p.dial(p.hq.APIAddress())
-			p.berlin.explains("hq", false, "not a node's links listener", "8443 is for users")
+			p.berlin.explains("hq", false, "does not accept links on its HTTPS port", "/links:accept_on_api true", "7443")
 		},
 		"another node listens": func(p *pair) {
 			p.dial(makeNode(p.t, "other").LinksAddress())

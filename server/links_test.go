@@ -36,6 +36,7 @@ type linkedNode struct {
 
 	drivers      []devices.Driver // nil for those of the program
 	certificates config.Certificates
+	changeFile   func(*config.File) // nil for none
 }
 
 // safeBuffer is what a node logs.
@@ -84,6 +85,9 @@ func (n *linkedNode) openedAt(name, address string) *Node {
 	n.t.Helper()
 	file := config.File{Name: name, Data: n.dir, Certificates: n.certificates}
 	file.Listeners.API, file.Listeners.Links = "127.0.0.1:0", address
+	if n.changeFile != nil {
+		n.changeFile(&file)
+	}
 	made, err := New(context.Background(), config.Config{
 		Drivers: n.drivers, File: file, Beat: beatOf(n.t), Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}),
 	})

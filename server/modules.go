@@ -220,7 +220,7 @@ func (n *Node) compose(context.Context) error {
 	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Subjects: env.Subjects, Now: env.Now, Decider: n.router.Decider, Alerts: n.alerts.Open})
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: commitHealth{n.committer},
-		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers,
+		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Links: n.peers.Links,
 		History: n.history, Alerts: n.alerts,
 		Status: n.status, AdjustTLS: n.acme.AdjustTLS,
 	})

@@ -48,6 +48,9 @@ store it. --host lists the names and addresses for the API certificate.`,
 					return cli.Usagef(cmd, "%s: %q is not HOST:PORT", flag, address)
 				}
 			}
+			if err := (&server.Listeners{API: api, Links: links}).CheckPorts(); err != nil {
+				return cli.Usagef(cmd, "%v", err)
+			}
 			if keyFile != "" && setup.Contains(dir, keyFile) {
 				return cli.Usagef(cmd, "--recovery-key: %s is in the node's data directory and would be lost with it: choose a file elsewhere", keyFile)
 			}
@@ -59,7 +62,7 @@ store it. --host lists the names and addresses for the API certificate.`,
 	flags.StringVar(&name, "name", "", "name of the node")
 	flags.StringSliceVar(&hosts, "host", nil, "name or address for the API certificate (default this machine, and the address in --api if it has one); may be repeated")
 	flags.StringVar(&api, "api", "127.0.0.1:8443", "API listen address; each node on a host needs its own port")
-	flags.StringVar(&links, "links", "127.0.0.1:7443", "listen address for links from other nodes; each node on a host needs its own port")
+	flags.StringVar(&links, "links", "127.0.0.1:7443", "listen address for links from other nodes, which may be that of --api; each node on a host needs its own port")
 	flags.StringVar(&keyFile, "recovery-key", "", "write the recovery key to this new `FILE` instead of printing it")
 	return cmd
 }

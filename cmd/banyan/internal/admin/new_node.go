@@ -10,6 +10,7 @@ import (
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server"
 
 	"github.com/spf13/cobra"
 )
@@ -46,6 +47,9 @@ func (n *newNode) check(cmd *cobra.Command) error {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return cli.Usagef(cmd, "%s: %q is not HOST:PORT", flag, address)
 		}
+	}
+	if err := (&server.Listeners{API: n.api, Links: n.links}).CheckPorts(); err != nil {
+		return cli.Usagef(cmd, "%v", err)
 	}
 	for _, host := range n.hosts {
 		if err := pki.CheckHost(host); err != nil {

@@ -28,6 +28,9 @@ according to --export and --right. The peer supplies its side when it joins. The
 to standard output, the instructions to standard error. For a customer's site, see
 "banyan tenants probes invite".
 
+--address may be the address in your browser. A peer that reaches the console then reaches
+this node too, through any reverse proxy or firewall that passes WebSockets.
+
 --below has a mounted node, such as a region, invite a probe of its own. You need administer
 on its /links, in your rules and in every export on the way.
 
@@ -35,6 +38,7 @@ on its /links, in your rules and in every export on the way.
 "banyan join TOKEN" on the peer makes both pin the current roots, and gives the node that
 dials the other's addresses. Exports, mounts and data are kept.`,
 		Example: `  banyan invite berlin --as consumer --mount /sites/berlin
+  banyan invite berlin --as consumer --mount /sites/berlin --address https://hq.example.org
   banyan invite hq --as provider --export '/devices/**,/sites/**' --right operate --dials inviter
   banyan invite kiel --below /regions/north --mount /regions/north/sites/kiel
   banyan invite --again berlin
@@ -98,7 +102,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
 	flags.StringVar(&dials, "dials", "", "which node opens the connections: joiner (default) or inviter")
 	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
-	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the peer reaches this node (default the announced addresses and the listen address, or this host's names and addresses if it listens on all interfaces)")
+	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT or https://HOST at which the peer reaches this node (default the announced addresses and the listen address, or this host's names and addresses if it listens on all interfaces)")
 	proxy.Add(cmd)
 	cli.CompleteWords(cmd, "as", "consumer", "provider")
 	_ = cmd.RegisterFlagCompletionFunc("again", c.CompleteChild(cli.LinksPath))
@@ -190,6 +194,9 @@ The command waits a few seconds for the link to come up, and says why if it does
 			if token = strings.TrimSpace(token); token == "" {
 				return cli.Usagef(cmd, "the token is empty")
 			}
+			if !cmd.Flags().Changed("timeout") {
+				c.Timeout = joinTimeout
+			}
 			parsed, _ := pki.ParseToken(token) // the node says what is wrong with it
 			if parsed.JoinDials && len(addresses) > 0 {
 				c.Note("--address is ignored, since this node dials. To reach the inviter elsewhere, give that address to `banyan invite`.")
@@ -239,7 +246,7 @@ The command waits a few seconds for the link to come up, and says why if it does
 	flags.BoolVar(&secrets, "secrets", false, cli.SecretsUsage)
 	flags.Bool("related", true, relatedUsage)
 	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
-	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the inviter reaches this node, if the inviter dials")
+	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT or https://HOST at which the inviter reaches this node, if the inviter dials")
 	proxy.Add(cmd)
 	cli.CompleteWords(cmd, "right", cli.RightNames...)
 	return cmd

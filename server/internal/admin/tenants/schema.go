@@ -117,7 +117,7 @@ var probeSchema = model.Schema{
 			Description: "Creates a single-use invitation, which replaces an unused one. Once a node has joined, only that node can use it, to renew its certificates.",
 			Parameters: []model.Field{
 				{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
-				text("addresses", true, "Addresses at which the probe reaches the provider, as host:port separated by commas. The default is the node's own."),
+				text("addresses", true, "Addresses at which the probe reaches the provider, as host:port or https://host, separated by commas. The default is the node's own."),
 			},
 			Results: []model.Field{
 				{Name: "token", Type: model.TypeString, Secret: true, Description: "To be given to banyan join at the probe. It is shown only once."},

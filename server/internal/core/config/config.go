@@ -42,6 +42,9 @@ type Listeners struct {
 	// HTTP serves the API without TLS, for a browser or a reverse proxy on this machine. It must be a
 	// loopback address; empty, the default, opens no listener.
 	HTTP string
+	// ProxyProtocol lists the load balancers, as addresses and networks separated by commas, whose
+	// connections to Links and API must begin with the PROXY protocol.
+	ProxyProtocol string
 }
 
 // APIFiles names the PEM files of the administrator's own API certificate. Set both or neither.
@@ -96,6 +99,12 @@ func (f *File) validate() error {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return model.Errorf(model.KindInvalid, "listener %q is not HOST:PORT: %w", address, err)
 		}
+	}
+	if err := f.Listeners.CheckPorts(); err != nil {
+		return err
+	}
+	if _, err := ParseProxies(f.Listeners.ProxyProtocol); err != nil {
+		return model.Errorf(model.KindInvalid, "listeners.proxy_protocol: %w", err)
 	}
 	if err := CheckLoopback(f.Listeners.HTTP); err != nil {
 		return err

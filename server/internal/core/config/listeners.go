@@ -47,12 +47,15 @@ func CheckLoopback(address string) error {
 	return nil
 }
 
+// LinkProtocols are the ALPN protocols of links, which the API's listener may accept too.
+var LinkProtocols = []string{pki.ProtocolConsumer, pki.ProtocolProvider, pki.ProtocolJoin}
+
 // Doors lists all of a node's network listeners.
 var Doors = []Door{
 	{Name: DoorAPI, For: "the API", Address: func(l *Listeners) string { return l.API }, Protocols: pki.APIProtocols, Class: pki.ClassNone},
 	{
 		Name: DoorLinks, For: "links", Address: func(l *Listeners) string { return l.Links },
-		Protocols: []string{pki.ProtocolConsumer, pki.ProtocolProvider, pki.ProtocolJoin}, Class: pki.ClassLink,
+		Protocols: LinkProtocols, Class: pki.ClassLink,
 	},
 }
 
@@ -73,12 +76,17 @@ func (all OpenDoors) Open(cfg *Config) error {
 func Listen(cfg *Config) (map[string]net.Listener, error) {
 	listeners := map[string]net.Listener{}
 	for _, d := range Doors {
+		if d.Name == DoorLinks && cfg.Listeners.OnePort() {
+			listeners[d.Name] = &servedElsewhere{address: listeners[DoorAPI].Addr(), closed: make(chan struct{})}
+			continue
+		}
+
 		address := d.Address(&cfg.Listeners)
 		l, err := cfg.Listen(address)
 		if err != nil {
 			return listeners, CannotListen(d.For, "listeners."+d.Name, address, err)
 		}
-		listeners[d.Name] = l
+		listeners[d.Name] = withProxyProtocol(cfg, d.Name, l)
 	}
 	if address := cfg.Listeners.HTTP; address != "" {
 		l, err := cfg.Listen(address)
@@ -94,7 +102,7 @@ func Listen(cfg *Config) (map[string]net.Listener, error) {
 func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
 	bench := doorstep.NewBench()
 	for name, l := range listeners {
-		limits := doorstep.Config{Bench: bench}
+		limits := doorstep.Config{Bench: bench, StrayProxyHeader: logStrayProxyHeader(cfg, name)}
 		switch name {
 		case DoorAPI, DoorHTTP:
 			limits.Most = cfg.Ceilings.Connections

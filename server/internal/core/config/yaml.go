@@ -41,7 +41,10 @@ func parseFile(name string, raw []byte) (File, error) {
 	}
 	err := readFields(root, "the file", fields{
 		"name": text(&f.Name), "data": text(&f.Data),
-		"listeners": section("listeners", fields{"links": text(&f.Listeners.Links), "api": text(&f.Listeners.API), "http": text(&f.Listeners.HTTP)}),
+		"listeners": section("listeners", fields{
+			"links": text(&f.Listeners.Links), "api": text(&f.Listeners.API), "http": text(&f.Listeners.HTTP),
+			"proxy_protocol": list(&f.Listeners.ProxyProtocol, checkProxy),
+		}),
 		"api": section("api", fields{
 			"certificate": text(&f.API.Certificate), "key": text(&f.API.Key), "acme": f.ACME.section(),
 			"trusted_proxies": list(&f.TrustedProxies, checkProxy),

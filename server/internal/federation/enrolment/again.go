@@ -25,7 +25,7 @@ var InviteAgainFunction = model.Function{
 	Description: "Creates an invitation for this link's existing peer. When it joins, both nodes pin each other's current root CA, and the one that dials gains the other's addresses.",
 	Parameters: []model.Field{
 		{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
-		{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
+		{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port or https://host, separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
 	},
 	Results: []model.Field{
 		{Name: "token", Type: model.TypeString, Secret: true, Description: "The invitation to enter on the other node. It is shown only once."},
@@ -41,15 +41,14 @@ func (l *Enrolment) InviteAgain(ctx context.Context, at *tree.Context, g control
 	case at.SettingNamed(links.SettingRevoked).Bool():
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "the link was revoked", Remedy: "remove it, and invite the other node again"}
 	}
-	addresses := g.Text("addresses", l.ReachedAt())
-	if err := links.CheckAddresses(addresses); err != nil {
+	addresses, err := l.ownAddresses(g)
+	if err != nil {
 		return nil, err
 	}
 	now := l.Config.Reached()
 	token := pki.Token{
-		Addresses: controller.SplitList(addresses), Node: l.Self.Node, JoinDials: !at.SettingNamed(links.SettingDials).Bool(), Inviter: links.RoleOf(at), Again: true,
+		Addresses: addresses, Node: l.Self.Node, JoinDials: !at.SettingNamed(links.SettingDials).Bool(), Inviter: links.RoleOf(at), Again: true,
 	}
-	var err error
 	if token.Expires, err = expiresOf(g, now); err != nil {
 		return nil, err
 	}

@@ -50,12 +50,12 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if dials != "joiner" && dials != "inviter" {
 		return nil, model.Errorf(model.KindInvalid, "dials %q: use joiner or inviter", dials)
 	}
-	addresses := g.Text("addresses", l.ReachedAt())
-	if err := links.CheckAddresses(addresses); err != nil {
+	addresses, err := l.ownAddresses(g)
+	if err != nil {
 		return nil, err
 	}
 	now := l.Config.Reached()
-	token := pki.Token{Addresses: controller.SplitList(addresses), Node: l.Self.Node, JoinDials: dials == "joiner", Inviter: pki.RoleProvider}
+	token := pki.Token{Addresses: addresses, Node: l.Self.Node, JoinDials: dials == "joiner", Inviter: pki.RoleProvider}
 	if role == links.RoleConsumer {
 		token.Inviter = pki.RoleConsumer
 	}
@@ -110,6 +110,9 @@ func linkExists(c *tree.Context) error {
 // linkCommit returns the commit that creates a link.
 func (l *Enrolment) linkCommit(path model.Path, settings []store.Setting) store.Commit {
 	schema := l.Kinds[controller.KindLink].Schema
+	if l.Config.Storable(controller.KindLink, links.SettingServerName) {
+		settings = append(settings, store.Setting{Name: links.SettingServerName, Value: model.Bool(true)})
+	}
 	return store.Commit{Changes: []store.Change{
 		store.PutSchema{Schema: schema},
 		store.Create{ID: l.Commits.NewID(), Path: path, Schema: schema.Hash, Settings: settings},
@@ -312,8 +315,12 @@ func (l *Enrolment) addressesForInviter(token pki.Token, g controller.Arguments)
 	if token.JoinDials {
 		return nil, nil
 	}
-	addresses := g.Text("addresses", l.ReachedAt())
-	return controller.SplitList(addresses), links.CheckAddresses(addresses)
+	return l.ownAddresses(g)
+}
+
+// ownAddresses returns where the other node is to reach this one, as a call gives it or by default.
+func (l *Enrolment) ownAddresses(g controller.Arguments) ([]string, error) {
+	return l.ReadOwnAddresses(g.Text("addresses", l.ReachedAt()))
 }
 
 // joinedBefore finds a link already created from the same invitation, in case the response was lost

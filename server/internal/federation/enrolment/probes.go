@@ -19,7 +19,7 @@ var ProbeFunctions = []model.Function{
 			{Name: "name", Type: model.TypeString, Description: "The link's name."},
 			{Name: "mount", Type: model.TypeString, Description: "Where to mount the probe's tree, as a path of this node."},
 			{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
-			{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the probe can reach this node, as host:port separated by commas. By default its own."},
+			{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the probe can reach this node, as host:port or https://host, separated by commas. By default its own."},
 		},
 		Results: []model.Field{
 			{Name: "token", Type: model.TypeString, Secret: true, Description: "To be pasted at the probe. It is shown once."},

@@ -28,7 +28,7 @@ var RecoverFunction = model.Function{
 	Name: FunctionRecover, Right: model.RightAdminister, Local: true,
 	Description: "On a consumer, creates a single-use token for downloading the other node's stored backup. Its holder also needs the recovery key.",
 	Parameters: []model.Field{
-		{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
+		{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port or https://host, separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
 	},
 	Results: []model.Field{
 		{Name: "token", Type: model.TypeString, Secret: true, Description: "The token to pass to `banyan restore` on the new machine. It is shown only once."},
@@ -69,13 +69,13 @@ func (l *Enrolment) RecoverToken(at *tree.Context, g controller.Arguments) ([]mo
 			Remedy: "restore it from a file that `banyan backup` made, or set it up again and invite it",
 		}
 	}
-	addresses := g.Text("addresses", l.ReachedAt())
-	if err := links.CheckAddresses(addresses); err != nil {
+	addresses, err := l.ownAddresses(g)
+	if err != nil {
 		return nil, err
 	}
 	now := l.Config.Reached()
 	token, err := pki.NewToken(pki.Token{
-		Addresses: controller.SplitList(addresses), Node: l.Self.Node, Inviter: pki.RoleConsumer, JoinDials: true, Recovery: true, Expires: now.Add(pki.TokenLifetime),
+		Addresses: addresses, Node: l.Self.Node, Inviter: pki.RoleConsumer, JoinDials: true, Recovery: true, Expires: now.Add(pki.TokenLifetime),
 	}, now)
 	if err != nil {
 		return nil, err

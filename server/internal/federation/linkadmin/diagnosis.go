@@ -87,7 +87,7 @@ func (e *linkExplainer) examine(ctx context.Context) {
 	e.certificate()
 	switch {
 	case d.Peer != nil:
-		e.say("connection", doctor.OK, "", "connected to %s%s", d.Peer.Address, routeText(d.Status.Route))
+		e.say("connection", doctor.OK, "", "connected to %s%s%s", d.Peer.Address, routeText(d.Status.Route), transportText(d.Status.Transport))
 		e.proved(d.Peer)
 	case d.Config.Dials:
 		e.reached()
@@ -108,6 +108,14 @@ func routeText(route string) string {
 		return ", which dials"
 	}
 	return ", dialled as " + route
+}
+
+// transportText mentions a way of connecting other than the usual one.
+func transportText(transport string) string {
+	if transport == "" || transport == peering.TransportDirect {
+		return ""
+	}
+	return " (" + transport + ")"
 }
 
 // verdict sums up the problem and the fix in a sentence or two.

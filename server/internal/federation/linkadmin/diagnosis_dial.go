@@ -1,6 +1,7 @@
 package linkadmin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -36,16 +37,9 @@ func (e *linkExplainer) reached() {
 
 // stepsTo reports on DNS, TCP and the proxy, and returns whether a connection was made.
 func (e *linkExplainer) stepsTo(r *peering.Reach, broken doctor.State) bool {
-	path := e.c.Path.String()
 	if r.Unresolved != nil {
-		remedy := "correct the name, with `banyan set " + path + ":addresses`, or add it to this machine's DNS"
-		if r.Proxy != "" {
-			remedy = "correct the name, with `banyan set " + path + ":proxy`"
-		}
-		if strings.Contains(r.Unresolved.Error(), "does not answer") {
-			remedy = "check that this machine's name server works and is reachable (/etc/resolv.conf), or use an IP address"
-		}
-		e.say("name "+r.Name, broken, remedy, "%v", r.Unresolved)
+		what, remedy := e.explained(r, r.Unresolved)
+		e.say("name "+r.Name, broken, remedy+e.howToChange(r), "%s", what)
 		return false
 	}
 	if r.Name != "" {
@@ -55,24 +49,21 @@ func (e *linkExplainer) stepsTo(r *peering.Reach, broken doctor.State) bool {
 	for _, t := range r.Tries {
 		connected = connected || t.Err == nil
 	}
-	moved := "; if " + e.peer + " has moved, run `banyan set " + path + ":addresses HOST:PORT`"
 	for _, t := range r.Tries {
-		state := broken
+		if t.Err == nil {
+			e.say("TCP "+t.To, doctor.OK, "", "it is reachable")
+			continue
+		}
+
+		state, check := broken, "TCP "+t.To
 		if connected {
 			state = doctor.Warning
 		}
-		switch {
-		case t.Err == nil:
-			e.say("TCP "+t.To, doctor.OK, "", "it is reachable")
-		case r.Proxy != "":
-			e.say("proxy "+r.Proxy, state, "check that the proxy is running and that its address is right: `banyan set "+path+":proxy`", "it cannot be reached at %s: %v", t.To, t.Err)
-		case t.Silent:
-			e.say("TCP "+t.To, state, "a firewall drops the traffic, or no machine has that address: allow TCP port "+portOf(t.To)+" to "+e.peer+moved, "connection timed out")
-		case strings.Contains(t.Err.Error(), "refused"):
-			e.say("TCP "+t.To, state, "check that "+e.peer+" is running, and that its listeners.links has this port"+moved, "the machine is reachable, but nothing listens at the port: %v", t.Err)
-		default:
-			e.say("TCP "+t.To, state, "check this machine's network, and the address"+moved, "%v", t.Err)
+		if r.Proxy != "" {
+			check = "proxy " + r.Proxy
 		}
+		what, remedy := e.explained(r, t.Err)
+		e.say(check, state, cmp.Or(remedy, "check this machine's network, and the address")+e.howToChange(r), "%s", what)
 	}
 	if r.Err != nil {
 		what, remedy := unfold(r.Err)
@@ -89,9 +80,25 @@ func (e *linkExplainer) stepsTo(r *peering.Reach, broken doctor.State) bool {
 	return connected
 }
 
-func portOf(address string) string {
-	_, port, _ := net.SplitHostPort(address)
-	return port
+// explained returns the cause and the remedy that dialling gives, in the words of a finding: that
+// already names the proxy, and knows the name of the other node.
+func (e *linkExplainer) explained(r *peering.Reach, err error) (what, remedy string) {
+	what, remedy = unfold(err)
+	if rest, isAboutProxy := strings.CutPrefix(what, "the proxy "+r.Proxy+" "); isAboutProxy && r.Unresolved == nil {
+		what = "it " + rest
+	}
+	return what, strings.ReplaceAll(remedy, "the other node", e.peer)
+}
+
+// howToChange returns the end of a hint: the command that changes what was dialled.
+func (e *linkExplainer) howToChange(r *peering.Reach) string {
+	if r.Proxy != "" {
+		return "; `banyan set " + e.c.Path.String() + ":proxy` changes the proxy"
+	}
+	if r.Unresolved != nil {
+		return "; `banyan set " + e.c.Path.String() + ":addresses` changes the name"
+	}
+	return "; if " + e.peer + " has moved, run `banyan set " + e.c.Path.String() + ":addresses HOST:PORT`"
 }
 
 // unfold splits an error into its message and its hint.
@@ -109,21 +116,15 @@ func unfold(err error) (what, remedy string) {
 func (e *linkExplainer) whoAnswers(r *peering.Reach, broken doctor.State) {
 	check := "TLS " + r.Address
 	if r.Wrong == nil {
-		e.say(check, doctor.OK, "", "%s answers and authenticates as node %s, valid until %s", e.peer, r.Seen.Peer.Node.Short(), Instant(r.Seen.Peer.NotAfter))
+		e.say(check, doctor.OK, "", "%s answers and authenticates as node %s, valid until %s%s",
+			e.peer, r.Seen.Peer.Node.Short(), Instant(r.Seen.Peer.NotAfter), transportText(r.Transport))
 		return
 	}
-	what, remedy := unfold(r.Wrong)
+	what, remedy := e.explained(r, r.Wrong)
 	reason, refused := pki.RefusalOf(r.Wrong)
 	switch {
-	case !refused && model.KindOf(r.Wrong) == model.KindTimeout:
-		e.say(check, broken, "check what listens there; a firewall that inspects TLS can also cause this", "the connection is accepted, but the TLS handshake gets no answer")
 	case !refused:
 		e.say(check, broken, remedy, "%s", what)
-	case reason == pki.Plaintext:
-		e.say(check, broken, "set the address of the listener for links of "+e.peer+" (port 7443 unless set otherwise)", "%s", what)
-	case reason == pki.WrongProtocol || reason == pki.WrongClass || reason == pki.NoCertificate:
-		e.say(check, broken, "set the address of the listener for links of "+e.peer+" (port 7443 unless set otherwise; 8443 is for users); a firewall must not inspect this TLS connection",
-			"what listens there is not a node's links listener: %s%s", what, shownBy(r.Seen))
 	case reason == pki.WrongFingerprint || reason == pki.UnknownNode:
 		e.say(check, broken, "check that the address is "+e.peer+"'s; if that node was reinstalled or has a different root CA, renew the trust with `banyan invite --again`", "a node other than %s answers: %s%s", e.peer, what, shownBy(r.Seen))
 	case reason == pki.ExpiredLeaf || reason == pki.NotYetValid:
@@ -182,7 +183,18 @@ func (e *linkExplainer) answered() {
 func (e *linkExplainer) awaited() {
 	listens := e.Config.Doors.Address(config.DoorLinks)
 	host, port, _ := net.SplitHostPort(listens)
-	if ip := net.ParseIP(host); ip != nil && ip.IsLoopback() {
+	if e.AcceptsOnAPI() {
+		api := e.Config.Doors.Address(config.DoorAPI)
+		if apiHost, _, _ := net.SplitHostPort(api); net.ParseIP(host).IsLoopback() {
+			host = apiHost // it may be the only way in
+		}
+		if api != listens {
+			listens += " and " + api
+		}
+		port += ", or the HTTPS address,"
+	}
+
+	if net.ParseIP(host).IsLoopback() {
 		e.say("listener", doctor.Warning, "if "+e.peer+" is on another machine, set listeners.links in this node's configuration file to an address that it can reach", "this node listens on %s, which only this machine reaches", listens)
 	} else {
 		e.say("listener", doctor.OK, "", "this node listens on %s", listens)

@@ -30,7 +30,7 @@ var LinksSchema = model.Schema{
 				relatedParameter,
 				{Name: "dials", Type: model.TypeString, Optional: true, Description: "Who opens connections: joiner (the default) or inviter."},
 				{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
-				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
+				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port or https://host, separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
 				links.ProxyParameters[0], links.ProxyParameters[1], links.ProxyParameters[2],
 			},
 			Results: []model.Field{
@@ -64,7 +64,7 @@ var linkSchema = model.Schema{
 		{Name: links.SettingPeerName, Type: model.TypeString, Right: model.RightAdminister, Description: "This node's name for the other node."},
 		{Name: links.SettingRole, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "This node's role: consumer or provider."},
 		{Name: links.SettingDials, Type: model.TypeBool, Right: model.RightAdminister, Description: "Whether this node opens the connections."},
-		{Name: links.SettingAddresses, Type: model.TypeString, Right: model.RightAdminister, Description: "Addresses of the other node, as host:port separated by commas, the preferred one first."},
+		{Name: links.SettingAddresses, Type: model.TypeString, Right: model.RightAdminister, Description: "Addresses of the other node, as host:port or https://host, separated by commas, the preferred one first."},
 		links.ProxySettings[0], links.ProxySettings[1], links.ProxySettings[2],
 		{Name: auth.SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Description: "Set to false to disconnect the link until it is enabled again."},
 		{Name: links.SettingRevoked, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Set to true to end the link permanently."},
@@ -73,7 +73,7 @@ var linkSchema = model.Schema{
 		{Name: links.SettingInvitedTill, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When the invitation expires."},
 		{Name: links.SettingInvitedBy, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Who made the invitation."},
 		{Name: links.SettingAttempt, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "Identifies the attempt that redeemed the invitation, so that it can be retried."},
-	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings),
+	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings, []model.Setting{links.ServerNameSetting}),
 	Variables: slices.Concat([]model.Variable{
 		{Name: links.VariableState, Type: model.TypeString, Description: "One of invited, connecting, starting, up, partial (some mounts or exports are not up), idle (none is in use), stalled, stale, refused, withdrawn, disabled and revoked."},
 		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},
@@ -84,7 +84,9 @@ var linkSchema = model.Schema{
 		{Name: links.VariableRoute, Type: model.TypeString, Description: "The address and proxy that this node dialled."},
 		{Name: links.VariableProblem, Type: model.TypeString, Description: "The most recent connection error, even if the link has recovered."},
 		{Name: links.VariableProblemAt, Type: model.TypeTime, Description: "When the most recent connection error occurred."},
-	}, []model.Variable{links.DetectionVariable}, links.BytesVariables, offsite.KeepVariables, links.LifeVariables, links.RehearsalVariables),
+	}, []model.Variable{links.DetectionVariable}, links.BytesVariables, offsite.KeepVariables, links.LifeVariables, links.RehearsalVariables, []model.Variable{
+		{Name: links.VariableTransport, Type: model.TypeString, Description: "How the link last connected: direct or websocket. The node that dials adds whether it needed small packets."},
+	}),
 	Functions: slices.Concat([]model.Function{{
 		Name: links.FunctionRevoke, Right: model.RightAdminister, Idempotent: true, Description: "Ends the link permanently and closes its connections at once.",
 	}, enrolment.RecoverFunction, links.ReadmitFunction, enrolment.InviteAgainFunction, explainLinkFunction}, links.RehearsalFunctions, []model.Function{purgeFunction}),

@@ -1,9 +1,11 @@
 package links
 
 import (
+	"cmp"
 	"math"
 	"net"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,6 +52,16 @@ func (l *Links) listensAt() []string {
 	return all
 }
 
+// SettingServerName of a link is as in peering.LinkConfig. It is off by default, so that a link from an
+// earlier release first dials as it always has.
+const SettingServerName = "server_name"
+
+// ServerNameSetting declares it.
+var ServerNameSetting = model.Setting{
+	Name: SettingServerName, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+	Description: "Whether the first attempt to dial sends the host's name (SNI). If that attempt fails, the other choice is tried.",
+}
+
 // distinct joins lists of addresses, and leaves out repetitions.
 func distinct(lists ...[]string) (all []string) {
 	for _, address := range slices.Concat(lists...) {
@@ -70,7 +82,7 @@ func limited(lists ...[]string) []string {
 // invitation. reached is the one that is known to work, if any; it goes first if it is new. Where
 // there are too many, the link's own keep half of the places.
 func AddAddresses(c *tree.Context, reached string, offered []string) store.Setting {
-	own := controller.SplitList(c.SettingNamed(SettingAddresses).Text())
+	own := SplitAddresses(c.SettingNamed(SettingAddresses).Text())
 	switch {
 	case slices.Contains(own, reached):
 		offered = nil
@@ -105,8 +117,43 @@ func isWildcard(host string) bool {
 	return host == "" || err == nil && ip.IsUnspecified()
 }
 
-func CheckAddresses(text string) error {
+// SplitAddresses returns the addresses of a list as HOST:PORT. The address in a browser stands for its
+// host and port, since the node that dials finds out by itself what listens there.
+func SplitAddresses(text string) []string {
 	list := controller.SplitList(text)
+	for i, address := range list {
+		if at, is := browserAddress(address); is {
+			list[i] = at
+		}
+	}
+	return list
+}
+
+// browserAddress returns the HOST:PORT of an https URL. It ignores which view of the console it shows.
+func browserAddress(text string) (address string, is bool) {
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
+		return "", false
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), true
+}
+
+// ReadOwnAddresses validates addresses at which others are to dial this node.
+func (l *Links) ReadOwnAddresses(text string) ([]string, error) {
+	for _, address := range controller.SplitList(text) {
+		if _, isHTTPS := browserAddress(address); isHTTPS && !l.AcceptsOnAPI() {
+			return nil, &model.Error{
+				Kind: model.KindInvalid, Node: l.Self.Name, Detail: l.Self.Name + " does not accept links at its HTTPS address",
+				Remedy: "allow that with `banyan set /links:" + SettingAcceptOnAPI + " true` there, or give the HOST:PORT of its listener for links",
+			}
+		}
+	}
+	return SplitAddresses(text), CheckAddresses(text)
+}
+
+// CheckAddresses validates a list of addresses to dial.
+func CheckAddresses(text string) error {
+	list := SplitAddresses(text)
 	if len(list) > pki.MaxAddresses {
 		return model.Errorf(model.KindInvalid, "%d addresses, at most %d are allowed", len(list), pki.MaxAddresses)
 	}
@@ -125,5 +172,8 @@ func CheckAddresses(text string) error {
 }
 
 func notAnAddress(text string) error {
-	return model.Errorf(model.KindInvalid, "%q is not an address: write host:port", strings.ToValidUTF8(text, "?"))
+	if strings.Contains(text, "@") { // not quoted, since it may have a password
+		return model.Errorf(model.KindInvalid, "an address has no user name or password: write host:port or https://host")
+	}
+	return model.Errorf(model.KindInvalid, "%q is not an address: write host:port or https://host", strings.ToValidUTF8(text, "?"))
 }

@@ -47,6 +47,7 @@ var LinksSettings = []model.Setting{
 	{Name: SettingRevokedIDs, Type: model.TypeString, Right: model.RightAdminister, Local: true,
 		Description: "IDs of nodes that are rejected on every route, separated by commas, each followed by its name if known. `banyan nodes revoke` adds to the list."},
 	announceSetting,
+	acceptOnAPISetting,
 }
 
 const maxEnrolPatterns = 32

@@ -149,7 +149,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 
 // configOf builds a link's configuration. It returns false for a link that no node has joined.
 func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.NodeID][]*x509.Certificate) (peering.LinkConfig, bool) {
-	cfg := peering.LinkConfig{ID: c.ID, Name: c.Path.Base(), Dials: c.SettingNamed(SettingDials).Bool(), Addresses: controller.SplitList(c.SettingNamed(SettingAddresses).Text())}
+	cfg := peering.LinkConfig{ID: c.ID, Name: c.Path.Base(), Dials: c.SettingNamed(SettingDials).Bool(), Addresses: SplitAddresses(c.SettingNamed(SettingAddresses).Text())}
 	peer, err := model.ParseNodeID(c.SettingNamed(SettingPeer).Text())
 	if c.Schema.Kind != controller.KindLink || err != nil {
 		return cfg, false
@@ -160,7 +160,7 @@ func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.N
 		return cfg, false
 	}
 	roots[peer] = append(roots[peer], root)
-	cfg.Known = knownEpoch(c)
+	cfg.Known, cfg.ServerName = knownEpoch(c), c.SettingNamed(SettingServerName).Bool()
 	cfg.FollowMembers, cfg.Members = c.SettingNamed(SettingFollowMembers).Bool(), controller.SplitList(c.SettingNamed(SettingPeerMembers).Text())
 	cfg.Peer, cfg.Role, cfg.Proxy, cfg.Beat = peer, RoleOf(c), l.ProxyOf(ctx, c), c.SettingNamed(SettingBeat).Duration()
 	switch {

@@ -21,7 +21,7 @@ const (
 
 var announceSetting = model.Setting{
 	Name: SettingAnnounce, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-	Description: "Further addresses of this node, as host:port separated by commas. Peers that dial it learn them, and new invitations contain them.",
+	Description: "Further addresses of this node, as host:port or https://host, separated by commas. Peers that dial it learn them, and new invitations contain them.",
 }
 
 // MemberSettings declares those of a link.
@@ -39,7 +39,7 @@ func (l *Links) Announced() []string {
 	if !there {
 		return nil
 	}
-	return controller.SplitList(c.SettingNamed(SettingAnnounce).Text())
+	return SplitAddresses(c.SettingNamed(SettingAnnounce).Text())
 }
 
 func (l *Links) memberAddresses() []string {
@@ -54,10 +54,10 @@ func (l *Links) OwnAddresses() []string { return limited(l.Announced(), l.member
 
 // CheckAnnounce validates the value of /links:announce.
 func (l *Links) CheckAnnounce(text string) error {
-	if err := CheckAddresses(text); err != nil {
+	list, err := l.ReadOwnAddresses(text)
+	if err != nil {
 		return err
 	}
-	list := controller.SplitList(text)
 	for _, address := range list {
 		if !peering.IsAddress(address) {
 			return notAnAddress(address)

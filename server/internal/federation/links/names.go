@@ -34,6 +34,7 @@ const (
 
 	VariableSkew      = "skew"
 	VariableRoute     = "route"
+	VariableTransport = "transport"
 	VariableProblem   = "last_problem"
 	VariableProblemAt = "last_problem_at"
 

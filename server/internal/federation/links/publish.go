@@ -36,6 +36,7 @@ func (l *Links) publish(name string, status peering.Status) {
 		VariableState: model.String(state), VariableSince: model.Instant(status.Since), VariableLag: model.Duration(status.Lag),
 		controller.VariableDetail: model.String(detailOf(&c, &status)), VariableAddress: model.String(status.Address), VariableSkew: model.Duration(status.Skew.Round(time.Millisecond)), VariableRoute: model.String(status.Route),
 	}
+	values[VariableTransport] = model.String(status.Transport)
 	values[variableRehearsal] = model.String(l.Rehearsed.Text(name))
 	if status.Beat != 0 {
 		values[variableDetection] = model.Duration(2 * status.Beat)

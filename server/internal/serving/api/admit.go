@@ -26,6 +26,25 @@ func connOf(ctx context.Context) *doorstep.Conn {
 	return c
 }
 
+// withClient runs the middleware of modules, which finds the client behind a trusted proxy, and counts
+// an unauthenticated connection against that client. Otherwise one client could crowd out all others
+// behind the same proxy.
+func (a *API) withClient(next http.Handler) http.Handler {
+	wrapped := a.wrapped(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if c := connOf(r.Context()); c != nil && !c.Inside() && r.ProtoMajor == 1 { // HTTP/2 may carry many clients
+			c.CountAs(doorstep.SourceOf(r.RemoteAddr))
+		}
+		next.ServeHTTP(w, r)
+	}))
+
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if c := connOf(r.Context()); c != nil && doorstep.IsProxied(c.RemoteAddr()) {
+			r.Header.Del("X-Forwarded-For") // the client itself may have written it
+		}
+		wrapped.ServeHTTP(w, r)
+	})
+}
+
 // admitConnection marks a request's connection as authenticated, after a valid token or password.
 func (a *API) admitConnection(ctx context.Context) error {
 	if c := connOf(ctx); c != nil && !c.LetIn() {

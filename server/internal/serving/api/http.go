@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/peering"
 	"banyan/pki"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
@@ -43,7 +44,7 @@ func (a *API) serveAPI(ctx context.Context) error {
 	server := a.httpServer(requests)
 	secure := pki.APIConfig(certificate)
 	a.node.AdjustTLS(secure)
-	listener := a.node.Doors[config.DoorAPI].Secure(secure, a.node.Frames)
+	listener := a.node.Doors[config.DoorAPI].SecureOr(a.divertLinks(partsCtx), secure, a.node.Frames)
 	parts.Start(partsCtx, "certificate", certificate.Run)
 	servers := map[*http.Server]net.Listener{server: listener}
 	if plain := a.node.Doors[config.DoorHTTP]; plain != nil {
@@ -83,7 +84,7 @@ func (a *API) httpServer(ctx context.Context) *http.Server {
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // the listener has already terminated TLS
 	return &http.Server{
-		Handler:   withLargeStack(a.wrapped(closeUnauthenticated(limitBody(a.counts.counted(a.Routes()))))),
+		Handler:   withLargeStack(a.withClient(closeUnauthenticated(limitBody(a.counts.counted(a.Routes()))))),
 		Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleConnection,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: streamsPerConnection, SendPingTimeout: pingIdle, PingTimeout: pingTimeout, WriteByteTimeout: writeStallLimit,
@@ -101,6 +102,7 @@ func (a *API) Routes() *routes {
 	all.methods(a.handler())
 	all.resources(a.restHandler())
 	all.HandleFunc("GET /healthz", a.healthz)
+	all.HandleFunc("GET "+peering.TunnelPath, a.serveTunnel)
 	a.AddEventRoutes(all)
 	for _, m := range a.modules {
 		for _, route := range m.Routes {

@@ -40,6 +40,7 @@ type Config struct {
 	Searcher  *search.Searcher
 	History   rest.Historian
 	Peers     Mounted
+	Links     Links
 	Alerts    rest.Alerts
 	Status    *status.Service
 }

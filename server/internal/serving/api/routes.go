@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/events/ingest"
 	"banyan/model"
+	"banyan/peering"
 	"banyan/rest"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
@@ -24,6 +25,8 @@ var Routes = access.Methods{
 	"GET /backup":     {Who: access.Entitled, Right: model.RightAdminister, Field: "/system"},
 	"POST /v1/logs":   {Who: access.Entitled, Right: model.RightOperate, Field: "path"},
 	"POST /v1/events": {Who: access.Entitled, Right: model.RightOperate, Field: "path"},
+
+	"GET " + peering.TunnelPath: {Who: access.Public}, // what it carries is authenticated as at the links listener
 
 	"POST " + ingest.GRPCPath: {Who: access.Entitled, Right: model.RightOperate, Field: "path"},
 }

@@ -1,0 +1,35 @@
+package links
+
+import (
+	"context"
+	"net"
+
+	"banyan/doorstep"
+	"banyan/model"
+	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
+)
+
+// SettingAcceptOnAPI of /links lets other nodes link at the address that browsers use. A new node has
+// it on. It is off by default so that an upgrade opens no new way in.
+const SettingAcceptOnAPI = "accept_on_api"
+
+var acceptOnAPISetting = model.Setting{
+	Name: SettingAcceptOnAPI, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
+	Description: "Also accept links at the HTTPS address of the API and the console, directly or as a WebSocket. Turning it off ends no connection that is open.",
+}
+
+// AcceptsOnAPI reports whether links may arrive at the API's listener.
+func (l *Links) AcceptsOnAPI() bool {
+	if l.Config.Options.Listeners.OnePort() {
+		return true
+	}
+	c, there := l.Tree.Lookup(controller.LinksPath)
+	return there && c.SettingNamed(SettingAcceptOnAPI).Bool()
+}
+
+// AcceptFromAPI treats a connection that outer carries like one at the links listener: it gets that
+// listener's limits, and the same authentication.
+func (l *Links) AcceptFromAPI(ctx context.Context, conn net.Conn, outer *doorstep.Conn, transport string) {
+	l.Hub.Accept(ctx, l.Config.Doors[config.DoorLinks].Adopt(conn, outer), transport)
+}

@@ -1,0 +1,44 @@
+package api
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"slices"
+
+	"banyan/doorstep"
+	"banyan/peering"
+	"banyan/server/internal/core/config"
+)
+
+// Links takes the connections of other nodes that arrive at the API's address. It authenticates
+// them itself, by their certificates alone.
+type Links interface {
+	AcceptsOnAPI() bool
+	// AcceptFromAPI takes over conn, which outer carries.
+	AcceptFromAPI(ctx context.Context, conn net.Conn, outer *doorstep.Conn, transport string)
+}
+
+// divertLinks hands over each connection whose ClientHello asks for a link.
+func (a *API) divertLinks(ctx context.Context) doorstep.Divert {
+	isLink := func(protocol string) bool { return slices.Contains(config.LinkProtocols, protocol) }
+	return func(conn *doorstep.Conn, protocols []string) bool {
+		if !slices.ContainsFunc(protocols, isLink) || !a.node.Links.AcceptsOnAPI() {
+			return false
+		}
+		a.node.Links.AcceptFromAPI(ctx, conn, conn, peering.TransportDirect)
+		return true
+	}
+}
+
+// serveTunnel hands over a link that comes as a WebSocket, since something in between ends TLS.
+func (a *API) serveTunnel(w http.ResponseWriter, r *http.Request) {
+	outer := connOf(r.Context())
+	if outer == nil || !a.node.Links.AcceptsOnAPI() {
+		peering.RefuseTunnel(w)
+		return
+	}
+	if conn := peering.AcceptTunnel(w, r, outer); conn != nil {
+		a.node.Links.AcceptFromAPI(r.Context(), conn, outer, peering.TransportWebSocket)
+	}
+}
