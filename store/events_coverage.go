@@ -3,6 +3,7 @@ package store
 import (
 	"database/sql"
 	"math"
+	"slices"
 
 	"banyan/model"
 )
@@ -77,7 +78,11 @@ type coverageKey struct {
 // cover adds numbers to a set within a transaction. Readers see them after the commit.
 func (w *segmentWriter) cover(of model.EventSource, what int64, first, last uint64) error {
 	key := coverageKey{of, what}
-	now, whole := w.coveredSet(key).add(first, last)
+	set, own := w.fresh[key]
+	if !own { // one copy for the transaction, which may add a thousand spans to thousands
+		set = slices.Clone(w.coveredSet(key))
+	}
+	now, whole := set.addInPlace(first, last)
 	w.fresh[key] = now
 	if err := w.session.exec("DELETE FROM covered WHERE origin = ?1 AND ordinal = ?2 AND random = ?3 AND what = ?4 AND first > ?5 AND first <= ?6",
 		of.Origin[:], int64(of.Epoch.Ordinal), int64(of.Epoch.Random), what, whole.first, whole.last); err != nil {
@@ -133,7 +138,7 @@ func (w *segmentWriter) loadCovered() error {
 			c = &coverage{changed: uint64(len(w.covered)) + 1}
 			w.covered[key.EventSource] = c
 		}
-		set, _ := c.set(key.what).add(s.first, s.last)
+		set, _ := c.set(key.what).addInPlace(s.first, s.last)
 		c.put(key.what, set)
 		return nil
 	}, "SELECT origin, ordinal, random, what, first, last FROM covered ORDER BY ordinal DESC")

@@ -132,7 +132,7 @@ func (n numbers) across(settled, here numbers) (whole numbers) {
 
 // replaceCovered replaces a set within a transaction.
 func (w *segmentWriter) replaceCovered(key coverageKey, set numbers) error {
-	w.fresh[key] = set
+	w.fresh[key] = slices.Clone(set) // cover changes it in place
 	if err := w.session.exec("DELETE FROM covered WHERE origin = ?1 AND ordinal = ?2 AND random = ?3 AND what = ?4",
 		key.Origin[:], int64(key.Epoch.Ordinal), int64(key.Epoch.Random), key.what); err != nil {
 		return err

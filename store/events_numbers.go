@@ -14,6 +14,11 @@ type numbers []span
 
 // add returns the set with a span added, and the merged span that contains it.
 func (n numbers) add(first, last uint64) (numbers, span) {
+	return slices.Clone(n).addInPlace(first, last)
+}
+
+// addInPlace is add for a set that nobody else holds.
+func (n numbers) addInPlace(first, last uint64) (numbers, span) {
 	from, _ := slices.BinarySearchFunc(n, first, func(s span, first uint64) int {
 		if s.last+1 < first {
 			return -1
@@ -25,7 +30,7 @@ func (n numbers) add(first, last uint64) (numbers, span) {
 		whole.first, whole.last = min(whole.first, n[until].first), max(whole.last, n[until].last)
 		until++
 	}
-	return slices.Replace(slices.Clone(n), from, until, whole), whole
+	return slices.Replace(n, from, until, whole), whole
 }
 
 func (n numbers) has(number uint64) bool {

@@ -1,7 +1,10 @@
 package store
 
 import (
+	"runtime"
 	"testing"
+
+	"banyan/model"
 
 	"pgregory.net/rapid"
 )
@@ -43,4 +46,35 @@ func TestNumbers(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A provider may report thousands of gaps. Recording them must not copy all earlier ones for each.
+func TestManyGapsLeaveLittleGarbage(t *testing.T) {
+	l := openEvents(t, EventLogConfig{})
+	source := model.EventSource{Origin: model.NodeID{9}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
+	record := func(from, count uint64) (allocated uint64) {
+		pieces := make([]Piece, count)
+		for i := range pieces {
+			number := 2*(from+uint64(i)) + 1
+			pieces[i].EventRange = model.EventRange{EventSource: source, First: number, Last: number, Lost: true}
+		}
+
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		if _, err := l.Write([]*Recording{{Arrived: arrival, Pieces: pieces}}); err != nil {
+			t.Fatal(err)
+		}
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+
+	record(1000, 3000)
+	published := l.covered[source].known[numbersLost]
+	first := published[0]
+	if allocated := record(0, 1000); allocated > 8<<20 {
+		t.Errorf("1,000 gaps before 3,000 others allocated %d MiB", allocated>>20)
+	}
+	if lost := l.Lost(nil); lost != 4000 || published[0] != first {
+		t.Errorf("%d events are lost, and the set that readers held begins with %v, not %v", lost, published[0], first)
+	}
 }
