@@ -92,10 +92,17 @@ func (t *Tree) Withdrawn() int {
 func (t *Tree) Tombstones(wanted func(model.Path) bool) (found []Tombstone) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
+
+	// Growing a slice of tens of thousands of tombstones would leave four times their size in garbage.
+	var stones []*Tombstone
 	for i := range t.changes.entries {
 		if stone := t.changes.entries[i].tombstone; stone != nil && wanted(stone.Path) {
-			found = append(found, *stone)
+			stones = append(stones, stone)
 		}
+	}
+	found = slices.Grow(found, len(stones))
+	for _, stone := range stones {
+		found = append(found, *stone)
 	}
 	return found
 }

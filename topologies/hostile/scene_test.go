@@ -60,6 +60,13 @@ func serve(config string) error {
 			return err
 		}
 		defer pprof.StopCPUProfile()
+
+		allocations, err := os.Create(filepath.Join(dir, file.Name+".allocs"))
+		if err != nil {
+			return err
+		}
+		defer func() { _ = allocations.Close() }()
+		defer func() { _ = pprof.Lookup("allocs").WriteTo(allocations, 0) }()
 	}
 	return node.Run(ctx)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/model"
@@ -35,9 +36,22 @@ type progress struct {
 type Round struct {
 	service *Service
 	mounts  map[model.Path]*progress
-	stones  []tree.Tombstone               // below the mounts, when the round began
-	former  map[model.Path]model.ContextID // the latest of them at each path
-	lastAt  map[model.ContextID]model.Path // the path of the latest of them with each ID
+	stones  []tree.Tombstone // below the mounts, when the round began
+
+	// The latest of the stones at each path and with each ID. Few rounds need these.
+	byPath func() map[model.Path]*tree.Tombstone
+	byID   func() map[model.ContextID]*tree.Tombstone
+}
+
+// latestBy returns a function that indexes tombstones when it is first called.
+func latestBy[K comparable](stones []tree.Tombstone, key func(*tree.Tombstone) K) func() map[K]*tree.Tombstone {
+	return sync.OnceValue(func() map[K]*tree.Tombstone {
+		latest := make(map[K]*tree.Tombstone, len(stones))
+		for i := range stones {
+			latest[key(&stones[i])] = &stones[i]
+		}
+		return latest
+	})
 }
 
 // Paths returns the mount points.
@@ -89,11 +103,8 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 	}
 
 	round.stones = s.cfg.Tree.Tombstones(func(path model.Path) bool { return round.MountOf(path) != nil })
-	round.former = make(map[model.Path]model.ContextID, len(round.stones))
-	round.lastAt = make(map[model.ContextID]model.Path, len(round.stones))
-	for _, stone := range round.stones {
-		round.former[stone.Path], round.lastAt[stone.ID] = stone.ID, stone.Path
-	}
+	round.byPath = latestBy(round.stones, func(t *tree.Tombstone) model.Path { return t.Path })
+	round.byID = latestBy(round.stones, func(t *tree.Tombstone) model.ContextID { return t.ID })
 	for _, store := range s.stores {
 		err = errors.Join(err, store(ctx, round))
 	}
@@ -116,16 +127,20 @@ func (s *Service) probe(ctx context.Context, p *progress) {
 // Judge returns a verdict for each item. It is Undecided for those outside the round's mounts.
 func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entry) []Verdict {
 	verdicts := make([]Verdict, len(items))
-	entries := map[*links.Mount][]Entry{}
-	indexes := map[*links.Mount][]int{}
-	for i, item := range items {
-		e := entryOf(item)
+	entryAt := func(i int) Entry {
+		e := entryOf(items[i])
+		if e.Context.IsZero() && r.MountOf(e.Path) != nil {
+			e.Context = r.contextAt(e.Path)
+		}
+		return e
+	}
+
+	indexes := map[*links.Mount][]int{} // of the items to ask about; their entries are much larger
+	for i := range items {
+		e := entryAt(i)
 		m := r.MountOf(e.Path)
 		if m == nil {
 			continue
-		}
-		if e.Context.IsZero() {
-			e.Context = r.contextAt(e.Path)
 		}
 
 		isRevoked := r.mounts[m.Path].revocation != Unchanged
@@ -135,19 +150,24 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 		case e.Context.IsZero() && e.Withheld == 0 && !isRevoked: // without an ID, a move can look like a withdrawal
 			verdicts[i].State = Unchanged
 		default:
-			entries[m] = append(entries[m], e)
 			indexes[m] = append(indexes[m], i)
 		}
 	}
 
 	var asking errgroup.Group
 	asking.SetLimit(askedAtOnce)
-	for m := range entries {
+	for m, candidates := range indexes {
+		entries, asked := make([]Entry, 0, len(candidates)), candidates[:0]
+		for _, i := range candidates {
+			if e := entryAt(i); r.MountOf(e.Path) == m { // or it has just moved, and stays undecided
+				entries, asked = append(entries, e), append(asked, i)
+			}
+		}
 		asking.Go(func() error {
 			p := r.mounts[m.Path]
-			for n, v := range r.service.judgeMount(ctx, p, entries[m]) {
-				verdicts[indexes[m][n]] = v
-				if v.Withdrawn() && entries[m][n].Withheld == 0 {
+			for n, v := range r.service.judgeMount(ctx, p, entries) {
+				verdicts[asked[n]] = v
+				if v.Withdrawn() && entries[n].Withheld == 0 {
 					p.due = time.Time{} // once more, for what was being stored meanwhile
 				}
 			}
@@ -162,14 +182,13 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 // the ID is zero or has gone without a trace, it takes whatever is or was below a mount at that path.
 func (r *Round) Locate(path model.Path, id model.ContextID) (model.Path, model.ContextID) {
 	paths := r.service.cfg.Tree.ByID(id)
-	last, hasStone := r.lastAt[id]
 	switch {
 	case slices.Contains(paths, path):
 		return path, id
 	case len(paths) > 0:
 		return paths[0], id
-	case hasStone:
-		return last, id
+	case r.byID()[id] != nil:
+		return r.byID()[id].Path, id
 	case r.MountOf(path) != nil:
 		return path, cmp.Or(r.contextAt(path), id)
 	}
@@ -181,7 +200,10 @@ func (r *Round) contextAt(path model.Path) model.ContextID {
 	if c, there := r.service.cfg.Tree.Lookup(path); there {
 		return c.ID
 	}
-	return r.former[path]
+	if stone := r.byPath()[path]; stone != nil {
+		return stone.ID
+	}
+	return model.ContextID{}
 }
 
 // judgeMount asks the provider of one mount.
