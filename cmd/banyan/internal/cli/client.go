@@ -96,8 +96,12 @@ func (c *Invocation) Dial(to *Target) (*Client, error) {
 			return nil, model.Errorf(model.KindInvalid, "%s holds no certificate", to.CAFrom)
 		}
 	}
-	transport := httpclient.Transport(httpclient.Config{TLS: config, Dial: to.dialAny, HTTP2: true, KeepAlive: time.Hour})
-	transport.TLSHandshakeTimeout = 10 * time.Second
+	dialer := &net.Dialer{Timeout: connectWithin}
+	transport := httpclient.Transport(httpclient.Config{TLS: config, Dial: dialer.DialContext, HTTP2: true, KeepAlive: time.Hour})
+	transport.TLSHandshakeTimeout = connectWithin
+	if len(to.members) > 0 {
+		transport.DialTLSContext = memberDialer{to, transport}.dialTLS
+	}
 	transport.MaxResponseHeaderBytes = 10 << 20 // a report names each gap in a header
 	// A watch can be idle for a long time, so use pings to tell an idle node from a dead one.
 	transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 10 * time.Second}

@@ -2,11 +2,8 @@ package cli
 
 import (
 	"context"
-	"net"
-	"net/url"
-	"slices"
 	"strconv"
-	"time"
+	"strings"
 
 	"banyan/failover"
 	"banyan/proto/apiv1"
@@ -40,6 +37,8 @@ type MemberJSON struct {
 	// These are empty with --dir, and from an older leader.
 	HistoryBehind string `json:"history_behind,omitempty"`
 	HistoryState  string `json:"history_state,omitempty"`
+	// Unreachable are the running members that this one cannot connect to.
+	Unreachable []string `json:"unreachable,omitempty"`
 }
 
 // History says how much history the member lacks, or else why that is not known.
@@ -83,6 +82,7 @@ func (at *Client) ClusterStatus(ctx context.Context) (*ClusterStatus, error) {
 		status.Add(MemberJSON{
 			cell("member"), cell("role"), cell("voter") == "true", cell("up") == "true", behind, cell("version"), cell("address"), cell("api"), cell("links"),
 			cell("state"), cell("problem"), cell("hint"), cell("history_behind"), cell("history_state"),
+			strings.FieldsFunc(cell("unreachable"), func(r rune) bool { return r == ',' }),
 		})
 	}
 	return status, nil
@@ -99,47 +99,4 @@ func (at *Client) MemberAddresses(ctx context.Context) []string {
 		return nil
 	}
 	return status.Addresses()
-}
-
-// nextMemberAfter is how long an address gets before the next member is tried as well.
-const nextMemberAfter = 300 * time.Millisecond
-
-// dialAny connects to the node, or to whichever member of its cluster accepts first. The certificate
-// is checked against the node's URL in either case. An error is that of the node's own address.
-func (to *Target) dialAny(ctx context.Context, network, address string) (net.Conn, error) {
-	dialer := &net.Dialer{Timeout: 10 * time.Second}
-	if u, err := url.Parse(to.URL); err != nil || len(to.members) == 0 || u.Host != address && u.Host+":443" != address {
-		return dialer.DialContext(ctx, network, address) // a single node, or a proxy
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	addresses := append([]string{address}, slices.DeleteFunc(slices.Clone(to.members), func(m string) bool { return m == address })...)
-	conns, problems := make(chan net.Conn), make([]error, len(addresses))
-	for started, failed := 0, 0; failed < len(addresses); {
-		if i := started; i < len(addresses) {
-			started++
-			go func() {
-				var conn net.Conn
-				conn, problems[i] = dialer.DialContext(ctx, network, addresses[i])
-				select {
-				case conns <- conn:
-				case <-ctx.Done():
-					if conn != nil {
-						_ = conn.Close()
-					}
-				}
-			}()
-		}
-		select {
-		case conn := <-conns:
-			if conn != nil {
-				return conn, nil
-			}
-			failed++
-		case <-time.After(nextMemberAfter):
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
-	return nil, problems[0]
 }
