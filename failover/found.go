@@ -88,6 +88,8 @@ type Recovery struct {
 	Through time.Time
 	// Ahead are running members that have more of the log.
 	Ahead []string
+	// Silent are the other members that did not answer. They may be serving behind a network fault.
+	Silent []string
 	// WithoutLog says that the member has lost Folder, so that the others could not be asked.
 	WithoutLog bool
 }
@@ -120,7 +122,7 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 	if e, found, _ := r.raftLog.file.Entry(last); found {
 		plan.Through = e.Time.Std()
 	}
-	if plan.Ahead, err = r.othersAhead(ctx, max(last, snapshot.Index)); err != nil || !apply {
+	if plan.Ahead, plan.Silent, err = r.askOthers(ctx, max(last, snapshot.Index)); err != nil || !apply {
 		return plan, err
 	}
 	if err := durable.Replace(r.path(recoveringFile), nil, 0o600); err != nil {
@@ -150,18 +152,21 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 	return plan, removeFolder(r.dir)
 }
 
-// othersAhead lists the running members with a longer log. It fails if one of them is a leader.
-func (r *replica) othersAhead(ctx context.Context, last uint64) (ahead []string, err error) {
+// askOthers lists the other members that have a longer log, and those that do not answer. It fails if
+// one is a leader.
+func (r *replica) askOthers(ctx context.Context, last uint64) (ahead, silent []string, err error) {
 	roster, reports, err := askFrom(ctx, r.dir, nil)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	members := roster.Members
 	for i, report := range reports {
 		switch {
+		case members[i].Key == r.self.public():
 		case report == nil:
+			silent = append(silent, members[i].Name)
 		case report.Leader:
-			return nil, &model.Error{
+			return nil, nil, &model.Error{
 				Kind: model.KindConflict, Detail: "the cluster is working, with " + members[i].Name + " as its leader",
 				Remedy: "start this member again; use `banyan cluster transfer` or `banyan cluster remove` on a working cluster",
 			}
@@ -169,5 +174,5 @@ func (r *replica) othersAhead(ctx context.Context, last uint64) (ahead []string,
 			ahead = append(ahead, members[i].Name)
 		}
 	}
-	return ahead, nil
+	return ahead, silent, nil
 }

@@ -94,6 +94,7 @@ type Group struct {
 	gossip    *gossip
 	raft      *raft.Raft
 	reporters reporters
+	paths     paths
 	ports     ports
 	reloading sync.Mutex // held while the library's options are changed
 
@@ -160,7 +161,10 @@ func (g *Group) run(ctx context.Context) (err error) {
 		return errRemoved
 	}
 	if _, err := os.Stat(g.path(recoveringFile)); err == nil {
-		return &model.Error{Kind: model.KindConflict, Detail: "the recovery of this member was interrupted", Remedy: "run `banyan cluster recover` again"}
+		return &model.Error{
+			Kind: model.KindConflict, Detail: "the recovery of this member was interrupted",
+			Remedy: othersMayServe + "; if they are, replace this member, and otherwise run `banyan cluster recover` again",
+		}
 	}
 	if err := g.checkFloor(); err != nil {
 		return err
@@ -243,7 +247,7 @@ func (g *Group) startWork(life context.Context, listener net.Listener) *sync.Wai
 	}
 	for _, task := range []func(context.Context){
 		g.observe, g.transport.run, g.gossip.run, g.watchLeader, g.fetchSnapshots, g.compact, g.copyFiles, g.mirrorPorts,
-		g.watchDisk, g.watchMembers, g.watchHistory, g.announceMove, g.runCompanion,
+		g.watchDisk, g.watchMembers, g.watchPaths, g.watchHistory, g.announceMove, g.runCompanion,
 	} {
 		work.Go(func() { task(life) })
 	}

@@ -29,7 +29,8 @@ func CheckSingle(dir string) error {
 	}
 	return &model.Error{
 		Kind: model.KindConflict, Detail: dir + " belongs to the cluster member " + name + ", but its folder " + Folder + " is missing",
-		Remedy: "run `banyan cluster replace " + name + "` and join with an empty directory; if the other members are gone for good, use `banyan cluster recover`",
+		Remedy: "run `banyan cluster replace " + name + "` and join with an empty directory; " + othersMayServe +
+			", and only if they are gone for good, use `banyan cluster recover`",
 	}
 }
 

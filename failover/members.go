@@ -130,16 +130,22 @@ func (t *Term) Remove(ctx context.Context, name string) error {
 // checkWithout refuses to take the vote from a member that the cluster cannot do without.
 func checkWithout(r *Roster, status []MemberStatus, m *Member) error {
 	var rest []MemberStatus
-	votes, voters, successor := false, 0, false
+	votes, leads, voters, successor := false, false, 0, false
 	for _, s := range status {
 		switch now := r.byKey(s.Key); {
 		case s.Key == m.Key:
-			votes = s.Voter
+			votes, leads = s.Voter, s.Role == RoleLeader
 		case now == nil || now.Leaving:
 		case s.Voter:
 			rest, voters = append(rest, s), voters+1
 		case s.Works() && !now.Joining && !now.Standby:
 			successor = true
+		}
+	}
+	if leads && Tolerance(rest) >= 0 && !canReplaceLeader(rest) {
+		return &model.Error{
+			Kind: model.KindConflict, Detail: "without " + m.Name + ", the other voters might elect no leader, because they cannot all reach each other",
+			Remedy: "first repair the network paths that `banyan cluster status` names",
 		}
 	}
 	if !votes || Tolerance(rest) >= 0 || voters == 0 && successor {

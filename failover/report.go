@@ -39,6 +39,9 @@ type report struct {
 	Damaged    bool            `json:"damaged,omitempty"` // it cannot read some of its events
 	Events     []store.Holding `json:"events,omitempty"`  // by model.Log
 	Digest     *digest         `json:"digest,omitempty"`
+
+	// Paths is nil from versions up to 0.4.0, and soon after a start.
+	Paths *pathReport `json:"paths,omitempty"`
 }
 
 // report must not wait for the disk.
@@ -51,7 +54,7 @@ func (g *Group) report() report {
 		Compares: true, Serving: t != nil && t.open(), Disk: max(waiting, took), Hung: waiting >= g.cfg.HungAfter,
 		Unchecked: !g.checked.Load(),
 		Resigned:  g.resignations.recent(), Rebuilding: g.rebuilding.Load(), Digest: g.digests.last.Load(),
-		Damaged: hasLost(events), Events: events,
+		Damaged: hasLost(events), Events: events, Paths: g.paths.report(),
 	}
 	for id, votes := range g.servers() {
 		if votes {

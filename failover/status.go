@@ -2,11 +2,9 @@ package failover
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"strings"
 	"time"
-
-	"banyan/model"
 )
 
 // Roles of members.
@@ -46,7 +44,10 @@ type MemberStatus struct {
 	Difference string
 	// Disk is how long its last test write took, or has taken so far.
 	Disk time.Duration
+	// Unreachable are the running members that this one cannot connect to.
+	Unreachable []Member
 
+	cutOff      bool // it does not answer here, but another member reaches it
 	absentVoter bool // see Survey
 	leaderless  bool // a Survey found no leader
 }
@@ -56,12 +57,50 @@ func (s *MemberStatus) Works() bool {
 	return s.Up && s.State != StateDiskHung && s.State != StateDiverged && s.State != StateRebuilding
 }
 
+// UnreachableNames returns the names of Unreachable.
+func (s *MemberStatus) UnreachableNames() (names []string) {
+	for _, m := range s.Unreachable {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
 // Problem says what is wrong with the member and what to do about it. Both are empty if nothing is.
 // The texts do not change while the state lasts, since they are the message of an alert.
 func (s *MemberStatus) Problem() (problem, next string) {
+	if problem, next = s.stateProblem(); problem != "" {
+		return problem, next
+	}
+	return s.pathProblem()
+}
+
+// LacksOnlyPaths reports whether the member's Problem is about the network between running members.
+func (s *MemberStatus) LacksOnlyPaths() bool {
+	state, _ := s.stateProblem()
+	path, _ := s.pathProblem()
+	return state == "" && path != ""
+}
+
+func (s *MemberStatus) pathProblem() (problem, next string) {
+	if s.cutOff {
+		return "member " + s.Name + " runs, but not every member can reach it", "check the firewalls and routes between the members and " + s.Address
+	}
+	if len(s.Unreachable) == 0 {
+		return "", ""
+	}
+
+	var addresses []string
+	for _, m := range s.Unreachable {
+		addresses = append(addresses, m.Address)
+	}
+	return "member " + s.Name + " cannot reach " + strings.Join(s.UnreachableNames(), ", "),
+		"check the firewalls and routes from " + s.Name + " to " + strings.Join(addresses, ", ")
+}
+
+func (s *MemberStatus) stateProblem() (problem, next string) {
 	rebuild := "`banyan cluster rebuild " + s.Name + "` shows the difference"
 	switch {
-	case s.Leaving:
+	case s.Leaving, s.cutOff:
 	case s.State == StateDiverged:
 		return "member " + s.Name + " differs from the cluster and has stopped serving (" + s.Difference + ")", rebuild + ", and rebuilds the member with --yes"
 	case s.State == StateDisputed:
@@ -73,7 +112,7 @@ func (s *MemberStatus) Problem() (problem, next string) {
 	case s.State == StateRebuilding:
 		return "member " + s.Name + " is being rebuilt", "wait until it has caught up"
 	case !s.Up && !s.Joining && s.leaderless: // replacing it takes a leader
-		return "member " + s.Name + " is down", "start it"
+		return "member " + s.Name + " is down, or cannot be reached from here", "start it, or check the network"
 	case !s.Up && !s.Joining:
 		return "member " + s.Name + " is down", "start it, or run `banyan cluster replace " + s.Name + "`"
 	}
@@ -110,7 +149,8 @@ func (g *Group) health() []MemberStatus {
 	reports := make([]*report, len(members))
 	for i := range members {
 		if m := &members[i]; m.id() == g.id || g.gossip.isAlive(m) {
-			if reports[i] = g.lastReport(m); reports[i] == nil {
+			// Gossip also counts a member as alive that only a third one reaches.
+			if reports[i] = g.lastReport(m); reports[i] == nil && !g.paths.isMissing(m.id()) {
 				reports[i] = &report{}
 			}
 		}
@@ -120,43 +160,6 @@ func (g *Group) health() []MemberStatus {
 		all[i].Behind = 0
 	}
 	return all
-}
-
-// NoLeader says why the members of a Survey have no leader, and what to do. Both are empty if they
-// have one.
-func NoLeader(members []MemberStatus) (problem, next string) {
-	if slices.ContainsFunc(members, func(m MemberStatus) bool { return m.Role == RoleLeader }) {
-		return "", ""
-	}
-	voters, working := countWorking(members)
-	problem = fmt.Sprintf("there is no leader: %d of %d voters are working, and it takes %d", working, voters, voters/2+1)
-	diverged := 0
-	for i := range members {
-		if members[i].State == StateDiverged && members[i].Voter {
-			diverged++
-		}
-	}
-	switch {
-	case working > voters/2:
-		return "there is no leader, although a majority of the voters is working", "if that lasts, check that the members can reach each other's addresses"
-	case voters-diverged <= voters/2:
-		return problem, "too many members have diverged: stop all, and choose one with `banyan cluster recover`"
-	}
-	return problem, "start a majority of the voters; if they are gone for good, see `banyan cluster recover --help`"
-}
-
-// whyNoLeader explains to a client, who is not authenticated, why it is not served. It names no member.
-func (g *Group) whyNoLeader() *model.Error {
-	e := &model.Error{Kind: model.KindUnavailable, Remedy: "run `banyan cluster status --dir DIR` on a member's server"}
-	if g.leader() != nil {
-		e.Detail = "the cluster's leader is starting, or this member cannot reach it"
-		return e
-	}
-	voters, working := countWorking(g.health())
-	if e.Detail = "the cluster has no leader"; voters > 0 {
-		e.Detail += fmt.Sprintf(": %d of its %d voters are working and reachable from this member, and it needs %d", working, voters, voters/2+1)
-	}
-	return e
 }
 
 // Survey asks the members how they are, with the key in a member's directory. It needs no leader.
@@ -225,24 +228,6 @@ func statusOf(members []Member, reports []*report, votes func(int) bool) []Membe
 		}
 		all[i] = s
 	}
+	addPaths(all, reports)
 	return all
-}
-
-// Tolerance is how many more voters may fail before the cluster stops. It is negative without a
-// majority.
-func Tolerance(members []MemberStatus) int {
-	voters, working := countWorking(members)
-	return working - (voters/2 + 1)
-}
-
-func countWorking(members []MemberStatus) (voters, working int) {
-	for i := range members {
-		if m := &members[i]; m.Voter || m.absentVoter {
-			voters++
-			if m.Works() {
-				working++
-			}
-		}
-	}
-	return voters, working
 }

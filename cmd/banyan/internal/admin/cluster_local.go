@@ -91,6 +91,9 @@ func newClusterRecover(c *cli.Invocation) *cobra.Command {
 the majority, or the only voter, is lost for good. Writes that never reached this member are
 lost, even if they were confirmed. Without --yes, the command only reports and exits with 1.
 
+Members that do not answer here may be serving behind a network fault, so check on their servers
+first. A recovery beside them makes two nodes with one identity, which both confirm writes.
+
 Never start the other members again. Peers that have met the recovered node refuse them, but
 clients would not. Rebuild the cluster with "banyan cluster init" and empty directories.`,
 		Example: "  banyan cluster recover --dir /var/lib/banyan\n  banyan cluster recover --dir /var/lib/banyan --yes",
@@ -113,7 +116,10 @@ clients would not. Rebuild the cluster with "banyan cluster init" and empty dire
 			}
 			if plan.WithoutLog {
 				through = "the last one that it applied"
-				c.Note("This member has lost its folder cluster, so it cannot check whether the others still work.")
+				c.Note("This member has lost its folder cluster, so it cannot check whether the others still work. They may be serving.")
+			}
+			if len(plan.Silent) > 0 {
+				c.Note("These members do not answer here, but may be serving behind a network fault: %s. Check on their servers first.", cli.Clean(strings.Join(plan.Silent, ", ")))
 			}
 			c.Note("Member %s has the cluster's writes up to %s. Later ones are lost by recovering it.", cli.Clean(plan.Member), through)
 			if len(plan.Ahead) > 0 {

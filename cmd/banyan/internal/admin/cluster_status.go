@@ -24,8 +24,9 @@ func newClusterStatus(c *cli.Invocation) *cobra.Command {
 		Long: `List the members of a cluster, and how many more may fail. BEHIND counts log entries that a
 member lacks, and HISTORY is the time of recorded history that it lacks: normally a few seconds.
 STATE is up, starting, down, disk-hung, diverged, disputed, damaged or rebuilding; each
-problem is followed by what to do. The profile remembers the members' addresses, and uses them
-when the address that you logged in to does not answer.
+problem is followed by what to do. A member that cannot reach another is such a problem, and
+lowers the number that may fail. The profile remembers the members' addresses, and uses them
+when the address that you logged in to does not answer, or is cut off from the leader.
 
 Without a leader, the API refuses requests. Run the command with --dir on any member's server
 to ask the members directly.`,
@@ -46,7 +47,10 @@ to ask the members directly.`,
 			status.Problem, status.Hint = failover.NoLeader(members)
 			for _, m := range members {
 				problem, hint := m.Problem()
-				status.Add(cli.MemberJSON{Member: m.Name, Role: m.Role, Voter: m.Voter, Up: m.Up, Behind: m.Behind, Version: m.Version, Address: m.Address, API: m.API, Links: m.Links, State: m.State, Problem: problem, Hint: hint, HistoryBehind: "", HistoryState: ""})
+				status.Add(cli.MemberJSON{
+					Member: m.Name, Role: m.Role, Voter: m.Voter, Up: m.Up, Behind: m.Behind, Version: m.Version, Address: m.Address, API: m.API, Links: m.Links,
+					State: m.State, Problem: problem, Hint: hint, Unreachable: m.UnreachableNames(),
+				})
 			}
 			return printCluster(c, status)
 		},
@@ -115,6 +119,8 @@ func printCluster(c *cli.Invocation, s *cli.ClusterStatus) error {
 		c.NoteProblem(cmp.Or(s.Problem, "there is no leader"), cmp.Or(s.Hint, "try again in a moment"))
 	case s.Tolerance < 0:
 		c.Note("No majority of the voters is working, so nothing can be written.")
+	case s.Tolerance == 0 && slices.ContainsFunc(s.Members, func(m cli.MemberJSON) bool { return len(m.Unreachable) > 0 }):
+		c.Note("No fault tolerance: automatic failover needs three running voters that all reach each other.")
 	case s.Tolerance == 0:
 		c.Note("No fault tolerance: automatic failover needs three running voters.")
 	case s.Tolerance > 0:

@@ -73,6 +73,8 @@
             <Status word="ok" text="Fault tolerant: {tolerance} of the voters may fail" />
           {:else if tolerance < 0}
             <Status word="critical" text="No majority of the voters is working, so nothing can be written" />
+          {:else if members.some((m) => m.unreachable)}
+            <Status word="warning" text="No fault tolerance: failover needs three voters that all reach each other" />
           {:else}
             <Status word="warning" text="No fault tolerance: failover needs three running voters" />
           {/if}

@@ -2,6 +2,9 @@ package alerts
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -10,12 +13,13 @@ import (
 	"banyan/store"
 )
 
-// LabelAfterUpgrade marks an alert that a new built-in definition has raised soon after the upgrade
-// that brought it. Such an alert starts no task, because no task was written with it in mind.
+// LabelAfterUpgrade marks an alert that a new built-in definition, or a new finding of an older one, has
+// raised soon after the upgrade that brought it. Such an alert starts no task, because no task was
+// written with it in mind.
 const LabelAfterUpgrade = "after_upgrade"
 
 const (
-	// spaceAdded says when an upgrade brought each of builtin.Added, by its name.
+	// spaceAdded says when an upgrade brought each of builtin.Added and builtin.Extended, by its name.
 	spaceAdded = "alerts-added"
 	// newFor is how long such a definition counts as new.
 	newFor = 24 * time.Hour
@@ -28,7 +32,7 @@ func (s *Service) noteAdded(ctx context.Context) error {
 	}
 
 	s.newUntil = map[string]model.Time{}
-	for _, name := range builtin.Added {
+	for _, name := range slices.Concat(builtin.Added, slices.Sorted(maps.Keys(builtin.Extended))) {
 		value, found, err := s.Store.Record(ctx, spaceAdded, name)
 		if err != nil {
 			return err
@@ -46,4 +50,10 @@ func (s *Service) noteAdded(ctx context.Context) error {
 		s.newUntil[name] = model.TimeOf(since.Add(newFor))
 	}
 	return nil
+}
+
+// followsUpgrade reports whether an alert of a built-in definition gets LabelAfterUpgrade.
+func (c *Config) followsUpgrade(definition, value string) bool {
+	isNew := model.TimeOf(c.Now()) < c.newUntil[definition]
+	return isNew && strings.HasPrefix(value, builtin.Extended[definition])
 }

@@ -39,7 +39,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		r.Labels = map[string]string{labelCheck: k.Name}
 		r.Description = lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
-	if model.TimeOf(e.Now()) < e.newUntil[in.def.builtin] {
+	if e.followsUpgrade(in.def.builtin, r.Value) {
 		r.Labels = map[string]string{LabelAfterUpgrade: "true"}
 	}
 

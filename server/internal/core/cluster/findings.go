@@ -37,17 +37,21 @@ func Examine(ctx context.Context, dir string) []doctor.Finding {
 	if err != nil {
 		return []doctor.Finding{doctor.Found(checkName, doctor.Failed, "check the folder "+failover.Folder+", or use `banyan cluster replace`", "%v", err)}
 	}
-	found := findings(members)
-	if problem, next := failover.NoLeader(members); problem != "" {
-		found = slices.Insert(found, 0, doctor.Found(checkName, doctor.Failed, next, "%s", problem))
-	}
-	return orGood(found, members)
+	return surveyFindings(members)
 }
 
-func findings(members []failover.MemberStatus) (found []doctor.Finding) {
+// surveyFindings says nothing about the tolerance without a leader: a majority may be working elsewhere.
+func surveyFindings(members []failover.MemberStatus) []doctor.Finding {
+	if problem, next := failover.NoLeader(members); problem != "" {
+		return slices.Insert(memberFindings(members), 0, doctor.Found(checkName, doctor.Failed, next, "%s", problem))
+	}
+	return orGood(findings(members), members)
+}
+
+func memberFindings(members []failover.MemberStatus) (found []doctor.Finding) {
 	for _, m := range members {
 		state := doctor.Failed
-		if m.State == failover.StateDown || m.State == failover.StateRebuilding {
+		if m.State == failover.StateDown || m.State == failover.StateRebuilding || m.LacksOnlyPaths() {
 			state = doctor.Warning
 		}
 		if problem, next := m.Problem(); problem != "" {
@@ -57,6 +61,11 @@ func findings(members []failover.MemberStatus) (found []doctor.Finding) {
 				"the disk of member %s is slow: writing one byte took %s", m.Name, m.Disk.Round(100*time.Millisecond)))
 		}
 	}
+	return found
+}
+
+func findings(members []failover.MemberStatus) []doctor.Finding {
+	found := memberFindings(members)
 	if problem := toleranceProblem(members); problem != "" {
 		next := "deal with the members named above"
 		if len(found) == 0 {

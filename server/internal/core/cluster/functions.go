@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/access"
@@ -206,6 +207,7 @@ var memberColumns = []model.Column{
 	{Name: "address", Type: model.TypeString}, {Name: "api", Type: model.TypeString}, {Name: "links", Type: model.TypeString},
 	{Name: "state", Type: model.TypeString}, {Name: "problem", Type: model.TypeString}, {Name: "hint", Type: model.TypeString},
 	{Name: "history_behind", Type: model.TypeDuration}, {Name: "history_state", Type: model.TypeString},
+	{Name: "unreachable", Type: model.TypeString},
 }
 
 func (c *Cluster) status(ctx context.Context, _ access.Principal, _ controller.Arguments) ([]model.Argument, error) {
@@ -219,7 +221,7 @@ func (c *Cluster) status(ctx context.Context, _ access.Principal, _ controller.A
 			table.Rows = append(table.Rows, []model.Value{
 				model.String(m.Name), model.String(m.Role), model.Bool(m.Voter), model.Bool(m.Up), model.Int64(int64(m.Behind)), model.String(m.Version),
 				model.String(m.Address), model.String(m.API), model.String(m.Links), model.String(m.State), model.String(problem), model.String(next),
-				model.Duration(lacks.Round(time.Second)), model.String(copying),
+				model.Duration(lacks.Round(time.Second)), model.String(copying), model.String(strings.Join(m.UnreachableNames(), ",")),
 			})
 		}
 	}

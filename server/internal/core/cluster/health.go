@@ -12,8 +12,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
-
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Variables are those of /system. The built-in alerts cluster-degraded and cluster-diverged watch them.
@@ -31,19 +29,30 @@ const (
 	watchEvery       = time.Second
 )
 
+// OnlyPaths begins a cluster_problem that consists of missing network paths alone. It tells alerting
+// that release 0.4.0 would have raised no alert.
+const OnlyPaths = "network paths are missing: "
+
 // problemsOf says what is wrong with a cluster, and which members differ. Each is empty if there is
 // nothing to say.
 func problemsOf(members []failover.MemberStatus) (all, diverged string) {
 	var problems, differing []string
+	paths := 0
 	for _, m := range members {
 		problem, next := m.Problem()
 		if problem == "" {
 			continue
 		}
 		problems = append(problems, problem)
+		if m.LacksOnlyPaths() {
+			paths++
+		}
 		if m.State == failover.StateDiverged || m.State == failover.StateDisputed {
 			differing = append(differing, problem+" ("+next+")")
 		}
+	}
+	if paths > 0 && paths == len(problems) {
+		problems[0] = OnlyPaths + problems[0]
 	}
 	if problem := toleranceProblem(members); problem != "" {
 		problems = append(problems, problem)
@@ -58,9 +67,12 @@ func toleranceProblem(members []failover.MemberStatus) string {
 			voters++
 		}
 	}
+	lacksPaths := slices.ContainsFunc(members, func(m failover.MemberStatus) bool { return len(m.Unreachable) > 0 })
 	switch tolerance := failover.Tolerance(members); {
 	case tolerance < 0:
 		return "no majority of the voters is working, so nothing can be written"
+	case tolerance == 0 && voters > 1 && lacksPaths: // it depends on which one
+		return "the cluster may stop if a voter fails"
 	case tolerance == 0 && voters > 1: // one voter is a deliberate choice: a server with a standby
 		return "the cluster stops if another voter fails"
 	}
@@ -112,32 +124,4 @@ func (c *Cluster) publish(problem, diverged string) {
 		}
 	}
 	c.cfg.Tree.Publish(&batch)
-}
-
-var (
-	upMetric        = prometheus.NewDesc("banyan_cluster_member_up", "Whether a member of the cluster is running.", []string{"member"}, nil)
-	leaderMetric    = prometheus.NewDesc("banyan_cluster_member_leader", "Whether a member is the leader.", []string{"member"}, nil)
-	stateMetric     = prometheus.NewDesc("banyan_cluster_member_state", "1 for the state that a member is in, and 0 for the others.", []string{"member", "state"}, nil)
-	diskMetric      = prometheus.NewDesc("banyan_cluster_member_disk_seconds", "How long a member's last test write took, or has taken so far.", []string{"member"}, nil)
-	toleranceMetric = prometheus.NewDesc("banyan_cluster_fault_tolerance", "How many more voters may fail before the cluster stops.", nil, nil)
-)
-
-type metrics struct{ term *failover.Term }
-
-// Describe is as in prometheus.Collector.
-func (m metrics) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, to) }
-
-// Collect is as in prometheus.Collector.
-func (m metrics) Collect(to chan<- prometheus.Metric) {
-	number := map[bool]float64{true: 1}
-	members := m.term.Health()
-	for _, member := range members {
-		to <- prometheus.MustNewConstMetric(upMetric, prometheus.GaugeValue, number[member.Up], member.Name)
-		to <- prometheus.MustNewConstMetric(leaderMetric, prometheus.GaugeValue, number[member.Key == m.term.Self().Key], member.Name)
-		to <- prometheus.MustNewConstMetric(diskMetric, prometheus.GaugeValue, member.Disk.Seconds(), member.Name)
-		for _, state := range failover.States {
-			to <- prometheus.MustNewConstMetric(stateMetric, prometheus.GaugeValue, number[member.State == state], member.Name, state)
-		}
-	}
-	to <- prometheus.MustNewConstMetric(toleranceMetric, prometheus.GaugeValue, float64(failover.Tolerance(members)))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/cluster"
 	"banyan/store"
 )
 
@@ -45,6 +46,10 @@ var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing"
 
 // Added are the definitions that release 0.4.0 lacks. Each has at most one alert, which sums up its node.
 var Added = []string{"history-overwritten"}
+
+// Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
+// watched value that holds only such findings. They too have at most one alert.
+var Extended = map[string]string{"cluster-degraded": cluster.OnlyPaths}
 
 // Definitions are the definitions that every node has. They apply to own contexts only, since a
 // mounted node raises these alerts itself. Their delays outlast a restart of the other end.
