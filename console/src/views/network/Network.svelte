@@ -26,7 +26,7 @@
       folder: '/links',
       noun: 'link',
       icon: 'link',
-      columns: ['state', 'since', 'role', 'lag', 'skew', 'bytes_per_day', 'detail'],
+      columns: ['state', 'since', 'role', 'transport', 'lag', 'skew', 'bytes_per_day', 'detail'],
       empty: 'A link connects this node to a probe below it or to a node above it. Add a probe to make one.',
     },
     exports: {

@@ -12,8 +12,9 @@
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { addDevice } from '../admin/sections';
+  import ProbeAddress from './ProbeAddress.svelte';
   import ProbeCommand from './ProbeCommand.svelte';
-  import { mayInviteAt, setupCommand, type Terms } from './probes';
+  import { browserAddress, mayInviteAt, setupCommand, type Terms } from './probes';
   import ProbeTerms from './ProbeTerms.svelte';
 
   let { close }: { close: () => void } = $props();
@@ -25,7 +26,7 @@
   let label = $state('');
   let chosen = $state<string>();
   let typedMount = $state<string>();
-  let addresses = $state('');
+  let typedAddresses = $state<string>();
   let terms = $state<Terms>({ right: 'configure', secrets: true, fleet: false, listens: false });
   let invitation = $state.raw<{ token: string; expires: string; addresses: string }>();
 
@@ -39,6 +40,12 @@
   const onlyLoopback = $derived(
     invitation?.addresses.split(',').every((at) => /^\s*(127\.|localhost:|\[::1])/.test(at)),
   );
+
+  /** The browser's address leads to this node, and not to one below it. */
+  const offer = $derived(root === '/' ? browserAddress(location) : undefined);
+  const links = new Resource(async (signal) => (offer ? describe('/links', signal) : undefined));
+  const accepts = $derived(links.value?.settings.some((s) => s.name === 'accept_on_api' && s.value));
+  const addresses = $derived(typedAddresses ?? (accepts ? offer : undefined) ?? '');
 
   // Polled, because the link of another node reaches this one a little after the invitation.
   const arrival = new Resource(async (signal) => {
@@ -100,7 +107,7 @@
       <SitePicker
         label="Links to"
         offers={mayInviteAt}
-        bind:site={() => root, (path) => ([chosen, typedMount] = [path, undefined])}
+        bind:site={() => root, (path) => ([chosen, typedMount, typedAddresses] = [path, undefined, undefined])}
       />
     </div>
     {#if label.trim() && !name}
@@ -115,16 +122,7 @@
       />
     </label>
     <ProbeTerms bind:terms {parent} />
-    <details>
-      <summary>{parent} is behind a router or a load balancer</summary>
-      <label class="field">
-        <span>Address that the probe connects to</span><input
-          class="input mono"
-          placeholder="e.g. hq.example.org:7443"
-          bind:value={addresses}
-        />
-      </label>
-    </details>
+    <ProbeAddress bind:addresses={() => addresses, (text) => (typedAddresses = text)} {parent} {offer} {accepts} />
   {:else}
     <ProbeCommand
       caption="Run this on the probe’s machine, with the banyan package installed. It starts the service and links it."
