@@ -50,6 +50,16 @@ service:
   # For receivers, such as {name: syslog, port: 514, targetPort: 5514, protocol: UDP}.
   extraPorts: []
 
+# One Ingress for the console, REST and links. Set trustedProxies too.
+ingress:
+  # The name in the browser, such as hq.example.org. If it is empty, there is no Ingress.
+  host: ""
+  className: ""
+  # A Secret with the certificate for that name. By default the controller uses its own.
+  tlsSecret: ""
+  # These are added to the chart's annotations for ingress-nginx, and override them.
+  annotations: {}
+
 resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 2Gi}

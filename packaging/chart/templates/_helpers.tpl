@@ -17,6 +17,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
+{{/* The names by which the node is reached from outside, separated by commas. */}}
+{{- define "banyan.hosts" -}}
+{{ append .Values.hosts (.Values.ingress).host | compact | uniq | join "," }}
+{{- end -}}
+
 {{- define "banyan.adminSecret" -}}
 {{ .Values.admin.existingSecret | default (printf "%s-admin" (include "banyan.name" .)) }}
 {{- end -}}

@@ -16,7 +16,7 @@ data:
 {{- $old := lookup "v1" "Secret" .Release.Namespace (include "banyan.tlsSecret" .) }}
 {{- $data := dig "data" dict $old }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
-{{- $hosts := concat .Values.hosts (list (printf "%s.%s" $name (include "banyan.domain" .)) (printf "%s.svc" $service) $service $name "localhost" "127.0.0.1") }}
+{{- $hosts := concat (include "banyan.hosts" . | splitList "," | compact) (list (printf "%s.%s" $name (include "banyan.domain" .)) (printf "%s.svc" $service) $service $name "localhost" "127.0.0.1") }}
 {{- if ne (dig "metadata" "annotations" "banyan/hosts" "" $old) (join "," $hosts) }}
   {{- $ca := "" }}
   {{- if hasKey $data "ca.key" }}

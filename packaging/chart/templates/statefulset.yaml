@@ -54,7 +54,7 @@ spec:
           env:
             - {name: BANYAN_INIT_CONFIG, value: /etc/banyan/config/node.yaml}
             - {name: BANYAN_INIT_PASSWORD_FILE, value: /etc/banyan/admin/password}
-            - {name: BANYAN_INIT_HOST, value: {{ append .Values.hosts (printf "%s.%s" $name $domain) | join "," | quote }}}
+            - {name: BANYAN_INIT_HOST, value: {{ list (include "banyan.hosts" .) (printf "%s.%s" $name $domain) | compact | join "," | quote }}}
             {{- with .Values.recoveryRecipient }}
             - {name: BANYAN_INIT_RECOVERY_RECIPIENT, value: {{ quote . }}}
             {{- end }}
