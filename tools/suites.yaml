@@ -107,6 +107,11 @@ suites:
       - peering/graphs TestGraphs
       - peering TestSimulation|TestHiddenIsNotEven.*|TestHeavy.*
 
+  - name: wan
+    parallel: 3
+    tests:
+      - topologies/wan .*
+
   - name: server
     tests:
       - server(/.*)? TestHeavy.*
@@ -160,7 +165,7 @@ suites:
     except:
       - (devices|server|peering)(/.*)?|store|follow .* # in the other race suites
       - structure .* # reads source code, and runs none of the product
-      - topologies(/(bench|compat|hostile|mqtt|siege|soak|trials))? .* # networks of processes
+      - topologies(/(bench|compat|hostile|mqtt|siege|soak|trials|wan))? .* # networks of processes
       # Too slow under the detector, for code that other tests reach.
       - .* TestHeavy.*|TestRealData.*|TestPowerCuts.*
       - failover TestDamagedMemberIsRebuilt|TestRevertedMemberDoesNotSplitTheData|TestEachFailingStep|TestKillLoop

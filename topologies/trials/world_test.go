@@ -47,7 +47,7 @@ func startOutside(t *testing.T) *outside {
 	if os.Getuid() != 0 {
 		t.Fatal("network namespaces need root")
 	}
-	needs(t, map[string]string{"ip": "iproute2", "nft": "nftables", "tinyproxy": "tinyproxy-bin", "squid": "squid", "dnsmasq": "dnsmasq-base"})
+	needs(t, map[string]string{"ip": "iproute2", "nft": "nftables", "tinyproxy": "tinyproxy-bin", "squid": "squid-openssl", "dnsmasq": "dnsmasq-base"})
 	dir, err := os.MkdirTemp("", "banyan-world-")
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,102 @@
+// Package wan tests links through real firewalls, proxies and load balancers, configured from the
+// manual's recipes. It drives the banyan program, and imports nothing of the product. It needs root.
+//
+// Each test runs in network, mount and process namespaces of its own, which have no route out. There
+// the test is the router between its hosts, and all processes and files end with it.
+package wan
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+const (
+	// programVariable names a built banyan to test. Without it, the tests build one.
+	programVariable = "BANYAN_PROGRAM"
+	// insideVariable is set in the process that runs a test in its namespaces.
+	insideVariable = "BANYAN_WAN_INSIDE"
+)
+
+var buildDir string
+
+func TestMain(m *testing.M) {
+	m.Run()
+	if buildDir != "" {
+		_ = os.RemoveAll(buildDir)
+	}
+}
+
+var program = sync.OnceValues(func() (path string, err error) {
+	if given := os.Getenv(programVariable); given != "" {
+		return filepath.Abs(given)
+	}
+	if buildDir, err = os.MkdirTemp("", "banyan-wan-"); err != nil {
+		return "", err
+	}
+
+	path = filepath.Join(buildDir, "banyan")
+	if out, err := exec.Command("go", "build", "-tags=sqlite_fts5", "-o", path, "banyan/cmd/banyan").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building banyan: %w: %s", err, out)
+	}
+	return path, nil
+})
+
+// isolated runs a top-level test in namespaces of its own, by executing the test binary again.
+func isolated(t *testing.T, test func(*network)) {
+	t.Helper()
+	if os.Getenv(insideVariable) == t.Name() && os.Getpid() == 1 {
+		test(newNetwork(t))
+		return
+	}
+
+	t.Parallel()
+	if os.Getuid() != 0 {
+		t.Fatal("network namespaces need root")
+	}
+	banyan, err := program()
+	if err != nil {
+		t.Fatal(err)
+	}
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--propagation=private", "--pid", "--kill-child", "--mount-proc",
+		self, "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")
+	cmd.Env = append(slices.DeleteFunc(os.Environ(), inheritedSetting.MatchString),
+		insideVariable+"="+t.Name(), programVariable+"="+banyan, "PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin")
+	out, err := cmd.CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()) {
+		t.Fatalf("in its namespaces: %v\n%s", err, out)
+	}
+	t.Logf("in its namespaces:\n%s", out)
+}
+
+// inheritedSetting matches the variables that would send banyan to another proxy or node.
+var inheritedSetting = regexp.MustCompile(`^(?i:\w+_proxy|BANYAN_\w+)=`)
+
+// recipe returns the first code block in a language below a heading of a page in docs/reference.
+func recipe(t *testing.T, page, heading, language string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	_, section, _ := strings.Cut(string(text), "# "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n##")
+	_, block, _ := strings.Cut(section, "```"+language+"\n")
+	block, _, found := strings.Cut(block, "```")
+	if !found {
+		t.Fatalf("%s has no %s block below %q", page, language, heading)
+	}
+	return block
+}
