@@ -192,3 +192,28 @@ func TestProxyProtocol(t *testing.T) {
 		})
 	}
 }
+
+// Whatever a client sends first, the next reader gets all of it after the peek.
+func FuzzPeek(f *testing.F) {
+	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
+	f.Add([]byte("\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00 and more"))
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		sent = sent[:min(len(sent), Bytes-1)]
+		here, there := net.Pipe()
+		go func() {
+			_, _ = here.Write(sent)
+			_ = here.Close()
+		}()
+
+		l := New(newStreet(), Config{})
+		c := l.limit(there)
+		l.admit(c)
+		defer c.Close()
+		c.peekProtocols()
+		got := make([]byte, len(sent))
+		n, _ := io.ReadFull(c, got)
+		if more, _ := c.readLimited(make([]byte, 1)); more > 0 || !slices.Equal(got[:n], sent) {
+			t.Errorf("%q was read as %q", sent, got[:n])
+		}
+	})
+}

@@ -2,11 +2,16 @@ package peering
 
 import (
 	"context"
+	"time"
 
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 )
+
+// JoinTimeout is how long a caller should give Join. In that time it tries every way through a firewall
+// that drops packets, and can then name the cause.
+const JoinTimeout = 2 * time.Minute
 
 // planFor says how to reach the node that made a token.
 func planFor(token pki.Token, proxy Proxy) dialPlan {

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/internal/httpclient"
+
 	"github.com/coder/websocket"
 )
 
@@ -32,8 +34,6 @@ const (
 	tunnelTimeout = 15 * time.Second
 	// tunnelIdle is the longest silence. Proxies close an idle connection, the quickest after 30 s.
 	tunnelIdle = 25 * time.Second
-
-	maxTunnelHeaderBytes = 32 << 10
 )
 
 // openTunnel upgrades a connection to address. It closes raw if it fails.
@@ -65,15 +65,13 @@ func upgrade(ctx context.Context, raw net.Conn, address string) (*websocket.Conn
 		return nil, tunnelBroken(err)
 	}
 
-	client := &http.Client{
-		Transport: &http.Transport{
-			DialTLSContext:         func(context.Context, string, string) (net.Conn, error) { return outer, nil },
-			MaxResponseHeaderBytes: maxTunnelHeaderBytes, DisableCompression: true,
-		},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
+	// The client has one connection, whose TLS is done, so its URL says http.
+	client := httpclient.New(httpclient.Config{
+		Proxy: httpclient.Direct, KeepAlive: time.Second,
+		Dial: func(context.Context, string, string) (net.Conn, error) { return outer, nil },
+	})
 	// The address goes into the Host header alone, where an IPv6 zone needs no escaping.
-	socket, answer, err := websocket.Dial(ctx, "https://peer"+TunnelPath, &websocket.DialOptions{ //nolint:bodyclose // the library has closed it
+	socket, answer, err := websocket.Dial(ctx, "http://peer"+TunnelPath, &websocket.DialOptions{ //nolint:bodyclose // the library has closed it
 		HTTPClient: client, Host: strings.TrimSuffix(address, ":443"), Subprotocols: []string{tunnelProtocol},
 		HTTPHeader: http.Header{"User-Agent": {tunnelProtocol}},
 	})

@@ -1,5 +1,6 @@
 // Package lazyregexp compiles a regular expression when it is first used. It is for package variables
 // with counted repetitions or Unicode classes, which every command would otherwise compile at its start.
+// It does not take patterns from users, since a wrong one panics.
 package lazyregexp
 
 import (

@@ -13,6 +13,7 @@ import (
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/model"
+	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto/apiv1"
 	"banyan/server"
@@ -99,7 +100,7 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	if err := s.editSystem(ctx, at); err != nil || token == "" {
 		return err
 	}
-	return s.joinInviter(ctx, at, join)
+	return s.joinInviter(ctx, at, join, cmd.Flags().Changed("timeout"))
 }
 
 // systemEdit returns what the flags change in /system, or nil.
@@ -216,7 +217,10 @@ func (s *setupRun) logIn(ctx context.Context, file server.File, password string)
 }
 
 // joinInviter redeems the invitation and waits until the link is up.
-func (s *setupRun) joinInviter(ctx context.Context, at *cli.Client, given cli.Named) error {
+func (s *setupRun) joinInviter(ctx context.Context, at *cli.Client, given cli.Named, hasTimeout bool) error {
+	if !hasTimeout {
+		at.Limit, at.Until = peering.JoinTimeout, time.Now().Add(peering.JoinTimeout)
+	}
 	ctx, stop := at.Bound(ctx)
 	defer stop()
 	answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "join"}, given)

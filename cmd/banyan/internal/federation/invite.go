@@ -7,6 +7,7 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
+	"banyan/peering"
 	"banyan/pki"
 
 	"github.com/spf13/cobra"
@@ -195,7 +196,7 @@ The command waits a few seconds for the link to come up, and says why if it does
 				return cli.Usagef(cmd, "the token is empty")
 			}
 			if !cmd.Flags().Changed("timeout") {
-				c.Timeout = joinTimeout
+				c.Timeout = peering.JoinTimeout
 			}
 			parsed, _ := pki.ParseToken(token) // the node says what is wrong with it
 			if parsed.JoinDials && len(addresses) > 0 {

@@ -11,10 +11,6 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// joinTimeout is the default --timeout of join. It lets the node try every way through a firewall that
-// drops packets, and then name the cause.
-const joinTimeout = 2 * time.Minute
-
 // How long join waits for a new link to come up, and for a renewed one, whose peer may be in a
 // backoff of up to 10 s.
 const (

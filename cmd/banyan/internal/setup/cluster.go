@@ -63,7 +63,7 @@ func (b *FirstStart) foundCluster(ctx context.Context, node *server.Server) erro
 func (b *FirstStart) joinMembers(ctx context.Context) error {
 	f := &b.Cluster
 	join := server.JoinConfig{Dir: b.File.Data, Member: f.Member, Address: f.Address, Listen: f.Listen, Listeners: b.File.Listeners}
-	return b.retry(ctx, "cannot join the cluster yet", func(ctx context.Context) (err error) {
+	return b.retry(ctx, "cannot join the cluster yet", 30*time.Second, func(ctx context.Context) (err error) {
 		if join.Token == "" { // a token is kept between attempts, because only 16 may be open
 			if join.Token, err = f.Invite(ctx); err != nil {
 				return err

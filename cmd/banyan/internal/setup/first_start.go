@@ -11,6 +11,7 @@ import (
 	"banyan/durable"
 	"banyan/internal/backoff"
 	"banyan/model"
+	"banyan/peering"
 	"banyan/server"
 
 	"github.com/hashicorp/go-hclog"
@@ -72,7 +73,7 @@ func (b *FirstStart) CreateNode(ctx context.Context) error {
 func (b *FirstStart) Finish(ctx context.Context, node *server.Server) error {
 	var err error
 	if b.Token != "" {
-		err = b.retry(ctx, "cannot redeem the invitation yet", func(ctx context.Context) error {
+		err = b.retry(ctx, "cannot redeem the invitation yet", peering.JoinTimeout, func(ctx context.Context) error {
 			arguments := textArguments(b.Join, model.Argument{Name: "token", Value: model.String(b.Token)})
 			if b.Secrets {
 				arguments = append(arguments, model.Argument{Name: "secrets", Value: model.Bool(true)})
@@ -104,11 +105,12 @@ func textArguments(given map[string]string, arguments ...model.Argument) []model
 	return arguments
 }
 
-// retry repeats a step, with exponential backoff, for as long as waiting may help.
-func (b *FirstStart) retry(ctx context.Context, message string, step func(context.Context) error) error {
+// retry repeats a step, with exponential backoff, for as long as waiting may help. Each attempt has a
+// time limit.
+func (b *FirstStart) retry(ctx context.Context, message string, limit time.Duration, step func(context.Context) error) error {
 	temporary := []model.ErrorKind{model.KindUnavailable, model.KindTimeout, model.KindUnknownFate, model.KindConflict, model.KindExhausted}
 	for failures := 1; ; failures++ {
-		attempt, cancel := context.WithTimeout(ctx, 30*time.Second)
+		attempt, cancel := context.WithTimeout(ctx, limit)
 		err := step(attempt)
 		late := attempt.Err() != nil
 		cancel()

@@ -320,7 +320,7 @@ func (l *Enrolment) addressesForInviter(token pki.Token, g controller.Arguments)
 
 // ownAddresses returns where the other node is to reach this one, as a call gives it or by default.
 func (l *Enrolment) ownAddresses(g controller.Arguments) ([]string, error) {
-	return l.ReadOwnAddresses(g.Text("addresses", l.ReachedAt()))
+	return l.CheckOwnAddresses(g.Text("addresses", l.ReachedAt()))
 }
 
 // joinedBefore finds a link already created from the same invitation, in case the response was lost

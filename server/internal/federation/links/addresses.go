@@ -138,8 +138,9 @@ func browserAddress(text string) (address string, is bool) {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), true
 }
 
-// ReadOwnAddresses validates addresses at which others are to dial this node.
-func (l *Links) ReadOwnAddresses(text string) ([]string, error) {
+// CheckOwnAddresses validates addresses at which others are to dial this node, and returns
+// them as SplitAddresses does.
+func (l *Links) CheckOwnAddresses(text string) ([]string, error) {
 	for _, address := range controller.SplitList(text) {
 		if _, isHTTPS := browserAddress(address); isHTTPS && !l.AcceptsOnAPI() {
 			return nil, &model.Error{

@@ -1,6 +1,9 @@
 package links
 
 import (
+	"net"
+	"slices"
+	"strings"
 	"testing"
 
 	"banyan/model"
@@ -37,6 +40,27 @@ func FuzzExportSettings(f *testing.F) {
 		e, _, err := ReadExport("hq", func(name string) model.Value { return model.String(given[name]) })
 		if err == nil && (e.Secrets || e.People || len(e.Paths) != len(controller.SplitList(paths))) {
 			t.Errorf("%v was read as %+v", given, e)
+		}
+	})
+}
+
+// What is accepted is a HOST:PORT, and stays the same when a peer reads it again.
+func FuzzAddresses(f *testing.F) {
+	for _, seed := range []string{"hq:7443, https://hq.example.org/#/network", "https://[::1]:8443", "https://admin:secret@hq", "http://hq"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if CheckAddresses(text) != nil {
+			return
+		}
+		list := SplitAddresses(text)
+		for _, address := range list {
+			if _, _, err := net.SplitHostPort(address); err != nil || strings.Contains(address, "/") {
+				t.Errorf("%q gave %q", text, address)
+			}
+		}
+		if again := SplitAddresses(strings.Join(list, ",")); !slices.Equal(again, list) {
+			t.Errorf("%q gave %q, and then %q", text, list, again)
 		}
 	})
 }

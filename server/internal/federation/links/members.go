@@ -54,7 +54,7 @@ func (l *Links) OwnAddresses() []string { return limited(l.Announced(), l.member
 
 // CheckAnnounce validates the value of /links:announce.
 func (l *Links) CheckAnnounce(text string) error {
-	list, err := l.ReadOwnAddresses(text)
+	list, err := l.CheckOwnAddresses(text)
 	if err != nil {
 		return err
 	}
