@@ -8,11 +8,11 @@ GOFLAGS='-tags=sqlite_fts5 -trimpath -buildvcs=false'
 
 # The program and the tests are linked without debug information, so none is generated. Stack traces
 # and profiles do not use it, and a debugger compiles with flags of its own.
-GOFLAGS+=' -gcflags=all=-dwarf=false'
+GOFLAGS="$GOFLAGS -gcflags=all=-dwarf=false"
 CGO_CFLAGS=-O2
 
 # The compiler and the linker collect garbage only when they near 1 GiB. Setting this for them alone
 # leaves tests and the program with their usual collector.
-GOFLAGS+=" '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'"
+GOFLAGS="$GOFLAGS '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'"
 
 export GOFLAGS CGO_CFLAGS

@@ -39,7 +39,7 @@ func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 	time.Sleep(cleanUps) // 0.4.0 deletes the report and the copy now, so compare with what is left
 	net.hq.cli("call", monthlyReport+":store")
 	stored := net.takeInventory()
-	if stored.copyOfGone != release.predates040(t) {
+	if stored.copyOfGone == release.is040(t) {
 		t.Fatalf("only 0.4.0 should have deleted the copy of the revoked site, but it is stored: %v", stored.copyOfGone)
 	}
 

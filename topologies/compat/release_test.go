@@ -78,6 +78,13 @@ func (v version) has(t *testing.T, command string) bool {
 // predates040 reports whether a release is 0.3.0 or an earlier one.
 func (v version) predates040(t *testing.T) bool { return !v.has(t, "incidents") }
 
+// is040 reports whether a release is 0.4.0, whose losses of data later ones do not share. They have a
+// file VERSION.
+func (v version) is040(t *testing.T) bool {
+	_, err := os.Stat(filepath.Join(v.source, "VERSION"))
+	return err != nil && !v.predates040(t)
+}
+
 // surface is a set of facts that programs may rely on, such as "banyan get --json".
 type surface map[string]bool
 
