@@ -342,6 +342,7 @@ func TestCauseIsNamed(t *testing.T) {
 		"a sign-in page":     {status(http.StatusFound), []string{"asks to sign in: HTTP 302", "exempt the path /link"}},
 		"a forbidding proxy": {status(http.StatusForbidden), []string{"forbids the link's WebSocket", "allow WebSockets"}},
 		"another web server": {status(http.StatusNotFound), []string{"no node accepts links behind it: HTTP 404"}},
+		"a crowd":            {status(http.StatusTooManyRequests), []string{"too many connections", "api.trusted_proxies"}},
 		"no backend":         {status(http.StatusServiceUnavailable), []string{"cannot reach a node that is serving: HTTP 503, no leader"}},
 		"no rule for a name": {fixed(hangUp), []string{"closes the connection without answering", "has a rule for hq.example.org"}},
 		"silence":            {fixed(silent), []string{"gets no answer, not even in small packets"}},

@@ -48,6 +48,12 @@ func tunnelRefused(answer *http.Response, chain []*x509.Certificate) error {
 			Remedy: "check that the other node is running, and where its reverse proxy sends requests",
 		}}
 
+	case code == http.StatusTooManyRequests:
+		return webAnswer{&model.Error{
+			Kind: model.KindUnavailable, Detail: "too many connections come from this network address at once: " + status + who,
+			Remedy: "this ends by itself; if the other node is behind a reverse proxy, list that in its api.trusted_proxies",
+		}}
+
 	case code/100 == 3, code == http.StatusUnauthorized:
 		return refusal("the web server at this address redirects, or asks to sign in: "+status+who,
 			"exempt the path "+TunnelPath+" from its sign-in, since a link authenticates by its own certificate")

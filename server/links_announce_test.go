@@ -105,12 +105,14 @@ func TestPeersThatHaveNotLearnedAreListed(t *testing.T) {
 	strict.set("/links/hq", "addresses", model.String(hq.LinksAddress()+","+moved))
 	hq.listsPeers(false, map[string]string{"dark": "learned", "strict": "learned", "late": "invited"})
 
-	for _, bad := range []string{"hq", "https://hq", "hq:https", "hq:70000", "0.0.0.0:7443", "h!q:7443", strings.Repeat("hq:1,", 9)} {
+	for _, bad := range []string{"hq", "http://hq", "https://admin@hq", "https://h!q", "hq:https", "hq:70000", "0.0.0.0:7443", "h!q:7443", strings.Repeat("hq:1,", 9)} {
 		_, err := hq.execute(router.Request{Op: controller.OpSet, Path: controller.LinksPath, Name: "announce", Value: model.String(bad)})
 		if model.KindOf(err) != model.KindInvalid {
 			t.Errorf("announcing %q: %v", bad, err)
 		}
 	}
+	hq.set("/links", "announce", model.String("https://"+hq.APIAddress()))
+	hq.until("the browser's address is announced as host and port", func() bool { return slices.Equal(hq.peers.Announced(), []string{hq.APIAddress()}) })
 }
 
 // allowListProxy is a CONNECT proxy that leads only to the addresses in allowed.

@@ -51,12 +51,14 @@ func ingressTo(t *testing.T, n *linkedNode, client string) (address string) {
 // webSocketTo opens the WebSocket of links, and returns what it carries.
 func webSocketTo(t *testing.T, node, client string) net.Conn {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
-	socket, _, err := websocket.Dial(t.Context(), node+peering.TunnelPath, &websocket.DialOptions{ //nolint:bodyclose // the library closes it
-		HTTPClient: &http.Client{Transport: transport}, HTTPHeader: http.Header{"X-Forwarded-For": {client}},
+	var socket *websocket.Conn
+	waittest.Eventually(t, func() (err error) { // one client's requests are also limited in rate
+		socket, _, err = websocket.Dial(t.Context(), node+peering.TunnelPath, &websocket.DialOptions{ //nolint:bodyclose // the library closes it
+			HTTPClient: &http.Client{Transport: transport}, HTTPHeader: http.Header{"X-Forwarded-For": {client}},
+		})
+		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	t.Cleanup(transport.CloseIdleConnections)
 	t.Cleanup(func() { _ = socket.CloseNow() })
 	return websocket.NetConn(t.Context(), socket, websocket.MessageBinary)
 }
@@ -152,13 +154,17 @@ func TestBadCertificatesOverTheAPI(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	berlin.stop()
 	f := forgerOf(t, berlin)
+	rows := badCertificates(t, f)
 
 	for way, open := range map[string]func(*testing.T) net.Conn{
 		"direct":    func(t *testing.T) net.Conn { return dialTCP(t, hq.APIAddress()) },
 		"websocket": func(t *testing.T) net.Conn { return webSocketTo(t, "https://"+hq.APIAddress(), "") },
 	} {
 		for _, protocol := range config.LinkProtocols {
-			for _, row := range badCertificates(t, f) {
+			for _, row := range rows {
+				if way == "direct" && row.name == "no protocol" {
+					continue // that is a client of the API; see TestDoorMatrix
+				}
 				t.Run(way+"/"+strings.ReplaceAll(protocol, "/", "-")+"/"+row.name, func(t *testing.T) {
 					conn, verdict := knockOver(t, open(t), protocol, row)
 					if verdict == "ok" && (protocol != pki.ProtocolJoin || row.join != verdict) {

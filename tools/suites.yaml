@@ -83,6 +83,7 @@ suites:
     tests:
       - topologies/hostile TestHostilePeers
       - topologies/siege .*
+      - server TestWebSocketsAreLimitedByClient
       - topologies/soak TestShortSoak|TestLeaksAreFound|TestPlantedFaultIsFound
       - topologies/trials TestGuessedPasswords|TestNothingHiddenArrives|TestFloodIsAccountedFor
 
