@@ -1,6 +1,7 @@
 package doorstep
 
 import (
+	"bytes"
 	"net"
 	"os"
 	"sync"
@@ -30,8 +31,8 @@ type Conn struct {
 	crowd            string // the source that it is counted against
 
 	// Used only by the reader.
-	left   int    // bytes that may still be read before LetIn
-	unread []byte // read ahead by peekProtocols
+	left   int           // bytes that may still be read before LetIn
+	unread *bytes.Buffer // read ahead by peekProtocols; nil if there is nothing
 
 	wrote   atomic.Bool // the first response has been written
 	hasSlot atomic.Bool // it holds the handshake slot (see Bench)
@@ -120,11 +121,11 @@ func (c *Conn) Close() error {
 // Read implements net.Conn. Until the first write, it acquires the handshake slot before returning
 // data, so that only one handshake is computed at a time.
 func (c *Conn) Read(p []byte) (n int, err error) {
-	if c.inside.Load() && len(c.unread) == 0 {
+	if c.inside.Load() && c.unread == nil {
 		return c.Conn.Read(p)
 	}
 	c.releaseSlot()
-	if len(c.unread) > 0 {
+	if c.unread != nil {
 		n = takeFrom(&c.unread, p)
 	} else {
 		n, err = c.readLimited(p)
@@ -144,12 +145,12 @@ func (c *Conn) readLimited(p []byte) (int, error) {
 		return c.Conn.Read(p)
 	}
 
-	cfg := &c.listener.cfg
-	first := c.left == cfg.Bytes && c.outer == nil
+	l := c.listener
+	first := c.left == l.cfg.Bytes && c.outer == nil
 	n, err := c.Conn.Read(p[:min(len(p), c.left)])
 	c.left -= n
-	if first && cfg.StrayProxyHeader != nil && beginsWithProxyHeader(p[:n]) {
-		cfg.StrayProxyHeader(c.RemoteAddr())
+	if first && l.StrayProxyHeader != nil && beginsWithProxyHeader(p[:n]) {
+		l.StrayProxyHeader(c.RemoteAddr())
 		answerAndLinger(c.Conn, UnexpectedProxyHeader)
 		_ = c.Close()
 		return 0, errProxyHeader

@@ -1,6 +1,8 @@
 package doorstep
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -44,7 +46,10 @@ type peeking struct{ *Conn }
 // Read implements net.Conn.
 func (p peeking) Read(b []byte) (int, error) {
 	n, err := p.readLimited(b)
-	p.unread = append(p.unread, b[:n]...)
+	if n > 0 {
+		p.unread = cmp.Or(p.unread, &bytes.Buffer{})
+		p.unread.Write(b[:n])
+	}
 	return n, err
 }
 

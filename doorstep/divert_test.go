@@ -164,7 +164,8 @@ func TestProxyProtocol(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s, refusals := newStreet(), make(chan net.Addr, 2)
 				proxied := WithProxyProtocol(s, []netip.Prefix{netip.MustParsePrefix(balancer + "/32")}, func(a net.Addr, _ error) { refusals <- a })
-				l := New(proxied, Config{StrayProxyHeader: func(a net.Addr) { refusals <- a }})
+				l := New(proxied, Config{})
+				l.StrayProxyHeader = func(a net.Addr) { refusals <- a }
 				defer l.Close()
 				go func() {
 					for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {

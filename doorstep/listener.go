@@ -36,9 +36,6 @@ type Config struct {
 	// Bench serializes handshakes; nil creates a new one. Listeners that share a Bench use at most
 	// one CPU for handshakes between them.
 	Bench *Bench
-	// StrayProxyHeader, if set, is told of a connection that begins with a header of the PROXY
-	// protocol. That connection gets UnexpectedProxyHeader as its answer, and is closed.
-	StrayProxyHeader func(sender net.Addr)
 }
 
 func (c *Config) validate() {
@@ -83,6 +80,10 @@ type Stats struct {
 type Listener struct {
 	net.Listener
 	cfg Config
+
+	// StrayProxyHeader may be set before the first Accept. It is told of a connection that begins with a
+	// header of the PROXY protocol, which then gets UnexpectedProxyHeader as its answer and is closed.
+	StrayProxyHeader func(sender net.Addr)
 
 	mu              sync.Mutex // guards the fields below
 	pendingBySource map[string][]*Conn

@@ -83,15 +83,18 @@ func takeProxyHeader(conn net.Conn) (net.Conn, error) {
 	if source, _, isTCP := header.TCPAddrs(); isTCP && header.Command.IsProxy() {
 		client = source
 	}
-	rest, _ := in.Peek(in.Buffered()) // cannot fail
-	return &proxiedConn{Conn: conn, client: ProxiedAddr{client}, unread: bytes.Clone(rest)}, conn.SetReadDeadline(time.Time{})
+	proxied := &proxiedConn{Conn: conn, client: ProxiedAddr{client}}
+	if rest, _ := in.Peek(in.Buffered()); len(rest) > 0 {
+		proxied.unread = bytes.NewBuffer(rest)
+	}
+	return proxied, conn.SetReadDeadline(time.Time{})
 }
 
 // proxiedConn is a connection after its header.
 type proxiedConn struct {
 	net.Conn
 	client net.Addr
-	unread []byte // what arrived with the header
+	unread *bytes.Buffer // what arrived with the header; nil if there is nothing
 }
 
 // RemoteAddr implements net.Conn.
@@ -99,16 +102,16 @@ func (c *proxiedConn) RemoteAddr() net.Addr { return c.client }
 
 // Read implements net.Conn.
 func (c *proxiedConn) Read(p []byte) (int, error) {
-	if len(c.unread) == 0 {
+	if c.unread == nil {
 		return c.Conn.Read(p)
 	}
 	return takeFrom(&c.unread, p), nil
 }
 
 // takeFrom moves bytes from a buffer to p, and frees the buffer once it is empty.
-func takeFrom(buffer *[]byte, p []byte) int {
-	n := copy(p, *buffer)
-	if *buffer = (*buffer)[n:]; len(*buffer) == 0 {
+func takeFrom(buffer **bytes.Buffer, p []byte) int {
+	n := copy(p, (*buffer).Next(len(p)))
+	if (*buffer).Len() == 0 {
 		*buffer = nil
 	}
 	return n

@@ -102,7 +102,7 @@ func Listen(cfg *Config) (map[string]net.Listener, error) {
 func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
 	bench := doorstep.NewBench()
 	for name, l := range listeners {
-		limits := doorstep.Config{Bench: bench, StrayProxyHeader: logStrayProxyHeader(cfg, name)}
+		limits := doorstep.Config{Bench: bench}
 		switch name {
 		case DoorAPI, DoorHTTP:
 			limits.Most = cfg.Ceilings.Connections
@@ -112,6 +112,7 @@ func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
 			limits.Within = pki.HandshakeTimeout + pki.HandshakeTimeout/20
 		}
 		all[name] = doorstep.New(l, limits)
+		all[name].StrayProxyHeader = logStrayProxyHeader(cfg, name)
 	}
 }
 

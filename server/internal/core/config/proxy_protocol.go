@@ -21,7 +21,7 @@ func withProxyProtocol(cfg *Config, name string, l net.Listener) net.Listener {
 	})
 }
 
-// logStrayProxyHeader returns the doorstep.Config.StrayProxyHeader of a listener.
+// logStrayProxyHeader returns the doorstep.Listener.StrayProxyHeader of a listener.
 func logStrayProxyHeader(cfg *Config, name string) func(net.Addr) {
 	logs := &rate.Sometimes{Interval: time.Minute}
 	return func(sender net.Addr) {
