@@ -19,7 +19,8 @@ func (l *Listeners) CheckPorts() error {
 	apiHost, apiPort, _ := net.SplitHostPort(l.API)
 	linksHost, linksPort, _ := net.SplitHostPort(l.Links)
 	samePort := apiPort == linksPort && apiPort != "0"
-	if !samePort || l.OnePort() || !isWildcard(apiHost) && !isWildcard(linksHost) {
+	hostsOverlap := isWildcard(apiHost) || isWildcard(linksHost)
+	if !samePort || !hostsOverlap || l.OnePort() {
 		return nil
 	}
 	return &model.Error{

@@ -132,7 +132,10 @@ func SplitAddresses(text string) []string {
 // browserAddress returns the HOST:PORT of an https URL. It ignores which view of the console it shows.
 func browserAddress(text string) (address string, is bool) {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
+	if err != nil || u.Scheme != "https" {
+		return "", false
+	}
+	if u.Hostname() == "" || u.User != nil {
 		return "", false
 	}
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), true
