@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strings"
+	"testing"
 
 	"banyan/model"
 
@@ -26,6 +27,14 @@ type cost struct {
 }
 
 var currentCost = cost{time: 2, memory: 19 << 10, threads: 1}
+
+// HashCheaplyInTests lowers the cost of new hashes in this process to the minimum. It is for a
+// TestMain, and has no effect outside a test program.
+func HashCheaplyInTests() {
+	if testing.Testing() {
+		currentCost = cost{time: 1, memory: 8, threads: 1}
+	}
+}
 
 // maxCost is the maximum cost that a stored hash may specify.
 var maxCost = cost{time: 10, memory: 256 << 10, threads: 8}

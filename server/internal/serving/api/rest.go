@@ -3,14 +3,21 @@ package api
 import (
 	"context"
 	"net/http"
+	"sync"
 
 	"banyan/access"
 	"banyan/proto/apiv1"
 	"banyan/rest"
 )
 
-// restHandler serves the REST API through the gRPC handlers.
+// restHandler serves the REST API through the gRPC handlers. It is built for the first request,
+// since deriving the routes' schemas would slow the start of probes that never get one.
 func (a *API) restHandler() http.Handler {
+	built := sync.OnceValue(a.newREST)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { built().ServeHTTP(w, r) })
+}
+
+func (a *API) newREST() http.Handler {
 	return rest.New(rest.Config{
 		Core: RestCore{a}, Alerts: a.node.Alerts, Logger: a.node.Log.Named("rest"), MaxBody: MaxBodyBytes,
 		Catalog: a.Catalog, Sites: a.Sites, Account: a.node.Auth.Account, Overview: a.node.Status,
