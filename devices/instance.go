@@ -59,6 +59,7 @@ type instance struct {
 // polling is the scheduling state that all instances of a manager share.
 type polling struct {
 	slots        *Slots
+	openings     openings
 	spread       spread
 	dependencies *dependencies
 
@@ -121,6 +122,7 @@ func (l *instance) openDevice(ctx context.Context) Device {
 	err := l.refused
 	if err == nil {
 		err = l.recovering("open", func() (err error) {
+			defer l.polling.openings.enter()()
 			if device, err = l.kind.driver.Open(l.settings); err == nil {
 				schema, err = l.kind.shapeOf(device, l.settings)
 			}

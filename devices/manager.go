@@ -121,6 +121,7 @@ func New(config Config) (*Manager, error) {
 		kinds:  map[string]kind{},
 		polling: polling{
 			slots:        NewSlots(config.Concurrency),
+			openings:     newOpenings(),
 			spread:       spread{random: config.Random, firstWithin: config.FirstWithin},
 			dependencies: &dependencies{},
 			onTime:       &lateness{}, suspects: &lateness{},

@@ -24,6 +24,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type fake struct {
 	mu      sync.Mutex
 	devices map[string]*fakeDevice
+	onOpen  func()
 }
 
 var fakeSchema = &model.Schema{
@@ -48,6 +49,9 @@ func (f *fake) Schema() *model.Schema { return fakeSchema }
 func (f *fake) Open(s devices.Settings) (devices.Device, error) {
 	if s["bad"].Bool() {
 		return nil, devices.BadSetting("bad", "it is")
+	}
+	if f.onOpen != nil {
+		f.onOpen()
 	}
 	d := f.device(s["name"].Text())
 	if d.live.Add(1) != 1 {

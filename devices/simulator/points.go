@@ -39,7 +39,7 @@ type points struct {
 func newPoints(o options) *points {
 	return &points{
 		options: o,
-		full:    groupSchema(o.groupSize),
+		full:    groupSchema(min(o.groupSize, o.points)),
 		last:    groupSchema(o.points % o.groupSize),
 		random:  rand.New(rand.NewPCG(uint64(o.seed), 2)),
 	}
