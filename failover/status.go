@@ -114,7 +114,7 @@ func (s *MemberStatus) stateProblem() (problem, next string) {
 	case !s.Up && !s.Joining && s.leaderless: // replacing it takes a leader
 		return "member " + s.Name + " is down, or cannot be reached from here", "start it, or check the network"
 	case !s.Up && !s.Joining:
-		return "member " + s.Name + " is down", "start it, or run `banyan cluster replace " + s.Name + "`"
+		return "member " + s.Name + " is down", "start it, or check the network to it; if it is lost, run `banyan cluster replace " + s.Name + "`"
 	}
 	return "", ""
 }

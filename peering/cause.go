@@ -101,7 +101,7 @@ func (e *endpoint) foreign(refusal error) error {
 
 	what := "something other than a node ends TLS at this address, such as a reverse proxy or a firewall that inspects TLS"
 	err := pki.Refuse(reason, what+", and no link gets through it as a WebSocket: "+tunnel.err.Error())
-	err.Remedy = "check the address; let a proxy pass WebSockets to the path " + TunnelPath + ", or exempt this address from inspection"
+	err.Remedy = "check the address; let a proxy pass WebSockets to the path " + tunnel.way.path + TunnelPath + ", or exempt this address from inspection"
 	return err
 }
 

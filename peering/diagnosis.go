@@ -135,7 +135,7 @@ func (h *Hub) probe(ctx context.Context, l *link, addresses []string) []Reach {
 	if examiner, can := h.cfg.Dial.(Examiner); can {
 		found = examiner.Examine(ctx, plan.to)
 	} else {
-		for _, address := range addresses {
+		for _, address := range plan.to.Addresses {
 			dialled, err := h.cfg.Dial.Dial(ctx, Destination{Addresses: []string{address}, Proxy: plan.to.Proxy})
 			found = append(found, Reach{Address: address, Conn: dialled.Conn, Tries: []Try{{To: address, Err: err}}})
 		}
@@ -165,7 +165,7 @@ func (h *Hub) glance(ctx context.Context, r *Reach, plan dialPlan, config pki.Co
 	e := s.reach(Dialled{Conn: r.Conn, Address: r.Address, IP: r.IP}, false)
 	r.Conn, r.Looked = nil, true
 	if s.tryOtherWays(ctx) != nil {
-		r.Transport = e.way.transport()
+		r.Address, r.Transport = plan.configured(r.Address, e.way), e.way.transport()
 	} else {
 		r.Wrong = e.cause()
 	}

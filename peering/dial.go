@@ -103,7 +103,8 @@ func (h *Hub) connectTo(ctx context.Context, plan dialPlan, config pki.Config) (
 		return nil, err
 	}
 	h.ways.remember(found.Address, found.way, h.now())
-	proven.peer.Address, proven.route, proven.transport = found.Address, found.Route, found.way.transport()
+	proven.peer.Address = plan.configured(found.Address, found.way)
+	proven.route, proven.transport = found.Route+found.way.path, found.way.transport()
 	return proven, nil
 }
 

@@ -2,8 +2,11 @@ package peering
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"time"
 
+	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -15,7 +18,19 @@ const JoinTimeout = 2 * time.Minute
 
 // planFor says how to reach the node that made a token.
 func planFor(token pki.Token, proxy Proxy) dialPlan {
-	return dialPlan{to: Destination{Addresses: token.Addresses, Proxy: proxy}, serverName: true}
+	return newPlan("", token.Addresses, proxy, true)
+}
+
+// whileJoining rewords the error for another node at a token's address, whose hint is about a link.
+func whileJoining(err error, token pki.Token) error {
+	var known *model.Error
+	if reason, _ := pki.RefusalOf(err); reason != pki.WrongFingerprint || !errors.As(err, &known) {
+		return err
+	}
+	reworded := *known
+	reworded.Remedy = "the token leads to " + strings.Join(token.Addresses, ", ") +
+		"; ask for a new one, made with --address and an address at which this machine reaches the other node"
+	return &reworded
 }
 
 // Join redeems an invitation at the first of its addresses where the inviter authenticates,
@@ -26,7 +41,7 @@ func (h *Hub) Join(ctx context.Context, token pki.Token, proxy Proxy, request *l
 	config.Node = token.Node
 	proven, err := h.connectTo(ctx, planFor(token, proxy), config)
 	if err != nil {
-		return nil, pki.Peer{}, "", err
+		return nil, pki.Peer{}, "", whileJoining(err, token)
 	}
 	defer func() { _ = proven.Close() }()
 	client, err := newClient(proven)

@@ -301,7 +301,7 @@ func (l *link) dial(ctx context.Context) (*peerConn, error) {
 }
 
 func (l *link) plan(addresses []string) dialPlan {
-	return dialPlan{link: l.cfg.Name, to: Destination{Addresses: addresses, Proxy: l.cfg.Proxy}, serverName: l.cfg.ServerName}
+	return newPlan(l.cfg.Name, addresses, l.cfg.Proxy, l.cfg.ServerName)
 }
 
 // pkiConfig returns how the link authenticates when it dials.

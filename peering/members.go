@@ -90,15 +90,8 @@ func memberAddresses(named string, configured []string) (members []string) {
 	return members
 }
 
-// IsAddress reports whether text is a host name or IP address with a port number.
-func IsAddress(text string) bool {
-	host, port, err := net.SplitHostPort(text)
-	if err != nil || pki.CheckHost(host) != nil {
-		return false
-	}
-	at, err := netip.ParseAddrPort("0.0.0.0:" + port)
-	return err == nil && at.Port() != 0 && len(port) <= len("65535")
-}
+// IsAddress reports whether text is a host name or IP address with a port number, and perhaps a path.
+func IsAddress(text string) bool { return pki.CheckAddress(text) == nil }
 
 // IsLocalAddress reports whether an address leads only to this machine or its network segment.
 func IsLocalAddress(address string) bool {

@@ -2,6 +2,7 @@ package peering
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +16,9 @@ const (
 	firstCauses   = 3
 	causeInterval = 10 * time.Minute
 )
+
+// connectionEnded is the reason for an outage of which no more is known.
+const connectionEnded = "the connection has ended"
 
 // outageLog writes to the node's log when a link drops and when it returns.
 type outageLog struct {
@@ -66,13 +70,13 @@ func (o *outageLog) returned(log hclog.Logger, link string, s *Status, now model
 }
 
 func (o *outageLog) failed(log hclog.Logger, link string, s *Status, now model.Time) {
-	newCause := s.Detail != "" && s.Detail != o.cause
+	newCause := s.Detail != "" && s.Detail != o.cause && !strings.HasSuffix(s.Detail, connectionEnded)
 	due := o.causes < firstCauses || time.Duration(now-o.causeAt) >= causeInterval
 	switch {
 	case o.up:
 		reason := s.Detail
 		if reason == "" {
-			reason = "the connection has ended"
+			reason = connectionEnded
 		}
 		log.Warn("a link is down", "link", link, "state", string(s.State), "reason", reason)
 		o.up, o.dropped, o.cause = false, now, s.Detail

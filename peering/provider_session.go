@@ -266,7 +266,7 @@ func (s *providerSession) handleEvents(
 		case err := <-failed:
 			return true, err
 		case <-ctx.Done():
-			return true, proto.Status(model.Errorf(model.KindUnavailable, "the session was ended"))
+			return true, proto.Status(model.Errorf(model.KindUnavailable, connectionEnded))
 		default:
 			return false, nil
 		}

@@ -122,7 +122,7 @@ func (h *Hub) Fetch(ctx context.Context, f Fetching) error {
 	config.Node = f.Token.Node
 	proven, err := h.connectTo(ctx, planFor(f.Token, f.Proxy), config)
 	if err != nil {
-		return err
+		return whileJoining(err, f.Token)
 	}
 	defer proven.abandon()
 	clientConn, err := proven.grpc()

@@ -16,13 +16,6 @@ import (
 // was too short, that address gets the full time afterwards.
 const handshakeTimeout = 3 * time.Second
 
-// dialPlan says where to find a peer.
-type dialPlan struct {
-	link       string // selects the fault injection and the byte counter; empty while joining
-	to         Destination
-	serverName bool // as in LinkConfig
-}
-
 // search looks for an endpoint at which the peer authenticates, and for a way to it. It first tries
 // the preferred way everywhere, and then the other ways wherever something has answered. Only TCP
 // connections are raced, so the peer never sees a redundant authenticated one.
@@ -139,7 +132,7 @@ func (s *search) dial(ctx context.Context, to Destination, limit time.Duration) 
 
 // reach adds an endpoint that has just accepted a connection.
 func (s *search) reach(dialled Dialled, small bool) *endpoint {
-	ways := s.hub.ways.order(dialled.Address, waysTo(dialled.Address, s.serverName))
+	ways := s.hub.ways.order(dialled.Address, waysTo(dialled.Address, s.pathsAt(dialled.Address), s.serverName))
 	e := &endpoint{Dialled: dialled, left: ways, small: small}
 	s.endpoints = append(s.endpoints, e)
 	return e
@@ -197,7 +190,7 @@ func (s *search) authenticate(ctx context.Context, conn net.Conn, e *endpoint, h
 
 	if e.way.tunnel {
 		var err error
-		if conn, err = openTunnel(ctx, conn, e.Address, cmp.Or(config.Timeout, tunnelTimeout)); err != nil {
+		if conn, err = openTunnel(ctx, conn, e.Address+e.way.path, cmp.Or(config.Timeout, tunnelTimeout)); err != nil {
 			return pki.Peer{}, err
 		}
 	}

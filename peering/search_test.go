@@ -31,6 +31,8 @@ type box func(conn net.Conn, small bool)
 
 // wan is a network in memory between a probe and HQ.
 type wan struct {
+	clientAuth tls.ClientAuthType // of the web servers that are made next
+
 	t         *testing.T
 	hq, probe *linked
 	known     pins
@@ -161,7 +163,7 @@ func (w *wan) web(handle func(http.ResponseWriter, *http.Request, net.Conn)) box
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	config := &tls.Config{Certificates: []tls.Certificate{*leaf.Current()}, NextProtos: []string{"http/1.1"}}
+	config := &tls.Config{Certificates: []tls.Certificate{*leaf.Current()}, NextProtos: []string{"http/1.1"}, ClientAuth: w.clientAuth}
 	return func(conn net.Conn, _ bool) {
 		one := newConnListener()
 		go func() {
@@ -183,7 +185,7 @@ func (w *wan) ingress(n *linked) box {
 
 func (w *wan) answering(status int) box {
 	return w.web(func(out http.ResponseWriter, _ *http.Request, _ net.Conn) {
-		out.Header().Set("Location", "https://sso.example.org/")
+		out.Header().Set("Location", "https://sso.example.org/?state=secret")
 		http.Error(out, "no leader", status)
 	})
 }
@@ -303,6 +305,37 @@ func TestWayIsFound(t *testing.T) {
 	}
 }
 
+// A reverse proxy may serve a node below a path, which a link learns beside an address without it.
+func TestWebSocketBelowAPath(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWAN(t, 0)
+		w.boxes[hqAddress] = []box{w.web(func(out http.ResponseWriter, r *http.Request, below net.Conn) {
+			if r.URL.Path != "/banyan/link" {
+				http.NotFound(out, r)
+			} else if conn := AcceptTunnel(out, r, below); conn != nil {
+				w.hq.hub.Accept(r.Context(), conn, TransportWebSocket)
+			}
+		})}
+		l := w.link(true, hqAddress, hqAddress+"/banyan")
+		conn, err := l.dial(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		if conn.peer.Address != hqAddress+"/banyan" {
+			t.Errorf("it is connected at %s", conn.peer.Address)
+		}
+		if found := w.probe.hub.probe(t.Context(), l, l.addresses()); len(found) != 1 || found[0].Address != conn.peer.Address {
+			t.Errorf("the diagnosis finds %+v", found)
+		}
+
+		_, err = w.link(true, hqAddress+"/other").dial(t.Context())
+		if !strings.Contains(fmt.Sprint(err), "passes on the path /other/link") {
+			t.Errorf("a wrong path gives %v", err)
+		}
+	})
+}
+
 func TestSlowPeerGetsTheFullTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWAN(t, 0)
@@ -339,7 +372,40 @@ func TestCauseIsNamed(t *testing.T) {
 			},
 			[]string{"inspects TLS, does not pass WebSocket upgrades", "signed by CN=", "Inspector", "Upgrade and Connection"},
 		},
-		"a sign-in page":     {status(http.StatusFound), []string{"asks to sign in: HTTP 302", "exempt the path /link"}},
+		"a sign-in page":       {status(http.StatusFound), []string{"asks to sign in: HTTP 302", "to https://sso.example.org/;", "exempt the path /link"}},
+		"an unknown host name": {status(http.StatusMisdirectedRequest), []string{"does not know its host name: HTTP 421", "/system:api_hosts"}},
+		"HTTP/1.0 to the node": {
+			func(w *wan) box {
+				return w.web(func(out http.ResponseWriter, r *http.Request, below net.Conn) {
+					r.Proto, r.ProtoMinor = "HTTP/1.0", 0
+					AcceptTunnel(out, r, below)
+				})
+			},
+			[]string{"does not pass WebSocket upgrades", "use HTTP/1.1"},
+		},
+		"Squid distrusts the certificate": {
+			func(w *wan) box {
+				return w.web(func(out http.ResponseWriter, _ *http.Request, _ net.Conn) {
+					out.Header().Set("X-Squid-Error", "ERR_SECURE_CONNECT_FAIL 71")
+					out.WriteHeader(http.StatusServiceUnavailable)
+				})
+			},
+			[]string{"does not trust its certificate: HTTP 503, ERR_SECURE_CONNECT_FAIL", "that proxy's administrator"},
+		},
+		"a client certificate is asked for": {
+			func(w *wan) box {
+				w.clientAuth = tls.RequestClientCert
+				return w.answering(http.StatusBadRequest)
+			},
+			[]string{"demands a client certificate: HTTP 400"},
+		},
+		"a client certificate is required": {
+			func(w *wan) box {
+				w.clientAuth = tls.RequireAnyClientCert
+				return w.answering(http.StatusOK)
+			},
+			[]string{"demands a client certificate", "path /link without one"},
+		},
 		"a forbidding proxy": {status(http.StatusForbidden), []string{"forbids the link's WebSocket", "allow WebSockets"}},
 		"another web server": {status(http.StatusNotFound), []string{"no node accepts links behind it: HTTP 404"}},
 		"a crowd":            {status(http.StatusTooManyRequests), []string{"too many connections", "api.trusted_proxies"}},

@@ -134,8 +134,6 @@ func (sc *sharedConn) drain() {
 	}
 }
 
-const connectionEnded = "the connection has ended"
-
 // close closes the connection for a reason of this node's.
 func (sc *sharedConn) close(reason string) {
 	sc.lost(connectionEnded + ": " + reason)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/internal/httpclient"
+	"banyan/pki"
 
 	"github.com/coder/websocket"
 )
@@ -57,13 +58,20 @@ func openTunnel(ctx context.Context, raw net.Conn, address string, limit time.Du
 }
 
 func upgrade(ctx context.Context, raw net.Conn, address string) (*websocket.Conn, error) {
+	address, path := pki.CutPath(address)
+	server := webServer{path: path + TunnelPath}
 	outer := tls.Client(raw, &tls.Config{
 		ServerName: hostName(address), NextProtos: []string{"http/1.1"}, MinVersion: tls.VersionTLS12,
 		InsecureSkipVerify: true, // the link's own TLS authenticates the peer, and nothing else is sent
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			server.asksForCertificate = true
+			return &tls.Certificate{}, nil
+		},
 	})
 	if err := outer.HandshakeContext(ctx); err != nil {
-		return nil, tunnelBroken(err)
+		return nil, server.broken(err)
 	}
+	server.chain = outer.ConnectionState().PeerCertificates
 
 	// The client has one connection, whose TLS is done, so its URL says http.
 	client := httpclient.New(httpclient.Config{
@@ -71,7 +79,7 @@ func upgrade(ctx context.Context, raw net.Conn, address string) (*websocket.Conn
 		Dial: func(context.Context, string, string) (net.Conn, error) { return outer, nil },
 	})
 	// The address goes into the Host header alone, where an IPv6 zone needs no escaping.
-	socket, answer, err := websocket.Dial(ctx, "http://peer"+TunnelPath, &websocket.DialOptions{ //nolint:bodyclose // the library has closed it
+	socket, answer, err := websocket.Dial(ctx, "http://peer"+server.path, &websocket.DialOptions{ //nolint:bodyclose // the library has closed it
 		HTTPClient: client, Host: strings.TrimSuffix(address, ":443"), Subprotocols: []string{tunnelProtocol},
 		HTTPHeader: http.Header{"User-Agent": {tunnelProtocol}},
 	})
@@ -79,9 +87,9 @@ func upgrade(ctx context.Context, raw net.Conn, address string) (*websocket.Conn
 	case err == nil:
 		return socket, nil
 	case answer == nil:
-		return nil, tunnelBroken(err)
+		return nil, server.broken(err)
 	}
-	return nil, tunnelRefused(answer, outer.ConnectionState().PeerCertificates)
+	return nil, server.refused(answer)
 }
 
 // RefuseTunnel answers a request for TunnelPath on a node that accepts no links there.
@@ -93,7 +101,7 @@ func RefuseTunnel(w http.ResponseWriter) {
 // AcceptTunnel upgrades a request for TunnelPath, which came over below. The result is not
 // authenticated, and has the request's remote address. If it is nil, the request has been answered.
 func AcceptTunnel(w http.ResponseWriter, r *http.Request, below net.Conn) net.Conn {
-	if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") || !asksForUpgrade(r) {
+	if r.Proto != "HTTP/1.1" || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") || !asksForUpgrade(r) {
 		w.Header().Set(tunnelHeader, tunnelNoUpgrade)
 		http.Error(w, "links between nodes connect here, as a WebSocket", http.StatusUpgradeRequired)
 		return nil

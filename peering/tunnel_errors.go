@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -24,53 +25,90 @@ type webAnswer struct{ error }
 // Unwrap returns the explanation.
 func (w webAnswer) Unwrap() error { return w.error }
 
-// tunnelRefused explains the response to an upgrade that did not succeed.
-func tunnelRefused(answer *http.Response, chain []*x509.Certificate) error {
-	status, who := fmt.Sprintf("HTTP %d", answer.StatusCode), describeServer(answer, chain)
-	refusal := func(detail, remedy string) error {
-		err := pki.Refuse(pki.WrongProtocol, detail)
-		err.Remedy = remedy
-		return webAnswer{err}
-	}
+// webServer is what an attempt has learned of the server that ends the outer TLS.
+type webServer struct {
+	path               string // that was asked for
+	chain              []*x509.Certificate
+	asksForCertificate bool
+}
+
+func webRefusal(detail, remedy string) error {
+	err := pki.Refuse(pki.WrongProtocol, detail)
+	err.Remedy = remedy
+	return webAnswer{err}
+}
+
+func webOutage(detail, remedy string) error {
+	return webAnswer{&model.Error{Kind: model.KindUnavailable, Detail: detail, Remedy: remedy}}
+}
+
+// refused explains the response to an upgrade that did not succeed.
+func (s *webServer) refused(answer *http.Response) error {
+	who := s.describe(answer)
+	status := fmt.Sprintf("HTTP %d", answer.StatusCode) + plainText(answer)
+	squid, _, _ := strings.Cut(answer.Header.Get("X-Squid-Error"), " ")
 
 	switch code, said := answer.StatusCode, answer.Header.Get(tunnelHeader); {
 	case said == tunnelOff:
-		return refusal("the node at this address does not accept links on its HTTPS port",
+		return webRefusal("the node at this address does not accept links on its HTTPS port",
 			"run `banyan set /links:accept_on_api true` there, or dial its port for links, 7443 by default")
 
 	case said == tunnelNoUpgrade:
-		return refusal("a reverse proxy, or a firewall that inspects TLS, does not pass WebSocket upgrades on to the node"+who,
-			"let it pass the headers Upgrade and Connection for the path "+TunnelPath+", or exempt this address from inspection")
+		return webRefusal("a reverse proxy, or a firewall that inspects TLS, does not pass WebSocket upgrades on to the node"+who,
+			"let it use HTTP/1.1 and pass the headers Upgrade and Connection for the path "+s.path+", or exempt this address from inspection")
+
+	case code >= http.StatusInternalServerError && squid != "":
+		return webOutage("a proxy that inspects TLS cannot connect to this address, or does not trust its certificate: "+
+			status+", "+pki.Printable(squid, maxQuoted)+who,
+			"ask that proxy's administrator to check its log, and to trust the CA of this address or exempt it from inspection")
 
 	case code >= http.StatusInternalServerError:
-		return webAnswer{&model.Error{
-			Kind: model.KindUnavailable, Detail: "the web server at this address cannot reach a node that is serving: " + status + plainText(answer) + who,
-			Remedy: "check that the other node is running, and where its reverse proxy sends requests",
-		}}
+		return webOutage("the web server at this address cannot reach a node that is serving: "+status+who,
+			"check that the other node is running, and where its reverse proxy sends requests")
 
 	case code == http.StatusTooManyRequests:
-		return webAnswer{&model.Error{
-			Kind: model.KindUnavailable, Detail: "too many connections come from this network address at once: " + status + who,
-			Remedy: "this ends by itself; if the other node is behind a reverse proxy, list that in its api.trusted_proxies",
-		}}
+		return webOutage("too many connections come from this network address at once: "+status+who,
+			"this ends by itself; if the other node is behind a reverse proxy, list that in its api.trusted_proxies")
+
+	case code == http.StatusMisdirectedRequest:
+		return webRefusal("what is behind this address does not know its host name: "+status+who,
+			"add the name to /system:api_hosts of the other node, or have its reverse proxy leave the Host header at its default")
+
+	case code == http.StatusBadRequest && s.asksForCertificate:
+		return s.wantsCertificate(status + who)
 
 	case code/100 == 3, code == http.StatusUnauthorized:
-		return refusal("the web server at this address redirects, or asks to sign in: "+status+who,
-			"exempt the path "+TunnelPath+" from its sign-in, since a link authenticates by its own certificate")
+		return webRefusal("the web server at this address redirects, or asks to sign in: "+status+redirection(answer)+who,
+			"if the other node has moved, use its new address; otherwise exempt the path "+s.path+
+				" from the sign-in or the redirect, since a link authenticates by its own certificate")
 
 	case code == http.StatusForbidden:
-		return refusal("a firewall that inspects TLS, or a reverse proxy, forbids the link's WebSocket: "+status+who,
-			"allow WebSockets to the path "+TunnelPath+" of this address, or exempt it from inspection")
+		return webRefusal("a firewall that inspects TLS, or a reverse proxy, forbids the link's WebSocket: "+status+who,
+			"allow WebSockets to the path "+s.path+" of this address and add no Origin header to them, or exempt it from inspection")
 	}
-	return refusal("a web server answers at this address, but no node accepts links behind it: "+status+who,
-		"check the address, and that its reverse proxy passes on the path "+TunnelPath+"; a node of release 0.4.0 or earlier needs its port for links, 7443 by default")
+	return webRefusal("a web server answers at this address, but no node accepts links behind it: "+status+who,
+		"check the address, and that its reverse proxy passes on the path "+s.path+"; a node of release 0.4.0 or earlier needs its port for links, 7443 by default")
 }
 
-// describeServer names who has ended the outer TLS, as far as it shows.
-func describeServer(answer *http.Response, chain []*x509.Certificate) string {
+func (s *webServer) wantsCertificate(facts string) error {
+	return webRefusal("the web server at this address demands a client certificate: "+facts,
+		"let it accept requests for the path "+s.path+" without one, since a link authenticates by its own certificate")
+}
+
+// redirection names the target of a redirect, without a query that may hold a secret.
+func redirection(answer *http.Response) string {
+	target, _, _ := strings.Cut(answer.Header.Get("Location"), "?")
+	if target == "" {
+		return ""
+	}
+	return ", to " + pki.Printable(target, maxQuoted)
+}
+
+// describe names who has ended the outer TLS, as far as it shows.
+func (s *webServer) describe(answer *http.Response) string {
 	var facts []string
-	if len(chain) > 0 {
-		facts = append(facts, "its certificate is signed by "+pki.Printable(chain[0].Issuer.String(), maxQuoted))
+	if len(s.chain) > 0 {
+		facts = append(facts, "its certificate is signed by "+pki.Printable(s.chain[0].Issuer.String(), maxQuoted))
 	}
 	if name := answer.Header.Get("Server"); name != "" {
 		facts = append(facts, "it calls itself "+pki.Printable(name, maxQuoted))
@@ -91,10 +129,18 @@ func plainText(answer *http.Response) string {
 	return ", " + pki.Printable(strings.TrimSpace(string(text)), maxReason)
 }
 
-// tunnelBroken explains a failure before any response.
-func tunnelBroken(err error) error {
-	if record := (tls.RecordHeaderError{}); errors.As(err, &record) {
+// broken explains a failure before any response.
+func (s *webServer) broken(err error) error {
+	if request := (*url.Error)(nil); errors.As(err, &request) {
+		err = request.Err // its URL is not one that the user knows
+	}
+	switch {
+	case errors.As(err, &tls.RecordHeaderError{}):
 		return pki.RefusedBy(pki.Plaintext, "what answers at this address is plaintext, not TLS")
+	case s.asksForCertificate && strings.Contains(err.Error(), "certificate required"): // the alert has no exported type
+		return s.wantsCertificate("it refuses the connection")
+	case errors.Is(err, io.EOF):
+		return model.Errorf(model.KindUnavailable, "the connection was closed without an answer")
 	}
 	return model.Errorf(model.KindUnavailable, "opening a WebSocket failed: %w", err)
 }

@@ -19,9 +19,10 @@ const (
 
 // way is one way to get a link's TLS through to the peer at an address.
 type way struct {
-	named  bool // the host's name is sent (SNI)
-	tunnel bool // inside a WebSocket
-	small  bool // in small TCP segments
+	named  bool   // the host's name is sent (SNI)
+	tunnel bool   // inside a WebSocket
+	path   string // of the WebSocket, before TunnelPath
+	small  bool   // in small TCP segments
 }
 
 func (w way) transport() string {
@@ -46,11 +47,15 @@ func hostName(address string) string {
 
 // waysTo lists the ways to an address in the order of preference. Some load balancers route by the
 // server name, and others by its absence.
-func waysTo(address string, namedFirst bool) []way {
+func waysTo(address string, paths []string, namedFirst bool) []way {
+	ways := []way{{named: namedFirst}, {named: !namedFirst}}
 	if hostName(address) == "" {
-		return []way{{}, {tunnel: true}}
+		ways = []way{{}}
 	}
-	return []way{{named: namedFirst}, {named: !namedFirst}, {tunnel: true}}
+	for _, path := range paths {
+		ways = append(ways, way{tunnel: true, path: path})
+	}
+	return ways
 }
 
 // wayLifetime is how long a way that has worked goes first. After that, the next reconnect finds out
@@ -91,11 +96,12 @@ func (l *learnedWays) order(address string, ways []way) []way {
 	l.mu.Lock()
 	known, there := l.at[address]
 	l.mu.Unlock()
-	if !there {
+
+	first := known.way
+	first.small = false
+	if !there || !slices.Contains(ways, first) {
 		return ways
 	}
-
-	first := way{named: known.named, tunnel: known.tunnel}
 	return append([]way{first}, slices.DeleteFunc(ways, func(w way) bool { return w == first })...)
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"strconv"
 	"strings"
 	"time"
@@ -31,7 +30,7 @@ const (
 // and grants, stays with the inviter. Its secret is redacted however it is printed or logged;
 // Reveal returns the text that users pass on.
 type Token struct {
-	Addresses []string     // the inviter's addresses as host:port; 1 to MaxAddresses
+	Addresses []string     // the inviter's addresses, as for CheckAddress; 1 to MaxAddresses
 	Node      model.NodeID // the inviter's ID, which its root must match
 	Secret    Secret
 	Expires   time.Time // whole seconds
@@ -66,10 +65,8 @@ func (t Token) check() error {
 		return model.Errorf(model.KindInvalid, "an invitation has 1 to %d addresses, not %d", MaxAddresses, len(t.Addresses))
 	}
 	for _, address := range t.Addresses {
-		host, port, err := net.SplitHostPort(address)
-		number, errPort := strconv.ParseUint(port, 10, 16)
-		if err != nil || errPort != nil || number == 0 || len(address) > maxAddressBytes || CheckHost(host) != nil {
-			return model.Errorf(model.KindInvalid, "%s is not an address: use the form host:port", quoted(address))
+		if err := CheckAddress(address); err != nil {
+			return err
 		}
 	}
 	if t.Node.IsZero() || t.Inviter != RoleConsumer && t.Inviter != RoleProvider || t.Secret.bytes == nil {

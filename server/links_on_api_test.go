@@ -20,6 +20,7 @@ import (
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -108,6 +109,25 @@ func TestLinksAtTheBrowsersAddress(t *testing.T) {
 	}
 	if inside := hq.doors[config.DoorAPI].Stats().Inside; inside != 0 {
 		t.Errorf("links take %d of the API's connections", inside)
+	}
+}
+
+// The refusal of another node at a token's address is not the end of the caller's session.
+func TestJoiningTheWrongNodeNamesTheAddress(t *testing.T) {
+	t.Parallel()
+	hq, site := makeNode(t, "hq"), makeNode(t, "site")
+	invitation, err := hq.invitesTo("site", site.LinksAddress())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	token := controller.ArgumentsOf(invitation.Results)["token"].Text()
+	admin := auth.WithCaller(t.Context(), auth.Caller{Principal: auth.Principal(AdminName, "site")})
+	_, err = site.api.Execute(admin, router.Request{
+		Op: controller.OpCall, Path: controller.LinksPath, Name: "join", Arguments: []model.Argument{textArgument("token", token)},
+	})
+	if model.KindOf(err) != model.KindDenied || !strings.Contains(fmt.Sprint(err), "the token leads to "+site.LinksAddress()) {
+		t.Errorf("%s: %v", model.KindOf(err), err)
 	}
 }
 

@@ -71,6 +71,7 @@ var routeBodies = map[string]string{
 var aboutNoPlace = map[string]string{
 	"/banyan.api.v1.SessionService/Login": "it is for strangers", "POST /api/v1/session": "it is for strangers", "POST /console/session": "it is for strangers",
 	"/banyan.api.v1.SsoService/BeginSso": "it is for strangers", "/banyan.api.v1.SsoService/FinishSso": "it is for strangers",
+	"GET /link":               "it ignores users, and only carries the TLS of a link",
 	"POST /v1/contact":        "it changes the caller's addresses, or needs administer on a user",
 	"GET /console/display":    "it answers only displays, which tenants cannot add",
 	"DELETE /console/session": "it ends the caller's session", "/banyan.api.v1.SessionService/Logout": "it ends the caller's session",

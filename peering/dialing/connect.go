@@ -22,6 +22,9 @@ const (
 	maxAnswer = 16 << 10
 	// maxInterim limits its interim (1xx) responses.
 	maxInterim = 4
+
+	// whenJoining ends a hint about a link's credentials, since the link may not exist yet.
+	whenJoining = ", or join with --proxy-user and --proxy-password-file"
 )
 
 // through asks the proxy on conn for a tunnel to address, and returns the tunnel. It closes conn on
@@ -102,9 +105,9 @@ func verdict(p *proxy, address string, answer *http.Response, early int) error {
 	case answer.StatusCode == http.StatusProxyAuthRequired:
 		return unauthorised(p, answer)
 	case answer.StatusCode == http.StatusUnauthorized && p.hasCredentials: // as from tinyproxy
-		return proxyError(p, "rejected this link's user name and password (401)", "set proxy_user and proxy_password again")
+		return proxyError(p, "rejected this link's user name and password (401)", "set proxy_user and proxy_password again"+whenJoining)
 	case answer.StatusCode == http.StatusUnauthorized:
-		return proxyError(p, "requires a user name and password (401)", "set proxy_user and proxy_password")
+		return proxyError(p, "requires a user name and password (401)", "set proxy_user and proxy_password"+whenJoining)
 	case answer.StatusCode == http.StatusForbidden:
 		return proxyError(p, "does not allow connections to "+address+" ("+status+")", "allow the address and port on the proxy, or use another proxy")
 	case answer.StatusCode == http.StatusMethodNotAllowed, answer.StatusCode == http.StatusNotImplemented, answer.StatusCode == http.StatusBadRequest, answer.StatusCode == http.StatusNotFound:
@@ -125,9 +128,9 @@ func unauthorised(p *proxy, answer *http.Response) error {
 	case !basic:
 		return proxyError(p, "requires an authentication method other than Basic (407)", "configure the proxy to accept Basic authentication from this node, or none")
 	case p.hasCredentials:
-		return proxyError(p, "rejected this link's user name and password (407)", "set proxy_user and proxy_password again")
+		return proxyError(p, "rejected this link's user name and password (407)", "set proxy_user and proxy_password again"+whenJoining)
 	}
-	return proxyError(p, "requires a user name and password (407)", "set proxy_user and proxy_password")
+	return proxyError(p, "requires a user name and password (407)", "set proxy_user and proxy_password"+whenJoining)
 }
 
 func badAnswer(p *proxy, err error, tooLong bool) error {

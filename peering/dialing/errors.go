@@ -63,11 +63,11 @@ func connectError(p *proxy, to netip.AddrPort, err error) error {
 	case p != nil:
 		failed = proxyError(p, "cannot be reached: "+reason(err), "check that the proxy is running, and its address")
 	case isTimeout(err):
-		failed.Remedy = fmt.Sprintf("a firewall drops the traffic, or no machine has that address: allow TCP port %d to the other node, or set the link's proxy if this network has one", to.Port())
+		failed.Remedy = fmt.Sprintf("a firewall drops the traffic, or no machine has that address: allow TCP port %d to the other node; %s", to.Port(), proxyHint())
 	case errors.Is(err, syscall.ECONNREFUSED):
-		failed.Remedy = "nothing listens at the port: check that the other node is running, and that its listeners.links or listeners.api has this port"
+		failed.Remedy = "nothing listens at the port: check that the other node is running, and that its listeners.links or listeners.api has this port; " + proxyHint()
 	default:
-		failed.Remedy = "check this machine's network, and the address"
+		failed.Remedy = "check this machine's network, and the address; " + proxyHint()
 	}
 	return failed
 }

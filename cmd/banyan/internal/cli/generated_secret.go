@@ -4,10 +4,14 @@ import (
 	"cmp"
 	"context"
 	"net/http/httptrace"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
 	"banyan/proto/apiv1"
 )
 
@@ -58,5 +62,20 @@ func (c *Invocation) PrintInvitation(answer *apiv1.CallResponse, purpose, use st
 	}
 	ends := Result(answer, "expires")
 	c.Note("%s. It works once, until %s (%s). %s", purpose, Clean(ends), Clean(Span(time.Second-AgeOf(ends))), use)
+	c.noteAddresses(Result(answer, "token"))
 	return c.Printf("%s\n", Clean(Result(answer, "token")))
+}
+
+// noteAddresses says where a token leads, since a wrong address shows only at the other machine.
+func (c *Invocation) noteAddresses(text string) {
+	token, err := pki.ParseToken(text)
+	if err != nil {
+		return // not a token for a link
+	}
+	addresses := Clean(strings.Join(token.Addresses, ", "))
+	if slices.ContainsFunc(token.Addresses, func(address string) bool { return !peering.IsLocalAddress(address) }) {
+		c.Note("The token leads to %s.", addresses)
+		return
+	}
+	c.Note("The token leads to %s, which other machines cannot reach. For those, give --address, such as the address in your browser.", addresses)
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -142,7 +143,7 @@ func (l Listing) row(info *apiv1.ContextInfo, now time.Time) []string {
 	if path, err := model.ParsePath(info.GetPath()); err == nil {
 		row[0] = path.Base()
 	}
-	for _, column := range l.Columns {
+	for i, column := range l.Columns {
 		r, there := ReadingOf(info, column.Name)
 		switch {
 		case column.Whole != nil:
@@ -151,6 +152,8 @@ func (l Listing) row(info *apiv1.ContextInfo, now time.Time) []string {
 			row = append(row, "-")
 		case column.Text != nil:
 			row = append(row, OrDash(column.Text(r, now)))
+		case i == len(l.Columns)-1: // it pushes no other column aside, and often has a cause and its remedy
+			row = append(row, OrDash(r.Short(math.MaxInt)))
 		default:
 			row = append(row, OrDash(r.Short(60)))
 		}

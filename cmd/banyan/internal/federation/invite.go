@@ -2,6 +2,7 @@ package federation
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -165,6 +166,8 @@ func joinHint(as string) string {
 	return " --mount PATH    (where to mount this node's tree)"
 }
 
+func shellHasProxy() bool { return os.Getenv("HTTPS_PROXY") != "" || os.Getenv("https_proxy") != "" }
+
 func newJoin(c *cli.Invocation) *cobra.Command {
 	var name, mount, right string
 	var exports, addresses []string
@@ -222,6 +225,9 @@ The command waits a few seconds for the link to come up, and says why if it does
 			}
 			defer stop()
 			answer, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "join"}, given)
+			if model.KindOf(err) == model.KindUnavailable && !cmd.Flags().Changed("proxy") && shellHasProxy() {
+				c.Note("The node does not see this shell's HTTPS_PROXY. If it needs that proxy, give --proxy.")
+			}
 			if err != nil {
 				return err
 			}

@@ -10,4 +10,5 @@
   <span>{caption}</span>
   <Copy label="probe command" text={command} />
   <p class="hint">The invitation works once and expires <Time at={expires} />. It is not shown again.</p>
+  <p class="hint">If the site reaches the Internet only through a proxy, add <code>--proxy http://HOST:PORT</code>.</p>
 </div>

@@ -8,9 +8,10 @@ export const mayInviteAt = (root: string) => !session.tenant && session.can(join
 export const mayAddProbe = (sites: string[]) => ['/', ...sites].some(mayInviteAt);
 
 /** The address in the browser, if a probe on another machine could link to it. */
-export function browserAddress({ protocol, hostname, origin }: Location): string | undefined {
+export function browserAddress({ protocol, hostname, origin, pathname }: Location): string | undefined {
   const loopback = /^(127(\.\d+){3}|0\.0\.0\.0|\[::1?]|(.+\.)?localhost\.?)$/.test(hostname);
-  return protocol === 'https:' && !loopback ? origin : undefined;
+  const path = pathname.replace(/\/(index\.html)?$/, ''); // a reverse proxy may serve the node below one
+  return protocol === 'https:' && !loopback ? origin + path : undefined;
 }
 
 /** What the site agrees to by running the command. */

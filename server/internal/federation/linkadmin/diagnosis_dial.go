@@ -125,6 +125,8 @@ func (e *linkExplainer) whoAnswers(r *peering.Reach, broken doctor.State) {
 	switch {
 	case !refused:
 		e.say(check, broken, remedy, "%s", what)
+	case reason == pki.WrongFingerprint && r.Seen.Peer.Node != e.d.Config.Peer:
+		e.say(check, broken, remedy, "a node other than %s answers: %s%s", e.peer, what, shownBy(r.Seen))
 	case reason == pki.WrongFingerprint || reason == pki.UnknownNode:
 		e.say(check, broken, "check that the address is "+e.peer+"'s; if that node was reinstalled or has a different root CA, renew the trust with `banyan invite --again`", "a node other than %s answers: %s%s", e.peer, what, shownBy(r.Seen))
 	case reason == pki.ExpiredLeaf || reason == pki.NotYetValid:
@@ -183,6 +185,7 @@ func (e *linkExplainer) answered() {
 func (e *linkExplainer) awaited() {
 	listens := e.Config.Doors.Address(config.DoorLinks)
 	host, port, _ := net.SplitHostPort(listens)
+	closed := ""
 	if e.AcceptsOnAPI() {
 		api := e.Config.Doors.Address(config.DoorAPI)
 		if apiHost, _, _ := net.SplitHostPort(api); net.ParseIP(host).IsLoopback() {
@@ -192,6 +195,8 @@ func (e *linkExplainer) awaited() {
 			listens += " and " + api
 		}
 		port += ", or the HTTPS address,"
+	} else {
+		closed = "; if it dials the HTTPS address, run `banyan set /links:accept_on_api true` here"
 	}
 
 	if net.ParseIP(host).IsLoopback() {
@@ -206,7 +211,7 @@ func (e *linkExplainer) awaited() {
 	if e.d.Status.Heard != 0 {
 		since = fmt.Sprintf(" since %s", Instant(e.d.Status.Heard.Std()))
 	}
-	e.say("connection", doctor.Failed, "run `banyan explain link` at "+e.peer+", which dials; allow it through any firewalls to TCP port "+port+" of this machine"+
+	e.say("connection", doctor.Failed, "run `banyan explain link` at "+e.peer+", which dials; allow it through any firewalls to TCP port "+port+" of this machine"+closed+
 		"; check its clock, since releases up to 0.3.0 do not identify themselves if that is days off. "+
 		"If this node has moved, redeem a token from `banyan invite --again "+e.name+"` there. If neither node dials, set dials true on one",
 		"%s should dial this node, but has not connected%s", e.peer, since)

@@ -16,6 +16,8 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/store"
 	"banyan/tree"
+
+	"golang.org/x/net/idna"
 )
 
 // ReachedAt returns the addresses at which other nodes can reach this one, the announced ones first.
@@ -118,7 +120,7 @@ func isWildcard(host string) bool {
 }
 
 // SplitAddresses returns the addresses of a list as HOST:PORT. The address in a browser stands for its
-// host and port, since the node that dials finds out by itself what listens there.
+// host, port and path, since the node that dials finds out by itself what listens there.
 func SplitAddresses(text string) []string {
 	list := controller.SplitList(text)
 	for i, address := range list {
@@ -129,7 +131,7 @@ func SplitAddresses(text string) []string {
 	return list
 }
 
-// browserAddress returns the HOST:PORT of an https URL. It ignores which view of the console it shows.
+// browserAddress returns the HOST:PORT and the path of an https URL. It ignores which view of the console it shows.
 func browserAddress(text string) (address string, is bool) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "https" {
@@ -138,7 +140,13 @@ func browserAddress(text string) (address string, is bool) {
 	if u.Hostname() == "" || u.User != nil {
 		return "", false
 	}
-	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), true
+
+	host := strings.TrimSuffix(u.Hostname(), ".")
+	if ascii, err := idna.Lookup.ToASCII(host); err == nil {
+		host = ascii
+	}
+	path := strings.TrimRight(strings.TrimSuffix(u.EscapedPath(), "/index.html"), "/")
+	return net.JoinHostPort(host, cmp.Or(u.Port(), "443")) + path, true
 }
 
 // CheckOwnAddresses validates addresses at which others are to dial this node, and returns
@@ -162,11 +170,15 @@ func CheckAddresses(text string) error {
 		return model.Errorf(model.KindInvalid, "%d addresses, at most %d are allowed", len(list), pki.MaxAddresses)
 	}
 	for _, address := range list {
-		host, port, err := net.SplitHostPort(address)
+		hostPort, path := pki.CutPath(address)
+		host, port, err := net.SplitHostPort(hostPort)
 		number, _ := strconv.ParseUint(port, 10, 64) // 0 if it is none
-		validHost := err == nil && host != "" && !strings.ContainsAny(host, " /")
+		validHost := err == nil && host != "" && !strings.Contains(host, " ")
 		if !validHost || number == 0 || number > math.MaxUint16 {
 			return notAnAddress(address)
+		}
+		if err := pki.CheckAddress(address); path != "" && err != nil {
+			return err
 		}
 		if isWildcard(host) {
 			return model.Errorf(model.KindInvalid, "%s is a wildcard address: write the address at which the other node can reach this machine", address)

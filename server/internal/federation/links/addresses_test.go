@@ -24,3 +24,23 @@ func TestAddAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestBrowserAddresses(t *testing.T) {
+	for text, want := range map[string]string{
+		"https://hq.example.org/#/network":            "hq.example.org:443",
+		"https://hq.example.org./":                    "hq.example.org:443",
+		"https://münchen.example.org:8443":            "xn--mnchen-3ya.example.org:8443",
+		"https://[2001:db8::1]/banyan/?a=b#/":         "[2001:db8::1]:443/banyan",
+		"https://hq.example.org/it/noc%20/index.html": "hq.example.org:443/it/noc%20",
+		"hq.example.org:443/banyan":                   "hq.example.org:443/banyan",
+	} {
+		if got := SplitAddresses(text); got[0] != want || CheckAddresses(text) != nil {
+			t.Errorf("%s gives %s, %v", text, got, CheckAddresses(text))
+		}
+	}
+	for _, text := range []string{"http://hq.example.org", "https://hq.example.org/a;b", "hq.example.org/banyan", "hq:443/a b", "hq:443/"} {
+		if CheckAddresses(text) == nil {
+			t.Errorf("%s is accepted", text)
+		}
+	}
+}

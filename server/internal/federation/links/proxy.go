@@ -37,6 +37,9 @@ func (l *Links) dialer() peering.Dialer {
 	if l.Config.Options.Dial != nil {
 		return peering.DialEach(l.Config.Options.Dial)
 	}
+	if why := dialing.IgnoredProxy(); why != "" {
+		l.Log.Warn("links are dialled without the environment's proxy", "reason", why)
+	}
 	return dialing.New(l.Config.Options.Dialling)
 }
 

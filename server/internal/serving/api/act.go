@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,7 +33,20 @@ func (a *API) execute(ctx context.Context, who access.Principal, q router.Reques
 		ctx, cancel = context.WithTimeout(ctx, left-min(maxResponseMargin, left/10))
 		defer cancel()
 	}
-	return a.Router.Execute(ctx, who, q)
+	response, err := a.Router.Execute(ctx, who, q)
+	return response, refusedElsewhere(err)
+}
+
+// refusedElsewhere turns a failed authentication at a device or another node into a denial. A client
+// would take it for the end of its own session, log in again, and repeat the request.
+func refusedElsewhere(err error) error {
+	var e *model.Error
+	if !errors.As(err, &e) || e.Kind != model.KindUnauthenticated {
+		return err
+	}
+	denied := *e
+	denied.Kind = model.KindDenied
+	return &denied
 }
 
 // Execute runs a request as the caller, for the services of other modules.

@@ -18,6 +18,7 @@ import (
 	"connectrpc.com/connect"
 	"connectrpc.com/grpcreflect"
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/time/rate"
 )
 
 // Limits of the API.
@@ -48,6 +49,8 @@ type API struct {
 	Reviews   rest.Reviewer  // likewise
 	Reports   http.Handler   // likewise
 	appender  *dedup.Appender
+
+	refusedLinks rate.Sometimes // limits how often they are logged
 }
 
 var (

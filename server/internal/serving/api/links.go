@@ -35,6 +35,9 @@ func (a *API) divertLinks(ctx context.Context) doorstep.Divert {
 func (a *API) serveTunnel(w http.ResponseWriter, r *http.Request) {
 	outer := connOf(r.Context())
 	if outer == nil || !a.node.Links.AcceptsOnAPI() {
+		a.refusedLinks.Do(func() {
+			a.log.Warn("a link at the HTTPS address was refused, since /links:accept_on_api is off", "from", r.RemoteAddr)
+		})
 		peering.RefuseTunnel(w)
 		return
 	}

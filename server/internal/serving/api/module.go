@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"maps"
 	"net/http"
+	"time"
 
 	"banyan/doorstep"
 	"banyan/model"
@@ -63,6 +64,7 @@ func New(cfg Config) *API {
 	a := &API{node: cfg, log: cfg.Log.Named("api"), Router: cfg.Router, counts: newCounts(), methods: maps.Clone(Methods)}
 	a.appender = dedup.New(cfg.Env, cfg.Router)
 	a.Follows.tree = cfg.Tree
+	a.refusedLinks.Interval = 10 * time.Minute
 	return a
 }
 
