@@ -4,15 +4,12 @@
 package console
 
 import (
-	"bytes"
-	"compress/gzip"
 	"embed"
-	"io"
 	"io/fs"
 	"net/http"
 	"path"
-	"strconv"
-	"strings"
+
+	"banyan/internal/precompressed"
 )
 
 //go:embed dist
@@ -57,29 +54,10 @@ func serve(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", contentType)
 	header.Set("Cache-Control", caching)
-	header.Set("Vary", "Accept-Encoding")
 	header.Set("Content-Security-Policy", policy)
 	header.Set("Cross-Origin-Opener-Policy", "same-origin")
 	header.Set("Cross-Origin-Resource-Policy", "same-origin")
 	header.Set("Referrer-Policy", "same-origin")
 	header.Set("X-Content-Type-Options", "nosniff")
-
-	// A write fails only when the client has gone.
-	if acceptsGzip(r.Header.Get("Accept-Encoding")) {
-		header.Set("Content-Encoding", "gzip")
-		header.Set("Content-Length", strconv.Itoa(len(packed)))
-		_, _ = w.Write(packed)
-	} else if plain, err := gzip.NewReader(bytes.NewReader(packed)); err == nil {
-		_, _ = io.Copy(w, plain) //nolint:gosec // the input is embedded in the program
-	}
-}
-
-func acceptsGzip(header string) bool {
-	for offer := range strings.SplitSeq(strings.ToLower(header), ",") {
-		coding, weight, weighted := strings.Cut(strings.ReplaceAll(offer, " ", ""), ";q=")
-		if coding == "gzip" {
-			return !weighted || strings.Trim(weight, "0.") != ""
-		}
-	}
-	return false
+	precompressed.Write(w, r, packed)
 }
