@@ -58,6 +58,7 @@ require (
 	github.com/wneessen/go-mail v0.8.1
 	github.com/xmppo/go-xmpp v0.4.1
 	github.com/xuri/excelize/v2 v2.11.1
+	github.com/yuin/goldmark v1.8.7
 	go.opentelemetry.io/proto/otlp v1.11.0
 	go.starlark.net v0.0.0-20260908191801-89a6a09411d5
 	go.uber.org/goleak v1.3.0

@@ -55,6 +55,8 @@ var folders = []folder{
 		above: "injecting a bug shortens no text"},
 	{name: "internal/lazyregexp", layer: 1, shared: true,
 		above: "injecting a bug matches no text"},
+	{name: "internal/precompressed", layer: 1, shared: true,
+		above: "injecting a bug serves no files"},
 	{name: "internal/backoff", layer: 1, shared: true,
 		above: "injecting a bug is never retried"},
 	{name: "internal/bacnet/wire", layer: 1, shared: true,
@@ -62,6 +64,9 @@ var folders = []folder{
 
 	{name: "internal/bacnet/simulated", layer: 2, shared: true,
 		above: "the wire format is shared with the driver, and knows no simulated device"},
+	{name: "internal/help", layer: 2,
+		above:  "domain types do not depend on the pages that describe them",
+		beside: "the manual is the same for every caller, and nothing that a node decides depends on it"},
 	{name: "internal/invalid", layer: 2, shared: true,
 		above: "model defines the errors that this package makes"},
 	{name: "internal/schedule", layer: 2, shared: true,
@@ -178,7 +183,10 @@ var folders = []folder{
 
 	{name: "topologies", layer: 6,
 		above:  "a node knows its links, never the whole network",
-		beside: "topologies is alone on its layer"},
+		beside: "the pages describe networks, and run none"},
+	{name: ".", layer: 6,
+		above:  "the root package embeds the manual; a test that links it runs again after every edit to a page",
+		beside: "networks run without the manual, so that an edit to a page does not repeat their tests"},
 
 	{name: "cmd", layer: 7,
 		above:  "programs are entrances; what two of them need belongs into a package below",
@@ -219,6 +227,10 @@ func forbidden(e edge) string {
 		return fmt.Sprintf("%s has no place in the layers", e.to)
 	}
 	switch {
+	case e.test && e.from == "internal/help" && e.to == ".":
+		return "" // it tests the real pages, without linking a node
+	case strings.HasPrefix(e.from, commandsFolder) && e.to == ".":
+		return to.above
 	case strings.HasPrefix(e.from, commandsFolder):
 		return forbiddenCommand(e)
 	case from.name == to.name && moduleOf(e.from) != "":
@@ -308,6 +320,9 @@ func TestLayers(t *testing.T) {
 	for _, file := range files {
 		for _, imported := range file.imports {
 			to, ours := strings.CutPrefix(imported, module+"/")
+			if imported == module {
+				to, ours = ".", true
+			}
 			if !ours {
 				continue
 			}
@@ -348,6 +363,9 @@ func TestForbidden(t *testing.T) {
 		{edge{from: "internal/invalid", to: "tree"}, false},
 		{edge{from: "tree", to: "internal/httpclient"}, false},
 		{edge{from: "server", to: "internal/unlisted"}, false},
+		{edge{from: "cmd/banyan", to: "."}, true},
+		{edge{from: "cmd/banyan/internal/admin", to: "."}, false},
+		{edge{from: "server", to: ".", test: true}, false},
 		{edge{from: "modelling", to: "model"}, false},
 
 		{edge{from: "store", to: "store", test: true}, true},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	_ "banyan" // the manual that a node serves
 	"banyan/cmd/banyan/internal/access"
 	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/alerting"
@@ -47,6 +48,10 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 const rootHelp = `banyan is a federated monitoring and control server, and the client for it. Each node owns
 part of one context tree and exports subtrees to the nodes above it. PATH names a context
 (/sites/berlin/plc-7); PATH:NAME names one of its settings, variables or functions.
+
+The manual:
+  Every node serves it at /help, such as https://127.0.0.1:8443/help. It needs no login.
+  Packages also install it in /usr/share/doc/banyan/docs. In the source tree it is in docs/.
 
 Choosing a node:
   --profile NAME          a node you logged in to with "banyan login" (default "default")

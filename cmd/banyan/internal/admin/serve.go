@@ -9,6 +9,7 @@ import (
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/console"
+	"banyan/internal/help"
 	"banyan/server"
 
 	"github.com/spf13/cobra"
@@ -61,7 +62,7 @@ func serveAnd(ctx context.Context, version string, file server.File, then func(c
 		}
 	}
 	serving := make(chan struct{})
-	node, err := server.NewServer(server.Config{File: file, Version: version, Logger: log, Console: console.Handler(), Serving: func() {
+	node, err := server.NewServer(server.Config{File: file, Version: version, Logger: log, Console: help.Beside(console.Handler()), Serving: func() {
 		tell("READY=1", "STATUS=serving")
 		close(serving)
 	}})

@@ -196,7 +196,7 @@ type Config struct {
 	Dialling dialing.Config
 	// Drivers are the device drivers that the node can run; the built-in ones if nil.
 	Drivers []devices.Driver
-	// Console serves the browser application's files. When nil the node has no routes for browsers.
+	// Console serves the browser application and /help. When nil the node has no routes for browsers.
 	Console http.Handler
 	// StopWithin is the shutdown timeout for services, default 6 s. That leaves 4 s of a 10 s grace
 	// period for closing files.

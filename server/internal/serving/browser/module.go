@@ -42,11 +42,11 @@ type Config struct {
 	Auth    *auth.Auth
 	// FinishSSO completes a sign-in through an identity provider.
 	FinishSSO func(context.Context, *apiv1.FinishSsoRequest) (*apiv1.LoginResponse, error)
-	// Console serves the console's files. Without it the module adds nothing to the node.
+	// Console serves the console's files and the manual. Without it the module adds nothing to the node.
 	Console http.Handler
 }
 
-// Browser serves the routes below /console.
+// Browser serves the routes below /console and /help.
 type Browser struct {
 	cfg         Config
 	tickets     tickets
@@ -68,6 +68,8 @@ func (b *Browser) Module() controller.Module {
 		Routes: []controller.Route{
 			{Pattern: "GET /{$}", Requirement: public, Handler: b.cfg.Console},
 			{Pattern: "GET /console/assets/{file}", Requirement: public, Handler: b.cfg.Console},
+			{Pattern: "GET /help", Requirement: public, Handler: b.cfg.Console},
+			{Pattern: "GET /help/{address...}", Requirement: public, Handler: b.cfg.Console},
 			{Pattern: "POST /console/session", Requirement: public, Handler: handler(b.signIn)},
 			{Pattern: "DELETE /console/session", Requirement: public, Handler: handler(b.signOut)},
 			{Pattern: "POST /console/tickets", Requirement: signedIn, Handler: handler(b.issueTicket)},
