@@ -14,5 +14,7 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
   },
-  server: { proxy: { '/api': node, '/console': node, '/backup': node, '/prometheus': node, '/v1': node } },
+  server: {
+    proxy: { '/api': node, '/console': node, '/help': node, '/backup': node, '/prometheus': node, '/v1': node },
+  },
 });

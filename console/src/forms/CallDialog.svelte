@@ -38,6 +38,7 @@
 </script>
 
 <Dialog
+  help="form/command"
   title="{caption(fn.name)}: {title(context)}"
   submit={context.stale ? 'Queue for 10 minutes' : 'Run'}
   onsubmit={answer ? undefined : run}

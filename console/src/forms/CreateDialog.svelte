@@ -49,6 +49,8 @@
   const name = $derived(typedName ?? slug(label));
   const path = $derived(join(site, folder, name));
   const fields = $derived(arrange(kind?.settings ?? [], kind?.name));
+  const helpWithoutKind = $derived(folder.includes('/devices') ? 'admin/devices' : 'form/create');
+  const help = $derived(kind ? `kind/${kind.name}` : helpWithoutKind);
 
   const trial = $derived(kind && trialOf(kind));
   /** A result counts only for the settings that were tested. */
@@ -84,6 +86,7 @@
 {/snippet}
 
 <Dialog
+  {help}
   title="Add {noun}"
   submit="Add {noun}"
   onsubmit={add}

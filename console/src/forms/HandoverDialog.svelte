@@ -37,7 +37,14 @@
   }
 </script>
 
-<Dialog title="Hand {name} over" submit="Hand over" disabled={!checked || lacksSecrets} onsubmit={save} {close}>
+<Dialog
+  help="form/handover"
+  title="Hand {name} over"
+  submit="Hand over"
+  disabled={!checked || lacksSecrets}
+  onsubmit={save}
+  {close}
+>
   <SitePicker label="To the site" bind:site />
   <label class="field">
     <span>Path there</span><input class="input mono" required bind:value={below} /><span class="hint">

@@ -56,6 +56,7 @@
 </script>
 
 <Dialog
+  help="form/limit"
   title="Alert on {subject}"
   submit="Add limit"
   onsubmit={save}

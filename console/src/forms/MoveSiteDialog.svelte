@@ -16,6 +16,6 @@
   }
 </script>
 
-<Dialog title="Move {name}" submit="Move" disabled={to === path} onsubmit={save} {close}>
+<Dialog help="form/move-site" title="Move {name}" submit="Move" disabled={to === path} onsubmit={save} {close}>
   <MoveField from={path} bind:to bind:rights />
 </Dialog>

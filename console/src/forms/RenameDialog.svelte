@@ -69,7 +69,7 @@
   }
 </script>
 
-<Dialog title={heading} onsubmit={save} {close}>
+<Dialog help="form/rename" title={heading} onsubmit={save} {close}>
   {#if !tagsOnly}
     <label class="field"><span>Label</span><input class="input" bind:value={label} /></label>
     {#if !isNode}<MoveField from={context.path} bind:to={path} bind:rights />{/if}

@@ -28,7 +28,16 @@
   }
 </script>
 
-<Dialog title="Retire {name}?" submit="Retire" danger wide disabled={!preview.value} onsubmit={save} {close}>
+<Dialog
+  help="form/retire"
+  title="Retire {name}?"
+  submit="Retire"
+  danger
+  wide
+  disabled={!preview.value}
+  onsubmit={save}
+  {close}
+>
   <p class="soft">This cannot be undone. Nothing changes on the site's own machine, but it can no longer connect.</p>
   <label class="row">
     <input type="checkbox" bind:checked={deleteHistory} /> Also delete the copy of its history

@@ -1,5 +1,6 @@
 <!-- Edits the settings of a context. Saving never overwrites another user's change unnoticed. -->
 <script lang="ts">
+  import { helpOn } from '../api/help';
   import { Action } from '../api/resource.svelte';
   import { change } from '../api/tree';
   import type { Context, FieldSpec } from '../api/types';
@@ -18,7 +19,13 @@
 
   type Setting = Context['settings'][number];
 
-  let { context, only }: { context: Context; only?: (name: string) => boolean } = $props();
+  interface Props {
+    context: Context;
+    only?: (name: string) => boolean;
+    /** The manual's topic, if it is not that of the context's kind. */
+    help?: string;
+  }
+  let { context, only, help }: Props = $props();
 
   const sites = useSites();
   const action = new Action();
@@ -89,6 +96,9 @@
         onchange={(draft) => edit(setting, draft)}
       />
     {/each}
+    <p class="small">
+      <a class="link" href={helpOn(help ?? `kind/${context.kind}`)} target="_blank">Read about this in the manual</a>
+    </p>
   </div>
   {#if edited.length}
     <footer class="stack tight">

@@ -29,6 +29,7 @@
 </script>
 
 <Dialog
+  help="form/command"
   title="Write to {title(context)}"
   submit={context.stale ? 'Queue for 10 minutes' : 'Write'}
   onsubmit={send}

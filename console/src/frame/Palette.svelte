@@ -1,5 +1,6 @@
-<!-- The command palette: views, actions, open alerts, and the contexts of all tiers. -->
+<!-- The command palette: views, actions, open alerts, the contexts of all tiers, and the manual. -->
 <script lang="ts">
+  import { openManual, searchManual } from '../api/help';
   import { Resource } from '../api/resource.svelte';
   import { find, isListed } from '../api/tree';
   import type { Child } from '../api/types';
@@ -28,6 +29,7 @@
   const found = new Resource(async (signal) =>
     query.length > 1 ? (await find({ text: query, limit: 30 }, signal)).children : [],
   );
+  const sections = new Resource(async (signal) => (query.length > 2 ? searchManual(query, signal) : []));
 
   const options = $derived.by((): Command[] => {
     const fixed = commands(sites.remote.map((s) => s.path)).filter((c) => matches(c.label));
@@ -58,6 +60,13 @@
         icon: 'search',
         run: () => route.go(route.to('events', { q: query })),
       },
+      ...(sections.value ?? []).map(({ url, page, section, part }): Command => ({
+        group: 'Manual',
+        label: section ? `${page} › ${section}` : page,
+        hint: part,
+        icon: 'help',
+        run: () => openManual(url),
+      })),
     ];
   });
 
@@ -85,7 +94,7 @@
       aria-expanded="true"
       aria-controls="commands"
       aria-activedescendant="command-{active}"
-      placeholder="Search devices, alerts and commands"
+      placeholder="Search devices, alerts, commands and the manual"
       autocomplete="off"
       autocapitalize="off"
       spellcheck="false"

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { openManual } from '../api/help';
   import { live } from '../api/live.svelte';
   import { offsetName, timeOfDay } from '../format/time';
   import { alerts } from '../state/alerts.svelte';
@@ -9,6 +10,7 @@
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
   import { zone } from '../state/zone.svelte';
+  import HelpLink from '../ui/HelpLink.svelte';
   import Icon from '../ui/Icon.svelte';
   import Mark from '../ui/Mark.svelte';
   import Menu, { type MenuItem } from '../ui/Menu.svelte';
@@ -32,11 +34,14 @@
   ]);
   const chooseZone = () => openDialog(ZoneDialog, {});
   const place = $derived(zone.name.replaceAll('_', ' '));
+  const section = $derived(route.view === 'admin' && route.params.section);
+  const topic = $derived(section ? `admin/${section}` : `view/${route.view}`);
   const account: MenuItem[] = [
     { label: 'Your account', icon: 'user', run: () => route.go(route.to('admin', { section: 'account' })) },
     { label: 'Change password…', icon: 'key', run: () => openDialog(PasswordDialog, {}) },
     { label: 'Switch theme', icon: 'theme', run: toggleTheme },
     { label: 'Time zone…', icon: 'calendar', run: chooseZone },
+    { label: 'Help', icon: 'help', run: () => openManual(`topic/${topic}`) },
     { label: 'Sign out', icon: 'signOut', run: () => session.signOut().catch(toastFailure) },
   ];
 </script>
@@ -89,6 +94,7 @@
     <button class="button quiet icon wide-only" aria-label="Wall mode" title="Wall mode" onclick={enterWall}>
       <Icon name="wall" />
     </button>
+    <span class="row wide-only"><HelpLink {topic} /></span>
     <Menu label="Account of {session.who?.name}" trigger="button quiet account" items={account}>
       <span class="avatar"><Icon name="user" size={13} /></span><span class="wide-only">
         {session.who?.name}

@@ -19,7 +19,7 @@
   }
 </script>
 
-<Dialog title="Time zone" onsubmit={save} {close}>
+<Dialog help="form/time-zone" title="Time zone" onsubmit={save} {close}>
   <div class="field">
     <label for={id}>Show times in</label>
     <select {id} class="input" bind:value={chosen}>

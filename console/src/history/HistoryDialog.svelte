@@ -35,7 +35,7 @@
   );
 </script>
 
-<Dialog title="{labelOf(path)}: {caption(name)}" {close} wide>
+<Dialog help="form/chart" title="{labelOf(path)}: {caption(name)}" {close} wide>
   <div class="row wrapping">
     <PeriodPicker {period} onchange={(chosen) => (period = chosen)} />
     <span class="grow"></span>

@@ -57,6 +57,7 @@
 </script>
 
 <Dialog
+  help="form/maintenance"
   title="Maintenance for {subject}"
   submit={length ? 'Start maintenance' : 'Plan maintenance'}
   onsubmit={outcomes ? undefined : submit}

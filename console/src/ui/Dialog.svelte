@@ -3,10 +3,13 @@
   import type { Snippet } from 'svelte';
   import { Action } from '../api/resource.svelte';
   import Failure from './Failure.svelte';
+  import HelpLink from './HelpLink.svelte';
   import Icon from './Icon.svelte';
 
   interface Props {
     title: string;
+    /** The manual's topic for the form. */
+    help?: string;
     close: () => void;
     /** The primary button. Without `onsubmit` the dialog only has a button that closes it. */
     submit?: string;
@@ -20,6 +23,7 @@
   }
   let {
     title,
+    help,
     close,
     submit = 'Save',
     onsubmit,
@@ -34,6 +38,7 @@
   function show(dialog: HTMLDialogElement) {
     const opener = document.activeElement;
     dialog.showModal();
+    dialog.querySelector<HTMLElement>('header button')?.focus(); // not the help link, if the form has no field yet
     dialog.querySelector<HTMLElement>('.body :is(input, select, textarea):enabled, footer .primary')?.focus();
     return () => setTimeout(() => opener instanceof HTMLElement && !document.querySelector('dialog') && opener.focus());
   }
@@ -48,6 +53,7 @@
   <form onsubmit={submitted}>
     <header class="row">
       <h2 class="grow clip">{title}</h2>
+      {#if help}<HelpLink topic={help} />{/if}
       <button type="button" class="button quiet icon" aria-label="Close" onclick={close}><Icon name="close" /></button>
     </header>
     <div class="body stack">{@render children()}</div>

@@ -29,6 +29,7 @@ export const icons = {
   gauge: lucide.Gauge,
   grip: lucide.GripVertical,
   health: lucide.HeartPulse,
+  help: lucide.CircleHelp,
   incidents: lucide.Siren,
   info: lucide.Info,
   key: lucide.KeyRound,

@@ -49,6 +49,7 @@
 </script>
 
 <Dialog
+  help="form/bacnet-command"
   title="{verb} {title(context)}"
   submit={context.stale ? 'Queue for 10 minutes' : verb}
   onsubmit={answer ? undefined : run}

@@ -42,7 +42,7 @@
           </a>
         </div>
       </div>
-      <SettingsForm {context} only={(name) => name.startsWith('backup_')} />
+      <SettingsForm {context} help="admin/backup" only={(name) => name.startsWith('backup_')} />
     </div>
   {/snippet}
 </Loaded>

@@ -99,6 +99,7 @@
 {/snippet}
 
 <Dialog
+  help="form/discover"
   title="Discover devices"
   submit={results ? `Add ${plural(fresh, 'device')}` : 'Scan'}
   onsubmit={results && (added || !fresh) ? undefined : scan}

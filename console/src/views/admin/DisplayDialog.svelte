@@ -83,6 +83,7 @@
 </script>
 
 <Dialog
+  help="kind/display"
   title={path ? `Edit ${label || base(path)}` : 'Add display'}
   submit={path ? 'Save' : 'Add display'}
   disabled={Boolean(path) && !revision}

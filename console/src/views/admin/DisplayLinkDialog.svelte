@@ -20,7 +20,14 @@
   onMount(() => void (first && action.run(issue)));
 </script>
 
-<Dialog title="Link for {name}" submit="Create link" onsubmit={link ? undefined : issue} {action} {close}>
+<Dialog
+  help="kind/display"
+  title="Link for {name}"
+  submit="Create link"
+  onsubmit={link ? undefined : issue}
+  {action}
+  {close}
+>
   {#if link}
     <div class="field">
       <span>Open this link on the display</span><Copy label="link" text={link} />

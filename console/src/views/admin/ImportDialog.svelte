@@ -86,6 +86,7 @@
 </script>
 
 <Dialog
+  help="form/import"
   title="Import devices"
   submit={updates.length
     ? `${added ? `Add ${added} and update` : 'Update'} ${plural(updates.length, 'device')}`

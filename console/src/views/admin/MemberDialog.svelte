@@ -13,7 +13,13 @@
   }
 </script>
 
-<Dialog title="Add a member" submit="Create token" onsubmit={token ? undefined : invite} {close}>
+<Dialog
+  help="form/cluster-member"
+  title="Add a member"
+  submit="Create token"
+  onsubmit={token ? undefined : invite}
+  {close}
+>
   {#if token}
     <div class="field">
       <span>Run this on the new server, with its name and address</span>

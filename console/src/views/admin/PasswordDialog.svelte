@@ -15,7 +15,7 @@
   }
 </script>
 
-<Dialog title="Change your password" submit="Change password" onsubmit={save} {close}>
+<Dialog help="form/password" title="Change your password" submit="Change password" onsubmit={save} {close}>
   <label class="field">
     <span>Current password</span><input
       class="input"

@@ -21,7 +21,7 @@
   }
 </script>
 
-<Dialog title="Rebuild {member}?" submit="Rebuild" onsubmit={rebuild} danger wide {close}>
+<Dialog help="form/cluster-rebuild" title="Rebuild {member}?" submit="Rebuild" onsubmit={rebuild} danger wide {close}>
   <p class="soft">
     It may hold the only copy of confirmed writes: repeat those that you need. It then copies the leader's data, and
     keeps its former files in the folder <code>replaced</code>.

@@ -20,7 +20,7 @@
   }
 </script>
 
-<Dialog title="Add token" submit="Next" onsubmit={next} {close}>
+<Dialog help="kind/token" title="Add token" submit="Next" onsubmit={next} {close}>
   <label class="field">
     <span>Acts as user</span>
     <select class="input" bind:value={path}>

@@ -44,6 +44,7 @@
 </script>
 
 <Dialog
+  help="kind/user"
   title={created ? `${label || name} can sign in now` : 'Add user'}
   submit="Add user"
   onsubmit={created ? undefined : add}

@@ -26,6 +26,7 @@
 </script>
 
 <Dialog
+  help="form/alert-action"
   title="{capital(action)}{action === 'comment' ? ' on' : ''} {plural(alerts.length, 'alert')}"
   submit={capital(action)}
   onsubmit={submit}

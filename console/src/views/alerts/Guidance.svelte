@@ -1,6 +1,8 @@
-<!-- What an alert's definition says about it, as rows of a list of facts. -->
+<!-- What an alert's definition and the manual say about it, as rows of a list of facts. -->
 <script lang="ts">
+  import { helpOn } from '../../api/help';
   import type { Alert } from '../../api/types';
+  import { base } from '../../format/paths';
 
   let { alert }: { alert: Alert } = $props();
 </script>
@@ -15,3 +17,7 @@
       <a class="link" href={alert.runbook} target="_blank" rel="noopener noreferrer">{alert.runbook}</a>
     {:else}{alert.runbook}{/if}
   </dd>{/if}
+<dt>Help</dt>
+<dd>
+  <a class="link" href={helpOn(`alert/${base(alert.definition)}`)} target="_blank">Read about it in the manual</a>
+</dd>

@@ -29,7 +29,7 @@
   });
 </script>
 
-<Dialog title="Alert statistics" wide {close}>
+<Dialog help="form/alert-statistics" title="Alert statistics" wide {close}>
   <div>
     <div class="segments" role="group" aria-label="Period">
       {#each Object.entries(PERIODS) as [value, label] (value)}<button

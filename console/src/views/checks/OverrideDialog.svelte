@@ -127,7 +127,15 @@
   }
 </script>
 
-<Dialog title="Override: {nameOf(check)}" onsubmit={save} disabled={changed.length === 0} wide {action} {close}>
+<Dialog
+  help="kind/check-override"
+  title="Override: {nameOf(check)}"
+  onsubmit={save}
+  disabled={changed.length === 0}
+  wide
+  {action}
+  {close}
+>
   {#if check.description}<p class="soft">Its alert means: {lead(check.description)}</p>{/if}
   <Loaded from={overrides}>
     {#snippet children(all)}

@@ -27,7 +27,7 @@
   }
 </script>
 
-<Dialog title="Checks that notify nobody" {action} {close}>
+<Dialog help="form/quiet-checks" title="Checks that notify nobody" {action} {close}>
   <p class="soft">
     After an upgrade, the checks that are new to a node show their state but notify nobody. Review them, accept or
     override what is normal, and switch notifications on. Alerts that are active then are sent at once.

@@ -31,7 +31,7 @@
   }
 </script>
 
-<Dialog title="Add to a dashboard" submit="Add" onsubmit={add} disabled={!path} {close}>
+<Dialog help="kind/dashboard" title="Add to a dashboard" submit="Add" onsubmit={add} disabled={!path} {close}>
   <label class="field"><span>Title</span><input class="input" bind:value={name} /></label>
   <Loaded from={offered}>
     {#snippet children(all)}

@@ -38,6 +38,7 @@
 </script>
 
 <Dialog
+  help="form/dashboard-control"
   title="{control.label || name}: {title(context)}"
   submit="Confirm"
   onsubmit={written ? undefined : send}

@@ -45,6 +45,7 @@
 </script>
 
 <Dialog
+  help="kind/dashboard"
   title={dashboard ? 'Name and range' : 'New dashboard'}
   submit={dashboard ? 'Save' : 'Create'}
   onsubmit={save}

@@ -37,7 +37,7 @@
   }
 </script>
 
-<Dialog title="Variables" onsubmit={save} wide {close}>
+<Dialog help="form/dashboard-variables" title="Variables" onsubmit={save} wide {close}>
   <p class="soft">
     A variable lets the viewer pick a device, so that one dashboard serves them all. Values that you add from the picked
     device then follow the picker.

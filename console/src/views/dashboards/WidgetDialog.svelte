@@ -93,7 +93,14 @@
   </label>
 {/snippet}
 
-<Dialog title={widget ? 'Edit widget' : 'Add a widget'} submit={widget ? 'Apply' : 'Add'} onsubmit={apply} wide {close}>
+<Dialog
+  help="form/widget"
+  title={widget ? 'Edit widget' : 'Add a widget'}
+  submit={widget ? 'Apply' : 'Add'}
+  onsubmit={apply}
+  wide
+  {close}
+>
   <div class="types" role="group" aria-label="Type">
     {#each Object.entries(TYPES) as [name, { label, about, icon }] (name)}
       <button

@@ -86,6 +86,7 @@
 </script>
 
 <Dialog
+  help="form/bulk-change"
   title="Settings of {plural(devices.length, 'device')}"
   submit={outcomes ? `Change ${plural(changes, 'device')}` : 'Preview'}
   onsubmit={applied ? undefined : outcomes ? save : preview}

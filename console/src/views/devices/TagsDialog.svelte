@@ -53,7 +53,13 @@
   }
 </script>
 
-<Dialog title="Tags of {plural(devices.length, 'device')}" onsubmit={save} disabled={!(added + removed).trim()} {close}>
+<Dialog
+  help="form/tags"
+  title="Tags of {plural(devices.length, 'device')}"
+  onsubmit={save}
+  disabled={!(added + removed).trim()}
+  {close}
+>
   <label class="field">
     <span>Set</span>
     <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={added}></textarea>

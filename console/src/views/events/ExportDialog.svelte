@@ -40,7 +40,7 @@
   }
 </script>
 
-<Dialog title="Export events" submit="Export" onsubmit={save} {close}>
+<Dialog help="form/event-export" title="Export events" submit="Export" onsubmit={save} {close}>
   <div class="stack tight">
     <label class="choice">
       <input type="radio" value="csv" bind:group={format} /><span>

@@ -37,6 +37,7 @@
 </script>
 
 <Dialog
+  help="form/fleet-prune"
   title="Remove what is no longer assigned"
   submit="Remove {plural(removable, 'context')}"
   onsubmit={removable ? prune : undefined}

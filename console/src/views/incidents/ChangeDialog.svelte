@@ -62,7 +62,13 @@
   let text = $state('');
 </script>
 
-<Dialog {title} {submit} {close} onsubmit={() => perform(incident.id, once({ action, value, text })).then(close)}>
+<Dialog
+  help="kind/incident"
+  {title}
+  {submit}
+  {close}
+  onsubmit={() => perform(incident.id, once({ action, value, text })).then(close)}
+>
   {#if about}<p class="soft">{about}</p>{/if}
   {#if action === 'assign'}
     <label class="field"><span>Owner</span><input class="input" list="owners" autocapitalize="off" bind:value /></label>

@@ -25,7 +25,14 @@
   }
 </script>
 
-<Dialog title="Hand over to a service desk" submit="Hand over" disabled={!desk} onsubmit={submit} {close}>
+<Dialog
+  help="admin/desks"
+  title="Hand over to a service desk"
+  submit="Hand over"
+  disabled={!desk}
+  onsubmit={submit}
+  {close}
+>
   <p class="soft">The desk gets one ticket with the notes and the state. Its comments come back into the timeline.</p>
   <Loaded from={found}>
     <div class="stack tight">

@@ -41,6 +41,7 @@
 </script>
 
 <Dialog
+  help="kind/incident"
   title="Open an incident{alerts.length ? ` with ${plural(alerts.length, 'alert')}` : ''}"
   submit="Open incident"
   onsubmit={submit}

@@ -25,7 +25,14 @@
   const chosen = $derived(offered.find((incident) => incident.id === id));
 </script>
 
-<Dialog {title} {submit} {close} disabled={!chosen} onsubmit={async () => chosen && run(chosen).then(close)}>
+<Dialog
+  help="kind/incident"
+  {title}
+  {submit}
+  {close}
+  disabled={!chosen}
+  onsubmit={async () => chosen && run(chosen).then(close)}
+>
   {#if text}<p class="soft">{text}</p>{/if}
   <Loaded from={incidents}>
     <div class="stack tight">

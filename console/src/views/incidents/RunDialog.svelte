@@ -13,7 +13,7 @@
   const run = () => perform(incident.id, { action: 'run', value: String(step.number), nonce }).then(close);
 </script>
 
-<Dialog title="Run the command of step {step.number}" submit="Run" danger onsubmit={run} {close}>
+<Dialog help="kind/procedure" title="Run the command of step {step.number}" submit="Run" danger onsubmit={run} {close}>
   <p class="wrap">{step.text}</p>
   <div class="notice" data-tone="normal"><code class="wrap"><Breakable text={step.command} /></code></div>
   <p class="soft">It runs at {sites.title(sites.of(target))}, with your rights. The timeline records its outcome.</p>

@@ -51,7 +51,14 @@
   </label>
 {/snippet}
 
-<Dialog title="Your addresses and quiet hours" onsubmit={save} disabled={!Object.keys(edits).length} {action} {close}>
+<Dialog
+  help="form/contact"
+  title="Your addresses and quiet hours"
+  onsubmit={save}
+  disabled={!Object.keys(edits).length}
+  {action}
+  {close}
+>
   <Loaded from={contact}>
     {#snippet children({ served })}
       <p class="soft">{session.nodeName} notifies you at each of these. Only you and administrators can read them.</p>

@@ -25,7 +25,14 @@
   }
 </script>
 
-<Dialog title="Subscribe to {name}" submit="Create link" onsubmit={link ? undefined : issue} {action} {close}>
+<Dialog
+  help="form/rota-feed"
+  title="Subscribe to {name}"
+  submit="Create link"
+  onsubmit={link ? undefined : issue}
+  {action}
+  {close}
+>
   {#if link}
     <div class="field">
       <span>Add this link to your calendar program</span>

@@ -40,7 +40,7 @@
   }
 </script>
 
-<Dialog title="Override for {name}" submit="Add override" onsubmit={save} {close}>
+<Dialog help="form/rota-override" title="Override for {name}" submit="Add override" onsubmit={save} {close}>
   <label class="field">
     <span>User</span><input
       class="input"

@@ -62,7 +62,7 @@
   }
 </script>
 
-<Dialog title={saved ? `Edit ${title(saved)}` : 'Add rota'} onsubmit={save} wide {close}>
+<Dialog help="kind/rota" title={saved ? `Edit ${title(saved)}` : 'Add rota'} onsubmit={save} wide {close}>
   <div class="columns">
     <label class="field"><span>Label</span><input class="input" required={!saved} bind:value={label} /></label>
     <ZoneInput bind:value={timezone} />

@@ -4,7 +4,7 @@
   let { message, close }: { message: Record<string, string>; close: () => void } = $props();
 </script>
 
-<Dialog title="Message {message.id}" wide {close}>
+<Dialog help="kind/queue" title="Message {message.id}" wide {close}>
   {#if message.reason}<p class="soft wrap">Last failure: {message.reason}</p>{/if}
   <textarea class="input mono" aria-label="Body" rows="14" readonly value={message.body}></textarea>
 </Dialog>

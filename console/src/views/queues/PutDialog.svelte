@@ -18,7 +18,7 @@
   }
 </script>
 
-<Dialog title="Put a message into {labelOf(path)}" submit="Put" onsubmit={put} {close}>
+<Dialog help="kind/queue" title="Put a message into {labelOf(path)}" submit="Put" onsubmit={put} {close}>
   <label class="field">
     <span>Body</span><textarea class="input mono" rows="8" spellcheck="false" required bind:value={body}></textarea>
   </label>

@@ -15,7 +15,7 @@
   }
 </script>
 
-<Dialog title="Turn off two-factor authentication" submit="Turn off" danger onsubmit={turnOff} {close}>
+<Dialog help="form/totp" title="Turn off two-factor authentication" submit="Turn off" danger onsubmit={turnOff} {close}>
   <label class="field">
     <span>Password</span><input
       class="input"

@@ -23,6 +23,7 @@
 </script>
 
 <Dialog
+  help="form/totp"
   title={recovery ? 'Save your recovery codes' : 'Set up two-factor authentication'}
   submit={key ? 'Turn on' : 'Next'}
   onsubmit={recovery ? undefined : next}

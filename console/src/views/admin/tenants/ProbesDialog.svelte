@@ -63,6 +63,7 @@
 </script>
 
 <Dialog
+  help="kind/tenant-probe"
   title="Probes of {name}"
   submit="Invite probe"
   onsubmit={manages && !invitation ? add : undefined}

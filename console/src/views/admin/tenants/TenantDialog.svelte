@@ -43,6 +43,7 @@
 </script>
 
 <Dialog
+  help="kind/tenant"
   title={login ? `${label || name} is ready` : 'Add tenant'}
   submit="Add tenant"
   onsubmit={login ? undefined : add}

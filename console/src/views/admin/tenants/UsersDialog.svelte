@@ -32,7 +32,7 @@
   }
 </script>
 
-<Dialog title="Users of {name}" submit="Add user" onsubmit={add} {action} {close}>
+<Dialog help="kind/tenant-users" title="Users of {name}" submit="Add user" onsubmit={add} {action} {close}>
   <Loaded from={users}>
     {#snippet children(all)}
       <SortedTable
