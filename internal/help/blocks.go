@@ -16,6 +16,7 @@ type blocks struct{}
 // RegisterFuncs implements renderer.NodeRenderer.
 func (blocks) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
 	r.Register(ast.KindHeading, renderHeading)
+	r.Register(ast.KindCodeBlock, renderCode)
 	r.Register(ast.KindFencedCodeBlock, renderCode)
 }
 
@@ -39,8 +40,8 @@ func renderCode(w util.BufWriter, source []byte, node ast.Node, entering bool) (
 	}
 
 	var language, file string
-	if info := node.(*ast.FencedCodeBlock).Info; info != nil {
-		language, file, _ = strings.Cut(string(info.Value(source)), " ")
+	if fenced, is := node.(*ast.FencedCodeBlock); is && fenced.Info != nil {
+		language, file, _ = strings.Cut(string(fenced.Info.Value(source)), " ")
 	}
 	if file != "" {
 		_, _ = fmt.Fprintf(w, `<p class="file">%s</p>`, html.EscapeString(file))

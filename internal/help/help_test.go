@@ -104,6 +104,7 @@ func TestRendering(t *testing.T) {
 		"[b](../../devices/b/README.md#x)": `<a href="../devices/b#x">b</a>`,
 		"[*a* b](../develop/c.md#x).":      `<p><em>a</em> b (docs/develop/c.md in the source tree).</p>`,
 		"| a |\n| --: |\n| 1 |":            `<td align="right">1</td>`,
+		"    indented":                     `<pre tabindex="0"><code>indented`,
 		"```yaml a.yaml\n<b>\n```":         `<p class="file">a.yaml</p><pre tabindex="0"><code>&lt;b&gt;`,
 		"```console\n$ a \\\n b\nc\n```":   "$ a \\\n b\n<samp>c\n</samp>",
 

@@ -86,8 +86,10 @@ func (d *document) sections() []section {
 
 		s := &sections[len(sections)-1]
 		s.prose = strings.TrimSpace(s.prose + " " + d.textOf(node))
-		for _, block := range descendants[*ast.FencedCodeBlock](node) {
-			s.code = oneLine(s.code + " " + string(block.Lines().Value(d.source)))
+		for _, block := range descendants[ast.Node](node) {
+			if block.Kind() == ast.KindFencedCodeBlock || block.Kind() == ast.KindCodeBlock {
+				s.code = oneLine(s.code + " " + string(block.Lines().Value(d.source)))
+			}
 		}
 	}
 	return slices.DeleteFunc(sections, func(s section) bool { return s.prose == "" && s.code == "" })

@@ -83,7 +83,6 @@ var topics = map[string]string{
 	"form/cluster-rebuild":     "reference/failover#members-that-differ",
 	"form/command":             "reference/console#tree",
 	"form/contact":             "reference/on-call#addresses-and-quiet-hours",
-	"form/create":              "reference/contexts#kinds",
 	"form/dashboard-control":   "reference/dashboards#mimic-diagrams",
 	"form/dashboard-variables": "reference/dashboards#variables",
 	"form/discover":            "reference/devices#discovery",

@@ -9,8 +9,11 @@ export interface HelpResult {
   part: string;
 }
 
-/** The URL of the section that explains a topic, such as `kind/snmp`. */
-export const helpOn = (topic: string) => `help/topic/${topic}`;
+/**
+ * The URL of the section that explains a topic, such as `kind/snmp`. A topic can come from the address
+ * bar, so it ends at the first character that could lead out of the manual.
+ */
+export const helpOn = (topic: string) => `help/topic/${topic.replace(/[^\w/-].*/s, '')}`;
 
 export const openManual = (url = '') => window.open(`help/${url}`);
 

@@ -49,8 +49,7 @@
   const name = $derived(typedName ?? slug(label));
   const path = $derived(join(site, folder, name));
   const fields = $derived(arrange(kind?.settings ?? [], kind?.name));
-  const helpWithoutKind = $derived(folder.includes('/devices') ? 'admin/devices' : 'form/create');
-  const help = $derived(kind ? `kind/${kind.name}` : helpWithoutKind);
+  const help = $derived(kind ? `kind/${kind.name}` : `admin/${folder.split('/')[1]}`);
 
   const trial = $derived(kind && trialOf(kind));
   /** A result counts only for the settings that were tested. */

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { openManual } from '../api/help';
+  import { helpOn } from '../api/help';
   import { live } from '../api/live.svelte';
   import { offsetName, timeOfDay } from '../format/time';
   import { alerts } from '../state/alerts.svelte';
@@ -41,7 +41,7 @@
     { label: 'Change password…', icon: 'key', run: () => openDialog(PasswordDialog, {}) },
     { label: 'Switch theme', icon: 'theme', run: toggleTheme },
     { label: 'Time zone…', icon: 'calendar', run: chooseZone },
-    { label: 'Help', icon: 'help', run: () => openManual(`topic/${topic}`) },
+    { label: 'Help', icon: 'help', run: () => window.open(helpOn(topic)) },
     { label: 'Sign out', icon: 'signOut', run: () => session.signOut().catch(toastFailure) },
   ];
 </script>
