@@ -350,5 +350,5 @@ test('add and discover BACnet devices that share an address', async ({ site }) =
   expect(await site.net.at('campus', 'find', '--kind', 'bacnet')).not.toContain('VAV-east');
 
   await submit(page, 'Add 2 devices');
-  await expect(dialog.getByRole('link')).toHaveCount(4);
+  await expect(dialog.locator('.body').getByRole('link')).toHaveCount(4);
 });
