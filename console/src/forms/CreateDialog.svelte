@@ -49,6 +49,7 @@
   const name = $derived(typedName ?? slug(label));
   const path = $derived(join(site, folder, name));
   const fields = $derived(arrange(kind?.settings ?? [], kind?.name));
+  const help = $derived(kind ? `kind/${kind.name}` : `admin/${folder.split('/')[1]}`);
 
   const trial = $derived(kind && trialOf(kind));
   /** A result counts only for the settings that were tested. */
@@ -84,6 +85,7 @@
 {/snippet}
 
 <Dialog
+  {help}
   title="Add {noun}"
   submit="Add {noun}"
   onsubmit={add}
