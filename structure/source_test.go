@@ -8,8 +8,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -36,6 +38,22 @@ type goFile struct {
 // than the Go tool asked, so that files behind a build tag count as well:
 // planted faults and other systems' code are held to the same rules.
 func readModule(t *testing.T) []goFile {
+	t.Helper()
+	parsed.Lock()
+	defer parsed.Unlock()
+	if parsed.files == nil {
+		parsed.files = parseModule(t)
+	}
+	return slices.Clone(parsed.files)
+}
+
+// parsed keeps the module's files for all tests, since parsing them takes seconds.
+var parsed struct {
+	sync.Mutex
+	files []goFile
+}
+
+func parseModule(t *testing.T) []goFile {
 	t.Helper()
 	var files []goFile
 	walkModule(t, func(name string) {

@@ -25,7 +25,7 @@ func TestAddAddresses(t *testing.T) {
 	}
 }
 
-func TestBrowserAddresses(t *testing.T) {
+func TestAddressesFromABrowser(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://hq.example.org/#/network":            "hq.example.org:443",
 		"https://hq.example.org./":                    "hq.example.org:443",
