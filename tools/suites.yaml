@@ -73,11 +73,24 @@ suites:
       - store TestHeavy.*|Test(Event|Compaction)StepsCanFail|TestFewNumbersAreCounted|TestReadersWhileWordsCome
       - store TestEventLogIsBounded|TestStartWithADamagedSegment|TestEventsThroughTiers|TestSumsAreAsCounted
       - store TestLogIsMovedForItsLengthOnly|TestLogStaysShort|TestWishesThatChange|TestSearchOracleOverCompactedSegments
+      - store Test(Retention|CopiesOnce)OverCompactedSegments|TestManyStartsAreOfferedInParts|TestCopyDoesNotHoldUpTheWriter
+      - store TestNothingElseLooksLikeALostFile|TestOthersMayReadSegments|TestSearchInOrderOfCommit|TestLostFileIsReportedAbove
       - cmd/banyan TestApplySurvivesKills|TestConfirmedOutlivesAPowerCut
       - topologies TestHeavy(Queue|Broker|PostgresSink)SurvivesKills
       - topologies/trials Test.*(Backup|Disk).*|TestKilledAtEachStep|TestConfirmedSetOutlivesItsOwner|TestLastValuesOf.*
       - topologies/trials TestFindingsSurviveKills|TestHeavyAcknowledgedReadingsSurviveKills
       - topologies/trials TestHeavySharedStream.*
+
+  # Shipped profiles against replayed devices, and other trials of drivers and rules that take seconds each.
+  - name: profiles
+    parallel: 3
+    tests:
+      - devices/snmp TestRecording|TestEqualsSnmpwalk|TestOneFaultFailsOneCheck|TestBGPPeersInTheMakersTables
+      - devices/snmp TestFaults(ThatAppliancesDeclare|OfServersStorageAndPower|ThatSwitchesDeclare)|TestOpticalLevels
+      - devices/snmp Test(Firewalls|Switches)ThatLoseRedundancy|TestInventoryOfAppliances|TestFansThatStop
+      - devices/snmp TestWhatIsNormalRaisesNothing|TestRowsThatVanishByName
+      - devices/bacnet TestSmallAndOldDevices
+      - events/rules TestFindingsDependOnEventsAlone
 
   - name: attacks
     tests:
@@ -130,6 +143,9 @@ suites:
       - server TestInterruptedPutIsStoredOnce|TestHeartbeatStopsWhileTheAlarmPathIsBroken|TestRESTTailGoesOn
       - server TestALookReachesTheOwner|TestPushedMetrics|TestOutsiderDoesEveryTask|TestSlowRuleIsStopped
       - server TestSessionsEndEverywhere|TestHiddenTakesAsLong|TestSearchEndsInTime|TestTwoHundredTries|TestKeptRequestEnds
+      - server TestSinkGetsAllOfAWrongClock|TestCorrectionsReachCopiesAndSinks|TestSenderThatReplacesItsReadingsRaisesAnAlert
+      - server TestListsWaitForTheLastValuesOfMounts|TestBucketsComeAndGoWithTheirScrape|TestQueriesWarnOfSeriesBeyondMaxSeries
+      - server TestListingsIncludeSeriesThatHaveGone|TestLongEventsAreRead|TestAQuerySeesWholeScrapes
 
   # The drivers' trials against heavy servers run only here.
   - name: race-devices
