@@ -83,17 +83,18 @@ func (s *MemberStatus) Reaches(name string) bool {
 func addPaths(all []MemberStatus, reports []*report) {
 	for to := range all {
 		id := all[to].id()
-		reported := reports[to] != nil && reports[to].Paths != nil
 		reached := slices.ContainsFunc(reports, func(r *report) bool {
-			return r != nil && r.Paths != nil && slices.Contains(r.Paths.Reached, id)
+			return hasPaths(r) && slices.Contains(r.Paths.Reached, id)
 		})
-		if all[to].Leaving || !reported && !reached {
+		knownToReport := hasPaths(reports[to]) || reached
+		if all[to].Leaving || !knownToReport {
 			continue
 		}
 
 		missed := false
 		for from, r := range reports {
-			if r != nil && r.Paths != nil && !all[from].Leaving && slices.Contains(r.Paths.Missing, id) {
+			misses := hasPaths(r) && slices.Contains(r.Paths.Missing, id)
+			if misses && !all[from].Leaving {
 				all[from].Unreachable = append(all[from].Unreachable, all[to].Member)
 				missed = true
 			}
@@ -102,3 +103,6 @@ func addPaths(all []MemberStatus, reports []*report) {
 		all[to].cutOff = missed && !all[to].Up
 	}
 }
+
+// hasPaths reports whether a member has sent a report, and has listed its paths in it.
+func hasPaths(r *report) bool { return r != nil && r.Paths != nil }

@@ -214,10 +214,18 @@ var errNoAddress = errors.New("its name has no address")
 
 // worseLookup returns the error to report of two for one name: a failure of DNS before "no such name".
 func worseLookup(a, b error) error {
-	if name := (*net.DNSError)(nil); a == nil || b != nil && errors.As(a, &name) && name.IsNotFound {
+	var lookup *net.DNSError
+	noSuchName := errors.As(a, &lookup) && lookup.IsNotFound
+	switch {
+	case a == nil:
 		return b
+	case b == nil:
+		return a
+	case noSuchName:
+		return b
+	default:
+		return a
 	}
-	return a
 }
 
 // untried removes the IP addresses that the caller has tried already.
