@@ -35,7 +35,7 @@ func (n *linkedNode) restartWith(name string, change func(*config.File)) {
 }
 
 // ingressTo ends TLS in front of a node's API, and says that each request is from one client.
-func ingressTo(t *testing.T, n *linkedNode, client string) (address string) {
+func ingressTo(t *testing.T, n interface{ APIAddress() string }, client string) (address string) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	t.Cleanup(transport.CloseIdleConnections)
 	ingress := httptest.NewUnstartedServer(&httputil.ReverseProxy{Transport: transport, Rewrite: func(r *httputil.ProxyRequest) {
@@ -134,7 +134,15 @@ func TestOnePortServesBoth(t *testing.T) {
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	hq.set("/links", links.SettingAcceptOnAPI, model.Value{})
+	onAPI := func() bool { return hq.call("/links", links.FunctionListening)["on_api"].Bool() }
+	if onAPI() {
+		t.Error("with two ports and without the setting, the node says that it accepts links on the API")
+	}
+
 	hq.restartWith("hq", func(f *config.File) { f.Listeners.API = f.Listeners.Links })
+	if !onAPI() {
+		t.Error("with one port, the node says that it accepts no links on the API")
+	}
 	if hq.APIAddress() != hq.LinksAddress() {
 		t.Fatalf("%s and %s", hq.APIAddress(), hq.LinksAddress())
 	}

@@ -1,7 +1,7 @@
 <!-- Adds a probe: invites it, shows the command for its machine, and watches it arrive. -->
 <script lang="ts">
   import { Action, Resource } from '../../api/resource.svelte';
-  import { byName, call, describe } from '../../api/tree';
+  import { ask, byName, call, describe } from '../../api/tree';
   import type { Context } from '../../api/types';
   import { join, slug, within } from '../../format/paths';
   import { plural } from '../../format/words';
@@ -43,8 +43,8 @@
 
   /** The browser's address leads to this node, and not to one below it. */
   const offer = $derived(root === '/' ? browserAddress(location) : undefined);
-  const links = new Resource(async (signal) => (offer ? describe('/links', signal) : undefined));
-  const accepts = $derived(links.value?.settings.some((s) => s.name === 'accept_on_api' && s.value));
+  const listening = new Resource(async (signal) => (offer ? ask('/links:listening', {}, signal) : undefined));
+  const accepts = $derived(listening.value && listening.value.on_api === true);
   const addresses = $derived(typedAddresses ?? (accepts ? offer : undefined) ?? '');
 
   // Polled, because the link of another node reaches this one a little after the invitation.
@@ -121,8 +121,8 @@
         oninput={(e) => (typedMount = e.currentTarget.value)}
       />
     </label>
-    <ProbeTerms bind:terms {parent} />
     <ProbeAddress bind:addresses={() => addresses, (text) => (typedAddresses = text)} {parent} {offer} {accepts} />
+    <ProbeTerms bind:terms {parent} />
   {:else}
     <ProbeCommand
       caption="Run this on the probe’s machine, with the banyan package installed. It starts the service and links it."

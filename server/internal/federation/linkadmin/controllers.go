@@ -54,6 +54,8 @@ func (m linksController) Call(ctx context.Context, at *tree.Context, function st
 		return nil, m.Withdraw(ctx, controller.ArgumentsOf(arguments))
 	case uptake.FunctionName:
 		return m.uptake.List(ctx, controller.ArgumentsOf(arguments)["check"].Bool()), nil
+	case links.FunctionListening:
+		return m.Listening(), nil
 	case links.FunctionNodes:
 		return m.ListNodes(), nil
 	case links.FunctionRevokeNode:

@@ -18,6 +18,7 @@ var LinksSchema = model.Schema{
 	Settings: links.LinksSettings,
 	Functions: slices.Concat(enrolment.InvitationFunctions, enrolment.ProbeFunctions, links.NodeFunctions, []model.Function{
 		uptake.Function,
+		links.ListeningFunction,
 		{Name: links.FunctionInvite, Right: model.RightAdminister, Local: true,
 			Description: "Creates a link and a single-use invitation for another node to join it.",
 			Parameters: []model.Field{

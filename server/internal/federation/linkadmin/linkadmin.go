@@ -96,7 +96,7 @@ func (f *Federation) Module() controller.Module {
 	return controller.Module{
 		Name: "links",
 		Kinds: []controller.Declaration{
-			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true, uptake.FunctionName: true}}},
+			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true, links.FunctionListening: true, uptake.FunctionName: true}}},
 			{Schema: linkSchema, Kind: controller.Kind{Controller: linkController{f}, Folder: controller.LinksPath, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
 			{
 				Schema: ExportSchema, Defaults030: links.NoConsent(),

@@ -28,6 +28,24 @@ func (l *Links) AcceptsOnAPI() bool {
 	return there && c.SettingNamed(SettingAcceptOnAPI).Bool()
 }
 
+// FunctionListening of /links tells clients what AcceptsOnAPI returns, which the setting alone does not.
+const FunctionListening = "listening"
+
+// ListeningFunction declares it.
+var ListeningFunction = model.Function{
+	Name: FunctionListening, Right: model.RightAdminister, Local: true, Idempotent: true,
+	Description: "Shows where this node accepts links.",
+	Results: []model.Field{
+		{Name: "addresses", Type: model.TypeString, Description: "The addresses that an invitation has by default."},
+		{Name: "on_api", Type: model.TypeBool, Description: "Whether it accepts links at its HTTPS address: accept_on_api is on, or the API and links share a port."},
+	},
+}
+
+// Listening implements /links:listening.
+func (l *Links) Listening() []model.Argument {
+	return []model.Argument{{Name: "addresses", Value: model.String(l.ReachedAt())}, {Name: "on_api", Value: model.Bool(l.AcceptsOnAPI())}}
+}
+
 // AcceptFromAPI treats a connection that outer carries like one at the links listener: it gets that
 // listener's limits, and the same authentication.
 func (l *Links) AcceptFromAPI(ctx context.Context, conn net.Conn, outer *doorstep.Conn, transport string) {
