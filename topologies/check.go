@@ -72,7 +72,8 @@ func (p *parser) checkListeners() {
 			if address == "" {
 				continue
 			}
-			if other := first[address]; other != nil {
+			// One node may serve its API and links at the same address.
+			if other := first[address]; other != nil && other != n {
 				p.Add(n.at, "choose another port, or leave it out: then one is drawn", "%s listens on %s, and so does %s (%s)", n.Name, address, other.Name, other.at)
 			}
 			first[address] = n
