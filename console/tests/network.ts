@@ -74,7 +74,7 @@ export class Network {
       ...options,
     });
     const page = await context.newPage();
-    await page.goto(this.url(node));
+    await page.goto(options.baseURL ?? this.url(node));
     await page.getByLabel('User name').fill(user);
     await page.getByLabel('Password').fill(this.password(node, user));
     await page.getByRole('button', { name: 'Sign in' }).click();
