@@ -41,6 +41,7 @@ type options struct {
 
 	dir, name, path string
 	address, links  string
+	http            string
 	leaf, remote    string
 	rate            float64
 	latency         bool
@@ -90,16 +91,17 @@ func run() error {
 	flag.DurationVar(&o.lasts, "for", 3*time.Second, "how long each rate is held")
 	flag.StringVar(&o.profile, "profile", "", "directory for a CPU profile of each process")
 	flag.IntVar(&o.variables, "variables", 100_000, "how many variables there are")
-	flag.Float64Var(&o.minutes, "minutes", 10, "the window of P16 to P18, a multiple of 10; how long P15 runs each node, at least 2.5, or 0 to leave the nodes out")
-	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 (10) or P18 (50) has; how many P15 records for 24 days of virtual time (1), or 0 to leave that out")
+	flag.Float64Var(&o.minutes, "minutes", 10, "the window of P16 to P19, a multiple of 10; how long P15 runs each node, at least 2.5, or 0 to leave the nodes out")
+	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 and P19 (10) or P18 (50) has; how many P15 records for 24 days of virtual time (1), or 0 to leave that out")
 	flag.IntVar(&o.sites, "sites", hqSites, "how many sites P18 has")
-	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 (10s) and P18 (1m)")
+	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 and P19 (10s) and P18 (1m)")
 	flag.BoolVar(&o.alone, "alone", false, "measure P16 without the release and Prometheus, for sizing")
 	flag.StringVar(&o.dir, "dir", "", "directory, of a role")
 	flag.StringVar(&o.name, "name", "", "name of the node, of a role; without one, part of the names of the noises of R3 that are made")
 	flag.StringVar(&o.path, "path", "", "what to follow, of a role")
 	flag.StringVar(&o.address, "address", "127.0.0.1:0", "where to listen or to connect, of a role")
 	flag.StringVar(&o.links, "links", "127.0.0.1:0", "where to listen for links, of a role")
+	flag.StringVar(&o.http, "http", "", "where to listen for a reverse proxy on this machine, of a role")
 	flag.StringVar(&o.leaf, "leaf", "", "where the NATS server takes leaf nodes, of a role")
 	flag.StringVar(&o.remote, "remote", "", "where the NATS leaf node connects, of a role")
 	flag.Float64Var(&o.rate, "rate", 0, "updates a second, of one hop in place of the highest, and of a role; 0 is as fast as it can; records a second of FLOWS")

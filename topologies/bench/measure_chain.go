@@ -103,7 +103,11 @@ func (c *chain) join(ctx context.Context) error {
 
 // joinNodes mounts a node at another one.
 func joinNodes(ctx context.Context, below, above *node, mount string) error {
-	invitation, err := above.call(ctx, "/links", "invite", map[string]string{"name": below.name, "role": "consumer", "mount": mount})
+	terms := map[string]string{"name": below.name, "role": "consumer", "mount": mount}
+	if above.invitesTo != "" {
+		terms["addresses"] = above.invitesTo
+	}
+	invitation, err := above.call(ctx, "/links", "invite", terms)
 	if err != nil {
 		return err
 	}

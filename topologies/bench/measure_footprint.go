@@ -35,11 +35,31 @@ type footprint struct {
 	hqFiles    int64
 }
 
-type footprintResult struct {
+// siteLoad is the site of P16 and P19: its size, how often it is polled, and how long it is measured.
+type siteLoad struct {
 	window
-	switches, devices int
-	every             time.Duration
-	alone             bool
+	switches int
+	every    time.Duration
+}
+
+func siteLoadOf(o *options) (siteLoad, error) {
+	w, err := windowOf(o)
+	l := siteLoad{window: w, switches: o.switchesOr(footprintSwitches), every: cmp.Or(o.poll, switchesEvery)}
+	switch {
+	case err != nil:
+		return l, err
+	case l.switches < 1:
+		return l, errors.New("-switches must be at least 1")
+	case l.every < time.Second || l.every%time.Second != 0 || !w.holdsWhole(l.every):
+		return l, errors.New("-poll must be whole seconds, and -minutes a multiple of it")
+	}
+	return l, nil
+}
+
+type footprintResult struct {
+	siteLoad
+	devices int
+	alone   bool
 
 	ours, release footprint
 	day           virtualDay // of this checkout
@@ -49,19 +69,14 @@ type footprintResult struct {
 
 // measureFootprint runs all three at the same time on the same agents, so that they see the same traffic.
 func measureFootprint(ctx context.Context, o *options) (*footprintResult, error) {
-	w, err := windowOf(o)
+	load, err := siteLoadOf(o)
 	if err != nil {
 		return nil, err
 	}
-	r := &footprintResult{window: w, switches: o.switchesOr(footprintSwitches), every: cmp.Or(o.poll, switchesEvery), alone: o.alone}
-	switch {
-	case r.switches < 1:
-		return nil, errors.New("-switches must be at least 1")
-	case r.every < time.Second || r.every%time.Second != 0 || !w.holdsWhole(r.every):
-		return nil, errors.New("-poll must be whole seconds, and -minutes a multiple of it")
-	case footprintWarmUp+w.Duration >= time.Hour:
+	if footprintWarmUp+load.Duration >= time.Hour {
 		return nil, errors.New("-minutes must be at most 50, because the hourly writes are measured in virtual time")
 	}
+	r := &footprintResult{siteLoad: load, alone: o.alone}
 
 	site, err := refsite.Start(refsite.Config{Switches: r.switches})
 	if err != nil {

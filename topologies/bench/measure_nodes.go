@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime/pprof"
+	"slices"
 	"syscall"
 	"time"
 
@@ -23,7 +24,7 @@ import (
 )
 
 // listening is the addresses that a node's process prints once it serves.
-type listening struct{ API, Links string }
+type listening struct{ API, Links, HTTP string }
 
 // runNode runs the node in dir.
 func runNode(o *options) error {
@@ -35,6 +36,10 @@ func runNode(o *options) error {
 	defer stopProfile()
 	file := server.File{Name: name, Data: o.dir}
 	file.Listeners.API, file.Listeners.Links = o.address, o.links
+	if o.http != "" {
+		file.Listeners.HTTP = o.http
+		file.TrustedProxies = "127.0.0.1"
+	}
 	file.Ceilings.Devices = 1_000_000
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
@@ -42,7 +47,7 @@ func runNode(o *options) error {
 	if err != nil {
 		return err
 	}
-	if err := json.NewEncoder(os.Stdout).Encode(listening{node.APIAddress(), node.LinksAddress()}); err != nil {
+	if err := json.NewEncoder(os.Stdout).Encode(listening{node.APIAddress(), node.LinksAddress(), node.HTTPAddress()}); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
@@ -94,20 +99,21 @@ type node struct {
 	at             listening
 	trees          apiv1connect.TreeServiceClient
 	events         apiv1connect.EventServiceClient
+	invitesTo      string // the address in its invitations, if not that of its listener for links
 	program        string // a banyan binary that runs the node instead of this program
 }
 
-func startNode(ctx context.Context, parent, name, profile string) (*node, error) {
-	return startNodeAt(ctx, anywhere, parent, name, profile)
+func startNode(ctx context.Context, parent, name, profile string, flags ...string) (*node, error) {
+	return startNodeAt(ctx, anywhere, parent, name, profile, flags...)
 }
 
-func startNodeAt(ctx context.Context, on place, parent, name, profile string) (*node, error) {
+func startNodeAt(ctx context.Context, on place, parent, name, profile string, flags ...string) (*node, error) {
 	n := &node{name: name, dir: filepath.Join(parent, name)}
 	made, err := server.Init(ctx, n.dir, name, nil)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.begin(append(on.arguments(), "-profile", profile)...); err != nil {
+	if err := n.begin(slices.Concat(on.arguments(), flags, []string{"-profile", profile})...); err != nil {
 		return nil, err
 	}
 	if err := n.serving(); err != nil {

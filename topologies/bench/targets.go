@@ -55,6 +55,7 @@ var targets = []target{
 	{"P16", "traffic and disk writes of a probe and its HQ, beside 0.3.0 and Prometheus", measuredBy(measureFootprint)},
 	{"P17", "scraping 100,000 series beside Prometheus", measuredBy(measureScrape)},
 	{"P18", "an HQ above 20 sites of 50 switches, beside 0.3.0", measuredBy(measureHQ)},
+	{"P19", "throughput and traffic of a link over a WebSocket through nginx, beside a direct link", measuredBy(measureWebSocket)},
 	{"R3", "a link beside a noisy one", measuredBy(measureNoise)},
 }
 
