@@ -60,7 +60,6 @@ var withoutHelp = []string{
 	"forms/PathPicker.svelte",
 	"history/RangeDialog.svelte",
 	"history/VariablePicker.svelte",
-	"views/network/ProbeWizard.svelte",
 }
 
 func TestEveryFormHasATopic(t *testing.T) {

@@ -87,6 +87,7 @@
 </script>
 
 <Dialog
+  help="form/probe"
   title={invitation ? `Connect ${label.trim()}` : 'Add a probe'}
   submit="Create invitation"
   onsubmit={invitation ? undefined : invite}
