@@ -20,9 +20,9 @@ func TestOnlyWholePeriodsGetAVerdict(t *testing.T) {
 
 func TestHourlyWritesAreCountedOnce(t *testing.T) {
 	r := footprintResult{
-		window: window{30 * time.Minute},
-		ours:   footprint{probe: usage{written: 2e9}, hq: usage{written: 1e9}},
-		day:    virtualDay{probe: 24, hq: 3},
+		siteLoad: siteLoad{window: window{30 * time.Minute}},
+		ours:     footprint{probe: usage{written: 2e9}, hq: usage{written: 1e9}},
+		day:      virtualDay{probe: 24, hq: 3},
 	}
 	if probe, hq := r.writes(); probe != 96+24 || hq != 48+3 {
 		t.Errorf("the probe writes %v, and HQ %v", probe, hq)
