@@ -150,6 +150,7 @@ func (s *search) attempt(ctx context.Context, e *endpoint, hurry bool) bool {
 		e.failed, e.left = append(e.failed, failure{way: w, err: notConnected{err}}), nil
 		return false
 	}
+	began := time.Now()
 	who, err := s.authenticate(ctx, conn, e, hurry)
 	if err == nil {
 		return true
@@ -157,15 +158,23 @@ func (s *search) attempt(ctx context.Context, e *endpoint, hurry bool) bool {
 	e.failed = append(e.failed, failure{way: w, node: who.Node, err: err})
 
 	timedOut := model.KindOf(err) == model.KindTimeout
+	stalled := timedOut || hungUpLate(err, time.Since(began))
 	switch {
 	case timedOut && hurry: // it may only be slow
 		e.left = slices.Insert(e.left, 0, w)
-	case timedOut && !e.small: // the large packets of a handshake may be getting lost
+	case stalled && !e.small: // the large packets of a handshake may be getting lost
 		e.left, e.small = slices.Insert(e.left, 0, w), true
 	case who.Node == s.config.Node && model.KindOf(err) != model.KindUnavailable: // the peer would refuse by any way
 		e.left = nil
 	}
 	return false
+}
+
+// hungUpLate reports whether the other end closed the connection after a silence. It has probably waited
+// for lost packets too, and its time limit came first.
+func hungUpLate(err error, took time.Duration) bool {
+	answered := errors.As(err, &webAnswer{})
+	return model.KindOf(err) == model.KindUnavailable && !answered && took >= handshakeTimeout
 }
 
 // connect returns an endpoint's first connection, and after that a new one.

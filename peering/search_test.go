@@ -234,6 +234,16 @@ func losingLargePackets(behind box) box {
 	}
 }
 
+// hangingUpOnLargePackets is a server whose own time limit ends the wait for them.
+func hangingUpOnLargePackets(behind box) box {
+	return func(conn net.Conn, small bool) {
+		if !small {
+			time.AfterFunc(9*time.Second, func() { _ = conn.Close() })
+		}
+		losingLargePackets(behind)(conn, small)
+	}
+}
+
 func after(delay time.Duration, behind box) box {
 	return func(conn net.Conn, small bool) {
 		<-time.After(delay)
@@ -274,6 +284,9 @@ func TestWayIsFound(t *testing.T) {
 		},
 		"large packets vanish": {
 			boxes: func(w *wan) []box { return []box{losingLargePackets(w.direct(w.hq))} }, transport: "direct, small packets", dials: 2, took: 10 * time.Second,
+		},
+		"large packets vanish, and the other end gives up first": {
+			boxes: func(w *wan) []box { return []box{hangingUpOnLargePackets(w.direct(w.hq))} }, transport: "direct, small packets", dials: 2, took: 9 * time.Second,
 		},
 		"large packets vanish, and TLS ends on the way": {
 			boxes: func(w *wan) []box { return []box{losingLargePackets(w.ingress(w.hq))} }, transport: "websocket, small packets", dials: 4, took: 10 * time.Second,
