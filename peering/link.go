@@ -282,17 +282,38 @@ func (l *link) connect(ctx context.Context) (*peerConn, error) {
 		}
 	}
 	l.hub.ways.expire(l.hub.now())
-	return l.dial(ctx)
+	return l.dialTelling(ctx, l.showStall)
 }
 
-func (l *link) dial(ctx context.Context) (*peerConn, error) {
+// showStall shows why a link is not connecting while its search goes on, which can take most of a
+// minute. The fuller explanation of an earlier search stays.
+func (l *link) showStall(err error) {
+	l.mu.Lock()
+	explained := model.KindOf(l.problem) == model.KindTimeout && l.status.Detail == l.problem.Error()
+	changed := false
+	if l.status.State == StateConnecting && !explained {
+		changed = l.setState(StateConnecting, err.Error()+"; other ways are being tried")
+	}
+	l.mu.Unlock()
+
+	if changed {
+		l.notify()
+	}
+}
+
+func (l *link) dial(ctx context.Context) (*peerConn, error) { return l.dialTelling(ctx, nil) }
+
+// dialTelling is dial, with a function as in dialPlan.
+func (l *link) dialTelling(ctx context.Context, stalled func(error)) (*peerConn, error) {
 	addresses := l.addresses()
 	if len(addresses) == 0 {
 		return nil, &model.Error{
 			Kind: model.KindInvalid, Detail: "link " + l.cfg.Name + " has no address to dial", Remedy: "set its addresses to host:port",
 		}
 	}
-	conn, err := l.hub.connectTo(ctx, l.plan(addresses), l.pkiConfig())
+	plan := l.plan(addresses)
+	plan.stalled = stalled
+	conn, err := l.hub.connectTo(ctx, plan, l.pkiConfig())
 	if err == nil {
 		l.noteRoute(conn)
 		l.arrived(conn)

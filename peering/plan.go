@@ -12,6 +12,9 @@ type dialPlan struct {
 	addresses  []string    // as configured, some perhaps with a path
 	to         Destination // the same without paths, which only a WebSocket uses
 	serverName bool        // as in LinkConfig
+
+	// stalled, if not nil, is told of a handshake that got no answer, after which the search goes on.
+	stalled func(error)
 }
 
 func newPlan(link string, addresses []string, proxy Proxy, serverName bool) dialPlan {

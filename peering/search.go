@@ -159,6 +159,9 @@ func (s *search) attempt(ctx context.Context, e *endpoint, hurry bool) bool {
 
 	timedOut := model.KindOf(err) == model.KindTimeout
 	stalled := timedOut || hungUpLate(err, time.Since(began))
+	if timedOut && s.stalled != nil {
+		s.stalled(err)
+	}
 	switch {
 	case timedOut && hurry: // it may only be slow
 		e.left = slices.Insert(e.left, 0, w)

@@ -349,6 +349,29 @@ func TestWebSocketBelowAPath(t *testing.T) {
 	})
 }
 
+// Trying every way at a silent address takes most of a minute, and the link must not look unexplained.
+func TestStallShowsWhileTheSearchGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWAN(t, 0)
+		w.boxes[hqAddress] = []box{silent}
+		l := w.link(true, hqAddress)
+		l.lost(io.ErrUnexpectedEOF)
+
+		for _, want := range []string{"other ways are being tried", "not even in small packets"} {
+			ended := make(chan error)
+			go func() {
+				_, err := l.connect(t.Context())
+				ended <- err
+			}()
+			<-time.After(11 * time.Second)
+			if got := l.statusNow().Detail; !strings.Contains(got, want) {
+				t.Errorf("the link says %q, want %q", got, want)
+			}
+			l.lost(<-ended)
+		}
+	})
+}
+
 func TestSlowPeerGetsTheFullTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWAN(t, 0)
