@@ -33,7 +33,6 @@ var narrowing = regexp.MustCompile(`^-(run|skip|list|race)\b`)
 // goTest runs `go test` with the flags and the environment of one set of tests.
 type goTest struct {
 	flags, env []string
-	packages   int // how many commands of a phase run at once
 	seed       string
 	out        io.Writer
 }
@@ -95,14 +94,10 @@ func newGoTest(suite testplan.Suite, flags []string, races string, out io.Writer
 
 	seed := cmp.Or(os.Getenv("BANYAN_SEED"), gateSeed)
 	env := append(os.Environ(), "BANYAN_SEED="+seed, "RAPID_SEED="+seed)
-	packages := runtime.NumCPU()
-	if suite.Name == testplan.Gate {
-		env, packages = append(env, scratchInMemory()...), suite.Parallel
-	}
 
 	// Race reports go to files, so that a race in a node that a test has started is noticed too.
 	env = append(env, fmt.Sprintf("GORACE=log_path=%q atexit_sleep_ms=0", filepath.Join(races, "report")))
-	return goTest{flags: append(common, flags...), env: env, packages: packages, seed: seed, out: out}
+	return goTest{flags: append(common, flags...), env: env, seed: seed, out: out}
 }
 
 // newReport returns a report that keeps the output of each failure in a file.
@@ -115,7 +110,7 @@ func (g goTest) newReport() *report {
 func (g goTest) runPhases(r *report, phases []phase) (err error) {
 	for _, commands := range phases {
 		var group errgroup.Group
-		group.SetLimit(g.packages)
+		group.SetLimit(runtime.NumCPU())
 		for _, args := range commands {
 			group.Go(func() error { return g.run(r, args...) })
 		}
