@@ -131,6 +131,7 @@ type link struct {
 	sessions      []*providerSession
 	conns         []*peerConn    // served by gRPC
 	current       *peerConn      // the connection in conns that carries the sessions, or is about to
+	broke         model.Time     // when the current connection was last found closed
 	bulk          *peerConn      // the newest connection in conns that this node dialled for listings
 	dialling      bool           // a new bulk connection is being dialled
 	ended         error          // why the connection ended, if known
@@ -322,7 +323,9 @@ func (l *link) dialTelling(ctx context.Context, stalled func(error)) (*peerConn,
 }
 
 func (l *link) plan(addresses []string) dialPlan {
-	return newPlan(l.cfg.Name, addresses, l.cfg.Proxy, l.cfg.ServerName)
+	plan := newPlan(l.cfg.Name, addresses, l.cfg.Proxy, l.cfg.ServerName)
+	plan.announced = slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return slices.Contains(l.cfg.Addresses, address) })
+	return plan
 }
 
 // pkiConfig returns how the link authenticates when it dials.

@@ -228,7 +228,7 @@ func (l *link) tickSessions(now model.Time) (due model.Time) {
 // mu.
 func (l *link) idle() bool {
 	if l.current != nil && closed(l.current) {
-		l.current = nil
+		l.current, l.broke = nil, l.hub.now()
 		for _, conn := range l.conns {
 			if !closed(conn) {
 				l.current = conn
@@ -237,12 +237,15 @@ func (l *link) idle() bool {
 	}
 	state, detail := l.status.State, l.status.Detail
 	switch {
-	case l.current != nil && l.current.heard.Load() != 0:
+	case l.current != nil && l.current.heard.Load() == 0: // the consumer has yet to call
+
+	// A second connection is usually lost with the first, so it counts only once it has been used since.
+	case l.current != nil && model.Time(l.current.heard.Load()) >= l.broke:
 		state, detail = StateIdle, "the other node has not mounted any of the exports, or has yet to resume them"
 		if len(l.exports) == 0 {
 			detail = "the link has no exports"
 		}
-	case l.current == nil && state != StateConnecting && state != StateRefused && state != StateDisabled:
+	case state != StateConnecting && state != StateRefused && state != StateDisabled:
 		state, detail = StateConnecting, ""
 	}
 	return l.setState(state, detail)

@@ -10,6 +10,7 @@ import (
 type dialPlan struct {
 	link       string      // selects the fault injection and the byte counter; empty while joining
 	addresses  []string    // as configured, some perhaps with a path
+	announced  []string    // those of them that only the peer has named
 	to         Destination // the same without paths, which only a WebSocket uses
 	serverName bool        // as in LinkConfig
 

@@ -201,8 +201,9 @@ func (s *search) authenticate(ctx context.Context, conn net.Conn, e *endpoint, h
 	}
 
 	if e.way.tunnel {
+		server := &webServer{address: e.Address, path: e.way.path + TunnelPath, announced: slices.Contains(s.announced, e.Address+e.way.path)}
 		var err error
-		if conn, err = openTunnel(ctx, conn, e.Address+e.way.path, cmp.Or(config.Timeout, tunnelTimeout)); err != nil {
+		if conn, err = openTunnel(ctx, conn, server, cmp.Or(config.Timeout, tunnelTimeout)); err != nil {
 			return pki.Peer{}, err
 		}
 	}

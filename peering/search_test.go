@@ -568,3 +568,42 @@ func TestBothEndsLogAnOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestAnnouncedAddressesAreNotQuoted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWAN(t, 0)
+		w.boxes[hqAddress] = []box{w.answering(http.StatusFound)}
+		l := w.link(true, "elsewhere.example.org:443")
+		l.members = []string{hqAddress + "/admin"}
+		_, dialling := l.dial(t.Context())
+		for _, said := range []string{fmt.Sprint(dialling), fmt.Sprint(w.probe.hub.probe(t.Context(), l, l.members)[0].Wrong)} {
+			if !strings.Contains(said, "HTTP 302") || strings.Contains(said, "no leader") || strings.Contains(said, "sso.example.org") {
+				t.Error(said)
+			}
+		}
+	})
+}
+
+func TestSecondConnectionDoesNotEndAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWAN(t, 0)
+		l := w.link(true, hqAddress)
+		first, second := &peerConn{done: make(chan struct{})}, &peerConn{done: make(chan struct{})}
+		second.heard.Store(int64(l.hub.now()))
+		l.current, l.conns = first, []*peerConn{first, second}
+		l.set(StateUp, "", "")
+
+		<-time.After(time.Second)
+		close(first.done)
+		l.lost(nil)
+		if state := l.statusNow().State; state != StateConnecting || w.logged("a link is up") != 1 {
+			t.Errorf("the link is %s, and the log is\n%s", state, &w.logs)
+		}
+
+		second.heard.Store(int64(l.hub.now()))
+		l.report()
+		if state := l.statusNow().State; state != StateIdle {
+			t.Errorf("after a call on the second connection, the link is %s", state)
+		}
+	})
+}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"banyan/internal/httpclient"
-	"banyan/pki"
 
 	"github.com/coder/websocket"
 )
@@ -37,13 +36,13 @@ const (
 	tunnelIdle = 25 * time.Second
 )
 
-// openTunnel upgrades a connection to address. It closes raw if it fails.
-func openTunnel(ctx context.Context, raw net.Conn, address string, limit time.Duration) (net.Conn, error) {
+// openTunnel upgrades a connection to a web server. It closes raw if it fails.
+func openTunnel(ctx context.Context, raw net.Conn, server *webServer, limit time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 
-	socket, err := upgrade(ctx, raw, address)
+	socket, err := upgrade(ctx, raw, server)
 	if !stop() {
 		err = tunnelTimedOut(ctx, limit)
 	}
@@ -57,11 +56,9 @@ func openTunnel(ctx context.Context, raw net.Conn, address string, limit time.Du
 	return newTunnel(socket, raw, raw.RemoteAddr()), nil
 }
 
-func upgrade(ctx context.Context, raw net.Conn, address string) (*websocket.Conn, error) {
-	address, path := pki.CutPath(address)
-	server := webServer{path: path + TunnelPath}
+func upgrade(ctx context.Context, raw net.Conn, server *webServer) (*websocket.Conn, error) {
 	outer := tls.Client(raw, &tls.Config{
-		ServerName: hostName(address), NextProtos: []string{"http/1.1"}, MinVersion: tls.VersionTLS12,
+		ServerName: hostName(server.address), NextProtos: []string{"http/1.1"}, MinVersion: tls.VersionTLS12,
 		InsecureSkipVerify: true, // the link's own TLS authenticates the peer, and nothing else is sent
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			server.asksForCertificate = true
@@ -80,7 +77,7 @@ func upgrade(ctx context.Context, raw net.Conn, address string) (*websocket.Conn
 	})
 	// The address goes into the Host header alone, where an IPv6 zone needs no escaping.
 	socket, answer, err := websocket.Dial(ctx, "http://peer"+server.path, &websocket.DialOptions{ //nolint:bodyclose // the library has closed it
-		HTTPClient: client, Host: strings.TrimSuffix(address, ":443"), Subprotocols: []string{tunnelProtocol},
+		HTTPClient: client, Host: strings.TrimSuffix(server.address, ":443"), Subprotocols: []string{tunnelProtocol},
 		HTTPHeader: http.Header{"User-Agent": {tunnelProtocol}},
 	})
 	switch {

@@ -27,7 +27,12 @@ func (w webAnswer) Unwrap() error { return w.error }
 
 // webServer is what an attempt has learned of the server that ends the outer TLS.
 type webServer struct {
-	path               string // that was asked for
+	address string
+	path    string // that was asked for
+	// announced says that the peer chose the address. It may read this link's status, so errors repeat
+	// no text from there: a peer must not read the web servers of this network through its link.
+	announced bool
+
 	chain              []*x509.Certificate
 	asksForCertificate bool
 }
@@ -44,6 +49,9 @@ func webOutage(detail, remedy string) error {
 
 // refused explains the response to an upgrade that did not succeed.
 func (s *webServer) refused(answer *http.Response) error {
+	if s.announced {
+		answer = &http.Response{StatusCode: answer.StatusCode, Header: http.Header{tunnelHeader: answer.Header[tunnelHeader]}}
+	}
 	who := s.describe(answer)
 	status := fmt.Sprintf("HTTP %d", answer.StatusCode) + plainText(answer)
 	squid, _, _ := strings.Cut(answer.Header.Get("X-Squid-Error"), " ")
@@ -141,6 +149,8 @@ func (s *webServer) broken(err error) error {
 		return s.wantsCertificate("it refuses the connection")
 	case errors.Is(err, io.EOF):
 		return model.Errorf(model.KindUnavailable, "the connection was closed without an answer")
+	case s.announced: // the error of a malformed response quotes it
+		return model.Errorf(model.KindUnavailable, "opening a WebSocket failed")
 	}
 	return model.Errorf(model.KindUnavailable, "opening a WebSocket failed: %w", err)
 }

@@ -38,7 +38,10 @@ func TestAddressesFromABrowser(t *testing.T) {
 			t.Errorf("%s gives %s, %v", text, got, CheckAddresses(text))
 		}
 	}
-	for _, text := range []string{"http://hq.example.org", "https://hq.example.org/a;b", "hq.example.org/banyan", "hq:443/a b", "hq:443/"} {
+	for _, text := range []string{
+		"http://hq.example.org", "https://hq.example.org/a;b", "hq.example.org/banyan", "hq:443/a b", "hq:443/",
+		"hq:443/a/../b", "hq:443/%2e%2e", "hq:443/restart%3F", "hq:443/a%0d%0a", "hq:443/a%253F", "hq:443//a", "hq:443/a%",
+	} {
 		if CheckAddresses(text) == nil {
 			t.Errorf("%s is accepted", text)
 		}
