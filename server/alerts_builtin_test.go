@@ -48,3 +48,20 @@ func TestBuiltinAlertsFire(t *testing.T) {
 		})
 	}
 }
+
+func TestClusterAlertFollowsItsCause(t *testing.T) {
+	t.Parallel()
+	n := makeNode(t, "hq")
+	n.set("/alerts/cluster-degraded", "delay", model.Duration(0))
+	// A single node has no cluster_problem, so another text stands in.
+	n.set("/alerts/cluster-degraded", "watch", model.String("/system:backup_detail"))
+	c, _ := n.tree.Lookup(model.MustPath("/system"))
+	for _, cause := range []string{"member b cannot reach c", "member c is down"} {
+		n.until("the alert says that "+cause, func() bool {
+			var batch tree.Batch
+			batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex("backup_detail")), model.Sample{Value: model.String(cause), Source: model.TimeOf(time.Now())})
+			n.tree.Publish(&batch)
+			return slices.ContainsFunc(n.alerts.Open(), func(a *alerts.Alert) bool { return a.Message == "the cluster hq is degraded: "+cause })
+		})
+	}
+}

@@ -106,6 +106,16 @@ func (e *engine) refreshMessage(in *instance) {
 	if !in.Active() || in.level != in.counted() || !e.latest(in.path, in.variable).Value.Equal(in.value) {
 		return
 	}
+	e.renderAgain(in)
+}
+
+// hasNewCause reports whether an active alert of a built-in definition quotes a problem that has changed.
+func (in *instance) hasNewCause() bool {
+	return in.Active() && in.Verdict() == lifecycle.Raise && builtin.QuotesProblem(in.def.builtin)
+}
+
+// renderAgain brings the message of an active alert up to date, without a notification.
+func (e *engine) renderAgain(in *instance) {
 	r, now := in.Record, *in.Record
 	e.describeVariable(in, &now)
 	if now.Message != r.Message {

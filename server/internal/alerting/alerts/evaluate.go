@@ -143,6 +143,9 @@ func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
 	if in.check != nil && in.check.Live {
 		e.refreshMessage(in)
 	}
+	if !same && in.hasNewCause() {
+		e.renderAgain(in)
+	}
 }
 
 // baseline is what previous becomes when v arrives. While a delay runs, it stays the value from

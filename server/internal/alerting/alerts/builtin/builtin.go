@@ -202,6 +202,10 @@ func CauseLead(name string) string {
 	return before[strings.LastIndex(before, "}")+1:]
 }
 
+// QuotesProblem reports whether a built-in definition watches a text about its cluster that changes only
+// when the problem does. The message of its alert follows that text.
+func QuotesProblem(name string) bool { return name == "cluster-degraded" || name == "cluster-diverged" }
+
 // Setting names the built-in definition that a definition is. Only the node writes it.
 const Setting = "builtin"
 
