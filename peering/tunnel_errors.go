@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 
 	"banyan/model"
@@ -147,12 +148,18 @@ func (s *webServer) broken(err error) error {
 		return pki.RefusedBy(pki.Plaintext, "what answers at this address is plaintext, not TLS")
 	case s.asksForCertificate && strings.Contains(err.Error(), "certificate required"): // the alert has no exported type
 		return s.wantsCertificate("it refuses the connection")
+	case s.asksForCertificate && isReset(err): // it has closed before its alert was read
+		return s.wantsCertificate("it closes the connection after asking for one")
 	case errors.Is(err, io.EOF):
 		return model.Errorf(model.KindUnavailable, "the connection was closed without an answer")
 	case s.announced: // the error of a malformed response quotes it
 		return model.Errorf(model.KindUnavailable, "opening a WebSocket failed")
 	}
 	return model.Errorf(model.KindUnavailable, "opening a WebSocket failed: %w", err)
+}
+
+func isReset(err error) bool {
+	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrClosedPipe)
 }
 
 func tunnelTimedOut(ctx context.Context, limit time.Duration) error {
