@@ -98,6 +98,12 @@ const (
 	SubjectIgnored Name = "subject-ignored"
 	// FailingChannelLooksWell: a channel that cannot deliver reports the state ok, and raises no alert.
 	FailingChannelLooksWell Name = "failing-channel-looks-well"
+	// EmptyStepIsAwaited: an escalation waits for a step that can reach nobody.
+	EmptyStepIsAwaited Name = "empty-step-is-awaited"
+	// RouteStopsWithAuthor: a route to a rota stops when its author is disabled.
+	RouteStopsWithAuthor Name = "route-stops-with-author"
+	// LastingAlarmCountsAsFlapping: a critical alarm that returns and stays waits until it has settled.
+	LastingAlarmCountsAsFlapping Name = "lasting-alarm-counts-as-flapping"
 )
 
 // Names are all faults, for whoever tries each of them.
@@ -110,5 +116,6 @@ func Names() []Name {
 		MountsNotCounted, GoneCountsForever, RingOfAnyBytes, RingOfOneNeighbour, RequestsAllAtOnce, RequestsUnpaced,
 		AckAnyOccurrence, SubjectIgnored, StaleClearsAlert, ConfirmBeforeQuorum,
 		EndAfterStart, UntoldCauseSuppresses, AckCoversWorse, GapResetsDelay, AlertKeepsOwnersPath, FailingChannelLooksWell,
+		EmptyStepIsAwaited, RouteStopsWithAuthor, LastingAlarmCountsAsFlapping,
 	}
 }

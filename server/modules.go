@@ -70,6 +70,11 @@ import (
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) list() []controller.Module {
 	onCall := oncall.New(oncall.Config{Env: n.env(), Router: n.router, Policies: n.auth.Policies, Storable: n.storable})
+	n.router.Warners = []router.Warner{
+		{Folders: []model.Path{controller.LinksPath, controller.ExportsPath}, Warnings: n.withdrawal.Warnings},
+		{Folders: []model.Path{controller.UsersPath}, Warnings: n.authors.Warnings},
+		{Folders: []model.Path{oncall.Folder}, Warnings: onCall.Warnings},
+	}
 	notifier := notify.New(notify.Config{
 		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, Storable: n.storable, CheckNames: n.checks.Names,
 		OnCall: onCall,
@@ -169,7 +174,7 @@ func (n *Node) compose(context.Context) error {
 	n.brokers = broker.NewStorage(env, n.storable)
 	n.searcher = search.New(env, n.router)
 	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Decider: n.router.Decider, Links: func() *links.Links { return n.peers.Links }})
-	n.searcher.Withdrawn, n.router.WarnOfLinks = n.withdrawal.Withdrawn, n.withdrawal.Warnings
+	n.searcher.Withdrawn = n.withdrawal.Withdrawn
 	n.history = history.New(history.Config{
 		Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links },
 		Labels:     func() history.Labeler { return n.query.NodeLabels() },

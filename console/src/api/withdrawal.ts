@@ -4,9 +4,9 @@ import { api } from './http';
 import { ask, call } from './tree';
 import type { Done } from './types';
 
-/** What the nodes above would lose through an edit. Only this node's own exports and links can be changed. */
+/** What would be lost or would stop through an edit. The node warns only of edits in its own folders. */
 export async function lossesOf(edit: { path: string; change?: object; remove?: object }): Promise<string[]> {
-  if (!within(edit.path, '/exports') && !within(edit.path, '/links')) return [];
+  if (!['/exports', '/links', '/users', '/rotas'].some((folder) => within(edit.path, folder))) return [];
   return (await api<Done>('POST', 'edits', { body: { edits: [edit], dry_run: true } })).warnings ?? [];
 }
 

@@ -8,6 +8,7 @@
   import { base, join, lineage, parent, title, within } from '../format/paths';
   import { duration, parseDuration } from '../format/time';
   import CallDialog from '../forms/CallDialog.svelte';
+  import ConfirmEdit from '../forms/ConfirmEdit.svelte';
   import CreateDialog from '../forms/CreateDialog.svelte';
   import HandoverDialog from '../forms/HandoverDialog.svelte';
   import MoveSiteDialog from '../forms/MoveSiteDialog.svelte';
@@ -82,7 +83,8 @@
 
   async function askToRemove(warning: string) {
     const losses = await lossesOf({ path, remove: { below: true } });
-    openDialog(Confirm, { title: `Remove ${name}?`, text: [warning, ...losses], submit: 'Remove', run: removeIt });
+    const warnings = [warning, ...losses];
+    openDialog(ConfirmEdit, { title: `Remove ${name}?`, warnings, submit: 'Remove', run: removeIt });
   }
 
   async function askToPurge() {

@@ -10,9 +10,9 @@
   import { openDialog, toast } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { session } from '../state/session.svelte';
-  import Confirm from '../ui/Confirm.svelte';
   import Failure from '../ui/Failure.svelte';
   import Icon from '../ui/Icon.svelte';
+  import ConfirmEdit from './ConfirmEdit.svelte';
   import { same, toDraft, toInput, type Draft } from './draft';
   import Field from './Field.svelte';
   import { arrange } from './hints';
@@ -65,7 +65,8 @@
     const body = { settings: values, texts };
     const losses = await lossesOf({ path: context.path, change: body });
     if (losses.length === 0) return store(body);
-    openDialog(Confirm, { title: 'Withdraw this data?', text: losses, submit: 'Save', run: () => store(body) });
+    const title = ['export', 'link'].includes(context.kind) ? 'Withdraw this data?' : 'Save this change?';
+    openDialog(ConfirmEdit, { title, warnings: losses, submit: 'Save', run: () => store(body) });
   }
 
   async function store(body: object) {

@@ -9,12 +9,12 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// WarnOfLosses says what the nodes above would lose through some edits, before they are made. It asks
+// WarnOfLosses says what would be lost or would stop through some edits, before they are made. It asks
 // nothing, so that scripts keep working. It is silent if the edits are refused, since they soon will be.
 func (c *Invocation) WarnOfLosses(ctx context.Context, at *Client, edits ...*apiv1.Edit) {
 	edits = slices.DeleteFunc(slices.Clone(edits), func(e *apiv1.Edit) bool {
 		path, _ := model.ParsePath(e.GetPath())
-		return !IsOwnLinkOrExport(path)
+		return !MayWarn(path)
 	})
 	if len(edits) == 0 {
 		return
@@ -40,9 +40,11 @@ func (c *Invocation) TryEdit(ctx context.Context, at *Client, verb string, path 
 	return c.PrintDone("would "+verb+" "+path.String(), DoneJSON{Mirrored: true, Via: done.GetVia()})
 }
 
-// IsOwnLinkOrExport reports whether a path is among the node's own links or exports.
-func IsOwnLinkOrExport(path model.Path) bool {
-	return ExportsPath.Contains(path) || LinksPath.Contains(path)
+// MayWarn reports whether a path is in one of the folders whose edits the node warns of. Roles are
+// among them because a user in the same dry run may need a new one.
+func MayWarn(path model.Path) bool {
+	folders := []model.Path{ExportsPath, LinksPath, model.MustPath("/users"), model.MustPath("/rotas"), model.MustPath("/roles")}
+	return slices.ContainsFunc(folders, func(folder model.Path) bool { return folder.Contains(path) })
 }
 
 // ChangeOf returns the edit that gives a context some settings.

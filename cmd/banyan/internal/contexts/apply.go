@@ -304,7 +304,7 @@ func warnOfPlan(ctx context.Context, c *cli.Invocation, at *cli.Client, plan *se
 	var edits []*apiv1.Edit
 	for i := range plan.Batches {
 		for _, e := range plan.Batches[i].Edits {
-			if !cli.IsOwnLinkOrExport(e.Path) {
+			if !cli.MayWarn(e.Path) {
 				continue
 			}
 			if wire, err := editOf(e); err == nil {

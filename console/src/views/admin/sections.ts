@@ -120,6 +120,7 @@ export const SECTIONS: Section[] = [
     noun: 'route',
     icon: 'route',
     kinds: ['route'],
+    preset: { combine: true },
     columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
   }),
   folder('Notifications', 'Rotas', 'configure', 'Who is on call when. The view On-call has their calendars.', {

@@ -1,9 +1,11 @@
 package notify
 
 import (
+	"context"
 	"slices"
 	"time"
 
+	"banyan/doctor"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/controller"
@@ -11,8 +13,10 @@ import (
 )
 
 const (
-	reasonHidden = "the route's author may no longer see it"
-	detailOrphan = "it sends no alerts, because its author is gone or may not see it; set its channel again to become the author"
+	reasonHidden   = "the route's author may no longer see it"
+	detailOrphan   = "it sends no alerts, because its author is gone or may not see it; set its channel again to become the author"
+	detailOutlived = "its author is gone, so it notifies only rotas and users, and runs no on_escalate; set its channel again to become the author"
+	problemStopped = "the route's author is gone"
 )
 
 // authorSettings decide which alerts go where. The user who changes one becomes the route's author.
@@ -44,23 +48,38 @@ const (
 )
 
 func (s *Service) sightOf(r *route, a *alerts.Alert) sight {
-	switch orphaned := s.orphaned(r); {
+	switch state, rights := s.authorshipOf(r); {
 	case r.author == nil:
 		return sightVisible
-	case orphaned && a.Path.String() == r.path:
+	case state != authorPresent && a.Path.String() == r.path:
 		return sightOwnFailure
-	case orphaned || !alerts.Visible(s.cfg.Router.Decider(), r.author.Principal, a):
+	case state == authorLost || !alerts.Visible(rights, r.author.Principal, a):
 		return sightHidden
 	}
 	return sightVisible
 }
 
+// orphaned reports whether the whole route has stopped with its author.
 func (s *Service) orphaned(r *route) bool {
-	return r.author != nil && !r.author.Present(s.cfg.Tree, s.cfg.Router.Decider(), model.MustPath(r.path), KindRoute)
+	state, _ := s.authorshipOf(r)
+	return state == authorLost
+}
+
+// outlived reports whether the route goes on without its author.
+func (s *Service) outlived(r *route) bool {
+	state, _ := s.authorshipOf(r)
+	return state == authorOutlived
+}
+
+// stopped reports whether one of a route's targets has stopped with its author. A channel has no rights
+// of its own that could limit what it gets, and the author may still read it.
+func (s *Service) stopped(r *route, target string) bool {
+	state, _ := s.authorshipOf(r)
+	return state == authorLost || state == authorOutlived && !s.cfg.OnCall.StandsForUser(target)
 }
 
 // reauthorize offers the routes the open alerts that a change of rights has shown or hidden.
-func (d *dispatcher) reauthorize(now time.Time) {
+func (d *dispatcher) reauthorize(ctx context.Context, now time.Time) {
 	decider := d.cfg.Router.Decider()
 	if decider == d.decider {
 		return
@@ -71,6 +90,9 @@ func (d *dispatcher) reauthorize(now time.Time) {
 		if r.tracker == nil || r.route.author == nil {
 			continue
 		}
+		if d.outlived(r.route) {
+			d.enqueue(ctx, r, r.tracker.Dismiss(reasonHidden, now), now)
+		}
 		for id, a := range d.open {
 			known := r.tracker.Entry(id)
 			taken, allowed := known != nil && !known.Closed, d.sightOf(r.route, a) != sightHidden
@@ -79,4 +101,20 @@ func (d *dispatcher) reauthorize(now time.Time) {
 			}
 		}
 	}
+}
+
+// reviewAuthor returns the finding of doctor about a route that lacks an author.
+func (s *Service) reviewAuthor(r *route) []doctor.Finding {
+	var problem string
+	switch {
+	case r.author == nil:
+		problem = "was saved by an older release, and sends alerts regardless of its author's rights"
+	case s.orphaned(r):
+		problem = "has stopped: its author " + r.author.Principal.Chain.Person.String() + " was removed or may no longer see it"
+	case s.outlived(r):
+		problem = "notifies only rotas and users: its author " + r.author.Principal.Chain.Person.String() + " was removed or disabled"
+	default:
+		return nil
+	}
+	return []doctor.Finding{doctor.Found("authors", doctor.Warning, "check where it sends, then set its channel again to become its author", "%s %s", r.path, problem)}
 }

@@ -129,12 +129,12 @@ func (d *dispatcher) coverageOf(r *routed, now time.Time) coverage {
 // danglingPath names one of several paths or definitions of a route, if it matches nothing.
 func (s *Service) danglingPath(r *route) string {
 	for i := 0; i < len(r.paths) && len(r.paths) > 1; i++ {
-		if one := (&route{paths: r.paths[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
+		if one := (&route{Policy: r.Policy, path: r.path, paths: r.paths[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
 			return r.paths[i].String() + " matches no context that its author may see"
 		}
 	}
 	for i := 0; i < len(r.definitions) && len(r.definitions) > 1; i++ {
-		if one := (&route{definitions: r.definitions[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
+		if one := (&route{Policy: r.Policy, path: r.path, definitions: r.definitions[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
 			return r.definitions[i].String() + " matches no definition"
 		}
 	}
@@ -145,7 +145,7 @@ func (s *Service) selectsNothing(r *route) string {
 	if len(r.definitions) > 0 && !s.exists(r.within, r.definitions, func(c *tree.Context) bool { return c.Schema.Kind == alerts.KindDefinition }) {
 		return "it can match no alert: no definition matches its definitions; write them like /**/alerts/hot"
 	}
-	decider := s.cfg.Router.Decider()
+	_, decider := s.authorshipOf(r)
 	isSubject := func(c *tree.Context) bool {
 		return c.Schema.Kind != controller.KindFolder && (r.author == nil || controller.Sees(decider, r.author.Principal, c))
 	}
@@ -188,9 +188,8 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 			if doubt := r.doubt(); doubt != "" && controller.Sees(decider, by, &r.context) {
 				found = append(found, doctor.Found(check, doctor.Warning, "correct it, unless what it names is yet to come", "%s may have a misspelt setting: %s", r.context.Path, doubt))
 			}
-			if r.works() && r.route.author == nil && controller.Sees(decider, by, &r.context) {
-				found = append(found, doctor.Found("authors", doctor.Warning, "check where it sends, then set its channel again to become its author",
-					"%s was saved by an older release, and sends alerts regardless of its author's rights", r.context.Path))
+			if r.works() && controller.Sees(decider, by, &r.context) {
+				found = append(found, d.reviewAuthor(r.route)...)
 			}
 		}
 		for _, b := range all {
@@ -227,7 +226,7 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 
 // doubt returns the warning of a route that is not failing.
 func (r *routed) doubt() string {
-	if len(r.published) < 2 || r.published[0].Text() == stateFailing {
+	if len(r.published) < 2 || r.published[0].Text() == stateFailing || r.published[1].Text() == detailOutlived {
 		return ""
 	}
 	return r.published[1].Text()

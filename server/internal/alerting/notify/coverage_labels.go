@@ -118,7 +118,7 @@ func (r *route) takesFrom(definition model.Path) bool {
 
 // addOrigins adds what the route's author may see. What is hidden counts as unknown, whatever it holds.
 func (d *dispatcher) addOrigins(review *labelcheck.Review, r *route) {
-	decider := d.cfg.Router.Decider()
+	_, decider := d.authorshipOf(r)
 	readable := func(path model.Path, kind string, settings ...string) bool {
 		if r.author == nil {
 			return r.within.Contains(path)

@@ -28,16 +28,18 @@ type dispatcher struct {
 	closed   map[string]*alerts.Alert // while users' rights on them may be asked for
 	notes    map[model.ContextID][]alerts.Note
 
-	results  chan result
-	work     sync.WaitGroup
-	vanished map[string]vanishing // by the alert's ID
-	retagged coverage
-	origins  labelOrigins
-	decider  *access.Decider     // that the open alerts were last compared with
-	named    map[string][]string // the routes and heartbeats that name each channel
-	scanAt   time.Time
-	saveAt   time.Time
-	missing  bool // some alerts that routes have sent are neither open nor known to have ended
+	results    chan result
+	work       sync.WaitGroup
+	vanished   map[string]vanishing // by the alert's ID
+	retagged   coverage
+	origins    labelOrigins
+	decider    *access.Decider     // that the open alerts were last compared with
+	named      map[string][]string // the routes and heartbeats that name each channel
+	remembered *access.Decider     // that the authors' last rights were recorded from
+	stranded   map[stranded]bool   // as of the latest scan
+	scanAt     time.Time
+	saveAt     time.Time
+	missing    bool // some alerts that routes have sent are neither open nor known to have ended
 }
 
 // result is the end of an attempt.
@@ -52,7 +54,7 @@ func (s *Service) Run(ctx context.Context) error {
 	d := &dispatcher{
 		Service: s, routes: map[string]*routed{}, channels: map[string]*bound{}, open: map[string]*alerts.Alert{},
 		notes: map[model.ContextID][]alerts.Note{}, results: make(chan result), vanished: map[string]vanishing{},
-		closed: map[string]*alerts.Alert{},
+		closed: map[string]*alerts.Alert{}, stranded: map[stranded]bool{},
 	}
 	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, sendCopy: d.sendCopy, cutoff: s.cfg.Cutoff}
 	feed := s.cfg.Alerts.Subscribe()
@@ -112,10 +114,12 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 		d.scanAt = now.Add(scanInterval)
 	}
 	if len(d.routes) > 0 {
-		d.reauthorize(now)
+		d.rememberRights()
+		d.reauthorize(ctx, now)
 	}
 	if scan {
 		d.retag(now)
+		d.findStranded(now)
 	}
 	if scan && d.missing {
 		d.closeMissing(now)
@@ -168,10 +172,8 @@ func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Messag
 		}
 		d.send(next, now)
 		r.notifications++
-		if o.Event == eventEscalated {
-			d.work.Go(func() { d.escalate(ctx, &o) })
-		}
 	}
+	d.escalate(ctx, r)
 }
 
 // reachesPeople reports whether a channel is mail or a chat. One that cannot be used does not count,
@@ -184,15 +186,33 @@ func (d *dispatcher) reachesPeople(channel string) bool {
 	return l != nil && l.channel != nil && l.channel.merges
 }
 
-// escalate marks own alerts as escalated. A route has no rights on other nodes.
-func (d *dispatcher) escalate(ctx context.Context, o *paging.Message) {
-	for i := range o.Alerts {
-		if a, open := d.cfg.Alerts.Lookup(o.Alerts[i].ID); open && len(a.Via) == 0 {
-			if err := d.cfg.Alerts.Escalate(ctx, access.Principal{}, a.ID, "sent to "+paging.RecipientOf(o.Channel).Target); err != nil && ctx.Err() == nil {
-				d.cfg.Log.Warn("an alert could not be marked as escalated", "alert", a.ID, "error", err)
+// isPager reports whether a channel opens an incident for each alert.
+func (d *dispatcher) isPager(channel string) bool {
+	l := d.queue.lanes[channel]
+	usable := l != nil && l.channel != nil
+	return usable && l.channel.stateful && l.channel.kind == KindWebhook
+}
+
+// escalation is an alert that a route has sent to a step.
+type escalation struct{ alert, target string }
+
+// escalate marks own alerts as escalated, which runs their on_escalate. A route has no rights on other nodes.
+func (d *dispatcher) escalate(ctx context.Context, r *routed) {
+	due := r.escalated
+	r.escalated = nil
+	if len(due) == 0 || d.outlived(r.route) {
+		return
+	}
+
+	d.work.Go(func() {
+		for _, e := range due {
+			if a, open := d.cfg.Alerts.Lookup(e.alert); open && len(a.Via) == 0 {
+				if err := d.cfg.Alerts.Escalate(ctx, access.Principal{}, a.ID, "sent to "+e.target); err != nil && ctx.Err() == nil {
+					d.cfg.Log.Warn("an alert could not be marked as escalated", "alert", a.ID, "error", err)
+				}
 			}
 		}
-	}
+	})
 }
 
 // firing lists the active alerts that routes have sent to a channel, most severe first.

@@ -97,7 +97,10 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		o.Window, _ = model.ParsePath(a.Cause)
 	}
 	if a.Affected > 0 {
-		o.affected = func(r *route) int { return a.AffectedFor(s.cfg.Tree, s.cfg.Router.Decider(), r.author.Principal) }
+		o.affected = func(r *route) int {
+			_, rights := s.authorshipOf(r)
+			return a.AffectedFor(s.cfg.Tree, rights, r.author.Principal)
+		}
 	}
 	if len(a.Covers) > 0 {
 		o.Began = s.lostAt(a)

@@ -19,6 +19,10 @@ func mayNotView(user string) string { return user + " may not view the alert" }
 // recipient returns whom a target of a route stands for. The route may be nil if it was removed.
 func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time) paging.Recipient {
 	to := paging.Recipient{Target: target}
+	ofOthers := r != nil && r.route != nil && a.Path != r.route.path // all get the route's own failure
+	if ofOthers && d.outlived(r.route) && d.stopped(r.route, target) {
+		return paging.Recipient{Target: target, Problem: problemStopped}
+	}
 	if d.channels[target] != nil {
 		return to
 	}

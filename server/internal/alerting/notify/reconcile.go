@@ -38,7 +38,8 @@ type routed struct {
 	tracker       *paging.Tracker // nil while the route cannot be used
 	notifications int64
 	coverage      coverage
-	unseenBy      string // a user who may not view an unacknowledged alert that is for them
+	escalated     []escalation // yet to be marked
+	unseenBy      string       // a user who may not view an unacknowledged alert that is for them
 }
 
 // reconcile brings channels and routes up to date with their settings. While the node is running,
@@ -62,6 +63,7 @@ func (d *dispatcher) reconcile(ctx context.Context, running bool) {
 		}
 	}
 	d.noteUsers(contexts)
+	d.remembered = nil
 	for id, r := range d.routes {
 		if !present[id] {
 			delete(d.routes, id)
@@ -121,6 +123,9 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 		r.tracker.Ended = d.ended
 		r.tracker.Unsent = func(alert string, why paging.Grounds) { d.noteUnsent(r, alert, why) }
 		r.tracker.ReachesPeople = d.reachesPeople
+		r.tracker.IsPager = d.isPager
+		r.tracker.Unreached = d.unreached
+		r.tracker.Escalated = func(alert, target string) { r.escalated = append(r.escalated, escalation{alert, target}) }
 		r.tracker.Resolve = func(target string, a *Alert, now time.Time) paging.Recipient { return d.recipient(r, target, a, now) }
 		r.tracker.MayGather = func() bool { return d.cfg.Storable(KindRoute, settingGather) }
 	}
@@ -206,7 +211,11 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 		return stateFailing, detailOrphan, 0
 	}
 	alerts = r.tracker.Len()
+	outlived := d.outlived(r.route)
 	for _, use := range r.route.uses() {
+		if outlived && d.stopped(r.route, use.channel) {
+			return stateFailing, detailOutlived, alerts
+		}
 		if problem := d.targetProblem(use.channel, now); problem != "" {
 			return stateFailing, problem, alerts
 		}
@@ -231,6 +240,9 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	}
 
 	detail = strings.Trim(covered.warning+"; "+labels.warning, "; ")
+	if outlived {
+		detail = detailOutlived
+	}
 	if !r.route.schedule.covers(now) {
 		return stateOffDuty, detail, alerts
 	}

@@ -36,7 +36,7 @@ var groupFields = []string{"definition", "node", "path", "severity", "alert"}
 func newRoute(path string, get settings) (*route, error) {
 	r := &route{path: path, Policy: paging.Policy{
 		GroupBy: controller.SplitList(get(settingGroupBy).Text()), Disabled: !get(settingEnabled).Bool(),
-		SendAcknowledged: get(settingSendAcknowledged).Bool(), SendResolved: get(settingSendResolved).Bool(),
+		SendAcknowledged: get(settingSendAcknowledged).Bool(), SendResolved: get(settingSendResolved).Bool(), Combine: get(settingCombine).Bool(),
 	}}
 	r.OnDuty = r.schedule.covers
 	for _, d := range []struct {

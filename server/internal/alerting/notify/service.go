@@ -43,6 +43,7 @@ type Service struct {
 	wakeHeartbeats chan struct{}
 	requests       chan func(*dispatcher)
 	changed        atomic.Bool
+	lastRights     lastRights
 
 	mu       sync.Mutex // guards contexts
 	contexts map[model.ContextID]tree.Context
@@ -56,7 +57,7 @@ func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("notify")
 	s := &Service{
 		cfg: cfg, wake: make(chan struct{}, 1), requests: make(chan func(*dispatcher)), contexts: map[model.ContextID]tree.Context{},
-		wakeHeartbeats: make(chan struct{}, 1),
+		wakeHeartbeats: make(chan struct{}, 1), lastRights: lastRights{stored: map[string][]byte{}},
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "banyan_notifications_total", Help: "Notifications that were delivered, or that failed for good.",
 		}, []string{"outcome"}),
@@ -105,6 +106,8 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	for i := range changed {
 		if c := &changed[i]; isChannel(c.Schema.Kind) || c.Schema.Kind == KindRoute || c.Schema.Kind == KindHeartbeat {
 			s.contexts[c.ID], touched = *c, true
+		} else if c.Schema.Kind == controller.KindUser || c.Schema.Kind == controller.KindRole {
+			controller.Signal(s.wake) // these may be an author's last rights
 		}
 	}
 	if touched {

@@ -43,6 +43,10 @@ func (d *dispatcher) restore(key string, value []byte) error {
 		id, _, _ := strings.Cut(rest, " ")
 		return d.restoreRoute(id, key, value, (*paging.Tracker).RestoreGathered)
 	}
+	if author, is := strings.CutPrefix(key, authorPrefix); is {
+		d.lastRights.put(author, value)
+		return nil
+	}
 	if ours, err := q.restoreLane(key, value); ours {
 		return err
 	}

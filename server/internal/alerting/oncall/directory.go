@@ -15,6 +15,15 @@ import (
 // IsTarget reports whether a route can name a context of this kind in place of a channel.
 func IsTarget(kind string) bool { return kind == Kind || kind == controller.KindUser }
 
+// StandsForUser reports whether a route's target is a rota or a user, or was one before its removal.
+func (s *Service) StandsForUser(target string) bool {
+	path, _ := model.ParsePath(target) // the root if it is none
+	if c, there := s.cfg.Tree.Lookup(path); there {
+		return IsTarget(c.Schema.Kind)
+	}
+	return path.Parent() == controller.UsersPath || path.Parent() == Folder
+}
+
 // Who returns the user whom the path of a rota or a user stands for at a time, or else why there is
 // nobody. Both are empty for any other path.
 func (s *Service) Who(target string, at time.Time) (user, problem string) {

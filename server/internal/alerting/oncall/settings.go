@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/access"
 	"banyan/internal/invalid"
 	"banyan/internal/schedule"
 	"banyan/model"
@@ -51,6 +52,25 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 		}
 	}
 	return nil
+}
+
+// Warnings says where somebody else would be on call at once, if the rotas were as in another view.
+func (s *Service) Warnings(_ access.Principal, after controller.View) (warnings []string) {
+	now := s.cfg.Now()
+	onCallIn := func(view controller.View, path model.Path) (user string) {
+		if c, there := view.Lookup(path); there {
+			if r, err := rotaOf(c.SettingNamed); err == nil {
+				user = r.At(now).User
+			}
+		}
+		return cmp.Or(user, "nobody")
+	}
+	for _, c := range s.ownRotas() {
+		if was, is := onCallIn(s.cfg.Tree, c.Path), onCallIn(after, c.Path); was != is {
+			warnings = append(warnings, fmt.Sprintf("This puts %s on call for %s at once, in place of %s.", is, c.Path, was))
+		}
+	}
+	return warnings
 }
 
 // namedBy returns the users that a rota had before a proposal.

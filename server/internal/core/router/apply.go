@@ -52,15 +52,24 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 	return Response{Revision: result.Revision, Mirrored: true, Change: result.Change}, nil
 }
 
-// warnings says what a valid batch would take from other nodes.
-func (b *batch) warnings() []string {
-	isAboutLinks := func(e Edit) bool {
-		return controller.ExportsPath.Contains(e.Path) || controller.LinksPath.Contains(e.Path)
+// Warner knows the side effects of edits in some folders.
+type Warner struct {
+	Folders []model.Path
+	// Warnings says what would happen if the tree were as in a view.
+	Warnings func(by access.Principal, after controller.View) []string
+}
+
+// warnings lists the side effects of a valid batch.
+func (b *batch) warnings() (all []string) {
+	isEdited := func(folder model.Path) bool {
+		return slices.ContainsFunc(b.q.Edits, func(e Edit) bool { return folder.Contains(e.Path) })
 	}
-	if b.base.WarnOfLinks == nil || b.who.Link != "" || !slices.ContainsFunc(b.q.Edits, isAboutLinks) {
-		return nil
+	for _, w := range b.base.Warners {
+		if b.who.Link == "" && slices.ContainsFunc(w.Folders, isEdited) {
+			all = append(all, w.Warnings(b.who, b.staged)...)
+		}
 	}
-	return b.base.WarnOfLinks(b.who, b.staged)
+	return all
 }
 
 // ownerOf checks that a batch's contexts are all local, or all below one mount point.

@@ -64,8 +64,8 @@ type Router struct {
 	gate      func(*controller.Proposal) error // see Config
 	trial     bool                             // a dry run: no proposal will be committed
 
-	// WarnOfLinks says what other nodes would lose if links and exports were as in a view. Optional.
-	WarnOfLinks func(by access.Principal, after controller.View) []string
+	// Warners add their warnings to a dry run.
+	Warners []Warner
 }
 
 // Execute returns when a request is done or refused, or when ctx ends, which also cancels the

@@ -53,7 +53,7 @@ func (r *Remote) review(_ context.Context, by access.Principal) (found []doctor.
 
 func (r *Remote) orphans(decider *access.Decider, by access.Principal) (found []doctor.Finding) {
 	for _, c := range r.authored() {
-		idle := c.Schema.Kind == access.KindMaintenance || c.SettingNamed("enabled").Equal(model.Bool(false)) // package alerts reports windows
+		idle := c.Schema.Kind == access.KindMaintenance || c.Schema.Kind == kindRoute || disabled(&c) // those two have checks of their own
 		a, err := Parse(c.SettingNamed(SettingPrincipal).Text())
 		if err != nil || idle || !controller.Sees(decider, by, &c) {
 			continue

@@ -5,6 +5,8 @@ package runas
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 
 	"banyan/access"
@@ -29,6 +31,7 @@ var Settings = []model.Setting{
 type Author struct {
 	Principal access.Principal
 	account   model.ContextID // of a local user, so that a new user of the same name inherits nothing
+	key       string
 }
 
 // stored is the form of an author in the setting principal.
@@ -103,7 +106,8 @@ func Parse(text string) (*Author, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Author{access.Principal{Chain: s.Chain, Link: cmp.Or(s.Link, s.Confined), Author: s.Author, Confined: s.Confined != ""}, s.Account}
+	sum := sha256.Sum256([]byte(text))
+	a := &Author{access.Principal{Chain: s.Chain, Link: cmp.Or(s.Link, s.Confined), Author: s.Author, Confined: s.Confined != ""}, s.Account, hex.EncodeToString(sum[:16])}
 	if s.Scope != "" {
 		a.Principal.Scope, err = access.NewScope(s.Scope, s.Rules)
 	}
@@ -112,6 +116,21 @@ func Parse(text string) (*Author, error) {
 
 // Present reports whether the author still has an account, and can see what they wrote.
 func (a *Author) Present(t controller.View, d *access.Decider, path model.Path, kind string) bool {
-	question := access.Question{Principal: a.Principal, Entity: access.Entity{Path: path, Kind: kind}, Need: model.RightView}
-	return accountOf(t, a.Principal) == a.account && d.Decide(question).Allowed
+	return accountOf(t, a.Principal) == a.account && a.Sees(d, path, kind)
+}
+
+// Sees reports whether an authorizer lets the author's name view a context.
+func (a *Author) Sees(d *access.Decider, path model.Path, kind string) bool {
+	return d.Decide(access.Question{Principal: a.Principal, Entity: access.Entity{Path: path, Kind: kind}, Need: model.RightView}).Allowed
+}
+
+// Key is the same for the definitions that one account has saved with one scope.
+func (a *Author) Key() string { return a.key }
+
+// Rights is as access.Decider.RightsOf. It is nil if the author is gone.
+func (a *Author) Rights(t controller.View, d *access.Decider) []byte {
+	if accountOf(t, a.Principal) != a.account {
+		return nil
+	}
+	return d.RightsOf(a.Principal)
 }

@@ -10,12 +10,13 @@ import (
 // Situation is all that a decision depends on, apart from the entry.
 type Situation struct {
 	*Policy
-	Now      time.Time
-	OnDuty   bool
-	Resolve  Resolver       // may be nil
-	Severity model.Severity // of the alert, or of the worst that it hides
-	Flapping bool           // it keeps ending and returning, and nobody has acknowledged that
-	Withheld bool           // people have yet to hear of it, in the summary of an outage or once it has settled
+	Now       time.Time
+	OnDuty    bool
+	Resolve   Resolver                              // may be nil
+	Unreached func(to Recipient, alert string) bool // as in Tracker
+	Severity  model.Severity                        // of the alert, or of the worst that it hides
+	Flapping  bool                                  // it keeps ending and returning, and nobody has acknowledged that
+	Withheld  bool                                  // people have yet to hear of it, in the summary of an outage or once it has settled
 }
 
 // Decision is what to send about an alert, and why.
@@ -99,6 +100,8 @@ func decideActive(e *Entry, s Situation) Decision {
 	// A root cause does not stop an escalation: the problem was there before, and nobody has taken it.
 	case e.escalationDue(s):
 		return send(message.EventEscalated, ReasonUnattended)
+	case e.stepReachesNobody(s):
+		return send(message.EventEscalated, ReasonUnreached)
 	case muted != "":
 		return nothing(muted)
 
@@ -116,6 +119,8 @@ func decideActive(e *Entry, s Situation) Decision {
 
 	case e.acknowledged():
 		return nothing(ReasonAcknowledged)
+	case len(e.Sent.Deferred) > 0:
+		return nothing(ReasonCombined)
 	}
 	return nothing(ReasonUpToDate)
 }
@@ -137,14 +142,6 @@ func (e *Entry) muted(s Situation) Reason {
 
 func (e *Entry) worse(s Situation) bool {
 	return e.live() && (e.Worsened > e.Sent.Worsened || s.Severity > e.Sent.Severity)
-}
-
-func (e *Entry) escalationDue(s Situation) bool {
-	attended := e.acknowledged() || e.held()
-	if attended || !s.OnDuty || e.Sent.Steps >= len(s.Steps) {
-		return false
-	}
-	return s.Now.Sub(e.Sent.First) >= s.Steps[e.Sent.Steps].After
 }
 
 func (e *Entry) reminderDue(s Situation) bool {
@@ -175,6 +172,7 @@ func (e *Entry) record(event string, s Situation) (shown message.Alert, to []str
 		to = []string{s.Steps[sent.Steps].Channel}
 		shown.Severity = s.Severity.String()
 		sent.Steps++
+		sent.Unmarked = true
 		if shown.Unknown && sent.Input == InputKnown {
 			sent.Input = InputMixed
 		}

@@ -80,6 +80,8 @@ type Sent struct {
 	First      time.Time // when it was sent as raised, or as worse; escalation counts from then
 	Last       time.Time // when the wait for the next reminder began
 	Steps      int       // of escalation
+	Unmarked   bool      // Tracker.Escalated has yet to hear of the latest step
+	Deferred   []Deferral
 	Severity   model.Severity
 	Worsened   int      // Facts.Worsened at First
 	Severities []string // all with which it was raised, oldest first
@@ -187,4 +189,9 @@ func include(set []string, items ...string) []string {
 		}
 	}
 	return set
+}
+
+// without removes an item from a set without changing the original.
+func without(set []string, item string) []string {
+	return slices.DeleteFunc(slices.Clone(set), func(other string) bool { return other == item })
 }

@@ -77,7 +77,8 @@ func (t *Tracker) Flush(now time.Time) (out []Message, next time.Time) {
 	for _, g := range due {
 		out = append(out, t.flushGroup(g, t.situation(now))...)
 	}
-	return append(out, t.summaries(now)...), next
+	out = append(out, t.summaries(now)...)
+	return append(out, t.combined(t.situation(now))...), next
 }
 
 // flushGroup reports every transition of the waiting alerts: one that was raised and has cleared
@@ -155,6 +156,9 @@ func (t *Tracker) report(r *round, e *Entry, d Decision, s Situation) {
 		shown, channels = e.record(event, s)
 	}
 	t.touch(e)
+	if event == message.EventEscalated {
+		t.markEscalated(e, s)
+	}
 
 	if e.Sent.Chain == "" && s.Now.Sub(e.Alert.Since) > rememberClosed { // it may have been sent, withdrawn and forgotten
 		e.Sent.Chain = s.Now.Truncate(rememberClosed).UTC().String()
@@ -165,6 +169,9 @@ func (t *Tracker) report(r *round, e *Entry, d Decision, s Situation) {
 	channels = t.gather(e, gatherAs, &shown, channels, s)
 	if event == message.EventRaised && shown.Was == "" && len(channels) < meant {
 		t.reportGathered(e)
+	}
+	if message.AsksToAct(event) {
+		channels = t.combine(e, d.Reason, channels, informed, s)
 	}
 	fallback := s.Fallback
 	if latestFor(channels, fallback) != "" {

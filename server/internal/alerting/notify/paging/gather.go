@@ -15,13 +15,14 @@ type gathered struct {
 	notes    map[string]*note           // by the alert's key
 	flaps    map[string]*flap           // by the alert's key
 	failures map[model.Path][]time.Time // of the latest messages about dead devices, by site; not stored
+	deferred map[string]*Entry          // those that have a Deferral, by the alert's ID
 	changed  map[string]bool            // the names of records to store or delete
 }
 
 func newGathered() gathered {
 	return gathered{
 		outages: map[string]*outage{}, notes: map[string]*note{}, flaps: map[string]*flap{},
-		failures: map[model.Path][]time.Time{}, changed: map[string]bool{},
+		failures: map[model.Path][]time.Time{}, deferred: map[string]*Entry{}, changed: map[string]bool{},
 	}
 }
 
@@ -145,6 +146,10 @@ func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) 
 	case o == nil:
 		return nil
 
+	// A link that was down for a moment explains no fault. Only if more follow is it an outage after all.
+	case fresh && t.passesBriefOutage(o, e):
+		return nil
+
 	// Devices are still returning or failing, so more is to come.
 	case isRecovery(e, event), o.gathering() && e.ofDevice():
 		t.prolong(o, s.Now)
@@ -158,6 +163,17 @@ func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) 
 		return nil
 	}
 	return o
+}
+
+// passesBriefOutage reports whether a new alert is among the first few errors after a brief outage.
+func (t *Tracker) passesBriefOutage(o *outage, e *Entry) bool {
+	isFault := e.live() && e.Alert.Level() >= model.SeverityError
+	if !isFault || !o.brief(t.policy.Gather) || o.Passed >= massOutage {
+		return false
+	}
+	o.Passed++
+	t.touchOutage(o)
+	return true
 }
 
 // isCriticalNews reports whether an alert is critical, or hides a critical one that was not sent.

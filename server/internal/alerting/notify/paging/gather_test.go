@@ -203,7 +203,8 @@ func TestAcknowledgedFlappingDoesNotEscalate(t *testing.T) {
 	s.set("l3", acknowledged, closed)
 	s.flap(4, 20)
 	s.linkDown("last", "berlin")
-	s.expect(9*time.Minute+30*time.Second, "311 mail digest last:reminder", "552 boss escalated last")
+	s.expect(5*time.Minute, "31 mail raised last", "272 boss escalated last:flapping") // it is critical, and stays
+	s.expect(20*time.Second, "11 mail digest last:reminder", "11 boss digest last:reminder")
 }
 
 func TestFlappingIsRepeatedLikeAnyAlert(t *testing.T) {

@@ -103,7 +103,9 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 	}
 	e.updatePhase(o)
 
-	lacking := func(channel string) bool { return latestFor(e.Sent.Channels, channel) == "" }
+	lacking := func(channel string) bool {
+		return latestFor(e.Sent.Channels, channel) == "" && e.Sent.deferralAt(channel) < 0
+	}
 	switch {
 	case e.held() && hold == "":
 		e.outdate(ReasonSuppressionEnded)

@@ -35,6 +35,8 @@ type outage struct {
 
 	// Back has the root causes that have ended since the last summary, by their keys.
 	Back map[string]message.Return `json:"back,omitempty"`
+	// Passed counts the errors that have not waited for the next summary.
+	Passed int `json:"passed,omitempty"`
 
 	Due      time.Time `json:"due,omitzero"`      // of the summary; zero while it does not gather
 	Deadline time.Time `json:"deadline,omitzero"` // the latest that Due can become
@@ -43,6 +45,16 @@ type outage struct {
 }
 
 func (o *outage) gathering() bool { return !o.Due.IsZero() }
+
+// brief reports whether links have come back within a limit, and nothing behind them has restarted.
+func (o *outage) brief(limit time.Duration) bool {
+	for _, r := range o.Back {
+		if r.Ended.Sub(r.Since)-r.Between >= limit {
+			return false
+		}
+	}
+	return o.Links && len(o.Back) > 0 && o.Starting.IsZero()
+}
 
 // ofDevicesAt reports whether the root causes are devices of a site, rather than links.
 func (o *outage) ofDevicesAt(site model.Path) bool {

@@ -85,6 +85,11 @@ func (t *Tracker) Outlook(e *Entry, now time.Time) (next []Upcoming) {
 		return nil
 	}
 
+	for _, d := range e.Sent.Deferred {
+		if d.Lead == "" && !e.restart() {
+			add(message.EventRaised, []string{d.Channel}, t.deferredUntil(e, &d))
+		}
+	}
 	if e.Sent.Steps < len(p.Steps) {
 		step := p.Steps[e.Sent.Steps]
 		add(message.EventEscalated, []string{step.Channel}, e.Sent.First.Add(step.After))

@@ -23,6 +23,7 @@ type Policy struct {
 	Disabled bool
 
 	Gather           time.Duration // the quiet after an outage until its summary; 0 gathers nothing
+	Combine          bool          // the alerts of an outage share an incident at a pager
 	Repeat           time.Duration // 0 sends no reminders
 	UnknownAfter     time.Duration // 0 never reports unknown input
 	SendAcknowledged bool

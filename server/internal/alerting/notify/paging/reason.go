@@ -8,6 +8,7 @@ const (
 	ReasonNew              Reason = "new"
 	ReasonWorse            Reason = "worse"
 	ReasonUnattended       Reason = "unattended"
+	ReasonUnreached        Reason = "unreached"
 	ReasonRepeat           Reason = "repeat"
 	ReasonSuppressionEnded Reason = "suppression-ended"
 	ReasonUnacknowledged   Reason = "unacknowledged"
@@ -30,6 +31,7 @@ const (
 	ReasonUnmatched     Reason = "unmatched"
 	ReasonDisabled      Reason = "disabled"
 	ReasonGathered      Reason = "gathered"
+	ReasonCombined      Reason = "combined"
 	ReasonFlapping      Reason = "flapping"
 	ReasonRootCause     Reason = "root-cause"
 	ReasonAwaitingInput Reason = "awaiting-input"
@@ -44,6 +46,7 @@ var reasonTexts = map[Reason]string{
 	ReasonNew:              "the alert is new",
 	ReasonWorse:            "the alert got worse",
 	ReasonUnattended:       "nobody acknowledged it in time",
+	ReasonUnreached:        "the step before can reach nobody",
 	ReasonRepeat:           "it is still active and unacknowledged",
 	ReasonSuppressionEnded: "its suppression has ended",
 	ReasonUnacknowledged:   "its acknowledgement was taken back",
@@ -63,6 +66,7 @@ var reasonTexts = map[Reason]string{
 	ReasonUnmatched:     "the route no longer matches it",
 	ReasonDisabled:      "the route is disabled",
 	ReasonGathered:      "it will be in the summary of an outage",
+	ReasonCombined:      "it is part of an outage, and has no incident of its own in PagerDuty",
 	ReasonFlapping:      "it is flapping; people were told so with an earlier occurrence or this one, and will hear how it has settled",
 	ReasonRootCause:     "the route reports its root cause instead",
 	ReasonAwaitingInput: "its root cause has just ended, and it has had no input since",

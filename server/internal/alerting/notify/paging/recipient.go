@@ -1,6 +1,7 @@
 package paging
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -78,7 +79,7 @@ func (e *Entry) successors(s Situation) []string {
 // entrust makes each recipient the latest of its target. Earlier users stay, to be sent the end.
 func (s *Sent) entrust(channels ...string) {
 	for _, channel := range channels {
-		if r := RecipientOf(channel); !r.IsChannel() {
+		if r := RecipientOf(channel); !r.IsChannel() || !slices.Contains(s.Channels, channel) {
 			s.Channels = slices.DeleteFunc(slices.Clone(s.Channels), func(other string) bool {
 				earlier := RecipientOf(other)
 				return earlier == r || earlier.Target == r.Target && earlier.Problem != ""
@@ -116,4 +117,48 @@ func oncePerUser(channels []string) (distinct []string) {
 		}
 	}
 	return distinct
+}
+
+// Dismiss withdraws the alerts from each channel for which Resolve now has a problem, and returns those
+// last messages. If the problem ends, the channel is reminded of them, as after a handover.
+func (t *Tracker) Dismiss(reason string, now time.Time) []Message {
+	dismissed := func(a *message.Alert) func(string) bool {
+		return func(channel string) bool {
+			return RecipientOf(channel).IsChannel() && t.Resolve(channel, a, now).Problem != ""
+		}
+	}
+
+	var last round
+	for _, id := range slices.Sorted(maps.Keys(t.entries)) {
+		e := t.entries[id]
+		shown := e.Alert
+		shown.Value, shown.Current = "", ""
+		shown.Reason = reason
+		shown.Announced = e.Sent.Severities
+
+		for _, d := range e.Sent.Deferred {
+			e.Sent.endDeferral(d.Channel)
+			e.Sent.entrust(t.Resolve(d.Channel, &e.Alert, now).String())
+			t.touch(e)
+		}
+		for _, channel := range e.Sent.Channels {
+			if e.live() && dismissed(&e.Alert)(channel) {
+				last.add(Message{Channel: channel, Event: message.EventWithdrawn}, shown, e.Sent.Chain+reason)
+				e.Sent.Channels = append(without(e.Sent.Channels, channel), t.Resolve(channel, &e.Alert, now).String())
+				t.touch(e)
+			}
+		}
+	}
+
+	for _, n := range t.notes {
+		n.Channels = slices.DeleteFunc(slices.Clone(n.Channels), dismissed(&n.Alert))
+		t.putNote(n)
+	}
+	for _, f := range t.flaps {
+		if f.Latest != nil {
+			f.Channels = slices.DeleteFunc(slices.Clone(f.Channels), dismissed(&f.Latest.Alert))
+			t.touchFlap(f)
+		}
+	}
+	return last.sorted()
 }

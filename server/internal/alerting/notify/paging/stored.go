@@ -53,6 +53,10 @@ type storedEntry struct {
 	Folded   bool       `json:"folded,omitempty"`
 	Site     model.Path `json:"site,omitzero"`
 	Began    time.Time  `json:"began,omitzero"`
+
+	// Added after 0.4.0, and used only once no member runs that release.
+	Unmarked bool       `json:"unmarked,omitempty"`
+	Deferred []Deferral `json:"deferred,omitempty"`
 }
 
 func storedOf(e *Entry) *storedEntry {
@@ -68,7 +72,7 @@ func storedOf(e *Entry) *storedEntry {
 		Channels: sent.Channels, First: sent.First, Last: sent.Last, Steps: sent.Steps,
 		Told: sent.Severity, ToldWorse: sent.Worsened, Announced: sent.Severities, Chain: sent.Chain,
 		UnknownSent: sent.Input == InputUnknown, UnknownShown: sent.Input == InputMixed,
-		Again: sent.Outdated != "", AgainFor: sent.Outdated, Folded: sent.Folded,
+		Again: sent.Outdated != "", AgainFor: sent.Outdated, Folded: sent.Folded, Unmarked: sent.Unmarked, Deferred: sent.Deferred,
 	}
 }
 
@@ -120,6 +124,7 @@ func (s *storedEntry) sent() Sent {
 	sent := Sent{
 		Channels: s.Channels, First: s.First, Last: s.Last, Steps: max(s.Steps, 0),
 		Severity: s.Told, Worsened: s.ToldWorse, Severities: s.Announced, Chain: s.Chain, Folded: s.Folded,
+		Unmarked: s.Unmarked, Deferred: s.Deferred,
 	}
 	if !s.First.IsZero() && s.Told == 0 { // stored by release 0.2.0
 		sent.Severity = s.Alert.Level()

@@ -60,6 +60,7 @@ func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
 		t.dropNote(n)
 	}
 	o.Back = nil
+	o.Passed = 0
 	o.Due = time.Time{}
 	t.touchOutage(o)
 	return out

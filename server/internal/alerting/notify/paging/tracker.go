@@ -18,6 +18,12 @@ type Tracker struct {
 	Ended func(*message.Alert) bool
 	// ReachesPeople reports whether a channel is mail or a chat, and not a program. It may be nil.
 	ReachesPeople func(channel string) bool
+	// IsPager reports whether a channel opens an incident for each alert. Only Policy.Combine needs it.
+	IsPager func(channel string) bool
+	// Unreached reports whether an alert that was sent to a recipient cannot get there now. It may be nil.
+	Unreached func(to Recipient, alert string) bool
+	// Escalated hears of the steps that an alert was sent to, but not before the first is due. It may be nil.
+	Escalated func(alert, target string)
 	// Resolve may be nil if all targets are channels.
 	Resolve Resolver
 	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
@@ -62,7 +68,7 @@ func (t *Tracker) Len() int { return len(t.entries) }
 func (t *Tracker) Decide(e *Entry, now time.Time) Decision { return t.decide(e, t.situation(now)) }
 
 func (t *Tracker) situation(now time.Time) Situation {
-	return Situation{Policy: t.policy, Now: now, OnDuty: t.policy.OnDuty(now), Resolve: t.Resolve}
+	return Situation{Policy: t.policy, Now: now, OnDuty: t.policy.OnDuty(now), Resolve: t.Resolve, Unreached: t.Unreached}
 }
 
 func (t *Tracker) decide(e *Entry, s Situation) Decision {
@@ -86,6 +92,10 @@ func (t *Tracker) put(e *Entry) {
 	t.entries[id] = e
 	if key != "" && !slices.Contains(t.byKey[key], e) {
 		t.byKey[key] = append(t.byKey[key], e)
+	}
+
+	if len(e.Sent.Deferred) > 0 {
+		t.deferred[id] = e
 	}
 
 	delete(t.consequences, id)
@@ -138,6 +148,10 @@ func (t *Tracker) review(e *Entry, s Situation) {
 
 	if e.Told() && !e.Finished() {
 		t.noteRecovery(e, s.Now) // before its group is due, so that it gathers from now on
+	}
+
+	if e.live() {
+		t.markEscalated(e, s)
 	}
 
 	if d := t.decide(e, s); d.Event == "" {

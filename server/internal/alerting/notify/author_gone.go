@@ -1,0 +1,114 @@
+package notify
+
+import (
+	"bytes"
+	"slices"
+	"sync"
+
+	"banyan/access"
+	"banyan/fault"
+	"banyan/model"
+	"banyan/server/internal/core/runas"
+)
+
+// authorPrefix + the author's key is the record of the last rights of a route's author.
+const authorPrefix = "a/"
+
+// lastRights has what the authors of routes could see while they had an account. An author who was gone
+// before that was recorded has none, so a route that has stopped does not start again by itself.
+type lastRights struct {
+	mu       sync.Mutex // guards the rest
+	stored   map[string][]byte
+	basis    *access.Decider            // of deciders
+	deciders map[string]*access.Decider // nil for an author without last rights
+}
+
+// put replaces an author's rights, or with nil forgets them. It reports whether they have changed.
+func (l *lastRights) put(key string, rights []byte) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if bytes.Equal(l.stored[key], rights) {
+		return false
+	}
+
+	l.stored[key], l.basis = bytes.Clone(rights), nil
+	if rights == nil {
+		delete(l.stored, key)
+	}
+	return true
+}
+
+// lastRightsOf returns the authorizer for an author who is gone, or nil.
+func (s *Service) lastRightsOf(a *runas.Author, current *access.Decider) *access.Decider {
+	l := &s.lastRights
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.basis != current {
+		l.basis, l.deciders = current, map[string]*access.Decider{}
+	}
+
+	decider, known := l.deciders[a.Key()]
+	if rights := l.stored[a.Key()]; !known && rights != nil && a.Rights(s.cfg.Tree, current) == nil {
+		decider, _ = current.WithRights(a.Principal, rights) // a damaged record gives no rights
+	}
+	l.deciders[a.Key()] = decider
+	return decider
+}
+
+// authorship is how much of a route works, given what has become of its author.
+type authorship uint8
+
+const (
+	authorPresent  authorship = iota
+	authorOutlived            // only its rotas and users are notified, within the author's last rights
+	authorLost                // it has stopped
+)
+
+// authorshipOf also returns the authorizer that decides what the route's author sees.
+func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
+	current := s.cfg.Router.Decider()
+	if r.author == nil {
+		return authorPresent, current
+	}
+	path := model.MustPath(r.path)
+	if r.author.Present(s.cfg.Tree, current, path, KindRoute) {
+		return authorPresent, current
+	}
+
+	last := s.lastRightsOf(r.author, current)
+	namesPeople := slices.ContainsFunc(r.uses(), func(u use) bool { return s.cfg.OnCall.StandsForUser(u.channel) })
+	outlives := last != nil && namesPeople && r.author.Sees(last, path, KindRoute)
+	if outlives && !fault.Planted(fault.RouteStopsWithAuthor) {
+		return authorOutlived, last
+	}
+	return authorLost, current
+}
+
+// rememberRights records the rights of the authors who are present, and forgets those of no route.
+func (d *dispatcher) rememberRights() {
+	decider := d.cfg.Router.Decider()
+	if decider == d.remembered || !d.allMembersCurrent() { // an older leader would let the records become outdated
+		return
+	}
+	d.remembered = decider
+
+	needed := map[string]bool{}
+	for _, r := range d.routes {
+		if r.route == nil || r.route.author == nil {
+			continue
+		}
+		a := r.route.author
+		needed[a.Key()] = true
+		if rights := a.Rights(d.cfg.Tree, decider); rights != nil && d.lastRights.put(a.Key(), rights) {
+			d.queue.journal[authorPrefix+a.Key()] = rights
+		}
+	}
+	for key := range d.lastRights.stored { // only this goroutine changes the map
+		if !needed[key] && d.lastRights.put(key, nil) {
+			d.queue.journal[authorPrefix+key] = nil
+		}
+	}
+}
+
+// allMembersCurrent reports whether no member of the cluster runs release 0.4.0 or earlier.
+func (s *Service) allMembersCurrent() bool { return s.cfg.Storable(KindRoute, settingCombine) }

@@ -1,0 +1,198 @@
+package paging
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/internal/clip"
+	"banyan/server/internal/alerting/notify/message"
+)
+
+const (
+	// powerCutWithin is how long after a UPS has reported a power cut the failures at its site belong to that.
+	powerCutWithin = time.Hour
+	// maxCombined is how many alerts one incident lists. Further ones get another incident.
+	maxCombined = 500
+	// maxListedBytes limits the message of each in that list.
+	maxListedBytes = 200
+)
+
+// Deferral is a pager that was not sent an alert, so that an outage opens few incidents there.
+type Deferral struct {
+	Channel string    `json:"channel"`
+	Since   time.Time `json:"since"`          // when it began to wait
+	Lead    string    `json:"lead,omitempty"` // the alert whose incident stands for it; empty while it waits
+}
+
+func (s *Sent) deferralAt(channel string) int {
+	return slices.IndexFunc(s.Deferred, func(d Deferral) bool { return d.Channel == channel })
+}
+
+func (s *Sent) endDeferral(channel string) {
+	s.Deferred = slices.DeleteFunc(slices.Clone(s.Deferred), func(d Deferral) bool { return d.Channel == channel })
+}
+
+// combine takes a call to act that was just recorded, and returns the channels that are sent it now.
+// informed are those that knew of the alert before.
+func (t *Tracker) combine(e *Entry, why Reason, to, informed []string, s Situation) (now []string) {
+	for _, channel := range to {
+		if slices.Contains(informed, channel) || !t.defers(e, why, channel, s) {
+			e.Sent.endDeferral(channel)
+			now = append(now, channel)
+			continue
+		}
+		e.Sent.Channels = without(e.Sent.Channels, channel)
+		t.deferred[e.Alert.ID] = e
+	}
+	return now
+}
+
+// defers decides whether a channel is not sent an alert that is new to it, and notes that in the entry.
+func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool {
+	d := Deferral{Channel: channel, Since: s.Now}
+	switch {
+	case !s.Combine, !t.gathers(), !t.IsPager(channel):
+		return false
+
+	// The link hides the alert of the UPS, which therefore has no reminders.
+	case e.ofLink() && why == ReasonRepeat:
+		return false
+	case e.Sent.deferralAt(channel) >= 0:
+		return true
+
+	case e.ofLink():
+		lead := t.pagedOn(channel, func(other *Entry) bool {
+			return slices.Contains(e.Covers, other.Site) && other.foretells(e) && other.Sent.Severity >= s.Severity
+		})
+		if lead == nil {
+			return false
+		}
+		d.Lead = lead.Alert.ID
+
+	case t.isCriticalNews(e), !t.belongsToOutage(e, channel):
+		return false
+	}
+	e.Sent.Deferred = append(slices.Clip(e.Sent.Deferred), d)
+	return true
+}
+
+func (t *Tracker) belongsToOutage(e *Entry, channel string) bool {
+	o := t.outageOf(e)
+	switch {
+	case o != nil && e.restart():
+		return true
+	case o != nil && len(o.Back) > 0 && !o.brief(t.policy.Gather):
+		return true
+	case !e.ofDevice():
+		return false
+	}
+	return t.pagedOn(channel, func(other *Entry) bool {
+		failedWithIt := other != e && other.ofDevice() && other.Alert.Since.Sub(e.Alert.Since).Abs() <= together
+		return other.Site == e.Site && (failedWithIt || other.foretells(e))
+	}) != nil
+}
+
+// foretells reports whether the alert is that of a power cut, shortly before a failure.
+func (e *Entry) foretells(failure *Entry) bool {
+	ofPower := e.Alert.Labels["check"] == "ups-on-battery"
+	return ofPower && failure.Alert.Since.Sub(e.Alert.Since).Abs() <= powerCutWithin
+}
+
+// pagedOn returns an alert that has an open incident at a pager, or nil.
+func (t *Tracker) pagedOn(channel string, matches func(*Entry) bool) *Entry {
+	for _, e := range t.entries {
+		if e.outstandingOn(channel) && matches(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+// batch is the alerts of one site that wait for one pager.
+type batch struct {
+	channel string
+	entries []*Entry
+	due     bool
+}
+
+// combined returns one message for the deferred alerts of each site, once they have waited long enough.
+func (t *Tracker) combined(s Situation) (out []Message) {
+	batches := map[string]*batch{}
+	for id, e := range t.deferred {
+		if !e.live() || len(e.Sent.Deferred) == 0 {
+			delete(t.deferred, id)
+			continue
+		}
+		for i := range e.Sent.Deferred {
+			d := &e.Sent.Deferred[i]
+			if !t.needsIncident(e, d, s) {
+				continue
+			}
+
+			key := d.Channel + " " + e.Site.String()
+			b := cmp.Or(batches[key], &batch{channel: d.Channel})
+			b.entries = append(b.entries, e)
+			b.due = b.due || !s.Now.Before(t.deferredUntil(e, d))
+			batches[key] = b
+		}
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(batches)) {
+		if b := batches[key]; b.due {
+			slices.SortFunc(b.entries, func(x, y *Entry) int { return message.Compare(&x.Alert, &y.Alert) })
+			for some := range slices.Chunk(b.entries, maxCombined) {
+				out = append(out, t.incidentOf(some, b.channel, s))
+			}
+		}
+	}
+	return out
+}
+
+// needsIncident reports whether a deferred alert is to be in the next incident. One that outlasts its
+// lead begins to wait again.
+func (t *Tracker) needsIncident(e *Entry, d *Deferral, s Situation) bool {
+	d.Since = UnlessAhead(d.Since, s.Now)
+	if lead := t.entries[d.Lead]; d.Lead != "" && (lead == nil || !lead.outstandingOn(d.Channel)) {
+		d.Lead, d.Since = "", s.Now
+		t.touch(e)
+	}
+
+	asksToAct := !e.restart() && !e.acknowledged() && e.muted(s) == ""
+	return asksToAct && d.Lead == "" && slices.Contains(s.reached(e.Sent.Steps), d.Channel)
+}
+
+// deferredUntil is the end of a wait, which lasts while the site's devices are still coming back.
+func (t *Tracker) deferredUntil(e *Entry, d *Deferral) time.Time {
+	until := d.Since.Add(t.policy.Gather)
+	if o := t.outageOf(e); o != nil && len(o.Back) > 0 && o.Due.After(until) {
+		return o.Due
+	}
+	return until
+}
+
+// incidentOf raises the first of some alerts at a pager, with a list of the others.
+func (t *Tracker) incidentOf(entries []*Entry, channel string, s Situation) Message {
+	lead := entries[0]
+	var list strings.Builder
+	for _, e := range entries {
+		fmt.Fprintf(&list, "%s: %s\n", e.Alert.Path, clip.Marked(e.Alert.Message, maxListedBytes, "…"))
+		e.Sent.Deferred[e.Sent.deferralAt(channel)].Lead = lead.Alert.ID
+		t.touch(e)
+	}
+	lead.Sent.endDeferral(channel)
+	lead.Sent.entrust(channel)
+	lead.Sent.Chain = DeriveID(lead.Sent.Chain, channel)
+
+	shown := lead.Alert
+	shown.Severity = t.severityOf(lead).String()
+	shown.Announced = lead.Sent.Severities
+	if len(entries) > 1 {
+		shown.Message = fmt.Sprintf("%d alerts in one outage; %s", len(entries), shown.Message)
+		shown.Description = list.String() + shown.Description
+	}
+	return Message{ID: lead.Sent.Chain, Channel: channel, Fallback: s.Fallback, Event: message.EventRaised, Alerts: []message.Alert{shown}}
+}
