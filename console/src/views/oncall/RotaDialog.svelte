@@ -3,6 +3,7 @@
   import { untrack } from 'svelte';
   import { Resource } from '../../api/resource.svelte';
   import { change, children, create, records } from '../../api/tree';
+  import { lossesOf } from '../../api/withdrawal';
   import type { Context } from '../../api/types';
   import { base, join, parent, slug, title } from '../../format/paths';
   import { HOUR, localDate } from '../../format/time';
@@ -53,10 +54,12 @@
       layers: layersTable(layers),
     };
     const path = saved?.path ?? join(site, 'rotas', slug(label) || `rota-${clock.read().toString(36)}`);
-    if (saved) await change(path, saved.revision, { label, settings: values, texts });
+    const body = { label, settings: values, texts };
+    const [handover] = saved ? await lossesOf({ path, change: body }) : [];
+    if (saved) await change(path, saved.revision, body);
     else await create(path, 'rota', label, { values, texts });
 
-    toast('Rota saved');
+    toast(handover ? `Rota saved. ${handover}` : 'Rota saved');
     close();
     route.go(route.with({ rota: path }));
   }
