@@ -23,6 +23,7 @@ gate:
   - topologies/trials TestNotificationsSurviveAKill # paging
   - topologies TestHeavyClusterKeepsTOTP # a killed leader
   - topologies TestIncidentIsOneStoryAfterACut # in virtual time
+  - topologies TestNeverSilentSample # a fault reaches a person
   - cmd/banyan TestCoreStories # rights and a restore
   - cmd/banyan TestGettingStarted
   # Rules, in a package that otherwise belongs to the suites.
@@ -107,6 +108,10 @@ suites:
       - cmd/banyan TestSetup|TestBootstrapResumesAndLinks
       - cmd/banyan TestApplyThatFailsChangesNothing|TestExportedAndAppliedNodesAreEqual
       - topologies TestDemo.*|TestEverythingArrives|TestHeavyIoTCloud
+
+  - name: paging
+    tests:
+      - topologies TestHeavyNeverSilent
 
   # Package topologies has many kinds of tests, most of them about alerts and checks.
   - name: alerts
