@@ -225,7 +225,7 @@ var topics = map[string]string{
 	"alert/history-retention":       "reference/history#disk-budget",
 	"alert/host-disk-full":          "reference/checks#alerts",
 	"alert/incident-policy-failing": "reference/incidents#policies",
-	"alert/incident-waiting":        "reference/incidents#escalation",
+	"alert/incident-waiting":        "reference/incidents#paging",
 	"alert/link-down":               "reference/federation#troubleshooting-links",
 	"alert/uplink-down":             "reference/federation#troubleshooting-links",
 	"alert/nobody-on-call":          "reference/on-call#who-is-notified",

@@ -364,6 +364,9 @@ func (e *engine) applyExternal(in *instance, a *External) {
 		severity := r.Severity
 		r.Severity = before.Severity
 		e.regrade(in, severity)
+		if a.Renewal != "" && r.Worsened == before.Worsened {
+			in.Worsen(step, a.Renewal)
+		}
 
 		reworded := r.Message != before.Message || !maps.Equal(r.Labels, before.Labels)
 		endMoved := r.Recovered != before.Recovered || r.Expires != before.Expires

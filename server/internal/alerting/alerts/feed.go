@@ -42,6 +42,8 @@ type External struct {
 	// Named are further contexts that its message is about. It is hidden with any of them.
 	Named []model.Path
 	Label string // replaces that of its subject, unless it is empty
+	// Renewal says why an alert that is already active needs attention again, as if it had got worse.
+	Renewal string
 }
 
 // Feed is what other modules of a node need from this one. It checks no rights on reading.

@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/internal/invalid"
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/schedule"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
@@ -114,6 +115,10 @@ func (e *engine) authorPresent(w *window) bool {
 // one, because nodes of every release leave an alert in maintenance alone; hidden says whether that
 // hides a real one.
 func (e *engine) windowOf(in *instance, open *windowSet) (window model.Path, hidden bool) {
+	if in.def.builtin == builtin.IncidentWaiting { // maintenance is for equipment, and this is a user's call
+		return model.Root, false
+	}
+
 	window = cmp.Or(open.Covering(e.decider, in.context(), in.path, in.Record.Related()), in.Record.ExpectedIn)
 	if in.def.builtin != builtinChecks {
 		return window, false

@@ -49,7 +49,7 @@ func (d *dispatcher) isActive(id string) bool {
 			return true
 		}
 	}
-	return false
+	return isNotice(id) // which has no end
 }
 
 // hold marks what waits for the end of quiet hours.

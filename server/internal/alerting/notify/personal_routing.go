@@ -44,6 +44,10 @@ func (r *routed) hasTold(to paging.Recipient, id string) bool {
 // mayView reports whether a user may view an alert. Of one that closed a while ago, only the paths
 // are known. They decide if the user was admitted to it earlier, or sees all alerts of its definition.
 func (d *dispatcher) mayView(user string, a *Alert, admitted bool) bool {
+	if isNotice(a.ID) {
+		return d.mayViewNotice(user, a)
+	}
+
 	decider, who := d.cfg.Router.Decider(), auth.Principal(user, d.cfg.Name)
 	if whole := cmp.Or(d.open[a.ID], d.closed[a.ID]); whole != nil {
 		return alerts.Visible(decider, who, whole)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
@@ -20,13 +21,27 @@ var waitingPath = model.MustPath("/alerts/" + builtin.IncidentWaiting)
 // labelCall tells the calls for one incident apart, so that an old acknowledgement silences no new one.
 const labelCall = "call"
 
+// caller is one pass over the calls for all incidents.
+type caller struct {
+	*Service
+	all    *index.Snapshot
+	open   keeper.Alerts
+	below  map[model.Path][]*alerts.Alert // the calls that other nodes have raised, by incident
+	doubts map[string]time.Time           // Service.overlooked for the next pass
+}
+
 // call keeps an alert for each incident that needs someone at this node. Routes and rotas then page for
 // it as for any alert.
 func (s *Service) call(ctx context.Context, all *index.Snapshot, open keeper.Alerts) (err error) {
+	c := &caller{Service: s, all: all, open: open, below: map[model.Path][]*alerts.Alert{}, doubts: map[string]time.Time{}}
 	raised := map[model.Path]*alerts.Alert{}
 	for _, a := range open {
-		if a.Definition == waitingPath && a.Active {
+		switch {
+		case !a.Active:
+		case a.Definition == waitingPath:
 			raised[a.Path] = a
+		case a.IsCall():
+			c.below[a.Path] = append(c.below[a.Path], a)
 		}
 	}
 
@@ -39,17 +54,17 @@ func (s *Service) call(ctx context.Context, all *index.Snapshot, open keeper.Ale
 				in = other
 			}
 		}
-		if problem := s.updateCall(ctx, all, in, a); model.KindOf(problem) != model.KindUnavailable { // a user has disabled the definition
+		if problem := s.updateCall(ctx, in, a, c.callFor(ctx, in, a)); model.KindOf(problem) != model.KindUnavailable { // a user has disabled the definition
 			err = cmp.Or(err, problem)
 		}
 	}
+	s.overlooked = c.doubts
 	return err
 }
 
 // updateCall raises, acknowledges or clears an incident's alert, which may be nil. It clears only with the
 // incident, because its receivers are then told "resolved".
-func (s *Service) updateCall(ctx context.Context, all *index.Snapshot, in *index.Stored, a *alerts.Alert) error {
-	call := s.callFor(all, in)
+func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Alert, call alerts.External) error {
 	receive := func(about model.Path) error {
 		return s.Alerts.ReceiveAs(ctx, builtin.IncidentWaiting, about, []alerts.External{call})
 	}
@@ -65,9 +80,10 @@ func (s *Service) updateCall(ctx context.Context, all *index.Snapshot, in *index
 		return s.Alerts.ActAsNode(ctx, a, lifecycle.Action{Name: lifecycle.Acknowledge, By: s.responder(in), Comment: "its incident no longer waits here"})
 	case !call.Active:
 		return nil
-	case call.Labels[labelCall] != a.Labels[labelCall] && a.AcknowledgedBy != "":
-		return s.Alerts.ActAsNode(ctx, a, lifecycle.Action{Name: lifecycle.Unacknowledge, By: s.responder(in), Comment: "its incident waits again"})
-	case call.Labels[labelCall] != a.Labels[labelCall], call.Message != a.Message, call.Severity != a.Severity:
+	case call.Labels[labelCall] != a.Labels[labelCall]:
+		call.Renewal = "its incident waits again"
+		return receive(a.Path)
+	case call.Message != a.Message, call.Severity != a.Severity:
 		return receive(a.Path)
 	case a.AcknowledgedBy != "" && in.Tier() == 0:
 		return s.keeper.Acknowledge(ctx, in, a.AcknowledgedBy)
@@ -86,28 +102,61 @@ func (s *Service) responder(in *index.Stored) string {
 	return lifecycle.Shorten(last.By, lifecycle.MaxNameBytes)
 }
 
-// callFor returns an active alert for an incident that was escalated to this node, or that is open here
-// with no alert of its own that pages.
-func (s *Service) callFor(all *index.Snapshot, in *index.Stored) (call alerts.External) {
+// callFor returns an active alert for an incident that was escalated to this node, or that waits with
+// no alert of its own that pages. a is the alert that this node has raised for it, or nil.
+func (c *caller) callFor(ctx context.Context, in *index.Stored, a *alerts.Alert) alerts.External {
+	projected := c.Outbox.Projected(in)
+	call := describeCall(in)
+
 	switch {
-	case in.Tier() == 0 && in.State == timeline.Open && in.Unpaged:
-		call.Active = len(all.Including(in.ID)) == 0 && in.Escalation.Tier == 0
-		call.Message = "incident: " + in.Title
-		call.Description = "Incident " + in.ID + " is open, and nobody has acknowledged it."
 	case in.Tier() > 0 && in.Escalation.Tier == in.Tier():
-		call.Active = s.Outbox.Projected(in).Escalation.Tier == in.Tier()
+		call.Active = projected.Escalation.Tier == in.Tier()
 		call.Message = "incident escalated from " + subjects.OwnerOf(&in.Context).Name + ": " + in.Title
-		call.Description = in.Escalation.By + " asks for help with incident " + in.ID + "."
+		call.Description = withNote(in.Escalation.By+" asks for help with incident "+in.ID, in.Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindEscalated }))
+		call.Labels[labelCall] = timeline.Digest(in.Round, in.Escalation.Arrived)
+	case !in.Waits(), !projected.Waits():
+
+	// Release 0.4.0 has acknowledged the call of an incident that was merged or escalated.
+	case in.Called == 0:
+		passedOn := len(c.all.Including(in.ID)) > 0 || in.Escalation.Tier > 0
+		call.Active = in.Tier() == 0 && !passedOn
+	case in.Tier() == 0 && in.Unpaged:
+		call.Active = true
+
+	// Only an answer ends a call, even if an alert pages by now.
+	case a != nil && (a.Labels[labelCall] == call.Labels[labelCall] || in.Raised && a.AcknowledgedBy == ""):
+		call.Active = true
 	default:
-		return call
+		call.Active = c.staysOverlooked(ctx, in, &call)
+	}
+	return call
+}
+
+// describeCall returns the alert for an incident that waits, not yet active.
+func describeCall(in *index.Stored) alerts.External {
+	var raised model.Time
+	state := "is open"
+	if in.Raised {
+		raised = in.Called
+		state = "has become more severe"
 	}
 
-	call.Severity, call.Label = in.Severity, "Incident "+in.ID
-	call.Labels = map[string]string{labelCall: timeline.Digest(in.Round, in.Escalation.Arrived)}
+	call := alerts.External{
+		Message: "incident: " + in.Title, Description: "Incident " + in.ID + " " + state + ", and nobody has acknowledged it.",
+		Severity: in.Severity, Label: "Incident " + in.ID, Labels: map[string]string{labelCall: timeline.Digest(in.Round, raised)},
+	}
 	for _, quote := range in.About.Quotes { // the title may repeat that alert's message
 		for _, path := range append(slices.Clip(quote.Named), quote.Subject) {
 			call.Named = append(call.Named, in.Here(path))
 		}
 	}
 	return call
+}
+
+// withNote ends a sentence with what the writer of an entry has added. e may be nil.
+func withNote(sentence string, e *timeline.Entry) string {
+	if e == nil || e.Text == "" {
+		return sentence + "."
+	}
+	return sentence + ": " + e.Text
 }

@@ -1,6 +1,6 @@
 // Package incidents gathers alerts under one owner, with one timeline. An incident and its entries
 // are contexts, so mirrors carry them up and the request queue carries changes down; DESIGN.md has the
-// reasons. It does not notify anyone, and does not speak to service desks.
+// reasons. It does not deliver notifications, and does not speak to service desks.
 package incidents
 
 import (
@@ -15,6 +15,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/notify"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/workflows/incidents/endpoint"
@@ -30,6 +31,7 @@ type Config struct {
 	controller.Env
 	Router   *router.Router
 	Alerts   *alerts.Service
+	Notifier *notify.Service
 	Search   func(context.Context, *apiv1.SearchRequest) (*apiv1.SearchResponse, error)
 	Grants   func() map[string]*access.Grant
 	Storable func(kind, setting string) bool
@@ -38,7 +40,12 @@ type Config struct {
 // Service is the incidents module.
 type Service struct {
 	*endpoint.Server
-	keeper *keeper.Keeper
+	keeper   *keeper.Keeper
+	notifier *notify.Service
+
+	// These belong to the goroutine of run.
+	overlooked map[string]time.Time  // since when, by incident
+	assigned   map[string]model.Time // as in spaceAssigned
 }
 
 // New makes the module.
@@ -49,7 +56,8 @@ func New(cfg Config) *Service {
 		Server: &endpoint.Server{
 			Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x, Outbox: endpoint.NewOutbox(cfg.Env, cfg.Router), Search: cfg.Search, Grants: cfg.Grants,
 		},
-		keeper: &keeper.Keeper{Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x, Storable: cfg.Storable},
+		keeper:   &keeper.Keeper{Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x, Storable: cfg.Storable},
+		notifier: cfg.Notifier, assigned: map[string]model.Time{},
 	}
 }
 
@@ -60,7 +68,9 @@ func (s *Service) Module() controller.Module {
 		Name:  "incidents",
 		Kinds: s.keeper.Declarations(),
 		Roots: []controller.Root{{Path: policy.Root, Label: "Incident policies"}, {Path: policy.Procedures, Label: "Procedures"}},
-		Start: func(ctx context.Context) error { return errors.Join(s.keeper.CreateFolder(ctx), s.Outbox.Load(ctx)) },
+		Start: func(ctx context.Context) error {
+			return errors.Join(s.keeper.CreateFolder(ctx), s.Outbox.Load(ctx), s.loadAssigned(ctx))
+		},
 		Tasks: []controller.Task{{Name: "incidents", Run: s.run}},
 		Services: []controller.Service{{
 			Name: apiv1connect.IncidentServiceName,
@@ -130,5 +140,7 @@ func (s *Service) pass(ctx context.Context, open keeper.Alerts, changes []alerts
 	hasPolicies, keeping := s.keeper.Reconcile(ctx, open, closed)
 	all := s.Index.Snapshot()
 	hasPending, sweeping := s.Outbox.Sweep(ctx, all, s.keeper.Retention())
-	return hasPolicies || hasPending, errors.Join(keeping, sweeping, s.call(ctx, all, open))
+	calling := s.call(ctx, all, open)
+	telling := s.tellAssignees(ctx, all)
+	return hasPolicies || hasPending || len(s.overlooked) > 0, errors.Join(keeping, sweeping, calling, telling)
 }

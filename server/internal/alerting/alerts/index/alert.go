@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 )
 
@@ -120,6 +121,11 @@ func (a *Alert) InMaintenance() bool {
 func (a *Alert) isQuietSwitch(cause model.Path) bool {
 	definitions, _ := cause.Parent().Child("alerts")
 	return (cause.Base() == "checks" || cause.Base() == "device-checks") && definitions.Contains(a.Definition)
+}
+
+// IsCall reports whether the alert calls someone to an incident.
+func (a *Alert) IsCall() bool {
+	return a.Definition.Base() == builtin.IncidentWaiting && a.Definition.Parent().Parent() == a.Root
 }
 
 // IDAtOwner is the ID that actions must name. It differs from ID only if two nodes claim the same.

@@ -53,6 +53,9 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 		}
 		window = cmp.Or(x.ownWindowOf(s), window)
 	}
+	if a.IsCall() { // maintenance is for equipment
+		window = model.Root
+	}
 
 	a.Unknown = a.UnknownReason != ""
 	a.Blind = !behind.IsRoot()

@@ -129,7 +129,7 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 		add("Description", a.Description)
 		add("Runbook", cmp.Or(a.Runbook, a.Labels["runbook_url"]))
 	}
-	if detailed || a.Link == "" {
+	if (detailed || a.Link == "") && !a.IsNotice() {
 		add("Alert", a.ID)
 	}
 	return c

@@ -116,6 +116,8 @@ func (w Wording) linked(n *Notification) *Notification {
 	for i := range linked.Alerts {
 		if a := &linked.Alerts[i]; n.Event == EventTest {
 			a.Link = linked.Link // there is no such alert
+		} else if a.IsNotice() {
+			a.Link = console + "/#/incident?id=" + url.QueryEscape(a.incidentID())
 		} else {
 			a.Link = console + "/#/alert?id=" + url.QueryEscape(a.ID)
 		}

@@ -106,6 +106,7 @@ func (s sender) complete(ctx context.Context, in *index.Stored, projected *timel
 		}
 	case timeline.KindOwner:
 		e.Value, err = s.owner(e.Value)
+		e.Notify = e.Value != ""
 	case timeline.KindAlert:
 		e.Alert, err = s.alertFor(ctx, in, e.Value)
 		e.Value = ""

@@ -48,7 +48,9 @@ func (s sender) sendAll(ctx context.Context, head *index.Stored, e timeline.Entr
 	}
 
 	for _, in := range included {
-		if !movesOn || !timeline.Before(s.Outbox.Projected(in).State, e.Value) {
+		part := s.Outbox.Projected(in)
+		isBehind := part.Raised || timeline.Before(part.State, e.Value)
+		if !movesOn || !isBehind {
 			continue
 		}
 		passed := s.stamped(in, timeline.Entry{ID: e.ID, Kind: e.Kind, Value: e.Value})

@@ -13,6 +13,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/notify"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/timeline"
@@ -67,11 +68,18 @@ func (v *view) notified(ctx context.Context, head *index.Stored) (lines []line, 
 	return lines, f.gaps(head)
 }
 
-// addCalls adds the alerts that have called someone to one of these incidents.
+// addCalls adds the alerts and notices that have called someone to one of these incidents.
 func (f *finder) addCalls(ctx context.Context, family []*index.Stored, incidentOf map[string]string) {
 	called := map[string]string{}
 	for _, in := range family {
-		if in.Unpaged || in.Round > 0 || in.Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindEscalated }) != nil {
+		for _, e := range in.Entries {
+			if e.Notify {
+				incidentOf[notify.NoticeID(e.ID)] = in.ID
+			}
+		}
+
+		byUser := in.Unpaged || in.Called != 0
+		if byUser || in.Round > 0 || in.Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindEscalated }) != nil {
 			called[in.Context.Path.Base()] = in.ID
 			f.from = min(f.from, in.OpenedAt)
 		}

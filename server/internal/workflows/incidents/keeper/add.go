@@ -25,7 +25,7 @@ func decodeEntry(text string) (timeline.Entry, error) {
 	}
 	e := timeline.Entry{
 		ID: sent.ID, Kind: sent.Kind, Value: sent.Value, Text: sent.Text, Alert: sent.Alert, Ticket: sent.Ticket, Source: sent.Source,
-		Written: sent.Written, Seen: sent.Seen, Round: sent.Round,
+		Written: sent.Written, Seen: sent.Seen, Round: sent.Round, Notify: sent.Notify,
 	}
 	return e, e.Validate()
 }

@@ -38,6 +38,7 @@ func (k *Keeper) Reconcile(ctx context.Context, open, closed Alerts) (busy bool,
 
 	pass := k.newPass(snapshot, all, open)
 	pass.takeAlerts()
+	pass.takeRecurrences()
 	pass.resolveRecovered()
 	err = k.commit(ctx, pass.all...)
 	pass.publish(err)
@@ -97,7 +98,7 @@ func endEntry(m *timeline.Member, end lifecycle.End) timeline.Entry {
 // Acknowledge records that a user has acknowledged the alert that stands for an incident.
 func (k *Keeper) Acknowledge(ctx context.Context, in *index.Stored, by string) error {
 	e := timeline.Entry{
-		ID: timeline.NodeID(timeline.Acknowledged, in.Round), Kind: timeline.KindState, Value: timeline.Acknowledged, By: by,
+		ID: timeline.NodeID(timeline.Acknowledged, in.Round, int64(in.Called)), Kind: timeline.KindState, Value: timeline.Acknowledged, By: by,
 		Written: k.now(), Seen: in.Updated, Round: in.Round,
 	}
 	return k.change(ctx, in.Context.Path, func(d *draft) error { return d.Add(e, e.Written) })

@@ -185,7 +185,7 @@ func (p *pass) begin(r *running, f *policy.Facts, group string) (err error) {
 		return err
 	}
 	d.Policy, d.Group = r.Path, group
-	d.Unpaged = false // a policy says nothing that its alert has not
+	d.Called, d.Unpaged = 0, false // a policy says nothing that its alert has not
 	p.all = append(p.all, d)
 
 	if r.owner != "" {

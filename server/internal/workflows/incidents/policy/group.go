@@ -83,8 +83,7 @@ const (
 func (p *Policy) Fit(in *timeline.Incident, f *Facts, group string, now model.Time) Fit {
 	recent := func(t model.Time) bool { return time.Duration(now-t) <= p.Within }
 	resolved := in.State == timeline.Resolved
-	full := len(in.Members) >= timeline.MaxAlerts || len(in.Entries) >= timeline.MaxEntries
-	if full || resolved && !recent(in.ResolvedAt) {
+	if in.IsFull() || resolved && !recent(in.ResolvedAt) {
 		return Unrelated
 	}
 

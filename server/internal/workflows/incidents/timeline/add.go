@@ -30,13 +30,9 @@ func Begin(opened Entry, severity model.Severity, alerts []*Alert, now model.Tim
 	}
 
 	in.Severity = severity // only now, so that the alerts do not raise it
+	in.Called = in.Updated
 	in.Unpaged = !in.pages()
 	return in, nil
-}
-
-// pages reports whether one of the alerts still calls for someone.
-func (in *Incident) pages() bool {
-	return slices.ContainsFunc(in.Members, func(m *Member) bool { return m.Active && !m.Quiet && m.AcknowledgedBy == "" })
 }
 
 // Write adds an entry that is written at the incident's node, in knowledge of all others.
@@ -129,7 +125,7 @@ func (in *Incident) apply(e *Entry) {
 	case KindTitle:
 		in.Title = e.Value
 	case KindSeverity:
-		in.Severity, _ = model.ParseSeverity(e.Value) // Validate has checked it
+		in.applySeverity(e)
 	case KindAlert:
 		if len(in.Members) > 0 && in.Members[0].Site != e.Alert.Site {
 			in.About.Follows = false
@@ -150,10 +146,13 @@ func (in *Incident) applyState(e *Entry) {
 	if e.Value == Resolved || in.answersEscalation(e) {
 		in.Escalation = Escalation{}
 	}
+	if e.Value == Resolved || in.answersRaise(e) {
+		in.Raised = false
+	}
 	if e.Round > in.Round {
 		in.Round, in.State = e.Round, Open
 		in.MitigatedAt, in.ResolvedAt = 0, 0
-		in.Unpaged = e.By != "" && !in.pages()
+		in.callAgain(e)
 	}
 	if Before(in.State, e.Value) {
 		in.State = e.Value
@@ -203,8 +202,7 @@ func (in *Incident) consequences(e *Entry) (next []Entry) {
 	}
 
 	acknowledges := e.Kind == KindAlertChange && e.Value == lifecycle.Acknowledged && e.Written >= in.openSince()
-	unattended := func(m *Member) bool { return m.Active && m.AcknowledgedBy == "" }
-	if acknowledges && in.State == Open && !slices.ContainsFunc(in.Members, unattended) {
+	if acknowledges && in.State == Open && in.isAnsweredByAlerts() {
 		next = append(next, Entry{Kind: KindState, Value: Acknowledged, By: e.By, Text: "All its active alerts are acknowledged."})
 	}
 	return next

@@ -47,7 +47,7 @@ func (in *Incident) overrulesState(e *Entry) string {
 		return "it was reopened meanwhile"
 	case Before(Acknowledged, e.Value) && in.hasNewsFor(e):
 		return "an alert came or got worse meanwhile, and is still active"
-	case e.Round > in.Round, in.answersEscalation(e):
+	case e.Round > in.Round, in.answersEscalation(e), in.answersRaise(e):
 		return ""
 	case Before(e.Value, in.State):
 		return "it was already " + in.State

@@ -49,6 +49,7 @@ type Entry struct {
 	Alert  *Alert  `json:"alert,omitempty"`
 	Ticket *Ticket `json:"ticket,omitempty"`
 	Source string  `json:"source,omitempty"` // who wrote it at a service desk
+	Notify bool    `json:"notify,omitempty"` // the owner whom it names is to get a message
 
 	Written model.Time `json:"written"`         // by the writer's clock
 	Seen    model.Time `json:"seen,omitempty"`  // Record.Updated as the writer knew it

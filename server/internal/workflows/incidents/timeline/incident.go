@@ -39,7 +39,12 @@ type Record struct {
 	Policy model.Path `json:"policy,omitzero"` // the one that opened it
 	Group  string     `json:"group,omitempty"` // a digest of that policy and what it grouped by
 
-	// Unpaged means that none of its alerts was paging when someone opened or reopened it.
+	// Called is when a user last opened it, reopened it or raised its severity. It is zero if a policy
+	// or an alert has opened it, and in a record that release 0.4.0 wrote.
+	Called model.Time `json:"called,omitempty"`
+	// Raised means that nobody has responded since a user raised its severity.
+	Raised bool `json:"raised,omitempty"`
+	// Unpaged means that none of its alerts was paging at its severity when the user called.
 	Unpaged    bool       `json:"unpaged,omitempty"`
 	Escalation Escalation `json:"escalation,omitzero"`
 
@@ -108,6 +113,11 @@ func (in *Incident) Entry(id string) *Entry { return in.byID[id] }
 
 // Member returns the alert with an ID, or nil.
 func (in *Incident) Member(id string) *Member { return in.byAlert[id] }
+
+// IsFull reports whether no further alert can join.
+func (in *Incident) IsFull() bool {
+	return len(in.Members) >= MaxAlerts || len(in.Entries) >= MaxEntries
+}
 
 // Step returns the step with a number, counted from 1.
 func (in *Incident) Step(number string) (*Step, error) {

@@ -1,0 +1,70 @@
+package notify
+
+import (
+	"context"
+	"strings"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/notify/message"
+	"banyan/server/internal/alerting/notify/paging"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+)
+
+// Notice is a single message to a user of this node about an incident. It needs no route, and has
+// neither reminders nor an end.
+type Notice struct {
+	Key                         string // a repeat with the same key has the same notification ID
+	User                        string
+	About                       model.Path // the user gets it only if they may view this
+	Severity                    model.Severity
+	Label, Message, Description string
+}
+
+// NoticeID is what the deliveries of a notice have in place of an alert's ID.
+func NoticeID(key string) string { return message.NoticePrefix + key }
+
+func isNotice(id string) bool { return strings.HasPrefix(id, message.NoticePrefix) }
+
+// Tell queues a notice for each of the user's addresses, and saves the queue. It does nothing for a name
+// that is no user's.
+func (s *Service) Tell(ctx context.Context, n Notice) error {
+	path, _ := controller.UsersPath.Child(n.User) // the root if it is no name
+	user, there := s.cfg.Tree.Lookup(path)
+	if !there || user.Schema.Kind != controller.KindUser {
+		return nil
+	}
+
+	now := s.cfg.Now()
+	a := Alert{
+		ID: NoticeID(n.Key), Path: n.About.String(), Node: s.cfg.Name, Severity: n.Severity.String(), Since: now.UTC(), Active: true,
+		Label: n.Label, Message: n.Message, Description: clip(n.Description, maxMessageBytes),
+	}
+	if about, there := s.cfg.Tree.Lookup(n.About); there && !controller.Own(&about) {
+		a.Node = subjects.OwnerOf(&about).Name
+	}
+
+	return s.inLoop(ctx, func(d *dispatcher) {
+		if to := d.recipient(nil, path.String(), &a, now); to.User != "" {
+			d.send(delivery{Notification: Notification{ID: a.ID, Event: message.EventRaised, Sender: s.cfg.Name, Alerts: []Alert{a}}, Channel: to.String()}, now)
+		} else {
+			d.noteUntold(user.ID, a.ID, to)
+		}
+		d.save(ctx, now)
+	})
+}
+
+// noteUntold records why a notice was not sent, for those who may see its user.
+func (d *dispatcher) noteUntold(user model.ContextID, id string, to paging.Recipient) {
+	entry := alerts.Entry{Time: model.TimeOf(d.cfg.Now()), Text: "no message was sent to " + to.Target + ": " + to.Problem}
+	d.notes[user] = append(d.notes[user], alerts.Note{Alert: id, Failed: true, Entry: entry})
+}
+
+// mayViewNotice reports whether a user may view what a notice is about.
+func (s *Service) mayViewNotice(user string, a *Alert) bool {
+	path, _ := model.ParsePath(a.Path) // this node wrote it
+	about, there := s.cfg.Tree.Lookup(path)
+	return there && controller.Sees(s.cfg.Router.Decider(), auth.Principal(user, s.cfg.Name), &about)
+}

@@ -1,0 +1,42 @@
+package keeper
+
+import (
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/workflows/incidents/index"
+	"banyan/server/internal/workflows/incidents/timeline"
+)
+
+// takeRecurrences adds a fault that has returned to each unresolved incident with an earlier occurrence
+// of it, which would otherwise say that its alerts have ended. It needs no policy.
+func (p *pass) takeRecurrences() {
+	var active map[model.Path]*alerts.Alert
+	for _, d := range p.all {
+		if d.State == timeline.Resolved || d.IsFull() {
+			continue
+		}
+		if active == nil {
+			active = p.activeByContext()
+		}
+
+		for _, m := range d.Members {
+			a := active[m.Quote.Path]
+			if a == nil || d.Member(a.ID) != nil {
+				continue
+			}
+			e := timeline.Entry{ID: timeline.NodeID(a.ID), Kind: timeline.KindAlert, Alert: index.Describe(p.Tree, model.Root, a), Text: "The fault has returned."}
+			_ = d.edit().Write(e, p.now()) // only a full incident refuses it, and the alert pages by itself
+		}
+	}
+}
+
+// activeByContext leaves out what only a stale mirror shows, which may be an older occurrence.
+func (p *pass) activeByContext() map[model.Path]*alerts.Alert {
+	active := map[model.Path]*alerts.Alert{}
+	for _, a := range p.alerts {
+		if a.Active && !a.Unreachable {
+			active[a.Context] = a
+		}
+	}
+	return active
+}
