@@ -21,7 +21,7 @@ const OF_SINK = words('data directory address tls username password database tab
 const OF_KIND = new Map([
   ['mqtt-broker', words('listen listen_tls profiles')],
   ['desk', words('preset url token username password project automatic severity')],
-  ['incident-policy', words('severity paths group_by within title owner procedure')],
+  ['incident-policy', words('severity paths group_by group_outages within title owner procedure')],
   ['push', words('profile stale_after offline_after')],
   ['opcua', words('url security server_fingerprint user password profile')],
   ['bacnet', words('instance address alarms')],

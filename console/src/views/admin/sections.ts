@@ -134,6 +134,7 @@ export const SECTIONS: Section[] = [
     noun: 'incident policy',
     icon: 'incidents',
     kinds: ['incident-policy'],
+    preset: { group_outages: true },
     columns: ['enabled', 'severity', 'group_by', 'within', 'procedure', 'problem'],
   }),
   folder('Incidents', 'Procedures', 'configure', 'Checklists for incidents. A step can offer a command.', {

@@ -27,6 +27,12 @@ func headline(a *Alert) (what, cause string) {
 	return strings.TrimSuffix(a.Message, ": "+cause), cause
 }
 
+// WithoutHint returns an alert's message without the hint at the end of its cause.
+func WithoutHint(a *Alert) string {
+	what, cause := headline(a)
+	return joined(": ", what, withoutHint(cause))
+}
+
 // withoutHint removes the hint, which an error has in parentheses at its end.
 func withoutHint(cause string) string {
 	if !strings.HasSuffix(cause, ")") {

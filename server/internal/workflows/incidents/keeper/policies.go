@@ -138,6 +138,7 @@ func (p *pass) takeAlerts() {
 func (p *pass) factsOf(r *running, a *alerts.Alert) *policy.Facts {
 	f := &policy.Facts{Alert: index.Describe(p.Tree, model.Root, a), Cause: a.Cause, Tags: r.tags.At(a.Path)}
 	f.Definition, _ = a.Root.Below(a.Definition)
+	f.Outage = r.OutageOf(a)
 	f.SiteName = p.Name
 	if !f.Site.IsRoot() {
 		f.SiteName = f.Site.Base()

@@ -25,6 +25,7 @@ func (p *pass) takeRecurrences() {
 				continue
 			}
 			e := timeline.Entry{ID: timeline.NodeID(a.ID), Kind: timeline.KindAlert, Alert: index.Describe(p.Tree, model.Root, a), Text: "The fault has returned."}
+			e.Alert.Outage = m.Outage
 			_ = d.edit().Write(e, p.now()) // only a full incident refuses it, and the alert pages by itself
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/workflows/incidents/timeline"
 )
 
@@ -54,7 +55,7 @@ func (p *Policy) Group(f *Facts) string {
 
 // Title returns the title of an incident that begins with this alert.
 func (p *Policy) Title(f *Facts) string {
-	values := map[string]string{"message": f.Message, "label": cmp.Or(f.Label, f.Quote.Subject.Base()), "site": f.SiteName}
+	values := map[string]string{"message": f.withoutHint(), "label": cmp.Or(f.Label, f.Quote.Subject.Base()), "site": f.SiteName}
 	title := placeholder.ReplaceAllStringFunc(cmp.Or(p.title, "{message}"), func(match string) string {
 		name := strings.Trim(match, "{}")
 		if tag, isTag := strings.CutPrefix(name, tagPrefix); isTag {
@@ -67,6 +68,12 @@ func (p *Policy) Title(f *Facts) string {
 	return lifecycle.Shorten(cmp.Or(strings.Join(words, " "), f.Quote.Subject.String()), timeline.MaxTitleBytes)
 }
 
+// withoutHint returns the message without the guess at a remedy that ends an error, such as that the
+// community may be wrong. The timeline still has it.
+func (f *Facts) withoutHint() string {
+	return message.WithoutHint(&message.Alert{Definition: f.Definition.String(), Label: f.Label, Message: f.Message})
+}
+
 // Fit is how well an alert belongs to an incident. It joins the one with the highest.
 type Fit int
 
@@ -75,6 +82,7 @@ const (
 	Unrelated Fit = iota
 	Reopens       // it was in this incident, which was resolved a short while ago
 	SameGroup
+	SameOutage
 	Recurs // it was in this incident, which is not resolved
 	Caused // its root cause is in this incident
 )
@@ -96,6 +104,8 @@ func (p *Policy) Fit(in *timeline.Incident, f *Facts, group string, now model.Ti
 		return Caused
 	case recurs:
 		return Recurs
+	case p.sharesOutage(in, f, now):
+		return SameOutage
 	case in.Group == group && len(in.Members) > 0 && recent(in.Members[len(in.Members)-1].Added.Arrived):
 		return SameGroup
 	}

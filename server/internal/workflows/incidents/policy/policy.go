@@ -43,6 +43,7 @@ var Schema = model.Schema{
 		text("labels", "A selector for the labels of an alert, such as check=port-down."),
 		setting("mounted", model.Bool(true), "Also take the alerts of the nodes below that are in no incident there."),
 		setting("group_by", model.String(byCause), "Alerts that share these are one incident: cause, site, definition or tags.NAME, separated by commas."),
+		setting("group_outages", model.Bool(false), "Makes one incident of a site's outage: its lost power or link, and its devices that go down or restart."),
 		setting("within", model.Duration(15*time.Minute), "How long after an incident's latest alert another may join it."),
 		text("title", "The title, with {message}, {label}, {site} or {tags.NAME} of the first alert. Empty is its message."),
 		text("owner", "A user's name, or the path of a rota for whoever is on call."),
@@ -63,6 +64,7 @@ type Policy struct {
 	Owner, Procedure     string
 
 	mounted            bool
+	groupOutages       bool
 	severity           model.Severity
 	paths, definitions []model.Pattern
 	tags, labels       tags.Selector
@@ -77,6 +79,7 @@ func New(path model.Path, get func(string) model.Value) (p *Policy, err error) {
 		Path: path, Enabled: get("enabled").Bool(), Within: get("within").Duration(), ResolveAfter: get("resolve_after").Duration(),
 		Owner: trimmed("owner"), Procedure: trimmed("procedure"),
 		mounted: get("mounted").Bool(), groupBy: controller.SplitList(trimmed("group_by")), title: trimmed("title"),
+		groupOutages: get("group_outages").Bool(),
 	}
 
 	if p.severity, err = model.ParseSeverity(trimmed("severity")); err != nil {

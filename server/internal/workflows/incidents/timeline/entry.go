@@ -81,6 +81,8 @@ type Alert struct {
 	Active   bool           `json:"active,omitempty"`
 	// Quiet means that it was acknowledged or suppressed, and so pages nobody.
 	Quiet bool `json:"quiet,omitempty"`
+	// Outage is the kind of outage that it reports, if a policy that groups those has added it.
+	Outage string `json:"outage,omitempty"`
 }
 
 // Ticket is what an incident knows of its ticket.

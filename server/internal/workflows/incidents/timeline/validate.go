@@ -99,7 +99,7 @@ func (a *Alert) check() error {
 	if !graded || model.CheckName(a.ID) != nil || a.Quote.Kind != access.KindOpenAlert {
 		return invalid.Input("", "the entry does not describe an alert")
 	}
-	return checkSize("alert", a.Message+a.Label+a.Variable+a.Node, MaxTextBytes)
+	return checkSize("alert", a.Message+a.Label+a.Variable+a.Node+a.Outage, MaxTextBytes)
 }
 
 // Check refuses a ticket that is not safe to show.
