@@ -18,6 +18,7 @@ func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Tim
 		refused = nil // the others have it, and those who were deferred get copies
 	}
 	l.note(answer, refused, now)
+	l.noteReach(refused, now)
 	switch {
 	case sent.key == "" && sent.covers == nil: // a refresh
 	case refused == nil:

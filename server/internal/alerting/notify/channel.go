@@ -173,9 +173,9 @@ func (c *channel) outcome(ctx context.Context, answer string, err error) (string
 	switch {
 	case errors.As(err, &refused):
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		refused = &failure{Text: "no answer within " + c.timeout.String()}
+		refused = &failure{Text: "no answer within " + c.timeout.String(), Unreached: true}
 	default:
-		refused = &failure{Text: err.Error()}
+		refused = &failure{Text: err.Error(), Unreached: true}
 	}
 	refused.Text = c.mask(refused.Text)
 	if refused.Deferred != nil {

@@ -33,6 +33,7 @@ type lane struct {
 	busy      *delivery
 	notBefore time.Time
 	failures  int         // temporary ones in a row
+	unreached time.Time   // since when no attempt has had an answer
 	sent      []time.Time // the latest messages, as many as the rate limit allows
 
 	owed      map[string]*delivery // by alert

@@ -85,7 +85,7 @@ func (s *Service) Module() controller.Module {
 		Roots:   []controller.Root{{Path: channelsPath, Label: "Channels"}, {Path: routesPath, Label: "Routes"}},
 		Observe: s.observe,
 		Checks:  s.checks,
-		Tasks:   []controller.Task{{Name: "notify", Run: s.Run}, {Name: "heartbeats", Run: s.runHeartbeats}},
+		Tasks:   []controller.Task{{Name: "notify", Run: s.Run}, {Name: "heartbeats", Run: s.runHeartbeats}, {Name: "delivery by another member", Run: s.runTransfers}},
 		Metrics: []prometheus.Collector{s.outcomes, s.queued},
 		Routes:  []controller.Route{(&inbound.Receiver{Env: s.cfg.Env, Alerts: s.cfg.Alerts, Router: s.cfg.Router}).Route()},
 	}

@@ -101,3 +101,13 @@ func (l leadership) Pinned(member string) error {
 	}
 	return model.Errorf(model.KindUnavailable, "the device is pinned to %q, which is not a member of the cluster", member)
 }
+
+// Successors is as in controller.Cluster.
+func (l leadership) Successors(ctx context.Context) (self string, others []string) {
+	for _, m := range l.Status(ctx) {
+		if m.Role == failover.RoleVoter && m.State == failover.StateUp && !m.LacksOnlyPaths() {
+			others = append(others, m.Name)
+		}
+	}
+	return l.Self().Name, others
+}

@@ -81,6 +81,10 @@ type Cluster interface {
 	LinkAddresses() []string
 	// Pinned returns why a device pinned to member must not run on this member, or nil if it may.
 	Pinned(member string) error
+	// Successors returns this member's name, and those of the voters that could lead in its place.
+	Successors(ctx context.Context) (self string, others []string)
+	// Transfer stops the node, and passes the leadership to a member.
+	Transfer(ctx context.Context, member string) error
 }
 
 // Module is everything that one feature adds to a node. All fields but Name are optional.

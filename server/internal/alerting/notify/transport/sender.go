@@ -70,6 +70,7 @@ type Failure struct {
 	Permanent  bool          // the same message would be refused again
 	RetryAfter time.Duration // what the receiver asked for, or 0
 	Partial    bool          // some recipients have it
+	Unreached  bool          // the receiver gave no answer at all
 	// Deferred has the reason for each recipient who may get it later, if all others are done with.
 	Deferred *map[string]string
 }
