@@ -27,6 +27,10 @@ type Alarm struct {
 	Message    string
 	// Watched is the segment of a child with which an alarm of the device itself is hidden, or AnyChild.
 	Watched string
+	// Announced means that Awaiting is from a message of the device, and was not read from its state. Some
+	// devices ask for an acknowledgement, while their state always says that they have one. So a request
+	// that was only announced counts as answered at the device only if that is announced too.
+	Announced bool
 }
 
 // AnyChild stands for a child that is not known. It is hidden with any child of the device.

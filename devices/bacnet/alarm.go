@@ -70,6 +70,7 @@ type alarm struct {
 type transition struct {
 	stamp    string // encoded; an acknowledgement must repeat it
 	unacked  bool
+	notified bool // unacked is from a notification, and not from the object's acked-transitions
 	priority uint64
 	state    uint64 // the one that it led to, if that is known
 	text     string
@@ -147,6 +148,7 @@ func (d *device) listAlarms() []devices.Alarm {
 				list = append(list, devices.Alarm{
 					Key: id.String() + " " + name, Child: childOf(id), Occurrence: t.occurrence(), Active: active, Awaiting: a.awaiting(kind),
 					Severity: severityOf(t.priority, t.state), Message: t.message(d.title(id, a.name), kind), Watched: d.watchedBy(id),
+					Announced: t.notified,
 				})
 			}
 		}

@@ -137,6 +137,7 @@ func (a *alarm) takeStamps(acked uint64, stamps wire.List) {
 		// Some devices start with nothing acknowledged, though nothing has happened.
 		happened := kind == transitionTo(a.state) || !isNever(stamps.At(kind))
 		t.unacked = happened && acked&(1<<kind) == 0
+		t.notified = false
 	}
 	a.transitions[transitionTo(a.state)].state = a.state
 }
@@ -233,6 +234,7 @@ func (a *alarm) inherit(old *alarm) {
 	for kind, before := range old.transitions {
 		if t := &a.transitions[kind]; t.stamp == before.stamp {
 			t.text = before.text
+			t.notified = before.notified && !before.unacked && !t.unacked // its acknowledgement may not be reported yet
 			t.state = cmp.Or(t.state, before.state)
 		}
 	}

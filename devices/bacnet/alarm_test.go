@@ -43,6 +43,22 @@ func TestAlarmIsNotifiedAndAcknowledged(t *testing.T) {
 	})
 }
 
+func TestAlarmOfADeviceThatNeverClearsItsAcknowledgedBits(t *testing.T) {
+	inSite(t, func(s *site) {
+		d := airHandler(simulated.Options{})
+		r := s.monitor(d, "alarms=register")
+		d.Transition(supply, simulated.AboveLimit, "")
+		d.Set(supply, wire.AckedTransitions, wire.Bits(3, 7))
+		pass(100 * time.Millisecond)
+		s.equal(r.Alarms()[0].Awaiting, devices.AwaitingAlarm)
+		s.equal(r.Alarms()[0].Announced, true)
+
+		pass(time.Minute)
+		s.equal(r.Alarms()[0].Awaiting, devices.AwaitingNone)
+		s.equal(r.Alarms()[0].Announced, false)
+	})
+}
+
 func TestAlarmsAreReadAfterARestart(t *testing.T) {
 	inSite(t, func(s *site) {
 		d := airHandler(simulated.Options{MaxAPDU: 206, NoSegmentation: true})

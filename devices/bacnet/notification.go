@@ -58,6 +58,7 @@ func (d *device) noteNotification(n *client.Notice) bool {
 	t := transition{stamp: string(wire.Encode(body.Field(3).List...)), state: state, text: textOf(body.Field(7))}
 	t.priority, _ = body.Field(5).Unsigned()
 	t.unacked, _ = body.Field(9).Bool()
+	t.notified = t.unacked
 	d.noteTransition(id, kind, &t, body)
 	if d.alarmMode != alarmsOff {
 		d.bookTransition(id, kind, t)
@@ -93,6 +94,7 @@ func (d *device) bookTransition(id wire.Object, kind uint64, t transition) {
 	switch {
 	case kind == notifyAck && a != nil:
 		a.transitions[transitionTo(t.state)].unacked = false
+		a.transitions[transitionTo(t.state)].notified = true
 	case kind == notifyAlarm && (a != nil || len(d.alarms.byObject) < client.MaxArray):
 		a = cmp.Or(a, &alarm{})
 		a.state = t.state

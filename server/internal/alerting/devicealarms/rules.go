@@ -61,7 +61,7 @@ func apply(m *lifecycle.Machine, s lifecycle.Step, a *devices.Alarm) {
 func drop(m *lifecycle.Machine, s lifecycle.Step) {
 	// One that was over was listed only for its acknowledgement. An active one may have been lost in a
 	// restart of the device, and still needs a reader.
-	if m.Record.Alarm.Listed && !m.Active() {
+	if m.Record.Alarm.Listed && !m.Active() && !m.Record.Alarm.Announced {
 		adoptAcknowledgement(m, s)
 	}
 	m.Record.Alarm.Listed = false
@@ -101,6 +101,7 @@ func remember(r *lifecycle.Record, a *devices.Alarm) {
 	r.Alarm.Child = a.Child
 	r.Alarm.Occurrence = cmp.Or(a.Occurrence, r.Alarm.Occurrence)
 	r.Alarm.Awaiting = uint8(a.Awaiting)
+	r.Alarm.Announced = a.Announced
 	r.Alarm.Listed = true
 
 	// A driver that has just started may not know the child, which the record still does.
@@ -128,7 +129,8 @@ func update(m *lifecycle.Machine, s lifecycle.Step, a *devices.Alarm) {
 	}
 
 	unidentified := a.Occurrence == "" && r.Alarm.Occurrence != ""
-	if a.Awaiting != devices.AwaitingAlarm && !unidentified {
+	credible := a.Announced || !r.Alarm.Announced
+	if a.Awaiting != devices.AwaitingAlarm && !unidentified && credible {
 		adoptAcknowledgement(m, s)
 	}
 	remember(r, a)

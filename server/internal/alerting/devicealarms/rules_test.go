@@ -23,8 +23,8 @@ func (j *journal) Transition(_ *lifecycle.Record, e lifecycle.Entry) (serial, lo
 	return 0, 0
 }
 
-// TestRules runs scripts. A report is on or off, the occurrence, and what it awaits. Each input is
-// applied twice, because a repetition must change nothing.
+// TestRules runs scripts. A report is on or off, the occurrence, and what it awaits; a ! marks one
+// that is announced. Each input is applied twice, because a repetition must change nothing.
 func TestRules(t *testing.T) {
 	awaiting := map[string]devices.Awaiting{"alarm": devices.AwaitingAlarm, "return": devices.AwaitingReturn}
 	for script, want := range map[string]string{
@@ -44,6 +44,10 @@ func TestRules(t *testing.T) {
 		"on:1:alarm acknowledge off:2:alarm":         "raised acknowledged sent cleared closed raised cleared",
 		"on:1:alarm acknowledge off:2:return":        "raised acknowledged sent cleared closed",
 		"on:1:alarm acknowledge unacknowledge on:1:": "raised acknowledged sent unacknowledged",
+		"on!:1:alarm on:1: on:1:":                    "raised",
+		"on!:1:alarm off!:1:alarm gone":              "raised cleared",
+		"on!:1:alarm on!:1:":                         "raised acknowledged-there",
+		"on!:1:alarm on:1:alarm on:1:":               "raised acknowledged-there",
 		"on:: gone on::":                             "raised cleared closed raised",
 		"on:1: starting no-response starting ok":     "raised unknown known",
 	} {
@@ -53,7 +57,8 @@ func TestRules(t *testing.T) {
 			for range 2 {
 				switch parts := strings.Split(input, ":"); {
 				case len(parts) == 3:
-					apply(m, s, &devices.Alarm{Active: parts[0] == "on", Occurrence: parts[1], Awaiting: awaiting[parts[2]]})
+					state, announced := strings.CutSuffix(parts[0], "!")
+					apply(m, s, &devices.Alarm{Active: state == "on", Announced: announced, Occurrence: parts[1], Awaiting: awaiting[parts[2]]})
 				case input == "gone":
 					drop(m, s)
 				case strings.HasSuffix(input, lifecycle.Acknowledge):

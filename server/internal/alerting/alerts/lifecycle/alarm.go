@@ -11,6 +11,7 @@ type Alarm struct {
 	Awaiting   uint8           `json:"awaiting,omitempty"` // a devices.Awaiting
 	Listed     bool            `json:"listed,omitempty"`   // the device still lists it, so even a closed record stays
 	Answer     Answer          `json:"answer,omitzero"`
+	Announced  bool            `json:"announced,omitempty"` // as in devices.Alarm
 }
 
 // Answer is a device's latest answer to an acknowledgement.
