@@ -99,15 +99,15 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &device{view: view, offlineAfter: offline, heard: time.Now()}, nil
+	return &device{view: view, silence: silence{limit: offline, started: time.Now()}}, nil
 }
 
 type device struct {
-	view         *mapping.View
-	offlineAfter time.Duration
+	view    *mapping.View
+	silence silence
 
 	mu                sync.Mutex // guards the rest
-	heard             time.Time  // when the last message was stored, or when the device started
+	heard             time.Time  // when the last message was stored; zero if none since the start
 	messages, refused int64
 	lastRefused       string
 }
@@ -122,12 +122,16 @@ func (d *device) Shape() *model.Schema { return d.view.Shape() }
 func (*device) Subscribes() {}
 
 // Poll publishes the counters, and fails if the device has been silent for too long.
-func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
+func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	d.mu.Lock()
+	heard := d.heard
+	d.mu.Unlock()
+	if d.silence.isTooLong(ctx, publish, heard) {
+		return model.Errorf(model.KindUnavailable, "nothing was pushed for more than %s", d.silence.limit)
+	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.offlineAfter > 0 && time.Since(d.heard) > d.offlineAfter {
-		return model.Errorf(model.KindUnavailable, "nothing was pushed for more than %s", d.offlineAfter)
-	}
 	now := model.TimeOf(time.Now())
 	publish.Publish([]devices.Update{
 		{Variable: variableMessages, Value: model.Int64(d.messages), Source: now},
