@@ -166,6 +166,7 @@ func (n *Node) compose(context.Context) error {
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
 		Gate: func(p *controller.Proposal) error { return cmp.Or(n.cluster.Gate(p), broker.Gate(p)) },
 	})
+	n.router.RecordAlert = n.logs.All[model.LogAlert].Record
 	n.brokers = broker.NewStorage(env, n.storable)
 	n.searcher = search.New(env, n.router)
 	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Decider: n.router.Decider, Links: func() *links.Links { return n.peers.Links }})

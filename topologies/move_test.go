@@ -206,6 +206,8 @@ rewritten berlin /alerts/open:watch /devices/sim>/devices/pump`)
 		for name, want := range map[string]string{"hidden": setpoint, "locked": setpoint, "open": "/devices/pump:setpoint"} {
 			n.same(name, n.get("berlin", "/alerts/"+name+":watch"), want)
 		}
+		n.expect(2*time.Second, "berlin", "/alerts/hidden no longer covers something that was moved away from /devices/sim; correct its setting watch")
+		n.expect(0, "carol@berlin")
 
 		if _, err := n.catalog("local@hq").Move(n.Context(), &apiv1.MoveRequest{Path: "/regions/north", To: "/north"}); err == nil {
 			n.Error("an operator has moved a site")

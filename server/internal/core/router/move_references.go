@@ -37,6 +37,7 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 	}
 
 	b.runDone()
+	f.announceLosses(ctx)
 	return Response{Revision: result.Revision, Results: results, Mirrored: true, Change: result.Change}, nil
 }
 
@@ -80,6 +81,7 @@ func (b *batch) followAfter(ctx context.Context) []references.Note {
 	} else {
 		b.runDone()
 	}
+	f.announceLosses(ctx)
 	return f.notes
 }
 
@@ -89,10 +91,11 @@ type follower struct {
 	changes   []store.Change
 	rewritten map[model.Path]bool
 	notes     []references.Note
+	losses    map[model.ContextID]references.Note // see noteHidden
 }
 
 func (b *batch) follow(ctx context.Context) *follower {
-	f := &follower{batch: b, rewritten: map[model.Path]bool{}}
+	f := &follower{batch: b, rewritten: map[model.Path]bool{}, losses: map[model.ContextID]references.Note{}}
 	mounts := controller.MountPoints(b.base.tree)
 	var own []tree.Context
 	b.base.tree.Walk(model.Root, func(path model.Path) bool { return path.IsRoot() || !mounts[path] }, func(c *tree.Context) bool {
@@ -232,6 +235,7 @@ func (f *follower) note(c *tree.Context, n references.Note) {
 	entry, _ := Settable(c.Schema, n.Setting)
 	sees := func(e access.Entity) bool { return f.base.Decide(f.who, e, model.RightView, false).Allowed }
 	if !sees(access.Entity{Path: c.Path, Kind: c.Schema.Kind}) || !sees(entry.Entity(c, n.Setting)) {
+		f.noteHidden(c, n)
 		return
 	}
 

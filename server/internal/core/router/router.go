@@ -66,6 +66,8 @@ type Router struct {
 
 	// WarnOfLinks says what other nodes would lose if links and exports were as in a view. Optional.
 	WarnOfLinks func(by access.Principal, after controller.View) []string
+	// RecordAlert writes events of a context to the alert log.
+	RecordAlert func(ctx context.Context, of model.ContextID, events []model.Event, mark []byte) error
 }
 
 // Execute returns when a request is done or refused, or when ctx ends, which also cancels the

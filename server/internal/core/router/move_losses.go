@@ -1,0 +1,41 @@
+package router
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/core/references"
+	"banyan/tree"
+)
+
+// eventLeftBehind is the name of the entry in the alert log.
+const eventLeftBehind = "left_behind"
+
+// alertingKinds lie on the way from a fault to a person.
+var alertingKinds = []string{"alert", "rule", "route", "incident-policy", "desk"}
+
+// noteHidden takes a line that the report must leave out. If it says that the moved contexts are no longer
+// watched or routed, someone else has to learn of that.
+func (f *follower) noteHidden(c *tree.Context, n references.Note) {
+	isLoss := n.Outcome == references.NotRewritten || n.Outcome == references.Deselected
+	if _, noted := f.losses[c.ID]; isLoss && !noted && slices.Contains(alertingKinds, c.Schema.Kind) {
+		n.Path = c.Path
+		f.losses[c.ID] = n
+	}
+}
+
+// announceLosses raises an alert about each such context, which is hidden with it. Its readers may not see
+// what has moved, so the message quotes only the context's own setting.
+func (f *follower) announceLosses(ctx context.Context) {
+	for id, n := range f.losses {
+		event := model.Event{
+			Time: model.TimeOf(f.base.Now()), Name: eventLeftBehind, Severity: model.SeverityError,
+			Message: fmt.Sprintf("%s no longer covers something that was moved away from %.500s; correct its setting %s", n.Path, n.Before, n.Setting),
+		}
+		if err := f.base.RecordAlert(context.WithoutCancel(ctx), id, []model.Event{event}, nil); err != nil {
+			f.base.log.Error("a move has left a setting behind, and no alert says so", "path", n.Path, "error", err)
+		}
+	}
+}
