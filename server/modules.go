@@ -82,7 +82,7 @@ func (n *Node) list() []controller.Module {
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
 	n.api.Reports = reporter
 	incidentService := incidents.New(incidents.Config{
-		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Storable: n.storable,
+		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Storable: n.storable, Notifier: notifier,
 	})
 	n.api.Incidents = incidentService
 	n.api.Reviews = review.New(review.Config{Node: n.cfg.Name, Now: n.cfg.Now, Incident: incidentService.GetIncident, History: n.history.History})
@@ -171,6 +171,7 @@ func (n *Node) compose(context.Context) error {
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
 		Gate: func(p *controller.Proposal) error { return cmp.Or(n.cluster.Gate(p), broker.Gate(p)) },
 	})
+	n.router.RecordAlert = n.logs.All[model.LogAlert].Record
 	n.brokers = broker.NewStorage(env, n.storable)
 	n.searcher = search.New(env, n.router)
 	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Decider: n.router.Decider, Links: func() *links.Links { return n.peers.Links }})

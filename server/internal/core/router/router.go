@@ -66,6 +66,8 @@ type Router struct {
 
 	// Warners add their warnings to a dry run.
 	Warners []Warner
+	// RecordAlert writes events of a context to the alert log.
+	RecordAlert func(ctx context.Context, of model.ContextID, events []model.Event, mark []byte) error
 }
 
 // Execute returns when a request is done or refused, or when ctx ends, which also cancels the

@@ -138,6 +138,7 @@ func (p *pass) takeAlerts() {
 func (p *pass) factsOf(r *running, a *alerts.Alert) *policy.Facts {
 	f := &policy.Facts{Alert: index.Describe(p.Tree, model.Root, a), Cause: a.Cause, Tags: r.tags.At(a.Path)}
 	f.Definition, _ = a.Root.Below(a.Definition)
+	f.Outage = r.OutageOf(a)
 	f.SiteName = p.Name
 	if !f.Site.IsRoot() {
 		f.SiteName = f.Site.Base()
@@ -185,7 +186,7 @@ func (p *pass) begin(r *running, f *policy.Facts, group string) (err error) {
 		return err
 	}
 	d.Policy, d.Group = r.Path, group
-	d.Unpaged = false // a policy says nothing that its alert has not
+	d.Called, d.Unpaged = 0, false // a policy says nothing that its alert has not
 	p.all = append(p.all, d)
 
 	if r.owner != "" {

@@ -49,6 +49,7 @@ type Entry struct {
 	Alert  *Alert  `json:"alert,omitempty"`
 	Ticket *Ticket `json:"ticket,omitempty"`
 	Source string  `json:"source,omitempty"` // who wrote it at a service desk
+	Notify bool    `json:"notify,omitempty"` // the owner whom it names is to get a message
 
 	Written model.Time `json:"written"`         // by the writer's clock
 	Seen    model.Time `json:"seen,omitempty"`  // Record.Updated as the writer knew it
@@ -80,6 +81,8 @@ type Alert struct {
 	Active   bool           `json:"active,omitempty"`
 	// Quiet means that it was acknowledged or suppressed, and so pages nobody.
 	Quiet bool `json:"quiet,omitempty"`
+	// Outage is the kind of outage that it reports, if a policy that groups those has added it.
+	Outage string `json:"outage,omitempty"`
 }
 
 // Ticket is what an incident knows of its ticket.
