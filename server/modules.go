@@ -134,7 +134,7 @@ func (n *Node) list() []controller.Module {
 		onCall.Module(), // after notify, which must know a channel before users are reached through it
 		reporter.Module(),
 		incidentService.Module(),
-		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService}),
+		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService, Console: notifier.ConsoleURL}),
 		pagerduty.Module(pagerduty.Config{Env: n.env(), Router: n.router, Alerts: n.alerts}),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env()),

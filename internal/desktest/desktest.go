@@ -26,7 +26,10 @@ type Ticket struct {
 	Status, Priority, Assignee string
 	Fields                     map[string]any // as it was created
 	Comments                   []Comment
+	Resolution                 string // Jira
+	MergedInto                 int    // Zammad; see Desk.Merge
 	Deleted                    bool
+	movedIDs                   map[int]int // of comments that came from another ticket, by position
 	created                    time.Time
 }
 
@@ -55,8 +58,14 @@ type Desk struct {
 	Fail           func(operation string, body map[string]any) *Fault
 	IgnoreStatus   bool
 	IgnoreComments bool
-	// Statuses are those for open, in progress, done, and done in another way.
+	// Statuses are those for open, in progress, done, and cancelled. Zammad has none for the
+	// second and the last. Jira and ServiceNow have a fifth: closed for good.
 	Statuses []string
+
+	Jira Jira
+	// ServiceNow's access rules hide the rows of the journal, and these fields of a ticket.
+	HideJournal bool
+	HideFields  []string
 
 	mu                 sync.Mutex
 	mux                http.ServeMux
@@ -106,7 +115,7 @@ type call struct {
 // refusal is an answer that is an error.
 type refusal struct {
 	status int
-	Error  string `json:"error"`
+	Error  any `json:"error"`
 }
 
 func (d *Desk) handle(pattern, operation string, answer func(call) any) {
@@ -120,6 +129,8 @@ func (d *Desk) handle(pattern, operation string, answer func(call) any) {
 
 		var result any
 		switch {
+		case d.Jira.Expired:
+			result = asVisitor(r, operation)
 		case r.Header.Get(d.header) != d.credential:
 			result = refusal{http.StatusUnauthorized, "wrong credentials: " + r.Header.Get(d.header)}
 		case r.PathValue("id") != "" && c.ticket == nil:

@@ -10,16 +10,17 @@ import (
 	"time"
 )
 
+func listed(names []string) (list []object) {
+	for i, name := range names {
+		list = append(list, object{"id": i + 1, "name": name})
+	}
+	return list
+}
+
 func (d *Desk) redmine() {
 	d.header, d.credential = "X-Redmine-API-Key", Token
 	d.Statuses = []string{"New", "In Progress", "Resolved", "Rejected"}
 	priorities := []string{"Low", "Normal", "High", "Urgent"}
-	listed := func(names []string) (list []object) {
-		for i, name := range names {
-			list = append(list, object{"id": i + 1, "name": name})
-		}
-		return list
-	}
 	named := func(names []string, id string) string { return append([]string{""}, names...)[number(id)] }
 	show := func(t *Ticket) object {
 		journals := t.comments(func(id int, c Comment) object {
@@ -50,85 +51,41 @@ func (d *Desk) redmine() {
 	})
 }
 
-func (d *Desk) jira(search string) {
-	const api = "/rest/api/2"
-	d.header, d.credential = "Authorization", "Bearer "+Token
-	d.Statuses = []string{"Open", "Work in progress", "Completed", "Canceled"}
-	show := func(t *Ticket) object {
-		category := []string{"new", "indeterminate", "done", "done"}[slices.Index(d.Statuses, t.Status)]
-		fields := object{"labels": []string{t.Reference}, "status": object{"name": t.Status, "statusCategory": object{"key": category}}, "assignee": nil}
-		if t.Assignee != "" {
-			fields["assignee"] = object{"displayName": t.Assignee}
-		}
-		return object{"id": strconv.Itoa(t.ID), "key": fmt.Sprint("OPS-", t.ID), "fields": fields}
-	}
-
-	d.constant(api+"/myself", object{})
-	d.constant(api+"/project/"+Project, object{})
-	d.handle("GET "+api+search, "search", func(c call) any {
-		return object{"issues": d.search(show, func(t *Ticket) bool { return strings.HasPrefix(c.FormValue("jql"), `labels = "`+t.Reference+`"`) })}
-	})
-	d.handle("POST "+api+"/issue", "create", func(c call) any {
-		if c.text("fields", "project", "key") != Project || c.text("fields", "issuetype", "name") == "" {
-			return refusal{http.StatusBadRequest, "project and issuetype are required"}
-		}
-		return show(d.add(&Ticket{
-			Title: c.text("fields", "summary"), Text: c.text("fields", "description"), Reference: strings.Trim(c.text("fields", "labels"), "[]"),
-			Priority: c.text("fields", "priority", "name"), Fields: c.body["fields"].(object),
-		}))
-	})
-	d.handle("GET "+api+"/issue/{id}", "read", func(c call) any { return show(c.ticket) })
-	d.handle("PUT "+api+"/issue/{id}", "write", func(c call) any {
-		c.ticket.Title = cmp.Or(c.text("fields", "summary"), c.ticket.Title)
-		d.change(c.ticket, "", c.text("fields", "priority", "name"), "")
-		return nil
-	})
-
-	d.handle("GET "+api+"/issue/{id}/comment", "read", func(c call) any {
-		all := c.ticket.comments(func(id int, c Comment) object {
-			return object{"id": strconv.Itoa(id), "author": object{"displayName": c.Author}, "body": c.Text, "created": commentTime.Format("2006-01-02T15:04:05.000-0700")}
-		})
-		return object{"comments": page(all, number(c.FormValue("startAt")), shortPage), "total": len(all)}
-	})
-	d.handle("POST "+api+"/issue/{id}/comment", "write", func(c call) any {
-		d.change(c.ticket, "", "", c.text("body"))
-		return object{}
-	})
-
-	d.handle("GET "+api+"/issue/{id}/transitions", "read", func(call) any {
-		var offered []object
-		for i, status := range d.Statuses {
-			offered = append(offered, object{"id": strconv.Itoa(i), "name": "Move", "to": object{"name": status}})
-		}
-		return object{"transitions": offered}
-	})
-	d.handle("POST "+api+"/issue/{id}/transitions", "write", func(c call) any {
-		d.change(c.ticket, d.Statuses[number(c.text("transition", "id"))], "", "")
-		return nil
-	})
-}
-
 func (d *Desk) serviceNow() {
 	const table = "/api/now/table/incident"
 	d.header, d.credential = "x-sn-apikey", Token
-	d.Statuses = []string{"1", "2", "6", "8"}
-	labels := map[string]string{"1": "New", "2": "In Progress", "6": "Resolved", "8": "Canceled"}
+	d.Statuses = []string{"1", "2", "6", "8", "7"}
+	labels := map[string]string{"1": "New", "2": "In Progress", "6": "Resolved", "7": "Closed", "8": "Canceled"}
 	field := func(value any, display string) object {
 		return object{"value": fmt.Sprint(value), "display_value": display}
 	}
 	show := func(t *Ticket) object {
-		return object{
-			"sys_id": field(t.ID, ""), "number": field(fmt.Sprintf("INC%07d", t.ID), ""), "correlation_id": field(t.Reference, ""),
-			"state": field(t.Status, labels[t.Status]), "assigned_to": field("", t.Assignee),
+		var notes strings.Builder
+		for i, c := range slices.Backward(t.Comments) {
+			fmt.Fprintf(&notes, "%s - %s (Work notes)\n%s\n\n", commentTime.Add(time.Duration(i)*time.Second).Format(time.DateTime), c.Author, c.Text)
 		}
+		row := object{
+			"sys_id": field(t.ID, ""), "number": field(fmt.Sprintf("INC%07d", t.ID), ""), "correlation_id": field(t.Reference, ""),
+			"state": field(t.Status, labels[t.Status]), "assigned_to": field("", t.Assignee), "work_notes": field("", notes.String()),
+		}
+		for _, name := range d.HideFields {
+			delete(row, name)
+		}
+		return row
 	}
 	paged := func(c call, all []object) any {
 		return object{"result": page(all, number(c.FormValue("sysparm_offset")), number(c.FormValue("sysparm_limit")))}
 	}
 
+	choices := []object{{"element": field("close_code", ""), "value": field("Solution provided", "")}}
+	for _, state := range d.Statuses {
+		choices = append(choices, object{"element": field("state", ""), "value": field(state, "")})
+	}
+	d.constant("/api/now/table/sys_choice", object{"result": choices})
 	d.handle("GET "+table, "search", func(c call) any {
 		return paged(c, d.search(show, func(t *Ticket) bool {
-			return strings.HasPrefix(c.FormValue("sysparm_query"), "correlation_id="+t.Reference+"^")
+			query := c.FormValue("sysparm_query")
+			return query == "" || strings.HasPrefix(query, "correlation_id="+t.Reference+"^")
 		}))
 	})
 	d.handle("POST "+table, "create", func(c call) any {
@@ -138,6 +95,9 @@ func (d *Desk) serviceNow() {
 	})
 	d.handle("GET "+table+"/{id}", "read", func(c call) any { return object{"result": show(c.ticket)} })
 	d.handle("PATCH "+table+"/{id}", "write", func(c call) any {
+		if c.ticket.Status == "7" || c.ticket.Status == "8" {
+			return refusal{http.StatusForbidden, "a closed or canceled incident is read-only"}
+		}
 		if c.text("state") == "6" && c.text("close_code") == "" {
 			return refusal{http.StatusForbidden, "a data policy requires close_code"}
 		}
@@ -147,6 +107,9 @@ func (d *Desk) serviceNow() {
 	})
 	d.handle("GET /api/now/table/sys_journal_field", "read", func(c call) any {
 		t := cmp.Or(d.ticket(strings.TrimPrefix(c.FormValue("sysparm_query"), "element_id=")), &Ticket{})
+		if d.HideJournal {
+			t = &Ticket{}
+		}
 		return paged(c, t.comments(func(id int, c Comment) object {
 			return object{
 				"sys_id": field(id, ""), "element_id": field(t.ID, ""), "value": field(c.Text, ""),
@@ -156,6 +119,23 @@ func (d *Desk) serviceNow() {
 	})
 }
 
+// Merge does what an agent does in Zammad: the articles move to the ticket that remains.
+func (d *Desk) Merge(source, into *Ticket) {
+	for i, c := range source.Comments {
+		if into.movedIDs == nil {
+			into.movedIDs = map[int]int{}
+		}
+		into.Comments = append(into.Comments, c)
+		into.movedIDs[len(into.Comments)] = source.articleID(i + 1)
+	}
+	source.Comments = nil
+	source.Status = "merged"
+	source.MergedInto = into.ID
+}
+
+// articleID is unique among all tickets, and outlasts a merge.
+func (t *Ticket) articleID(position int) int { return cmp.Or(t.movedIDs[position], t.ID<<20+position) }
+
 func (d *Desk) zammad() {
 	const api = "/api/v1"
 	d.header, d.credential = "Authorization", "Token token="+Token
@@ -164,7 +144,16 @@ func (d *Desk) zammad() {
 		return object{"id": t.ID, "number": strconv.Itoa(71000 + t.ID), "title": t.Title, "state": t.Status, "owner": cmp.Or(t.Assignee, "-")}
 	}
 
-	d.constant(api+"/users/me", object{"id": 3})
+	d.constant(api+"/users/me", object{"id": 3, "groups": object{Project: []string{"full"}}})
+	d.constant(api+"/ticket_states", listed([]string{"new", "open", "closed", "merged"}))
+	d.constant(api+"/ticket_priorities", listed([]string{"1 low", "2 normal", "3 high"}))
+	d.handle("GET "+api+"/links", "read", func(c call) any {
+		links := []object{}
+		if t := d.ticket(c.FormValue("link_object_value")); t != nil && t.MergedInto != 0 {
+			links = append(links, object{"link_type": "parent", "link_object": "Ticket", "link_object_value": t.MergedInto})
+		}
+		return object{"links": links}
+	})
 	d.handle("GET "+api+"/tickets/search", "search", func(c call) any {
 		found := d.search(show, func(t *Ticket) bool {
 			return strings.Contains(fmt.Sprint(t.Title, t.Text, t.Comments), c.FormValue("query"))
@@ -185,8 +174,9 @@ func (d *Desk) zammad() {
 	})
 
 	d.handle("GET "+api+"/ticket_articles/by_ticket/{id}", "read", func(c call) any {
-		article := func(id int, c Comment) object {
-			a := object{"id": id, "from": c.Author, "sender": "Agent", "body": c.Text, "content_type": "text/plain", "created_at": commentTime}
+		t := c.ticket
+		article := func(position int, c Comment) object {
+			a := object{"id": t.articleID(position), "from": c.Author, "sender": "Agent", "body": c.Text, "content_type": "text/plain", "created_at": commentTime}
 			if c.Author != Account {
 				a["content_type"] = "text/html"
 				a["body"] = "<div>" + strings.NewReplacer("&", "&amp;", "<", "&lt;", "\n", "<br>").Replace(c.Text) + "</div>"

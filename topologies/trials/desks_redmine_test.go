@@ -114,9 +114,8 @@ func TestHeavyRedmineBothWays(t *testing.T) {
 	n.await("hq", id, "it works again", func(in *apiv1.Incident) bool { return in.GetTicket().GetProblem() == "" })
 
 	r.edit(`"status_id": 6`) // Rejected
-	n.await("hq", id, "resolved", inState("resolved"))
-	n.act("hq", id, "reopen", "", "")
-	n.await("hq", id, "the workflow's refusal", ticketHas("ignored the change of status"))
+	n.await("hq", id, "the rejection", ticketHas("without a sign of repair"))
+	n.await("hq", id, "still open", inState("open"))
 
 	timeline, issue := n.timeline("hq", id), r.issue()
 	for words, want := range map[string][2]int{"pump 2 isolated": {1, 1}, "seal replaced": {1, 1}, "for the desk only": {0, 1}} {

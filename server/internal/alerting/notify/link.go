@@ -8,8 +8,8 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// consoleURL is the address of this node's console, for channels that set none.
-func (s *Service) consoleURL() string {
+// ConsoleURL is the address of this node's console, for channels that set none.
+func (s *Service) ConsoleURL() string {
 	if s.cfg.Address == nil {
 		return ""
 	}

@@ -136,7 +136,7 @@ func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, err
 	}
 	ch, err := newChannel(c.Schema.Kind, get)
 	if err == nil {
-		ch.wording.OwnConsole = s.consoleURL
+		ch.wording.OwnConsole = s.ConsoleURL
 		ch.addressOf = func(user string) string { return s.cfg.OnCall.Address(user, ch.medium) }
 	}
 	if path := c.Path; err == nil && s.inTenant(path) {

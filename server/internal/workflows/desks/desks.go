@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"banyan/access"
 	"banyan/model"
@@ -25,6 +26,8 @@ type Config struct {
 	controller.Env
 	Decider   func() *access.Decider
 	Incidents ticket.Incidents
+	// Console returns the address of this node's console, or "".
+	Console func() string
 }
 
 type desks struct {
@@ -108,6 +111,9 @@ func (m *desks) open(ctx context.Context, c *tree.Context) (*ticketsync.Config, 
 		return nil, nil, err
 	}
 
+	if cfg.Console == nil {
+		cfg.Console = m.Console
+	}
 	cfg.Incidents = m.Incidents
 	cfg.Author = author.Principal
 	cfg.Store = records{env: &m.Env, prefix: c.ID.String() + " "}
@@ -137,10 +143,16 @@ func (m *desks) Call(ctx context.Context, at *tree.Context, function string, arg
 }
 
 func test(ctx context.Context, cfg *ticketsync.Config) ([]model.Argument, error) {
-	if err := cfg.Desk.Test(ctx); err != nil {
+	found, err := cfg.Check(ctx)
+	if err != nil {
 		return nil, &model.Error{Kind: model.KindUnavailable, Detail: "the test failed: " + err.Error(), Remedy: "check the desk's address, credentials and project"}
 	}
-	return []model.Argument{{Name: "outcome", Value: model.String(cfg.Product + " answers, and accepts the credentials")}}, nil
+	if len(found.Problems) > 0 {
+		return nil, model.Errorf(model.KindUnavailable, "the test failed: %s", strings.Join(found.Problems, "; "))
+	}
+
+	outcome := cfg.Product + " answers, and accepts the credentials. The settings fit what it tells. Only a ticket can test: " + strings.Join(found.Unchecked, "; ")
+	return []model.Argument{{Name: "outcome", Value: model.String(outcome)}}, nil
 }
 
 // take needs the caller's right as well as the author's, or a desk would lend its author's rights.

@@ -57,6 +57,7 @@ var schema = model.Schema{
 		destination("fields", `Further fields of a new ticket, as a JSON object like {"category": "network"}.`),
 		destination("resolve_fields", "Fields that are set when a ticket is resolved, as a JSON object."),
 		destination("markup", "Redmine's text formatting: textile or markdown. Empty is safe in both, but shows two stray lines."),
+		destination("console_url", "The console's address for links in tickets, or none. Empty is this node's."),
 
 		option("automatic", model.Bool(true), "If false, only incidents that are handed over get a ticket."),
 		text("severity", "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
@@ -67,6 +68,7 @@ var schema = model.Schema{
 		text("status_acknowledged", "Statuses that mean acknowledged, or none. Empty is the preset's."),
 		text("status_mitigated", "Statuses that mean mitigated. Empty is none."),
 		text("status_resolved", "Statuses that mean done. The first resolves a ticket. Empty is the preset's."),
+		text("status_cancelled", "Statuses, and Jira's resolutions, that end a ticket without a repair; or none. Empty is the preset's."),
 		text("priorities", "The priority from each severity up, like critical=Urgent, warning=Normal; or none. Empty is the preset's."),
 
 		option("poll_interval", model.Duration(30*time.Second), "How often the ticket of an unresolved incident is read, 1s to 1h."),
@@ -82,7 +84,7 @@ var schema = model.Schema{
 		{Name: "failing", Type: model.TypeInt64, Description: "Incidents whose tickets it could not create or update."},
 	},
 	Functions: []model.Function{
-		{Name: functionTest, Right: model.RightOperate, Idempotent: true, Description: "Checks the address and the credentials. It creates no ticket.",
+		{Name: functionTest, Right: model.RightOperate, Idempotent: true, Description: "Checks the credentials, the type, the fields, the statuses and the priorities. It creates no ticket.",
 			Results: []model.Field{{Name: "outcome", Type: model.TypeString, Description: "What was found."}}},
 		{Name: functionTake, Right: model.RightOperate, Idempotent: true, Description: "Hands an incident over to this desk, which then creates its ticket.",
 			Parameters: []model.Field{{Name: "incident", Type: model.TypeString, Description: "The incident's ID."}}},

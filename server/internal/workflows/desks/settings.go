@@ -37,7 +37,7 @@ func (s settings) list(name string) []string {
 // config validates the settings, and returns what follows from them alone. It opens no connection.
 func (s settings) config() (*ticketsync.Config, error) {
 	c := &ticketsync.Config{}
-	for _, part := range []func(*ticketsync.Config) error{s.intervals, s.desk, s.selection, s.statuses, s.priorities} {
+	for _, part := range []func(*ticketsync.Config) error{s.intervals, s.desk, s.selection, s.statuses, s.priorities, s.console} {
 		if err := part(c); err != nil {
 			return nil, err
 		}
@@ -170,6 +170,15 @@ func (s settings) statuses(c *ticketsync.Config) error {
 			listedIn[strings.ToLower(status)] = name
 		}
 	}
+
+	for _, status := range s.list("status_cancelled") {
+		switch other := listedIn[strings.ToLower(status)]; {
+		case other == "":
+			c.Cancelled = append(c.Cancelled, status)
+		case s["status_cancelled"].Text() != "": // the preset's list gives way to the user's
+			return invalid.Setting("status_cancelled", "set both, with each status in one of them", "%.60q is also in %s", status, other)
+		}
+	}
 	return nil
 }
 
@@ -184,4 +193,18 @@ func (s settings) priorities(c *ticketsync.Config) error {
 		c.Priorities[severity] = strings.TrimSpace(priority)
 	}
 	return nil
+}
+
+// console leaves Console nil for the node's own address.
+func (s settings) console(c *ticketsync.Config) (err error) {
+	address := ""
+	switch text := s.text("console_url"); text {
+	case "":
+		return nil
+	case "none":
+	default:
+		address, err = jsonapi.BaseURL("console_url", text)
+	}
+	c.Console = func() string { return address }
+	return err
 }

@@ -27,6 +27,10 @@ func TestSettings(t *testing.T) {
 		"paths=sites":                "paths",
 		"status_resolved=none":       "could not be set to resolved",
 		"status_mitigated=resolved":  "also in status_mitigated",
+		"status_resolved=Rejected":   "",
+		"status_cancelled=Closed":    "also in status_resolved",
+		"console_url=none":           "",
+		"console_url=hq":             "expected a URL",
 		"priorities=critical":        "not a severity with a priority",
 		"poll_interval=0s":           "out of range",
 	} {

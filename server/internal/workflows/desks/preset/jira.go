@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,17 +15,21 @@ import (
 )
 
 var jiraPreset = Preset{
-	Product: "Jira", New: func(c Config) Desk { return jira{c} }, TokenHeader: "Authorization", TokenPrefix: "Bearer ",
+	Product: "Jira", New: func(c Config) Desk { return jira{c, map[string]string{}} }, TokenHeader: "Authorization", TokenPrefix: "Bearer ",
 	Defaults: map[string]string{
 		"type":        "Incident",
 		"status_open": "Open, Reopened, To Do, Waiting for support", "status_acknowledged": "Work in progress, In Progress",
-		"status_resolved": "Resolved, Completed, Done, Closed",
-		"priorities":      "critical=Highest, error=High, warning=Medium, debug=Low",
+		"status_resolved":  "Resolved, Completed, Done, Closed",
+		"status_cancelled": "Canceled, Cancelled, Declined, Rejected, Duplicate, Won't Do, Won't Fix, Cannot Reproduce",
+		"priorities":       "critical=Highest, error=High, warning=Medium, debug=Low",
 	},
 }
 
 // jira uses version 2 of the platform's API, which Cloud and Data Center share.
-type jira struct{ Config }
+type jira struct {
+	Config
+	originals map[string]string // the untranslated names of statuses, by ID
+}
 
 const jiraAPI = "/rest/api/2"
 
@@ -33,12 +38,11 @@ type jiraUser struct{ DisplayName string }
 type jiraIssue struct {
 	ID, Key string
 	Fields  struct {
-		Labels   []string
-		Assignee jiraUser
-		Status   struct {
-			Name           string
-			StatusCategory struct{ Key string }
-		}
+		Labels     []string
+		Assignee   jiraUser
+		Summary    string
+		Status     jiraItem
+		Resolution named
 	}
 }
 
@@ -51,60 +55,85 @@ type jiraComment struct {
 func jiraPath(id string) string { return jiraAPI + "/issue/" + url.PathEscape(id) }
 
 func (j jira) Test(ctx context.Context) error {
-	if err := j.API.Get(ctx, jiraAPI+"/myself", &Fields{}); err != nil {
-		return err
-	}
-	if err := j.API.Get(ctx, jiraAPI+"/project/"+url.PathEscape(j.Project), &Fields{}); err != nil {
-		return fmt.Errorf("project %s: %w", j.Project, err)
-	}
-	return nil
+	_, err := j.types(ctx)
+	return err
 }
 
-// Find needs only the first result, since a label matches exactly.
+var jiraReference = regexp.MustCompile(`^banyan[0-9a-f]{24}$`)
+
+func (i *jiraIssue) labelled() bool {
+	return slices.ContainsFunc(i.Fields.Labels, jiraReference.MatchString)
+}
+
+// has looks at the summary only if there is no label: otherwise that is an incident's bare title.
+func (i *jiraIssue) has(reference string) bool {
+	return slices.Contains(i.Fields.Labels, reference) || !i.labelled() && strings.HasSuffix(i.Fields.Summary, subjectEnd(reference))
+}
+
 func (j jira) Find(ctx context.Context, reference string) (string, error) {
-	query := "?fields=labels&jql=" + url.QueryEscape(`labels = "`+reference+`" ORDER BY created ASC`)
+	jql := fmt.Sprintf("labels = %[1]q OR summary ~ %[1]q ORDER BY created ASC", reference)
+	query := fmt.Sprintf("?fields=labels,summary&maxResults=%d&jql=%s", pageSize, url.QueryEscape(jql))
 	var page struct{ Issues []jiraIssue }
 	err := j.API.Get(ctx, jiraAPI+"/search/jql"+query, &page)
 	if jsonapi.Failure(err).Status == http.StatusNotFound { // Data Center has only the endpoint that Cloud has removed
 		err = j.API.Get(ctx, jiraAPI+"/search"+query, &page)
 	}
-
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case page.Issues == nil:
-		return "", errIncomplete
-	case len(page.Issues) == 0:
-		return "", nil
-	case !slices.Contains(page.Issues[0].Fields.Labels, reference):
+	}
+
+	for _, issue := range page.Issues {
+		switch {
+		case issue.has(reference):
+			return issue.ID, nil
+		case issue.Fields.Summary == "":
+			return "", errIncomplete
+		}
+	}
+	if page.Issues == nil || len(page.Issues) >= pageSize {
 		return "", errIncomplete
 	}
-	return page.Issues[0].ID, nil
+	return "", nil
 }
 
 func (j jira) Create(ctx context.Context, d Draft) (string, error) {
-	labels, _ := j.Fields["labels"].([]any)
-	fields := merged(j.Fields, Fields{
-		"project": Fields{"key": j.Project}, "issuetype": Fields{"name": j.Type}, "labels": append([]any{d.Reference}, labels...),
-		"summary": jiraSummary(d), "description": jiraBlock(d.Text),
-	})
+	issueType, err := j.issueType(ctx)
+	if err != nil {
+		return "", err
+	}
+	text := jiraBlock(d.Text)
+	if d.Link != "" {
+		text += "\n[Open the incident in Banyan|" + d.Link + "]"
+	}
+	fields := merged(j.Fields, Fields{"project": Fields{"key": j.Project}, "issuetype": issueType.reference(), "description": text})
 	if d.Priority != "" {
 		fields["priority"] = Fields{"name": d.Priority}
 	}
 
 	var issue jiraIssue
-	err := j.API.Do(ctx, http.MethodPost, jiraAPI+"/issue", Fields{"fields": fields}, &issue)
+	post := func(more Fields) error {
+		return j.API.Do(ctx, http.MethodPost, jiraAPI+"/issue", Fields{"fields": merged(fields, more)}, &issue)
+	}
+	labels, _ := j.Fields["labels"].([]any)
+	err = post(Fields{"summary": jiraSummary(d), "labels": append([]any{d.Reference}, labels...)})
+	if refusal := jsonapi.Failure(err); refusal.Status == http.StatusBadRequest && strings.Contains(refusal.Text, `"labels"`) {
+		err = post(Fields{"summary": subject(d)}) // the screen has no labels
+	}
 	return created(issue.ID, err)
 }
 
 func (j jira) Ticket(ctx context.Context, id string) (*Ticket, error) {
 	var issue jiraIssue
-	if err := j.API.Get(ctx, jiraPath(id)+"?fields=status,assignee", &issue); err != nil {
+	if err := j.API.Get(ctx, jiraPath(id)+"?fields=status,assignee,resolution", &issue); err != nil {
 		return nil, err
 	}
 	status := issue.Fields.Status
 	if status.Name == "" {
 		return nil, errIncomplete
+	}
+	original, err := j.originalOf(ctx, status)
+	if err != nil {
+		return nil, err
 	}
 
 	comments, err := jsonapi.Pages(func(offset int) ([]jiraComment, bool, error) {
@@ -121,7 +150,8 @@ func (j jira) Ticket(ctx context.Context, id string) (*Ticket, error) {
 
 	t := &Ticket{
 		Number: issue.Key, URL: j.API.URL + "/browse/" + url.PathEscape(issue.Key), Assignee: issue.Fields.Assignee.DisplayName,
-		Status: status.Name, Code: status.Name, Closed: status.StatusCategory.Key == "done",
+		Status: status.Name, Code: status.Name, Closed: status.StatusCategory.Key == StageDone,
+		Original: original, Resolution: issue.Fields.Resolution.Name,
 	}
 	for _, c := range comments {
 		if c.Visibility == nil {
@@ -138,34 +168,20 @@ func (j jira) Comment(ctx context.Context, id, text string) error {
 	return j.API.Do(ctx, http.MethodPost, jiraPath(id)+"/comment", Fields{"body": jiraBlock(text), "properties": []Fields{internal}}, nil)
 }
 
-func (j jira) SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error {
-	var offered struct {
-		Transitions []struct {
-			ID string
-			To struct{ Name string }
-		}
-	}
-	path := jiraPath(id) + "/transitions"
-	if err := j.API.Get(ctx, path, &offered); err != nil {
-		return err
-	}
-
-	for _, status := range statuses {
-		for _, transition := range offered.Transitions {
-			if strings.EqualFold(transition.To.Name, status) {
-				return j.API.Do(ctx, http.MethodPost, path, Fields{"transition": Fields{"id": transition.ID}, "fields": merged(fields)}, nil)
-			}
-		}
-	}
-	return fmt.Errorf("the workflow has no transition to %s", strings.Join(statuses, " or "))
-}
-
 func (j jira) SetPriority(ctx context.Context, id, priority string) error {
 	return j.API.Do(ctx, http.MethodPut, jiraPath(id), Fields{"fields": Fields{"priority": Fields{"name": priority}}}, nil)
 }
 
 func (j jira) SetTitle(ctx context.Context, id string, d Draft) error {
-	return j.API.Do(ctx, http.MethodPut, jiraPath(id), Fields{"fields": Fields{"summary": jiraSummary(d)}}, nil)
+	var issue jiraIssue
+	if err := j.API.Get(ctx, jiraPath(id)+"?fields=labels", &issue); err != nil {
+		return err
+	}
+	summary := subject(d)
+	if issue.labelled() {
+		summary = jiraSummary(d)
+	}
+	return j.API.Do(ctx, http.MethodPut, jiraPath(id), Fields{"fields": Fields{"summary": summary}}, nil)
 }
 
 func jiraSummary(d Draft) string { return controller.Clip(d.Title, 250) }

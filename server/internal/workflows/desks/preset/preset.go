@@ -1,5 +1,5 @@
 // Package preset has the clients of ServiceNow, Jira Service Management, Zammad and Redmine. They
-// keep no state, and do not decide what is sent.
+// store nothing, and do not decide what is sent.
 package preset
 
 import (
@@ -12,16 +12,19 @@ import (
 )
 
 // Desk is the API of a service desk. Text that is given to it is shown as text, never as markup.
+// It is for one goroutine.
 type Desk interface {
 	// Test checks the credentials and the project, and changes nothing.
 	Test(ctx context.Context) error
+	// Check compares the settings with the desk's types, fields and statuses, and changes nothing.
+	Check(ctx context.Context, needs Needs, found *Findings) error
 	// Find returns the ID of the oldest ticket that was created with a reference, or "". It may lag.
 	Find(ctx context.Context, reference string) (string, error)
 	Create(ctx context.Context, draft Draft) (id string, err error)
 	Ticket(ctx context.Context, id string) (*Ticket, error)
 	Comment(ctx context.Context, id, text string) error
-	// SetStatus asks for the first of the statuses that the desk offers. The desk may ignore it.
-	SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error
+	// SetStatus asks for a change of status. The desk may ignore it.
+	SetStatus(ctx context.Context, id string, move Move) error
 	SetPriority(ctx context.Context, id, priority string) error
 	// SetTitle gives a ticket the subject that it would get from this draft.
 	SetTitle(ctx context.Context, id string, draft Draft) error
@@ -33,14 +36,41 @@ type Draft struct {
 	Title     string // one line
 	Text      string
 	Priority  string // may be empty
+	Link      string // of the incident; Text has it too, but may be shown without links
 }
+
+// Stage is the coarse meaning of a status, named as Jira's status categories are.
+type Stage string
+
+// The stages.
+const (
+	StageNew     Stage = "new"
+	StageWorking Stage = "indeterminate"
+	StageDone    Stage = "done"
+)
+
+// Move is a change of status.
+type Move struct {
+	Statuses []string // the first that the desk offers is taken
+	Stage    Stage    // of those, for a desk that has none by these names
+	Via      []string // statuses that it may pass through
+	Avoid    []string // statuses that mean cancelled
+	Fields   Fields
+}
+
+// ErrNoTransition means that the workflow does not lead to a status.
+var ErrNoTransition = errors.New("the workflow has no transition")
 
 // Ticket is a ticket as the desk has it now.
 type Ticket struct {
 	Number, URL string
 	Status      string // for people
 	Code        string // the status as settings name it
+	Original    string // its name before translation, if the desk tells
+	Resolution  string // why it is done, if the desk has that apart from the status
 	Closed      bool   // the desk itself counts the status as done
+	Final       bool   // it takes no more changes
+	MergedInto  string // the ID of the ticket that has absorbed it, which all other fields then describe
 	Assignee    string
 	StatusBy    string    // who set the status, if the desk tells
 	Comments    []Comment // oldest first

@@ -18,7 +18,7 @@ var redminePreset = Preset{
 	Product: "Redmine", New: func(c Config) Desk { return redmine{c} }, TokenHeader: "X-Redmine-API-Key",
 	Defaults: map[string]string{
 		// The default workflow lets only managers go back to New.
-		"status_open": "Feedback, New", "status_acknowledged": "In Progress", "status_resolved": "Resolved, Closed, Rejected",
+		"status_open": "Feedback, New", "status_acknowledged": "In Progress", "status_resolved": "Resolved, Closed", "status_cancelled": "Rejected",
 		"priorities": "critical=Urgent, error=High, warning=Normal, debug=Low",
 	},
 }
@@ -59,6 +59,30 @@ func (r redmine) Test(ctx context.Context) error {
 	return nil
 }
 
+// Check cannot read the workflow and the required fields, which Redmine shows only to administrators.
+func (r redmine) Check(ctx context.Context, needs Needs, found *Findings) error {
+	var lists struct {
+		Project    struct{ Trackers []named }
+		Statuses   []named `json:"issue_statuses"`
+		Priorities []named `json:"issue_priorities"`
+	}
+	for _, path := range []string{"/projects/" + url.PathEscape(r.Project) + ".json?include=trackers", "/issue_statuses.json", redminePriorities + ".json"} {
+		if err := r.API.Get(ctx, path, &lists); err != nil {
+			return err
+		}
+	}
+
+	if r.Type != "" {
+		found.oneOf("type", namesOf(lists.Project.Trackers), r.Type)
+	}
+	for _, need := range needs.Moves {
+		found.oneOf(need.Setting, namesOf(lists.Statuses), need.Statuses...)
+	}
+	found.priorities(namesOf(lists.Priorities), needs)
+	found.unchecked("the right to write", "required fields", "transitions")
+	return nil
+}
+
 func (r redmine) Find(ctx context.Context, reference string) (string, error) {
 	issues, err := jsonapi.Pages(func(offset int) ([]redmineIssue, bool, error) {
 		var page struct {
@@ -81,7 +105,8 @@ func (r redmine) Find(ctx context.Context, reference string) (string, error) {
 }
 
 func (r redmine) Create(ctx context.Context, d Draft) (id string, err error) {
-	issue := merged(r.Fields, Fields{"project_id": r.Project, "subject": subject(d), "description": redmineBlock(r.Markup, d.Text)})
+	text := strings.TrimSpace(redmineBlock(r.Markup, d.Text) + "\n\n" + d.Link)
+	issue := merged(r.Fields, Fields{"project_id": r.Project, "subject": subject(d), "description": text})
 	if r.Type != "" {
 		if issue["tracker_id"], err = r.idOf(ctx, "/trackers", r.Type); err != nil {
 			return "", err
@@ -148,12 +173,12 @@ func (r redmine) Comment(ctx context.Context, id, text string) error {
 	return r.update(ctx, id, Fields{"notes": redmineBlock(r.Markup, text)})
 }
 
-func (r redmine) SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error {
-	status, err := r.idOf(ctx, "/issue_statuses", statuses...)
+func (r redmine) SetStatus(ctx context.Context, id string, move Move) error {
+	status, err := r.idOf(ctx, "/issue_statuses", move.Statuses...)
 	if err != nil {
 		return err
 	}
-	return r.update(ctx, id, merged(fields, Fields{"status_id": status}))
+	return r.update(ctx, id, merged(move.Fields, Fields{"status_id": status}))
 }
 
 func (r redmine) SetPriority(ctx context.Context, id, name string) error {

@@ -5,17 +5,15 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"time"
 
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/jsonapi"
 )
 
 var serviceNowPreset = Preset{
 	Product: "ServiceNow", New: func(c Config) Desk { return serviceNow{c} }, TokenHeader: "X-Sn-Apikey",
 	Defaults: map[string]string{
 		"type":        "incident",
-		"status_open": "1", "status_acknowledged": "2, 3", "status_resolved": "6, 7, 8",
+		"status_open": "1", "status_acknowledged": "2, 3", "status_resolved": "6, 7", "status_cancelled": "8",
 		"priorities":     "critical=1, error=2, debug=3",
 		"resolve_fields": `{"close_code": "Solution provided", "close_notes": "Resolved in Banyan."}`,
 	},
@@ -30,8 +28,6 @@ type serviceNowRow map[string]struct {
 	Value   string
 	Display string `json:"display_value"`
 }
-
-const serviceNowJournal = "sys_journal_field"
 
 func serviceNowPath(table, id, fields string) string {
 	path := "/api/now/table/" + url.PathEscape(table)
@@ -55,11 +51,59 @@ func (s serviceNow) page(ctx context.Context, table, fields, query string, offse
 }
 
 func (s serviceNow) Test(ctx context.Context) error {
-	if _, err := s.Find(ctx, "banyan0"); err != nil {
+	_, err := s.Find(ctx, "banyan0")
+	return err
+}
+
+func (s serviceNow) Check(ctx context.Context, needs Needs, found *Findings) error {
+	rows, err := s.page(ctx, "sys_choice", "element,value", "name="+s.Type+"^elementINstate,close_code,urgency^language=en^inactive=false", 0)
+	if unlessHidden(err) != nil {
 		return err
 	}
-	_, err := s.page(ctx, serviceNowJournal, "sys_id", "element_id=0", 0)
-	return err
+	choices := map[string][]string{}
+	for _, row := range rows {
+		choices[row["element"].Value] = append(choices[row["element"].Value], row["value"].Value)
+	}
+
+	for _, need := range needs.Moves {
+		found.oneOf(need.Setting, choices["state"], need.Statuses[0])
+		if code, set := need.Fields["close_code"].(string); set {
+			found.oneOf("close_code in resolve_fields", choices["close_code"], code)
+		}
+	}
+	found.priorities(choices["urgency"], needs)
+	found.unchecked("the right to write", "required fields")
+	if s.Project != "" {
+		found.unchecked("the assignment group")
+	}
+	return s.checkReadable(ctx, found)
+}
+
+// checkReadable looks at any one ticket, since access rules leave out fields and rows without an error.
+func (s serviceNow) checkReadable(ctx context.Context, found *Findings) error {
+	var sample struct{ Result []serviceNowRow }
+	if err := s.API.Get(ctx, serviceNowPath(s.Type, "", "sys_id,number,state,correlation_id,work_notes")+"&sysparm_limit=1", &sample); err != nil {
+		return err
+	}
+	if len(sample.Result) == 0 {
+		found.unchecked("the right to read tickets and work notes, since the account sees no ticket")
+		return nil
+	}
+
+	journal, err := s.page(ctx, serviceNowJournal, "sys_id", "name="+s.Type+"^element=work_notes", 0)
+	if unlessHidden(err) != nil {
+		return err
+	}
+	needed := []string{"number", "state", "correlation_id"}
+	if len(journal) == 0 {
+		needed = append(needed, "work_notes")
+	}
+	for _, field := range needed {
+		if _, readable := sample.Result[0][field]; !readable {
+			found.problem("the account may not read the field %s of the table %s", field, s.Type)
+		}
+	}
+	return nil
 }
 
 func (s serviceNow) Find(ctx context.Context, reference string) (string, error) {
@@ -97,7 +141,7 @@ func serviceNowPriority(level string) Fields { return Fields{"urgency": level, "
 
 func (s serviceNow) Ticket(ctx context.Context, id string) (*Ticket, error) {
 	var answer struct{ Result serviceNowRow }
-	if err := s.API.Get(ctx, serviceNowPath(s.Type, id, "number,state,assigned_to"), &answer); err != nil {
+	if err := s.API.Get(ctx, serviceNowPath(s.Type, id, "number,state,active,assigned_to"), &answer); err != nil {
 		return nil, err
 	}
 	row := answer.Result
@@ -105,30 +149,18 @@ func (s serviceNow) Ticket(ctx context.Context, id string) (*Ticket, error) {
 		return nil, errIncomplete
 	}
 
-	// Access rules remove rows after paging, so a short page need not be the last.
-	offset := 0
-	journal, err := jsonapi.Pages(func(int) ([]serviceNowRow, bool, error) {
-		query := "element_id=" + id + "^elementINcomments,work_notes^ORDERBYsys_created_on^ORDERBYsys_id"
-		rows, err := s.page(ctx, serviceNowJournal, "sys_id,element_id,value,sys_created_by,sys_created_on", query, offset)
-		offset += pageSize
-		return rows, len(rows) > 0, err
-	})
+	comments, err := s.comments(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 
-	t := &Ticket{
+	code := row["state"].Value
+	closedOrCanceled := s.Type == "incident" && (code == "7" || code == "8")
+	final := closedOrCanceled || s.Type != "incident" && row["active"].Value == "false"
+	return &Ticket{
 		Number: row["number"].Value, URL: s.API.URL + "/" + url.PathEscape(s.Type) + ".do?sys_id=" + url.QueryEscape(id),
-		Status: row["state"].Display, Code: row["state"].Value, Assignee: row["assigned_to"].Display,
-	}
-	for _, entry := range journal {
-		if entry["element_id"].Value != id {
-			return nil, errIncomplete
-		}
-		written, _ := time.Parse(time.DateTime, entry["sys_created_on"].Value) // zero if it is malformed
-		t.Comments = append(t.Comments, Comment{ID: entry["sys_id"].Value, Author: entry["sys_created_by"].Value, Text: entry["value"].Value, Time: written})
-	}
-	return t, nil
+		Status: row["state"].Display, Code: code, Closed: final, Final: final, Assignee: row["assigned_to"].Display, Comments: comments,
+	}, nil
 }
 
 func (s serviceNow) update(ctx context.Context, id string, fields Fields) error {
@@ -139,8 +171,8 @@ func (s serviceNow) Comment(ctx context.Context, id, text string) error {
 	return s.update(ctx, id, Fields{"work_notes": defuse(serviceNowActive, text)})
 }
 
-func (s serviceNow) SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error {
-	return s.update(ctx, id, merged(fields, Fields{"state": statuses[0]}))
+func (s serviceNow) SetStatus(ctx context.Context, id string, move Move) error {
+	return s.update(ctx, id, merged(move.Fields, Fields{"state": move.Statuses[0]}))
 }
 
 func (s serviceNow) SetPriority(ctx context.Context, id, priority string) error {

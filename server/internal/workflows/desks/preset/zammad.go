@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 var zammadPreset = Preset{
 	Product: "Zammad", New: func(c Config) Desk { return zammad{c} }, TokenHeader: "Authorization", TokenPrefix: "Token token=",
 	Defaults: map[string]string{
-		"status_open": "open, new", "status_resolved": "closed",
+		"status_open": "open, new", "status_resolved": "closed", "status_cancelled": "removed",
 		"priorities": "critical=3 high, warning=2 normal, debug=1 low",
 	},
 }
@@ -28,9 +29,16 @@ type zammadTicket struct {
 	Number, Title, State, Owner string
 }
 
-type zammadUser struct{ ID json.Number }
+type zammadUser struct {
+	ID     json.Number
+	Groups map[string][]string // its rights in each, without those that it has through a role
+}
 
-const zammadNobody = "-"
+const (
+	zammadNobody = "-"
+	zammadMerged = "merged"
+	maxMerges    = 10 // in a row
+)
 
 func (z zammad) account(ctx context.Context) (me zammadUser, err error) {
 	err = z.API.Get(ctx, "/api/v1/users/me", &me)
@@ -47,6 +55,30 @@ func (z zammad) Test(ctx context.Context) error {
 	}
 	_, err := z.Find(ctx, "banyan0")
 	return err
+}
+
+func (z zammad) Check(ctx context.Context, needs Needs, found *Findings) error {
+	var me zammadUser
+	if err := z.API.Get(ctx, "/api/v1/users/me?expand=true", &me); err != nil {
+		return err
+	}
+	var states, priorities []named
+	if err := unlessHidden(z.API.Get(ctx, "/api/v1/ticket_states", &states)); err != nil {
+		return err
+	}
+	if err := unlessHidden(z.API.Get(ctx, "/api/v1/ticket_priorities", &priorities)); err != nil {
+		return err
+	}
+
+	for _, need := range needs.Moves {
+		found.oneOf(need.Setting, namesOf(states), need.Statuses[0])
+	}
+	found.priorities(namesOf(priorities), needs)
+	if !slices.Contains(me.Groups[z.Project], "full") {
+		found.unchecked("whether a role gives the account full access to the group " + z.Project)
+	}
+	found.unchecked("required fields")
+	return nil
 }
 
 // Find searches for the bare word, which works with and without Elasticsearch. That also matches articles.
@@ -92,14 +124,52 @@ func (z zammad) Create(ctx context.Context, d Draft) (string, error) {
 	return created(answer.ID.String(), err)
 }
 
-func (z zammad) Ticket(ctx context.Context, id string) (*Ticket, error) {
-	var answer zammadTicket
-	if err := z.API.Get(ctx, "/api/v1/tickets/"+id+"?expand=true", &answer); err != nil {
+// remaining returns a ticket, or the one into which it was merged.
+func (z zammad) remaining(ctx context.Context, id string) (t zammadTicket, err error) {
+	for range maxMerges + 1 {
+		t = zammadTicket{}
+		switch err := z.API.Get(ctx, "/api/v1/tickets/"+id+"?expand=true", &t); {
+		case err != nil:
+			return t, err
+		case t.State == "" || t.ID == "":
+			return t, errIncomplete
+		case t.State != zammadMerged:
+			return t, nil
+		}
+		if id, err = z.parentOf(ctx, t); err != nil {
+			return t, err
+		}
+	}
+	return t, fmt.Errorf("the ticket was merged more than %d times", maxMerges)
+}
+
+// parentOf follows the link that merging adds. Without one, the ticket is as good as deleted.
+func (z zammad) parentOf(ctx context.Context, t zammadTicket) (string, error) {
+	var answer struct {
+		Links []struct {
+			Type   string      `json:"link_type"`
+			Object string      `json:"link_object"`
+			ID     json.Number `json:"link_object_value"`
+		}
+	}
+	if err := z.API.Get(ctx, "/api/v1/links?link_object=Ticket&link_object_value="+t.ID.String(), &answer); err != nil {
+		return "", err
+	}
+
+	for _, link := range slices.Backward(answer.Links) {
+		if link.Type == "parent" && link.Object == "Ticket" {
+			return link.ID.String(), nil
+		}
+	}
+	return "", &jsonapi.Error{Text: "ticket " + t.Number + " was merged into one that the account cannot see", Status: http.StatusNotFound}
+}
+
+func (z zammad) Ticket(ctx context.Context, asked string) (*Ticket, error) {
+	answer, err := z.remaining(ctx, asked)
+	if err != nil {
 		return nil, err
 	}
-	if answer.State == "" {
-		return nil, errIncomplete
-	}
+	id := answer.ID.String()
 
 	var articles []struct {
 		ID                 json.Number
@@ -113,6 +183,9 @@ func (z zammad) Ticket(ctx context.Context, id string) (*Ticket, error) {
 	}
 
 	t := &Ticket{Number: answer.Number, URL: z.API.URL + "/#ticket/zoom/" + id, Status: answer.State, Code: answer.State}
+	if id != asked {
+		t.MergedInto = id
+	}
 	if answer.Owner != zammadNobody {
 		t.Assignee = answer.Owner
 	}
@@ -131,8 +204,8 @@ func (z zammad) Comment(ctx context.Context, id, text string) error {
 	return z.API.Do(ctx, http.MethodPost, "/api/v1/ticket_articles", merged(zammadNote(text), Fields{"ticket_id": json.Number(id)}), &Fields{})
 }
 
-func (z zammad) SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error {
-	return z.API.Do(ctx, http.MethodPut, "/api/v1/tickets/"+id, merged(fields, Fields{"state": statuses[0]}), &Fields{})
+func (z zammad) SetStatus(ctx context.Context, id string, move Move) error {
+	return z.API.Do(ctx, http.MethodPut, "/api/v1/tickets/"+id, merged(move.Fields, Fields{"state": move.Statuses[0]}), &Fields{})
 }
 
 func (z zammad) SetPriority(ctx context.Context, id, priority string) error {

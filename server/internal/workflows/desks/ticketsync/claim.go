@@ -146,8 +146,8 @@ func (c *Config) report(ctx context.Context, id string, news ticket.News) error 
 	return c.Incidents.Report(ctx, c.Author, id, news)
 }
 
-// Take claims an incident whatever the selection says. If the desk holds it already, a deleted ticket
-// is replaced, and a dropped comment is sent again. The Syncer does the rest in its next round.
+// Take claims an incident whatever the selection says. If the desk holds it already, a deleted or
+// cancelled ticket is replaced, and a dropped comment is sent again. The Syncer does the rest in its next round.
 func (c *Config) Take(ctx context.Context, in *apiv1.Incident) error {
 	held := in.GetTicket()
 	switch {
@@ -175,8 +175,11 @@ func (s *Syncer) acceptTaken(ctx context.Context) error {
 
 	for reference := range taken {
 		t := s.track(reference)
-		if t.Gone {
-			t.record = record{Address: s.Address}
+		switch {
+		case t.Cancelled:
+			t.replace()
+		case t.Gone:
+			t.record = record{Address: s.Address, Generation: t.Generation, Replaced: t.ID}
 		}
 		if t.Write == writeAccepted {
 			t.Write = writeSettled

@@ -7,8 +7,9 @@ package ticketsync
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"banyan/access"
@@ -51,11 +52,14 @@ type Config struct {
 	Desk    preset.Desk
 	Product string
 	Address string // stored ticket IDs are valid only for this address
+	// Console returns the address of the console for links, or "". It may be nil.
+	Console func() string
 
 	Holder, Name, Node string // as in apiv1.IncidentTicket
 
 	Selection     Selection
 	Statuses      map[string][]string // by state; open and resolved have at least one
+	Cancelled     []string            // statuses and resolutions that end a ticket without a repair
 	Priorities    map[model.Severity]string
 	ResolveFields preset.Fields
 
@@ -65,17 +69,57 @@ type Config struct {
 	Timeout         time.Duration // of one request
 }
 
-// stateOf returns what a ticket's status means.
+// stateOf returns what a ticket's status means. A cancelled one is done too; see resolves.
 func (c *Config) stateOf(t *preset.Ticket) string {
-	for _, state := range States {
-		if slices.ContainsFunc(c.Statuses[state], func(status string) bool { return strings.EqualFold(status, t.Code) }) {
-			return state
+	if t.Final {
+		return stateResolved
+	}
+	for _, name := range []string{t.Code, t.Original} {
+		for _, state := range States {
+			if preset.Lists(c.Statuses[state], name) {
+				return state
+			}
 		}
 	}
-	if t.Closed {
+	if t.Closed || preset.Lists(c.Cancelled, t.Code, t.Original) {
 		return stateResolved
 	}
 	return stateOpen
+}
+
+// moveTo returns the change of status for a state.
+func (c *Config) moveTo(state string) preset.Move {
+	move := preset.Move{Statuses: c.Statuses[state], Stage: preset.StageWorking, Avoid: c.Cancelled}
+	switch state {
+	case stateOpen:
+		move.Stage = preset.StageNew
+	case stateMitigated:
+		move.Via = c.Statuses[stateAcknowledged]
+	case stateResolved:
+		move.Stage = preset.StageDone
+		move.Via = slices.Concat(c.Statuses[stateMitigated], c.Statuses[stateAcknowledged])
+		move.Fields = c.ResolveFields
+	}
+	return move
+}
+
+// Check asks the desk for all that a ticket's life needs, and changes nothing.
+func (c *Config) Check(ctx context.Context) (found preset.Findings, err error) {
+	if err := c.Desk.Test(ctx); err != nil {
+		return found, err
+	}
+	if _, err := c.Desk.Find(ctx, referenceOf(nil)); err != nil {
+		return found, fmt.Errorf("searching for a ticket: %w", err)
+	}
+
+	needs := preset.Needs{Priorities: slices.Compact(slices.Sorted(maps.Values(c.Priorities)))}
+	for _, state := range States {
+		if len(c.Statuses[state]) > 0 {
+			needs.Moves = append(needs.Moves, preset.Need{Setting: "status_" + state, Move: c.moveTo(state)})
+		}
+	}
+	err = c.Desk.Check(ctx, needs, &found)
+	return found, err
 }
 
 // nearest returns a state, or the closest one before it for which the desk has a status.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 
 	"banyan/proto/apiv1"
@@ -43,6 +44,8 @@ func (s *Syncer) exchange(ctx context.Context, t *tracked, in *apiv1.Incident) {
 	shown := x.summary()
 	harmless := errors.Is(err, errGone) && in.GetState() == stateResolved
 	switch {
+	case err == nil && t.Cancelled && in.GetState() != stateResolved:
+		shown.Problem = problemCancelled
 	case err == nil:
 		shown.Problem = ""
 	case harmless, !general && t.failures >= quietFailures:
@@ -81,6 +84,7 @@ func (x *exchange) run(ctx context.Context) (first error) {
 	if err := x.fetch(ctx); err != nil {
 		return err
 	}
+	x.adoptOwnStatus()
 
 	// A closed ticket may refuse changes, so it is reopened first and closed last.
 	steps := []func(context.Context) error{x.sendState, x.sendTitle, x.sendPriority, x.sendEntries}
@@ -98,13 +102,19 @@ func (x *exchange) run(ctx context.Context) (first error) {
 			return err
 		}
 		first = cmp.Or(first, err)
+		if x.t.ID == "" { // it was replaced
+			break
+		}
 	}
 	return first
 }
 
 func (x *exchange) fetch(ctx context.Context) error {
 	remote, err := x.Desk.Ticket(ctx, x.t.ID)
-	x.t.Gone = jsonapi.Failure(err).Status == http.StatusNotFound
+	if jsonapi.Failure(err).Status == http.StatusNotFound {
+		err = x.gone(ctx)
+	}
+	x.t.Gone = errors.Is(err, errGone)
 	switch {
 	case x.t.Gone:
 		return errGone
@@ -117,6 +127,9 @@ func (x *exchange) fetch(ctx context.Context) error {
 	return nil
 }
 
+// gone says why a ticket is not there. Jira shows none to a caller whose token has expired.
+func (x *exchange) gone(ctx context.Context) error { return cmp.Or(x.Desk.Test(ctx), errGone) }
+
 // findOrCreate leaves the ID empty while it waits for the search.
 func (x *exchange) findOrCreate(ctx context.Context) error {
 	t := x.t
@@ -124,7 +137,7 @@ func (x *exchange) findOrCreate(ctx context.Context) error {
 		x.doubt(t)
 	}
 
-	id, err := x.Desk.Find(ctx, t.reference)
+	id, err := x.findLatest(ctx)
 	switch {
 	case err != nil:
 		return fmt.Errorf("searching for the ticket: %w", err)
@@ -132,7 +145,7 @@ func (x *exchange) findOrCreate(ctx context.Context) error {
 	case x.unsettled():
 		return t.unknown
 	case !t.Wanted:
-		return errGone
+		return x.gone(ctx)
 	default:
 		if id, err = x.create(ctx); err != nil {
 			return err
@@ -151,8 +164,13 @@ func (x *exchange) create(ctx context.Context) (id string, err error) {
 	t.Priority = x.priorityOf(x.in)
 	t.Reopened = x.in.GetReopened()
 	t.Seen = timeOf(x.in.GetUpdated())
+	t.Moving = true
 
-	draft := preset.Draft{Reference: t.reference, Title: t.Title, Text: description(x.in), Priority: t.Priority}
+	draft := preset.Draft{Reference: t.referenceAt(t.Generation), Title: t.Title, Priority: t.Priority}
+	if x.Console != nil && x.Console() != "" {
+		draft.Link = x.Console() + "/#/incident?id=" + url.QueryEscape(x.in.GetId())
+	}
+	draft.Text = description(x.in, draft.Link)
 	err = x.once(ctx, "creating the ticket", func() (err error) {
 		id, err = x.Desk.Create(ctx, draft)
 		return err

@@ -35,7 +35,7 @@ func TestBothDirectionsWithoutEcho(t *testing.T) {
 		}{
 			{func() { in.setState(stateResolved) }, stateResolved, 2},
 			{func() { ticket.Status = r.desk.Statuses[0] }, stateOpen, 0},
-			{func() { ticket.Status = r.desk.Statuses[3] }, stateResolved, 3},
+			{func() { ticket.Status = r.desk.Statuses[2] }, stateResolved, 2},
 			{func() { in.setState(stateOpen) }, stateOpen, 0},
 		} {
 			step.do()

@@ -34,7 +34,9 @@ func (x *exchange) noteRestore() {
 		return
 	}
 
-	t.DeskState = stateOpen
+	if !t.Cancelled { // its status may have moved on to one that reads as resolved
+		t.DeskState = stateOpen
+	}
 	t.Reopened = min(t.Reopened, x.in.GetReopened())
 	t.Received, t.shown = nil, nil
 	t.Assignee = ""
@@ -87,6 +89,16 @@ func (x *exchange) receiveState(ctx context.Context) error {
 	t := x.t
 	state := x.stateOf(x.remote)
 	if state == t.DeskState || x.awaitsReport() {
+		return nil
+	}
+
+	done := state == stateResolved
+	t.Cancelled = done && x.in.GetState() != stateResolved && !x.resolves()
+	if t.Cancelled {
+		t.Reopened = x.in.GetReopened()
+	}
+	if ofAnotherTicket := x.remote.MergedInto != "" && !done; t.Cancelled || ofAnotherTicket {
+		t.DeskState = state
 		return nil
 	}
 

@@ -11,6 +11,7 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/workflows/desks/preset"
 )
 
 // Keys in the Store. The prefixes are followed by a reference.
@@ -46,6 +47,11 @@ type record struct {
 	ID      string `json:"id,omitempty"`     // at the desk
 	Write   write  `json:"write,omitempty"`
 	Gone    bool   `json:"gone,omitempty"` // the desk no longer has it
+
+	Generation int    `json:"generation,omitempty"` // how many tickets the incident had before this one
+	Replaced   string `json:"replaced,omitempty"`   // the ID of the last of those
+	Cancelled  bool   `json:"cancelled,omitempty"`  // it was closed without resolving the incident
+	Moving     bool   `json:"moving,omitempty"`     // the next status that is read may be this desk's own doing
 
 	Sent     map[string]model.Time `json:"sent,omitempty"`     // by incident, when the last entry that was sent had arrived
 	Received []string              `json:"received,omitempty"` // digests of comments
@@ -85,6 +91,7 @@ type tracked struct {
 	settles   time.Time // when an unknown write must have appeared
 	unknown   error     // the failure that is being waited out, if this process saw it
 	commented time.Time
+	detoured  preset.Stage // towards which other statuses have led nowhere
 	failures  int
 	problem   string
 	shown     *apiv1.IncidentTicket // what the incident was last told

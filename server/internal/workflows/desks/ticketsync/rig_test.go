@@ -165,13 +165,14 @@ func withDesk(t *testing.T, name string, test func(r *rig)) {
 		cfg := Config{
 			Incidents: r.incidents, Store: r.store, Now: time.Now, Product: p.Product, Address: api.URL, Holder: "ours",
 			Desk:      p.New(preset.Config{API: api, Project: desktest.Project, Type: p.Defaults["type"], Fields: preset.Fields{"category": "pumps"}}),
-			Selection: Selection{Automatic: true, Mounted: true}, Statuses: map[string][]string{}, ResolveFields: preset.Fields{"close_code": "fixed"},
+			Selection: Selection{Automatic: true, Mounted: true}, Statuses: map[string][]string{}, ResolveFields: preset.Fields{"close_code": "Solution provided"},
 			Priorities:   map[model.Severity]string{model.SeverityWarning: "Normal", model.SeverityCritical: "Urgent"},
 			PollInterval: 30 * time.Second, CommentInterval: 30 * time.Second, SearchLag: 5 * time.Minute, Timeout: 30 * time.Second,
 		}
 		for _, state := range States {
 			cfg.Statuses[state] = controller.SplitList(p.Defaults["status_"+state])
 		}
+		cfg.Cancelled = controller.SplitList(p.Defaults["status_cancelled"])
 		r.syncer = New(cfg)
 		test(r)
 	})

@@ -18,6 +18,8 @@ const alertIntervals = 10
 
 var errDropped = errors.New("the desk accepted a comment but does not show it; let its account add and read comments, and hand the incident over again")
 
+var errIgnored = errors.New("the desk ignored the change of status")
+
 // sentKinds are the kinds of entries that go to the desk.
 var sentKinds = []string{"opened", "note", "state", "owner", "severity", "title", kindAlert, "merged", "unmerged", "escalated"}
 
@@ -64,7 +66,7 @@ func (x *exchange) sendEntries(ctx context.Context) error {
 	t := x.t
 	entries := x.unsent()
 	switch {
-	case len(entries) == 0:
+	case len(entries) == 0, x.remote.Final, t.Cancelled:
 		t.Write = writeSettled
 		return nil
 	case t.Write == writeAccepted:
@@ -79,7 +81,7 @@ func (x *exchange) sendEntries(ctx context.Context) error {
 	}
 
 	text := comment(entries, x.detail)
-	if err := x.once(ctx, "adding a comment", func() error { return x.Desk.Comment(ctx, t.ID, text) }); err != nil {
+	if err := x.once(ctx, "adding a comment", func() error { return x.Desk.Comment(ctx, cmp.Or(x.remote.MergedInto, t.ID), text) }); err != nil {
 		return err
 	}
 	t.commented = time.Now()
@@ -101,15 +103,20 @@ func (x *exchange) commentDelay(entries []*apiv1.IncidentEntry) time.Duration {
 	return alertIntervals * x.CommentInterval
 }
 
+// editable reports whether the ticket is open, and about this incident alone.
+func (x *exchange) editable() bool {
+	return x.t.DeskState != stateResolved && !x.remote.Final && x.remote.MergedInto == ""
+}
+
 // sendTitle acts only on a change of the title, so the desk's people can write their own.
 func (x *exchange) sendTitle(ctx context.Context) error {
 	title := line(x.in.GetTitle(), maxLine)
 	x.t.Title = cmp.Or(x.t.Title, title) // another holder created the ticket
-	if title == x.t.Title || x.t.DeskState == stateResolved {
+	if title == x.t.Title || !x.editable() {
 		return nil
 	}
 
-	if err := x.Desk.SetTitle(ctx, x.t.ID, preset.Draft{Reference: x.t.reference, Title: title}); err != nil {
+	if err := x.Desk.SetTitle(ctx, x.t.ID, preset.Draft{Reference: x.t.referenceAt(x.t.Generation), Title: title}); err != nil {
 		return fmt.Errorf("setting the subject: %w", err)
 	}
 	x.t.Title = title
@@ -119,7 +126,7 @@ func (x *exchange) sendTitle(ctx context.Context) error {
 // sendPriority acts only on a change of severity, so the desk's people can set their own.
 func (x *exchange) sendPriority(ctx context.Context) error {
 	priority := x.priorityOf(x.in)
-	if priority == "" || priority == x.t.Priority || x.t.DeskState == stateResolved {
+	if priority == "" || priority == x.t.Priority || !x.editable() {
 		return nil
 	}
 
@@ -142,14 +149,17 @@ func (x *exchange) sendState(ctx context.Context) error {
 	var err error
 	switch done := t.DeskState == stateResolved; {
 	case done && state != stateResolved:
-		err = x.setStatus(ctx, stateOpen, slices.Concat(x.Statuses[state], x.Statuses[stateOpen], x.Statuses[stateAcknowledged]), nil)
-	case !done && state == stateResolved:
+		if err = x.reopen(ctx, state); t.ID == "" {
+			return err
+		}
+	case !x.editable():
+	case state == stateResolved:
 		if len(x.unsent()) > 0 {
 			return nil
 		}
-		err = x.setStatus(ctx, state, x.Statuses[state], x.ResolveFields)
+		err = x.setStatus(ctx, x.moveTo(state))
 	case x.in.GetState() != t.State && further(state, t.DeskState):
-		err = x.setStatus(ctx, state, x.Statuses[state], nil)
+		err = x.setStatus(ctx, x.moveTo(state))
 	}
 
 	// A ticket that is merely not advanced still agrees with the incident on whether it is over.
@@ -163,21 +173,55 @@ func (x *exchange) sendState(ctx context.Context) error {
 	return err
 }
 
+// reopen gives an unresolved incident an open ticket: the same one if the desk allows that.
+func (x *exchange) reopen(ctx context.Context, state string) error {
+	t := x.t
+	switch {
+	// The desk has declined this very fault, and would do so again.
+	case t.Cancelled && x.in.GetReopened() <= t.Reopened:
+		return nil
+	case t.Cancelled, x.remote.Final, x.remote.MergedInto != "":
+	default:
+		move := x.moveTo(stateOpen)
+		move.Statuses = slices.Concat(x.Statuses[state], x.Statuses[stateOpen], x.Statuses[stateAcknowledged])
+		if err := x.setStatus(ctx, move); !errors.Is(err, preset.ErrNoTransition) && !errors.Is(err, errIgnored) {
+			return err
+		}
+	}
+	t.replace()
+	return x.save(ctx, t)
+}
+
 // setStatus reads the ticket back, since a workflow can ignore a change without an error.
-func (x *exchange) setStatus(ctx context.Context, state string, statuses []string, fields preset.Fields) error {
-	if err := x.Desk.SetStatus(ctx, x.t.ID, statuses, fields); err != nil {
+func (x *exchange) setStatus(ctx context.Context, move preset.Move) error {
+	t := x.t
+	if t.detoured == move.Stage { // each retry would send it round again, and notify the desk's people
+		move.Via = nil
+	}
+	t.Moving = true
+	if err := x.save(ctx, t); err != nil {
+		return err
+	}
+
+	err := x.Desk.SetStatus(ctx, t.ID, move)
+	if errors.Is(err, preset.ErrNoTransition) {
+		t.detoured = move.Stage
+	}
+	if err != nil {
 		return fmt.Errorf("setting the status: %w", err)
 	}
 	if err := x.fetch(ctx); err != nil {
 		return err
 	}
+	t.Moving = false
+	t.detoured = ""
 
 	reached := x.stateOf(x.remote)
-	if reached == x.t.DeskState {
-		return fmt.Errorf("the desk ignored the change of status from %s to %s; allow it in the workflow, or make it by hand", x.remote.Status, statuses[0])
+	if reached == t.DeskState {
+		return fmt.Errorf("%w from %s to %s; allow it in the workflow, or make it by hand", errIgnored, x.remote.Status, move.Statuses[0])
 	}
-	if closedMeanwhile := reached == stateResolved && state != stateResolved; !closedMeanwhile {
-		x.t.DeskState = reached
+	if closedMeanwhile := reached == stateResolved && move.Stage != preset.StageDone; !closedMeanwhile {
+		t.DeskState = reached
 	}
 	return nil
 }

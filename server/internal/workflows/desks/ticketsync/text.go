@@ -74,9 +74,16 @@ func isOfAlert(e *apiv1.IncidentEntry) bool {
 
 func markOf(e *apiv1.IncidentEntry) string { return digest(6, e.GetIncident(), e.GetId()) }
 
-func description(in *apiv1.Incident) string {
-	return framed(fmt.Sprintf("%s\n\nIncident: %s\nNode:     %s\nSeverity: %s\nOpened:   %s\n",
-		line(in.GetTitle(), maxLine), line(in.GetId(), maxName), line(in.GetNode(), maxName), line(in.GetSeverity(), maxName), clock(in.GetOpenedAt())), nil)
+func description(in *apiv1.Incident, link string) string {
+	text := fmt.Sprintf("%s\n\nIncident: %s\nNode:     %s\nSeverity: %s\nOpened:   %s\n",
+		line(in.GetTitle(), maxLine), line(in.GetId(), maxName), line(in.GetNode(), maxName), line(in.GetSeverity(), maxName), clock(in.GetOpenedAt()))
+	if earlier := in.GetTicket().GetNumber(); earlier != "" {
+		text += "Follows:  " + line(earlier, maxName) + "\n"
+	}
+	if link != "" {
+		text += "Link:     " + link + "\n"
+	}
+	return framed(text, nil)
 }
 
 // comment words as many of the first entries as fit, and at least one.
