@@ -117,6 +117,16 @@ func RetryAfter(header http.Header, now time.Time) time.Duration {
 	return 0
 }
 
+// RateLimitReset reads the seconds in the header RateLimit-Reset, which PagerDuty sends instead of
+// Retry-After. It is on every answer, so it counts only with the status 429.
+func RateLimitReset(response *http.Response) time.Duration {
+	seconds, err := strconv.ParseUint(response.Header.Get("RateLimit-Reset"), 10, 16) // other services put a Unix time there
+	if err != nil || response.StatusCode != http.StatusTooManyRequests {
+		return 0
+	}
+	return min(time.Duration(seconds)*time.Second, MaxRetryAfter)
+}
+
 // WithoutURL removes the URL, which may be secret, from the error of a request.
 func WithoutURL(err error) error {
 	if wrapped := (*url.Error)(nil); errors.As(err, &wrapped) {

@@ -138,7 +138,7 @@ func TestPresets(t *testing.T) {
 	}
 
 	for event, action := range map[string]string{
-		eventRaised: "trigger", eventReminder: "trigger", eventAcknowledged: "acknowledge", eventResolved: "resolve", eventWithdrawn: "trigger",
+		eventRaised: "trigger", eventReminder: "trigger", eventAcknowledged: "acknowledge", eventResolved: "resolve",
 		eventUnknown: "trigger", eventKnown: "trigger",
 	} {
 		r = post(t, sample("n1", "hq", event, "notice", awkward, noon), "preset=pagerduty", "url=URL", "token=key-1")

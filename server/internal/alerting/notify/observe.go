@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/template"
+	"banyan/server/internal/alerting/notify/pagerduty"
 	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/tags"
@@ -68,6 +69,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
 		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Site: a.Root, Blind: a.Blind, Covers: a.Covers},
 	}
+	o.Lapsed = pagerduty.Lapsed(a)
 	o.sight = func(r *route) sight { return s.sightOf(r, a) }
 	o.Alert = Alert{
 		ID: a.ID, Key: a.Context.String(), Path: a.Path.String(), Variable: a.Variable, Definition: a.Definition.String(), Node: a.Node,

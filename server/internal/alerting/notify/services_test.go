@@ -107,7 +107,7 @@ func TestOnlyARecoveryResolvesAtTheReceiver(t *testing.T) {
 			got = append(got, fmt.Sprint(field(t, []byte(line), "event_action"), " ", field(t, []byte(line), "dedup_key")))
 		}
 		want, closes := map[string][]string{eventResolved: {"resolve a1", "resolve a1-critical"}, eventAcknowledged: {"acknowledge a1", "acknowledge a1-critical"}}[event]
-		if !closes {
+		if !closes && event != eventWithdrawn {
 			want = []string{"trigger a1-critical"}
 		}
 		if !slices.Equal(got, want) {

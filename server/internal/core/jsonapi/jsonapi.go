@@ -4,6 +4,7 @@ package jsonapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -153,7 +154,7 @@ func (c *Client) refusal(response *http.Response, body []byte, writes bool) *Err
 	code := response.StatusCode
 	e := &Error{
 		Text: fmt.Sprintf("HTTP %d %s", code, http.StatusText(code)), Status: code,
-		Unknown: writes && code >= 500, RetryAfter: httpclient.RetryAfter(response.Header, time.Now()),
+		Unknown: writes && code >= 500, RetryAfter: cmp.Or(httpclient.RetryAfter(response.Header, time.Now()), httpclient.RateLimitReset(response)),
 	}
 	e.General = e.RetryAfter > 0 || slices.Contains(generalStatuses, code)
 

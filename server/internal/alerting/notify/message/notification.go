@@ -83,6 +83,8 @@ type Alert struct {
 	// Announced has the severities with which it was raised, oldest first. Each may have opened an
 	// incident at the receiver.
 	Announced []string `json:"announced,omitempty"`
+	// HandedBack is set from when a user takes an acknowledgement back until the reminder that follows.
+	HandedBack bool `json:"handed_back,omitempty"`
 
 	Link string `json:"link,omitempty"` // opens it in the console; the channel adds it
 

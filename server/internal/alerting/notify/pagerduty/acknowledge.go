@@ -27,10 +27,11 @@ func (ack acknowledgement) alertID() string { return strings.TrimSuffix(ack.key,
 // applies reports whether the user has acknowledged the alert as it is now.
 func (ack acknowledgement) applies(a *alerts.Alert) bool {
 	pending := slices.ContainsFunc(a.Pending, func(p index.Pending) bool { return p.Action == lifecycle.Acknowledge })
-	if a.AcknowledgedBy != "" || pending {
-		return false
-	}
+	return a.AcknowledgedBy == "" && !pending && ack.isCurrent(a)
+}
 
+// isCurrent reports whether nothing has happened to the alert that the incident does not show.
+func (ack acknowledgement) isCurrent(a *alerts.Alert) bool {
 	severity, _ := model.ParseSeverity(ack.severity) // an unknown one is the lowest
 	if lesserPage := a.Worsened > 0 && severity < a.Severity; lesserPage {
 		return false
@@ -38,7 +39,8 @@ func (ack acknowledgement) applies(a *alerts.Alert) bool {
 
 	for i, e := range a.Timeline {
 		truncated := i == 0 && e.Kind != lifecycle.Raised // anything may have happened before
-		takesBack := truncated || e.Kind == lifecycle.Worsened || e.Kind == lifecycle.Unacknowledged
+		handedBack := e.Kind == lifecycle.Unacknowledged && e.Text != commentLapsed
+		takesBack := truncated || e.Kind == lifecycle.Worsened || handedBack
 		if takesBack && !ack.time.After(e.Time.Std()) {
 			return false
 		}
@@ -53,11 +55,17 @@ func (m *module) acknowledge(ctx context.Context, who access.Principal, ack ackn
 		return nil
 	}
 
-	token := sha256.Sum256(fmt.Append(nil, ack.key, ack.time.Unix()))
-	action := &lifecycle.Action{
-		Name: lifecycle.Acknowledge, Alert: a.IDAtOwner(), Token: fmt.Sprintf("%x", token[:12]),
-		Comment: "by " + controller.Clip(ack.user, lifecycle.MaxNameBytes) + " in PagerDuty",
-	}
+	comment := "by " + controller.Clip(ack.user, lifecycle.MaxNameBytes) + commentEnd
+	return m.act(ctx, who, a, &lifecycle.Action{Name: lifecycle.Acknowledge, Token: ack.token(), Comment: comment})
+}
+
+func (ack acknowledgement) token() string {
+	sum := sha256.Sum256(fmt.Append(nil, ack.key, ack.time.Unix()))
+	return fmt.Sprintf("%x", sum[:12])
+}
+
+func (m *module) act(ctx context.Context, who access.Principal, a *alerts.Alert, action *lifecycle.Action) error {
+	action.Alert = a.IDAtOwner()
 	if a.Shows(action) {
 		return nil
 	}
@@ -72,7 +80,7 @@ func (m *module) acknowledge(ctx context.Context, who access.Principal, ack ackn
 	defer cancel()
 	_, err := m.Router.Execute(ctx, who, request)
 	if kind := model.KindOf(err); err != nil && kind != model.KindNotFound && kind != model.KindConflict {
-		return fmt.Errorf("%s could not acknowledge the alert %s: %s", who.Chain, a.ID, kind) // the full text has its path
+		return fmt.Errorf("%s could not %s the alert %s: %s", who.Chain, action.Name, a.ID, kind) // the full text has its path
 	}
 	return nil
 }

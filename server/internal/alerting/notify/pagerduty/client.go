@@ -21,6 +21,8 @@ type acknowledgement struct {
 
 type incident struct {
 	ID               string
+	Created          time.Time `json:"created_at"`
+	Changed          time.Time `json:"last_status_change_at"`
 	Acknowledgements []struct {
 		At           time.Time
 		Acknowledger struct{ Type, Summary string }
@@ -38,6 +40,14 @@ func (in incident) latest() (found acknowledgement) {
 	return found
 }
 
+// lapse has the time at which a triggered incident became so again. It is zero for one that always was.
+func (in incident) lapse() (found acknowledgement) {
+	if in.Changed.After(in.Created) {
+		found.time = in.Changed
+	}
+	return found
+}
+
 type alert struct {
 	Key      string `json:"alert_key"`
 	Severity string
@@ -48,31 +58,45 @@ type alert struct {
 // client reads the REST API v2.
 type client struct {
 	api   *jsonapi.Client
-	known map[string][]acknowledgement // by incident and time, so that its alerts are fetched once
+	known map[string]map[string][]acknowledgement // by status, then by incident and time, so that its alerts are fetched once
 }
 
-// acknowledgements returns those of the account's acknowledged incidents. With an error, it still
-// returns what it could read.
-func (c *client) acknowledgements(ctx context.Context) (all []acknowledgement, failed error) {
-	incidents, err := jsonapi.Pages(func(offset int) ([]incident, bool, error) {
+func (c *client) incidents(ctx context.Context, status string) ([]incident, error) {
+	return jsonapi.Pages(func(offset int) ([]incident, bool, error) {
 		var page struct {
 			Incidents []incident
 			More      bool
 		}
-		err := c.api.Get(ctx, fmt.Sprint("/incidents?statuses%5B%5D=acknowledged&date_range=all&limit=100&offset=", offset), &page)
+		err := c.api.Get(ctx, fmt.Sprint("/incidents?statuses%5B%5D=", status, "&date_range=all&limit=100&offset=", offset), &page)
 		if err == nil && page.Incidents == nil {
 			err = errors.New("the answer has no list of incidents; check " + settingURL)
 		}
 		return page.Incidents, page.More, err
 	})
+}
+
+// acknowledgements returns those of the account's acknowledged incidents.
+func (c *client) acknowledgements(ctx context.Context) ([]acknowledgement, error) {
+	return c.collect(ctx, "acknowledged", incident.latest)
+}
+
+// lapses returns the alerts of the incidents that are triggered again, each with the time of that.
+func (c *client) lapses(ctx context.Context) ([]acknowledgement, error) {
+	return c.collect(ctx, "triggered", incident.lapse)
+}
+
+// collect repeats the latest change of each incident in a status for its alerts. With an error, it
+// still returns what it could read.
+func (c *client) collect(ctx context.Context, status string, changeOf func(incident) acknowledgement) (all []acknowledgement, failed error) {
+	incidents, err := c.incidents(ctx, status)
 	if err != nil {
 		return nil, err
 	}
 
-	before := c.known
-	c.known = map[string][]acknowledgement{}
+	before := c.known[status]
+	c.known[status] = map[string][]acknowledgement{}
 	for _, in := range incidents {
-		latest := in.latest()
+		latest := changeOf(in)
 		key := fmt.Sprint(in.ID, " ", latest.time.Unix())
 		found, fetched := before[key]
 		if !fetched {
@@ -84,7 +108,7 @@ func (c *client) acknowledgements(ctx context.Context) (all []acknowledgement, f
 				continue
 			}
 		}
-		c.known[key] = found
+		c.known[status][key] = found
 		all = append(all, found...)
 	}
 	return all, failed

@@ -150,6 +150,9 @@ func (m *module) poll(ctx context.Context, c *tree.Context, from *client) error 
 	}
 
 	found, err := from.acknowledgements(ctx)
+	if err == nil {
+		err = m.takeBackLapsed(ctx, author.Principal, from, found)
+	}
 	for _, ack := range found {
 		err = cmp.Or(err, m.acknowledge(ctx, author.Principal, ack))
 	}

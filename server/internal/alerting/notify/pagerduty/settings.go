@@ -90,5 +90,5 @@ func newClient(get func(string) model.Value) (*client, error) {
 		return nil, invalid.In(settingToken, err)
 	}
 	api.Header.Set("Accept", "application/vnd.pagerduty+json;version=2")
-	return &client{api: api}, nil
+	return &client{api: api, known: map[string]map[string][]acknowledgement{}}, nil
 }

@@ -166,6 +166,7 @@ func (e *Entry) record(event string, s Situation) (shown message.Alert, to []str
 		to = include(s.Channels, sent.Channels...)
 		shown.Severity = s.Severity.String()
 		e.Phase = PhaseTold
+		e.Alert.HandedBack = false
 		*sent = Sent{
 			Channels: sent.Channels, First: s.Now, Last: s.Now, Severity: s.Severity, Worsened: e.Worsened,
 			Severities: include(sent.Severities, shown.Severity), Input: inputOf(&shown), Chain: sent.Chain,
@@ -187,6 +188,7 @@ func (e *Entry) record(event string, s Situation) (shown message.Alert, to []str
 		shown.Severity = s.Severity.String()
 		sent.Last = s.Now
 		sent.Outdated = ""
+		e.Alert.HandedBack = false
 		sent.Input = inputOf(&shown)
 
 	case message.EventUnknown, message.EventKnown:

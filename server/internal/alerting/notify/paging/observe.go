@@ -21,6 +21,7 @@ type Observation struct {
 	Stale      bool       // its owner is unreachable, and the mirror may be older than what was sent
 	Unseen     bool       // it came and went while its owner was unreachable
 	AckPending bool       // its acknowledgement waits on this node for the owner
+	Lapsed     bool       // its last acknowledgement ran out at a receiver, which is paging again by itself
 
 	// Adopted is set if the route is new or was changed. It then picks up alerts that still need
 	// attention, and not those that are already over or handled.
@@ -102,6 +103,7 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 		}
 	}
 	e.updatePhase(o)
+	e.noteHandBack(o)
 
 	lacking := func(channel string) bool { return latestFor(e.Sent.Channels, channel) == "" }
 	switch {

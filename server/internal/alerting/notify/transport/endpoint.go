@@ -158,7 +158,7 @@ func (e *Endpoint) Post(ctx context.Context, body []byte, header http.Header) (s
 	case excerpt != "":
 		refused.Text += ": " + excerpt
 	}
-	refused.RetryAfter = parseRetryAfter(response.Header.Get("Retry-After"), answer, time.Now())
+	refused.RetryAfter = cmp.Or(parseRetryAfter(response.Header.Get("Retry-After"), answer, time.Now()), httpclient.RateLimitReset(response))
 	return "", refused
 }
 

@@ -116,7 +116,8 @@ func preparePagerDuty(w *webhook) error {
 // reminders open no second incident. An alert that gets worse opens another, because a trigger of
 // an acknowledged incident pages nobody.
 //
-// Only a recovery resolves. Unknown and withdrawn are triggers, which go into the incident's log.
+// A trigger opens a new incident if somebody has resolved the last, so none is sent for an alert that
+// calls for nobody. Only a recovery leaves an alert without an open incident.
 func pagerDutyEvents(n *message.Notification, token, _ string) []any {
 	a := &n.Alerts[0]
 	keys := []string{a.ID}
@@ -130,6 +131,10 @@ func pagerDutyEvents(n *message.Notification, token, _ string) []any {
 		}
 		return all
 	}
+	if n.Event == message.EventWithdrawn || a.AcknowledgedBy != "" && !message.AsksToAct(n.Event) {
+		return nil
+	}
+
 	severity := a.Severity
 	if a.Level() < model.SeverityWarning {
 		severity = "info"
@@ -143,6 +148,12 @@ func pagerDutyEvents(n *message.Notification, token, _ string) []any {
 	}
 	if n.Link != "" {
 		event["client_url"] = n.Link
+	}
+
+	// No event takes an acknowledgement back, so the incident is replaced.
+	worseAtSameSeverity := n.Event == message.EventRaised && a.Was == a.Severity
+	if a.HandedBack && n.Event == message.EventReminder || worseAtSameSeverity {
+		return []any{object{"routing_key": token, "dedup_key": event["dedup_key"], "event_action": "resolve"}, event}
 	}
 	return []any{event}
 }

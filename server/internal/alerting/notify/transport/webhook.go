@@ -143,6 +143,7 @@ func (w *webhook) Send(ctx context.Context, n *message.Notification) (answer str
 	if err != nil {
 		return "", &Failure{Text: err.Error(), Permanent: true}
 	}
+	answer = "the service has no event for this, so nothing was sent"
 	for _, body := range bodies {
 		timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 		header := http.Header{"Content-Type": {w.contentType}, "Webhook-Id": {n.ID}, "Webhook-Timestamp": {timestamp}}
