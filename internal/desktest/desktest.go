@@ -1,5 +1,5 @@
 // Package desktest has mocks of ServiceNow, Jira, Zammad and Redmine, with short pages, a lagging
-// search and injected failures. The product does not use it.
+// search and injected failures, and one of PagerDuty. The product does not use it.
 package desktest
 
 import (

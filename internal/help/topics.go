@@ -86,6 +86,7 @@ var topics = map[string]string{
 	"form/dashboard-control":   "reference/dashboards#mimic-diagrams",
 	"form/dashboard-variables": "reference/dashboards#variables",
 	"form/discover":            "reference/devices#discovery",
+	"form/drill":               "reference/drills",
 	"form/event-export":        "reference/events#exporting-results",
 	"form/fleet-prune":         "reference/fleet#removing-what-is-no-longer-assigned",
 	"form/handover":            "reference/when-things-change#hand-a-device-to-another-probe",

@@ -51,3 +51,6 @@ export const isInMaintenance = (alert: Alert) => isParked(alert) && !isShelved(a
 export const isAcknowledged = (alert: Alert) => alert.acknowledged || isPending(alert, 'acknowledge');
 
 export const needsAttention = (alert: Alert) => !isAcknowledged(alert) && !isSuppressed(alert);
+
+/** A test alert. It is in no list, and is read by its ID. */
+export const isDrill = (id: string) => id.startsWith('drill-');

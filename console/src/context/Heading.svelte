@@ -2,6 +2,7 @@
   import { describe, remove } from '../api/tree';
   import type { Context } from '../api/types';
   import { lossesOf, previewPurge, purge } from '../api/withdrawal';
+  import DrillDialog from '../device/DrillDialog.svelte';
   import { isFailing, worst, type Faults } from '../device/faults.svelte';
   import Identity from '../device/Identity.svelte';
   import { isDevice } from '../device/layout';
@@ -16,6 +17,7 @@
   import MaintenanceButton from '../maintenance/MaintenanceButton.svelte';
   import MaintenanceNotice from '../maintenance/MaintenanceNotice.svelte';
   import { alerts } from '../state/alerts.svelte';
+  import { useCheckNodes } from '../state/checks.svelte';
   import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
@@ -25,6 +27,7 @@
   import Menu, { type MenuItem } from '../ui/Menu.svelte';
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
+  import { mayAccept } from '../views/checks/accept';
 
   interface Props {
     path: string;
@@ -73,6 +76,10 @@
       (f) => CHECKS.has(f.name) && session.can(path, f.right) && !(f.local && context.via?.length),
     ) ?? [],
   );
+  const checkNodes = useCheckNodes();
+  const drills = $derived(context && isDevice(context) && !stale && checkNodes.at(path).find((node) => mayAccept(node, path)));
+
+  const drill = () => drills && openDialog(DrillDialog, { path, name, checks: drills.path });
 
   async function removeIt() {
     await remove(path);
@@ -129,6 +136,7 @@
         { label: 'Move site…', icon: 'edit', run: () => openDialog(MoveSiteDialog, { path, name }) },
         { label: 'Retire site…', icon: 'remove', run: () => openDialog(RetireDialog, { path, name }) },
       );
+    if (drills) list.push({ label: 'Start a drill…', icon: 'alerts', run: drill });
     if (!context || !session.can(path, 'configure')) return list;
     const rename = context.kind === 'node' ? 'Rename site…' : 'Rename or move…';
     list.push({ label: rename, icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
@@ -180,6 +188,9 @@
         {CHECKS.get(fn.name)}
       </button>
     {/each}
+    {#if drills}
+      <button class="button wide-only" onclick={drill}>Drill</button>
+    {/if}
     <Menu label="Actions" {items} />
   </div>
   {#if context && isDevice(context)}<Identity {context} />{/if}

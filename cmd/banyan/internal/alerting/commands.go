@@ -13,5 +13,6 @@ func Commands(c *cli.Invocation) []*cobra.Command {
 	return cli.InGroup(cli.GroupTree,
 		newStatus(c), newAlerts(c), newMaintenance(c),
 		newChecks(c), newRoutes(c), newOnCall(c),
+		newDrill(c),
 	)
 }

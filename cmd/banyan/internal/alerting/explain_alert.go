@@ -38,15 +38,20 @@ exit code is 5.`,
 				return err
 			}
 
-			var silent []string
-			for _, gap := range explained.GetGaps() {
-				if gap.GetReason() == "unreachable" || gap.GetReason() == "unsearched" {
-					silent = append(silent, cli.Clean(gap.GetNode()))
-				}
-			}
-			return cmp.Or(printAlertExplanation(c, explained), cli.Incomplete("explain alert", strings.Join(silent, ", ")))
+			return cmp.Or(printAlertExplanation(c, explained), cli.Incomplete("explain alert", silentNodes(explained)))
 		},
 	}
+}
+
+// silentNodes names the nodes that did not answer.
+func silentNodes(e *apiv1.ExplainAlertResponse) string {
+	var silent []string
+	for _, gap := range e.GetGaps() {
+		if gap.GetReason() == "unreachable" || gap.GetReason() == "unsearched" {
+			silent = append(silent, cli.Clean(gap.GetNode()))
+		}
+	}
+	return strings.Join(silent, ", ")
 }
 
 func printAlertExplanation(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {

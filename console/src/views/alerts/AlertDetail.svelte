@@ -1,6 +1,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { isAcknowledged, isInMaintenance, isQuiet, type AlertAction } from '../../api/alerts';
+  import { isAcknowledged, isDrill, isInMaintenance, isQuiet, type AlertAction } from '../../api/alerts';
   import { api } from '../../api/http';
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
@@ -36,7 +36,8 @@
     (signal) => api<AlertDetail>('GET', `alerts/${encodeURIComponent(id)}`, { signal }),
     3000,
   );
-  const current = $derived(alerts.byId.get(id));
+  const listed = $derived(alerts.byId.get(id));
+  const current = $derived(isDrill(id) && !detail.value?.closed ? detail.value?.alert : listed);
   const alert = $derived(current ?? detail.value?.alert);
   const readings = new Readings(() => (alert?.variable ? [`${alert.path}:${alert.variable}`] : []));
   const reading = $derived(alert?.variable ? readings.get(alert.path, alert.variable) : undefined);
@@ -44,7 +45,7 @@
   let comment = $state('');
 
   $effect(() => {
-    void current;
+    void listed;
     untrack(() => detail.refresh());
   });
 
@@ -102,7 +103,7 @@
           <p>This is the last known state. {capital(alert.unknown_reason ?? '')}</p>
         </div>
       {/if}
-      <OfAlert id={alert.id} {current} />
+      {#if !isDrill(id)}<OfAlert id={alert.id} {current} />{/if}
       {#if reading && reading.type !== 'none'}
         {#await import('./AlertChart.svelte') then { default: AlertChart }}
           {#key alert.id}<AlertChart {alert} {reading} closed={!current} />{/key}

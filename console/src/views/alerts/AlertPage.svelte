@@ -1,7 +1,7 @@
 <!-- The page that a notification links to. Opening it changes nothing: mail scanners follow links. -->
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { isAcknowledged } from '../../api/alerts';
+  import { isAcknowledged, isDrill } from '../../api/alerts';
   import { api } from '../../api/http';
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
@@ -30,7 +30,8 @@
     (signal) => api<AlertDetail>('GET', `alerts/${encodeURIComponent(id)}`, { signal }),
     10_000,
   );
-  const current = $derived(alerts.byId.get(id));
+  const listed = $derived(alerts.byId.get(id));
+  const current = $derived(isDrill(id) && !detail.value?.closed ? detail.value?.alert : listed);
   // Until the open alerts have arrived, an open one would look closed.
   const alert = $derived(alerts.value && (current ?? detail.value?.alert));
   /** A later occurrence, which an old link must not acknowledge unseen. */
@@ -48,7 +49,7 @@
   const action = new Action();
 
   $effect(() => {
-    void current;
+    void listed;
     untrack(() => detail.refresh());
   });
 </script>
@@ -68,7 +69,7 @@
             <p>This is the last known state. {capital(alert.unknown_reason ?? '')}</p>
           </div>
         {/if}
-        <OfAlert id={alert.id} {current} />
+        {#if !isDrill(id)}<OfAlert id={alert.id} {current} />{/if}
         <dl class="facts">
           <dt>Where</dt>
           <dd>{alert.label || labelOf(alert.path)} at {sites.titleOf(alert.node)}</dd>
@@ -107,7 +108,7 @@
           <button
             class="button primary"
             disabled={action.busy}
-            onclick={() => action.run(() => perform([current], { action: 'acknowledge' }))}
+            onclick={() => action.run(() => perform([current], { action: 'acknowledge' }).then(() => detail.refresh()))}
           >
             <Icon name="check" size={20} />Acknowledge
           </button>

@@ -15,7 +15,7 @@
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
 
-  let { id }: { id: string } = $props();
+  let { id, every = 10_000 }: { id: string; every?: number } = $props();
 
   const TONES: Record<string, Tone> = {
     notified: 'normal',
@@ -38,7 +38,7 @@
   const current = $derived(alerts.byId.get(shown));
   const explanation = new Resource(
     (signal) => api<AlertExplanation>('GET', `alerts/${encodeURIComponent(shown)}/explanation`, { signal }),
-    10_000,
+    untrack(() => every),
   );
   const unmatched = $derived(explanation.value?.routes.filter((r) => r.state === 'unmatched') ?? []);
 

@@ -12,6 +12,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/drill"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/alerting/checks/rule"
@@ -28,6 +29,7 @@ type engine struct {
 	*Config
 	changed     func()                // tells the index to look again
 	hasCause    func(model.Path) bool // asks the index whether a root cause covers a path
+	drills      *drill.Keeper
 	openWindows atomic.Pointer[windowSet]
 	write       chan struct{} // capacity 1: there is something to commit
 	reschedule  chan struct{} // capacity 1: a timer was added from outside the evaluation loop
@@ -254,6 +256,10 @@ func (e *engine) setMaintenance(in *instance, window model.Path) {
 
 // act applies an action to the alert whose context is at, and waits for its commit.
 func (e *engine) act(ctx context.Context, at model.Path, action lifecycle.Action) error {
+	if lifecycle.IsDrill(action.Alert) {
+		return e.drills.Act(ctx, at, action)
+	}
+
 	e.lock()
 	in, err := e.records[at], lifecycle.ErrOver()
 	if in != nil {

@@ -55,6 +55,8 @@ type Feed interface {
 	// EndAt is End for an alert whose context is known, even if it has recurred several times since.
 	EndAt(id string, context model.Path) (End, bool)
 	Subscribe() Subscription
+	// SubscribeWithDrills adds the drills, which Open, Lookup and Subscribe leave out.
+	SubscribeWithDrills() Subscription
 	// Note adds entries to the timelines of alerts, own or mounted, open or closed. They are
 	// durable events of this node that belong to the context of, such as a channel.
 	Note(ctx context.Context, of model.ContextID, notes ...Note) error

@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/alerting/alerts/drill"
 	"banyan/server/internal/alerting/alerts/endpoint"
 	"banyan/server/internal/alerting/alerts/index"
 	"banyan/server/internal/alerting/alerts/lifecycle"
@@ -72,8 +73,11 @@ func New(cfg Config) *Service {
 		definitions: map[model.Path]*definition{}, windows: map[model.Path]*window{}, records: map[model.Path]*instance{},
 		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})},
 	}
+	s.engine.drills = drill.New(cfg.Env)
 	s.engine.openWindows.Store(new(windowSet))
-	s.index = index.New(index.Config{Env: cfg.Env, Router: cfg.Router, Windows: func() index.Windows { return s.engine.openWindows.Load() }})
+	s.index = index.New(index.Config{
+		Env: cfg.Env, Router: cfg.Router, KnowsDrills: cfg.Checks.KnowsDrills, Windows: func() index.Windows { return s.engine.openWindows.Load() },
+	})
 	s.windowAuthors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == KindMaintenance }, s.engine.windowProblem)
 	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API, Explainer: cfg.Explainer}}
 	return s
@@ -99,6 +103,7 @@ func (s *Service) Module() controller.Module {
 		},
 		Metrics: []prometheus.Collector{metrics.Collector(s.figures)},
 		Tasks: []controller.Task{
+			{Name: "drills", Run: e.drills.Run},
 			{Name: "alert timers", Run: e.runCheckpoints},
 			{Name: "authors of maintenance windows", Run: s.windowAuthors.Run},
 			{Name: "alerts on queries", Run: e.runQueries},

@@ -75,8 +75,10 @@ func pathsField(name string, paths []model.Path) []model.Argument {
 	return lifecycle.TextFields(name, strings.Join(texts, ","))
 }
 
-// Note adds entries to the timelines of alerts.
+// Note adds entries to the timelines of alerts. Those of drills are dropped: an event could set off a
+// rule or a task, on any tier.
 func (s *Service) Note(ctx context.Context, of model.ContextID, notes ...Note) error {
+	notes = slices.DeleteFunc(slices.Clone(notes), func(n Note) bool { return lifecycle.IsDrill(n.Alert) })
 	for chunk := range slices.Chunk(notes, batchCount) {
 		events := make([]model.Event, len(chunk))
 		for i, n := range chunk {

@@ -308,6 +308,11 @@ func (e *engine) restore(c *tree.Context) {
 		e.Log.Error("a stored alert cannot be read", "path", c.Path, "error", err)
 		return
 	}
+	if lifecycle.IsDrill(r.ID) {
+		e.drills.Restore(c.Path, r)
+		return
+	}
+
 	in := &instance{Machine: lifecycle.Machine{Record: r}, def: d, key: r.Key, path: r.Path, variable: r.Variable, restored: true, labels: r.Labels}
 	in.identity = r.Identity
 	in.storedAt = c.Path

@@ -6,6 +6,7 @@ package checks
 import (
 	"context"
 	"sync"
+	"time"
 
 	"banyan/access"
 	"banyan/devices"
@@ -43,6 +44,8 @@ type Engine interface {
 	AcceptChecks(ctx context.Context, below model.Path, by access.Principal, dryRun bool) (accepted []model.Path, unknown int, err error)
 	// ChecksProblem says why no check can run in the scope of a path, or is empty.
 	ChecksProblem(path model.Path) string
+	// StartDrill raises a test alert about a device, and returns its ID.
+	StartDrill(ctx context.Context, device model.Path, length time.Duration, by access.Principal) (string, error)
 }
 
 // State is a check of one row at one time.

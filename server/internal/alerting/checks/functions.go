@@ -40,6 +40,8 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	switch function {
 	case functionList:
 		return f.list(by, path, int(given["offset"].Int64()), given["problems"].Bool())
+	case drillFunction.Name:
+		return f.drill(ctx, at, by, path, given["for"])
 	case functionAccept:
 		return f.accept(ctx, by, path, given["dry_run"].Bool())
 	}
@@ -66,7 +68,7 @@ func (f functions) Relay(who access.Principal, q *router.Request, forward func()
 			path = to.Path
 		}
 		need := model.RightConfigure
-		if q.Name == functionAccept {
+		if q.Name == functionAccept || q.Name == drillFunction.Name {
 			need = model.RightOperate
 		}
 		if err := mayBelow(f.cfg.Tree, d, who, path, need); err != nil {

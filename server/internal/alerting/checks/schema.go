@@ -117,7 +117,7 @@ var Schema = model.Schema{
 	}, {
 		Name: SettingNotifyNew, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 		Description: "Whether that includes the built-in checks that release 0.3.0 lacked. It is false after an upgrade from that release.",
-	}},
+	}, drillSetting},
 	Functions: []model.Function{
 		{
 			Name: functionList, Right: model.RightView, Idempotent: true, Description: "Lists checks with their states and thresholds.",
@@ -143,5 +143,6 @@ var Schema = model.Schema{
 				{Name: "parts", Type: model.TypeTable, Description: "The paths of the first 2,000 of the accepted parts."},
 			},
 		},
+		drillFunction,
 	},
 }

@@ -55,7 +55,7 @@ func (s *Service) Run(ctx context.Context) error {
 		closed: map[string]*alerts.Alert{},
 	}
 	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, sendCopy: d.sendCopy, cutoff: s.cfg.Cutoff}
-	feed := s.cfg.Alerts.Subscribe()
+	feed := s.cfg.Alerts.SubscribeWithDrills()
 	defer feed.Close()
 	if err := d.load(context.WithoutCancel(ctx), feed.Next()); err != nil {
 		return fmt.Errorf("loading the notification queue: %w", err)

@@ -35,6 +35,9 @@ func (s *Service) standing(ctx context.Context, at *tree.Context, id string, by 
 			found.HiddenCause = cause != nil && !alerts.Visible(viewer.Decider, by, cause)
 		}
 	})
+	if err == nil {
+		err = s.addDrilled(ctx, &found, at.Path.String(), id)
+	}
 	return found.Results(viewer), err
 }
 
@@ -56,6 +59,7 @@ func (d *dispatcher) standingOf(r *routed, id string, now time.Time) (s explanat
 		s.Expect(eventDigest, g.Due, g.Channels...)
 	}
 	d.addWaiting(&s, r.route.path, id)
+	s.Next = slices.DeleteFunc(s.Next, func(next explanation.Delivery) bool { return a != nil && a.DrillEndsBy(next.Time) })
 	return s
 }
 

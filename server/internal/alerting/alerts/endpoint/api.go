@@ -291,9 +291,9 @@ func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*a
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Find(ctx, q.GetId())
-	if err != nil {
-		return nil, err
+	a, open, err := s.findWithDrills(ctx, q.GetId())
+	if !open {
+		return nil, cmp.Or(err, noAlert(q.GetId()))
 	}
 	action.Alert = a.IDAtOwner()
 	request := s.RequestOf(a, &action)

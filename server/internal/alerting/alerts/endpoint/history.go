@@ -101,7 +101,7 @@ func (s *Server) GetAlert(ctx context.Context, q *apiv1.GetAlertRequest) (*apiv1
 
 // detail returns an alert with its timeline, and the events that are about it, newest first.
 func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse, []*apiv1.Event, error) {
-	a, err := s.Find(ctx, id)
+	a, open, err := s.findWithDrills(ctx, id)
 	if err == nil {
 		id = a.ID
 	} else if model.KindOf(err) != model.KindNotFound {
@@ -114,7 +114,7 @@ func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse
 			return nil, nil, err
 		}
 	}
-	answer := &apiv1.GetAlertResponse{Closed: a == nil, Missing: h.missing, Truncated: h.truncated}
+	answer := &apiv1.GetAlertResponse{Closed: !open, Missing: h.missing, Truncated: h.truncated}
 	f, _ := s.filter(ctx, "", "")
 	timeline := mergeTimeline(h.events, f.timeline(a))
 	if a == nil && len(h.events) > 0 {

@@ -39,6 +39,7 @@ type Index struct {
 	covering    map[model.Path][]*stored
 	closed      map[model.Path]*stored // records that are not open
 	ends        map[string]*stored     // by the ID of an occurrence whose end the record tells
+	drills      map[model.Path]*stored // the entries that are
 	gaps        map[model.Path]gap
 	mounts      controller.Mounts // nil until a refresh needs them
 	queued      queuedActions
@@ -53,6 +54,8 @@ type Config struct {
 	Router *router.Router
 	// Windows returns this node's maintenance windows that are in effect: an equal value until they change.
 	Windows func() Windows
+	// KnowsDrills reports whether every member of a cluster does.
+	KnowsDrills func() bool
 }
 
 // Windows is a set of maintenance windows.
@@ -64,7 +67,7 @@ type Windows interface {
 // New makes an index.
 func New(cfg Config) *Index {
 	return &Index{
-		Config: cfg, wake: make(chan struct{}, 1),
+		Config: cfg, wake: make(chan struct{}, 1), drills: map[model.Path]*stored{},
 		entries: map[model.Path]*stored{}, byID: map[string][]*stored{}, covering: map[model.Path][]*stored{},
 		ends: map[string]*stored{}, closed: map[model.Path]*stored{}, open: map[string]*Alert{}, subscribers: map[*subscription]bool{},
 		gaps: map[model.Path]gap{}, queued: queuedActions{map[store.RequestID]*queuedAction{}, map[string][]*queuedAction{}},
@@ -90,6 +93,7 @@ type stored struct {
 	route            tree.Route
 	root             model.Path // where its owner's tree is
 	event            sighting
+	read             model.Time // of a drill
 }
 
 // sighting is the event of a mounted alert that only remembers one, with the window of this node that
@@ -167,6 +171,11 @@ func (x *Index) refresh(ctx context.Context) {
 	for i := range delta.Contexts {
 		replace(delta.Contexts[i].Path, x.load(&delta.Contexts[i]))
 	}
+	for path, s := range x.drills {
+		if x.isOverdue(s, now) {
+			replace(path, s.ended(now))
+		}
+	}
 
 	x.queued.update(ctx, x.Router, now, touched)
 	if all {
@@ -188,7 +197,8 @@ func (x *Index) load(c *tree.Context) *stored {
 		return nil
 	}
 	validID := len(s.ID) <= 2*lifecycle.IDLength && model.CheckName(s.ID) == nil
-	localElsewhere := s.Local && !controller.Own(c)
+	sharedDrill := s.SharedDrill && lifecycle.IsDrill(s.ID) && x.KnowsDrills()
+	localElsewhere := s.Local && !controller.Own(c) && !sharedDrill
 	if !validID || localElsewhere {
 		return nil
 	}
@@ -261,6 +271,10 @@ func (x *Index) link(s *stored) {
 		s.id += "-" + lifecycle.Digest(s.context.String())
 	}
 	x.entries[s.context] = s
+	if lifecycle.IsDrill(s.id) {
+		s.read = model.TimeOf(x.Now())
+		x.drills[s.context] = s
+	}
 	x.byID[s.id] = append(x.byID[s.id], s)
 	for i := 0; i < len(s.Covers) && s.Active; i++ {
 		x.covering[s.Covers[i]] = append(x.covering[s.Covers[i]], s)
@@ -273,6 +287,7 @@ func (x *Index) unlink(path model.Path) *stored {
 		return nil
 	}
 	delete(x.entries, path)
+	delete(x.drills, path)
 	drop(x.byID, s.id, s)
 	for _, covered := range s.Covers {
 		drop(x.covering, covered, s)
@@ -338,7 +353,7 @@ func Compare(a, b *Alert) int {
 	return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(b.Since, a.Since), strings.Compare(a.ID, b.ID))
 }
 
-// List returns all open alerts in order. The slice is shared.
+// List returns all open alerts in order, without drills. The slice is shared.
 func (x *Index) List(ctx context.Context) []*Alert {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -346,15 +361,21 @@ func (x *Index) List(ctx context.Context) []*Alert {
 	if x.sorted == nil {
 		x.sorted = make([]*Alert, 0, len(x.open))
 		for _, a := range x.open {
-			x.sorted = append(x.sorted, a)
+			if !lifecycle.IsDrill(a.ID) {
+				x.sorted = append(x.sorted, a)
+			}
 		}
 		slices.SortFunc(x.sorted, Compare)
 	}
 	return x.sorted
 }
 
-// Lookup returns the open alert with exactly this ID.
+// Lookup returns the open alert with exactly this ID, unless it is a drill.
 func (x *Index) Lookup(ctx context.Context, id string) (*Alert, bool) {
+	if lifecycle.IsDrill(id) {
+		return nil, false
+	}
+
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.refresh(ctx)

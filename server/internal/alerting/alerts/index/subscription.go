@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
 )
 
@@ -13,14 +14,20 @@ type subscription struct {
 	index   *Index
 	wake    chan struct{} // capacity 1
 	changes map[string]Change
+	drills  bool // it gets those too
 }
 
-// Subscribe returns a subscription whose first changes are all open alerts.
-func (x *Index) Subscribe(ctx context.Context) Subscription {
+// Subscribe returns a subscription whose first changes are all open alerts. It has no drills.
+func (x *Index) Subscribe(ctx context.Context) Subscription { return x.subscribe(ctx, false) }
+
+// SubscribeWithDrills is Subscribe with drills.
+func (x *Index) SubscribeWithDrills(ctx context.Context) Subscription { return x.subscribe(ctx, true) }
+
+func (x *Index) subscribe(ctx context.Context, drills bool) Subscription {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.refresh(ctx)
-	s := &subscription{x, make(chan struct{}, 1), map[string]Change{}}
+	s := &subscription{x, make(chan struct{}, 1), map[string]Change{}, drills}
 	for id, a := range x.open {
 		s.add(id, Change{After: a})
 	}
@@ -33,6 +40,9 @@ func (x *Index) Subscribe(ctx context.Context) Subscription {
 const maxUnseen = 100_000
 
 func (s *subscription) add(id string, c Change) {
+	if lifecycle.IsDrill(id) && !s.drills {
+		return
+	}
 	if earlier, waiting := s.changes[id]; waiting {
 		c.Before = earlier.Before
 		c.Unseen = c.Unseen || earlier.Unseen

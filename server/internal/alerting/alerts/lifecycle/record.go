@@ -54,6 +54,8 @@ type Record struct {
 	Causality
 	Local     bool `json:"local,omitempty"`     // listed only at its owner
 	Clearable bool `json:"clearable,omitempty"` // users may clear it
+	// SharedDrill overrides Local, which every drill has so that releases without drills ignore it.
+	SharedDrill bool `json:"shared_drill,omitempty"`
 	Details
 	Alarm Alarm `json:"alarm,omitzero"`
 	RuleResult

@@ -34,6 +34,7 @@ func fullRecord() *Record {
 	r.Behind = model.MustPath("/devices/behind")
 	r.Local = true
 	r.Clearable = true
+	r.SharedDrill = true
 
 	r.Current = "current"
 	r.Label = "label"

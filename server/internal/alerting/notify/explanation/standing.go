@@ -47,9 +47,9 @@ type Delivery struct {
 type Standing struct {
 	State string // empty if the route does not know the alert
 	paging.Grounds
-	Text        string // replaces that of the reason
-	HiddenCause bool   // the caller may not see Cause
-	Waiting     []Delivery
+	Text        string     // replaces that of the reason
+	HiddenCause bool       // the caller may not see Cause
+	Waiting     []Delivery // of a drill, also those that are finished
 	Next        []Delivery // without outcomes
 }
 

@@ -17,6 +17,7 @@ import (
 	"banyan/internal/severity"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/notify/transport"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -133,6 +134,9 @@ func (s *Receiver) receive(r *http.Request) error {
 	}
 	var wanted []alerts.External
 	for _, e := range all {
+		if lifecycle.IsDrill(e.Labels[transport.LabelID]) {
+			continue // it must not come back as a real alert
+		}
 		// An alert that this node already shows has only been to Alertmanager and back.
 		if _, echo := s.Alerts.Lookup(e.Labels[transport.LabelID]); !echo || !e.Active {
 			e.Expires = expires

@@ -113,9 +113,14 @@ type Notification struct {
 	custom bool           // its text is from a template
 }
 
-// Alert is the first alert, or in a digest the first that has not ended, if there is one.
+// Alert is the first alert, or in a digest the first that has not ended, if there is one. A real
+// alert comes before a drill.
 func (n *Notification) Alert() Alert {
-	at := slices.IndexFunc(n.Alerts, func(a Alert) bool { return !IsEnd(a.Event) && !a.Restart })
+	calls := func(a Alert) bool { return !IsEnd(a.Event) && !a.Restart }
+	at := slices.IndexFunc(n.Alerts, func(a Alert) bool { return calls(a) && !a.Drill() })
+	if at < 0 {
+		at = slices.IndexFunc(n.Alerts, calls)
+	}
 	return n.Alerts[max(at, 0)]
 }
 

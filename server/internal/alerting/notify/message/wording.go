@@ -86,6 +86,7 @@ func (w Wording) Render(n *Notification) (worded *Notification, err error) {
 	} else if text, err = Execute(w.text, worded); err != nil {
 		return nil, err
 	}
+	title, text = markDrill(n, title, text)
 	worded.Title, worded.Text = Clip(OneLine(title), maxTitleBytes), strings.TrimSpace(text)
 	return worded, nil
 }

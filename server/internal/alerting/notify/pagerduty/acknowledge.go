@@ -51,6 +51,9 @@ func (ack acknowledgement) isCurrent(a *alerts.Alert) bool {
 // acknowledge sends the action that a user would. The owner refuses it if the alert has changed since.
 func (m *module) acknowledge(ctx context.Context, who access.Principal, ack acknowledgement) error {
 	a, open := m.Alerts.Lookup(ack.alertID())
+	if !open {
+		a, open = m.Alerts.Drill(ack.alertID())
+	}
 	if !open || !ack.applies(a) || !alerts.Visible(m.Router.Decider(), who, a) {
 		return nil
 	}

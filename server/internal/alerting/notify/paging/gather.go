@@ -58,6 +58,10 @@ func (t *Tracker) gathers() bool {
 
 // gather takes an event that was just recorded, and returns the channels that are sent it now.
 func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []string, s Situation) []string {
+	if e.Alert.Drill() { // it must neither prolong an outage nor count in its summary
+		return to
+	}
+
 	fresh := event == message.EventRaised && shown.Was == ""
 	if t.gathers() && fresh {
 		t.noteRaise(e, s)

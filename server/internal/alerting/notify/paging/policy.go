@@ -45,6 +45,10 @@ func (p *Policy) reached(steps int) []string {
 }
 
 func (p *Policy) groupKey(a *message.Alert) string {
+	if a.Drill() { // or a real alert would wait for the group's interval
+		return a.ID
+	}
+
 	var key strings.Builder
 	for _, field := range p.GroupBy {
 		switch field {

@@ -55,7 +55,7 @@ func postable(n *message.Notification, now time.Time) []postableAlert {
 	for i := range n.Alerts {
 		a := &n.Alerts[i]
 		p := postableAlert{Annotations: annotations(n, a), StartsAt: a.Since, EndsAt: now.Add(validFor)}
-		if n.Event == message.EventResolved {
+		if n.Event == message.EventResolved || a.Drill() && n.Over() {
 			p.EndsAt = now
 		}
 		if p.StartsAt.After(now) { // the owner's clock is ahead

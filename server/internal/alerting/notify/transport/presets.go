@@ -124,7 +124,11 @@ func pagerDutyEvents(n *message.Notification, token, _ string) []any {
 	for _, severity := range announced(a)[1:] {
 		keys = append(keys, a.ID+"-"+severity)
 	}
-	if action := map[string]string{message.EventResolved: "resolve", message.EventAcknowledged: "acknowledge"}[n.Event]; action != "" {
+	action := map[string]string{message.EventResolved: "resolve", message.EventAcknowledged: "acknowledge"}[n.Event]
+	if a.Drill() && n.Over() {
+		action = "resolve"
+	}
+	if action != "" {
 		var all []any
 		for _, key := range keys {
 			all = append(all, object{"routing_key": token, "dedup_key": key, "event_action": action})

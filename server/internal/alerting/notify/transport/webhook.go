@@ -147,6 +147,9 @@ func (w *webhook) Send(ctx context.Context, n *message.Notification) (answer str
 	for _, body := range bodies {
 		timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 		header := http.Header{"Content-Type": {w.contentType}, "Webhook-Id": {n.ID}, "Webhook-Timestamp": {timestamp}}
+		if n.Drill() { // a template may leave out every other mark
+			header.Set("Banyan-Drill", "true")
+		}
 		if len(w.key) > 0 {
 			header.Set("Webhook-Signature", sign(w.key, n.ID, timestamp, body))
 		}

@@ -1,0 +1,126 @@
+package alerting
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/backoff"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+// drillArrival is how long a drill may take from its owner to this node.
+const drillArrival = 15 * time.Second
+
+func newDrill(c *cli.Invocation) *cobra.Command {
+	var length time.Duration
+	cmd := &cobra.Command{
+		Use:   "drill PATH",
+		Short: "Send a marked test alert about a device, and report each delivery",
+		Long: `Raise one test alert at the node that owns a device. It takes the routes that the device's failure
+would take, on every tier, so real people are notified. Each message is marked as a drill. It runs no
+action, task or rule, opens no incident, counts in no report, and ends by itself.
+
+The command waits for the deliveries and escalations that are due within --for, and lists them as
+"banyan explain alert" does. The exit code is 1 if you can see no delivery, and 5 if a node did not
+answer. You need the right operate on the device.`,
+		Example:           "  banyan drill /devices/pump\n  banyan drill /sites/berlin/devices/pump --for 20m",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: c.CompletePath,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := cli.ParsePath(cmd, args)
+			if err != nil {
+				return err
+			}
+			ctx, at, stop, err := c.Connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+
+			id, err := startDrill(ctx, c, at, path, length)
+			if err != nil {
+				return err
+			}
+			c.Note("Started %s, which ends in %s. Waiting for its deliveries.", cli.Clean(id), length)
+			explained, err := awaitDrill(cmd.Context(), at, id)
+			if err != nil {
+				return err
+			}
+			return reportDrill(c, explained)
+		},
+	}
+	cmd.Flags().DurationVar(&length, "for", 2*time.Minute, "how long the drill lasts, 10s to 4h")
+	return cmd
+}
+
+func startDrill(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path, length time.Duration) (string, error) {
+	if _, err := at.Describe(ctx, path); err != nil {
+		return "", err
+	}
+	nodes, err := checkNodes(ctx, c, at, path)
+	if err != nil {
+		return "", err
+	}
+	if len(nodes) != 1 || nodes[0].path == "" {
+		return "", invalid.Input("name one device, like /devices/pump", "a drill needs a device")
+	}
+
+	answer, err := nodes[0].call(ctx, at, "drill", cli.Texts("for", length.String()))
+	if model.KindOf(err) == model.KindNotFound {
+		return "", &model.Error{Kind: model.KindUnsupported, Detail: "the device's node offers no drills", Remedy: "upgrade it, and let it export the functions of its /checks"}
+	}
+	return cli.Result(answer, "id"), err
+}
+
+// awaitDrill returns a drill's explanation once nothing more is due before its end.
+func awaitDrill(ctx context.Context, at *cli.Client, id string) (*apiv1.ExplainAlertResponse, error) {
+	wasSettled := false // the routes of a tier take it a moment after it has arrived there
+	for began := time.Now(); ; {
+		attempt, stop := at.Bound(ctx)
+		e, err := cli.Ask(attempt, at, "drill", model.Address{}, at.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: id})
+		stop()
+
+		switch missing := model.KindOf(err) == model.KindNotFound; {
+		case missing && time.Since(began) > drillArrival:
+			return nil, &model.Error{
+				Kind: model.KindConflict, Detail: "the drill is running, but cannot be seen at this node",
+				Remedy: "the exports and your rules must include the device's alerts, and all members of a cluster must be upgraded",
+			}
+		case missing:
+		case err != nil, e.GetClosed(), wasSettled && drillSettled(e):
+			return e, err
+		default:
+			wasSettled = drillSettled(e)
+		}
+		if !backoff.Sleep(ctx, min(time.Second+time.Since(began)/20, 10*time.Second)) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+func drillSettled(e *apiv1.ExplainAlertResponse) bool {
+	due := func(step *apiv1.AlertNextStep) bool { return step.GetEvent() != "reminder" }
+	waits := func(d *apiv1.AlertDelivery) bool { return d.GetOutcome() == "queued" || d.GetOutcome() == "retrying" }
+	return !slices.ContainsFunc(e.GetRoutes(), func(r *apiv1.AlertRouting) bool {
+		return r.GetState() == "pending" || slices.ContainsFunc(r.GetNext(), due) || slices.ContainsFunc(r.GetDeliveries(), waits)
+	})
+}
+
+func reportDrill(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {
+	if err := printAlertExplanation(c, e); err != nil {
+		return err
+	}
+	if err := cli.Incomplete("drill", silentNodes(e)); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(e.GetRoutes(), func(r *apiv1.AlertRouting) bool { return r.GetState() == "notified" }) {
+		return model.Errorf(model.KindConflict, "the drill has reached nobody, as far as you can see at this node")
+	}
+	return nil
+}

@@ -1,0 +1,13 @@
+package lifecycle
+
+import "strings"
+
+// DrillPrefix begins the ID of a drill: a test alert that only routes act on. The mark is in the ID
+// because every copy of an alert has that, also one that comes back from another system.
+const DrillPrefix = "drill-"
+
+// DrillOver is the reason with which a drill ends by itself.
+const DrillOver = "the drill is over"
+
+// IsDrill reports whether an ID is that of a drill.
+func IsDrill(id string) bool { return strings.HasPrefix(id, DrillPrefix) }

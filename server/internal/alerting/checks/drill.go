@@ -1,0 +1,65 @@
+package checks
+
+import (
+	"context"
+	"time"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/tree"
+)
+
+// The lengths of a drill.
+const (
+	minDrill     = 10 * time.Second
+	defaultDrill = 2 * time.Minute
+	maxDrill     = 4 * time.Hour
+)
+
+var drillSetting = model.Setting{
+	Name: "allow_drills", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+	Description: "Whether operators may start drills of these devices.",
+}
+
+// drillFunction is here because a right on a device extends to the functions of its checks.
+var drillFunction = model.Function{
+	Name: "drill", Right: model.RightOperate, Description: "Raises a marked test alert that takes the routes of a device's failure, and ends by itself.",
+	Parameters: []model.Field{
+		{Name: parameterPath, Type: model.TypeRef, Description: "The device."},
+		{Name: "for", Type: model.TypeDuration, Optional: true, Description: "How long it lasts, 10s to 4h. The default is 2m."},
+	},
+	Results: []model.Field{{Name: "id", Type: model.TypeString, Description: "The ID of the test alert, whose explanation lists the deliveries."}},
+}
+
+// KnowsDrills reports whether every member of a cluster can tell a drill from an alert.
+func (s *Service) KnowsDrills() bool { return s.cfg.Storable(Kind, drillSetting.Name) }
+
+func (s *Service) drill(ctx context.Context, at *tree.Context, by access.Principal, path model.Path, asked model.Value) ([]model.Argument, error) {
+	if err := mayBelow(s.cfg.Tree, s.cfg.Router.Decider(), by, path, model.RightOperate); err != nil {
+		return nil, err
+	}
+	length := defaultDrill
+	if !asked.IsNone() {
+		length = asked.Duration()
+	}
+
+	switch device, there := s.cfg.Tree.Lookup(path); {
+	case !there || !s.cfg.IsDevice(device.Schema.Kind):
+		return nil, invalid.Input("name one device, like /devices/pump", "a drill needs a device")
+	case length < minDrill || length > maxDrill:
+		return nil, invalid.Input("use 10s to 4h", "a drill cannot last %s", length)
+	case device.SettingNamed(settingEnabled).Equal(model.Bool(false)):
+		return nil, &model.Error{Kind: model.KindConflict, Detail: "the device is disabled, so its failure would raise no alert", Remedy: "enable it"}
+	case !at.SettingNamed(drillSetting.Name).Bool():
+		return nil, &model.Error{Kind: model.KindConflict, Detail: "drills are switched off", Remedy: "set allow_drills of /checks at the device's node"}
+	case !s.KnowsDrills():
+		return nil, &model.Error{Kind: model.KindConflict, Detail: "a member of the cluster would take a drill for a real alert", Remedy: "upgrade and start all members"}
+	}
+
+	id, err := s.cfg.Engine().StartDrill(ctx, path, length, by)
+	if err != nil {
+		return nil, err
+	}
+	return []model.Argument{{Name: "id", Value: model.String(id)}}, nil
+}
