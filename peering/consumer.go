@@ -370,6 +370,7 @@ func (c *Consumer) beat(beat *linkv1.Beat, now model.Time) {
 		c.confirm(now)
 		return
 	}
+	c.mirror.takeMute(beat.GetMute())
 	var told heads
 	for _, l := range beat.GetLanes() {
 		c.heartbeats.announce(l.GetKind(), l.GetHead(), now)

@@ -99,6 +99,8 @@ type HubConfig struct {
 	// optional.
 	Shelf   Shelf
 	Backups BackupSource
+	// Mute returns the nodes that cannot store alerts, for each heartbeat. It must not block. Optional.
+	Mute func() []MuteNode
 	// Wished is called when the result of Wishes has changed. It must not block.
 	Wished func()
 	// Changed is called when the state of a link changes.

@@ -112,6 +112,7 @@ type Mirror struct {
 	losses      atomic.Uint64
 	revoked     atomic.Uint32 // a revocation
 	notice      atomic.Uint64
+	mute        atomic.Pointer[[]MuteNode]
 }
 
 // comparison is a resynchronisation that is in progress or was interrupted.

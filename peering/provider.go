@@ -32,6 +32,8 @@ type ProviderConfig struct {
 	Fresh func() []HopFreshness
 	// Notice returns the link's latest notice. Optional.
 	Notice func() Notice
+	// Mute is as in HubConfig.
+	Mute func() []MuteNode
 }
 
 // Provider is the state machine of the provider's end of one session. Receive and Tick are its
@@ -233,6 +235,9 @@ func (p *Provider) Tick(now model.Time) {
 		if told := p.fresh.next(p.cfg.Fresh(), p.cfg.View, p.heartbeats.interval, now, p.heartbeats.wallTime(now)); told != nil {
 			p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Freshness{Freshness: told}})
 		}
+	}
+	if p.cfg.Mute != nil {
+		beat.Mute = writeMute(p.cfg.Mute(), p.cfg.View)
 	}
 	if p.cfg.Notice != nil {
 		if notice := p.cfg.Notice(); notice != p.notice {

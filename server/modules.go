@@ -10,12 +10,14 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/peering"
 	"banyan/server/internal/admin/sites"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/admin/tenants"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/devicealarms"
+	"banyan/server/internal/alerting/mutenodes"
 	"banyan/server/internal/alerting/notify"
 	"banyan/server/internal/alerting/notify/explanation"
 	"banyan/server/internal/alerting/notify/pagerduty"
@@ -116,6 +118,7 @@ func (n *Node) list() []controller.Module {
 		n.checks.Module(),   // before alerts, which evaluate them
 		n.alerts.Module(),
 		deviceAlarms.Module(),
+		n.mute.Module(),
 		n.models.Module(),
 		ruleapi.Module(n.alerts.Rules, n.models.Rules),
 		n.cluster.Module(),
@@ -195,6 +198,7 @@ func (n *Node) compose(context.Context) error {
 			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
 			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router, Storable: n.storable,
 			Quotas: func() links.Quotas { return n.tenants }, PurgedAll: n.withdrawal.PurgedAll,
+			Mute: func() []peering.MuteNode { return n.mute.Nodes() },
 		},
 		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve, Purges: n.withdrawal,
 		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.SucceedRoot(ctx, who, why) },
@@ -218,7 +222,8 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history, IsDevice: n.devices.IsDevice,
 		Enrolment: n.peers.Enrolment,
 	})
-	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Subjects: env.Subjects, Now: env.Now, Decider: n.router.Decider, Alerts: n.alerts.Open})
+	n.mute = mutenodes.New(mutenodes.Config{Env: env, Alerts: n.alerts, Mounts: n.peers.AllMounts})
+	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Subjects: env.Subjects, Now: env.Now, Decider: n.router.Decider, Alerts: n.alerts.Open, Mute: n.mute.Owns})
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: commitHealth{n.committer},
 		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Links: n.peers.Links,

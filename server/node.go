@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/admin/tenants"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/mutenodes"
 	"banyan/server/internal/alerting/status"
 	"banyan/server/internal/collection/cabling"
 	"banyan/server/internal/collection/devicehub"
@@ -95,6 +96,7 @@ type Node struct {
 	checks      *checks.Service
 	alerts      *alerts.Service
 	status      *status.Service
+	mute        *mutenodes.Service
 	fleet       *fleet.Fleet
 	tasks       *tasks.Service
 	tenants     *tenants.Service

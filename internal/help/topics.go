@@ -216,6 +216,7 @@ var topics = map[string]string{
 	"alert/desk-failing":            "reference/service-desks#when-it-fails",
 	"alert/device-alarm":            "reference/alerts#device-alarms",
 	"alert/device-down":             "reference/devices#device-states",
+	"alert/alerts-not-stored":       "reference/alerts#nodes-that-cannot-store-alerts",
 	"alert/disk-full":               "reference/events#retention",
 	"alert/events-lost":             "reference/events#replication",
 	"alert/external":                "reference/notifications#alertmanager",

@@ -1926,7 +1926,9 @@ type Beat struct {
 	Lanes  []*Lane                `protobuf:"bytes,4,rep,name=lanes,proto3" json:"lanes,omitempty"`
 	// From the provider, once in each session and when it changes: a new value means that the answers
 	// to a WithdrawnRequest may have changed. Its lowest byte counts the nodes that have passed it on.
-	Notice        uint64 `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"`
+	Notice uint64 `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"`
+	// From the provider, in each numbered heartbeat: the nodes that cannot store alerts now.
+	Mute          []*MuteNode `protobuf:"bytes,6,rep,name=mute,proto3" json:"mute,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1996,6 +1998,82 @@ func (x *Beat) GetNotice() uint64 {
 	return 0
 }
 
+func (x *Beat) GetMute() []*MuteNode {
+	if x != nil {
+		return x.Mute
+	}
+	return nil
+}
+
+// A node that cannot store alerts, and so cannot report that by one: the provider, or one behind it.
+type MuteNode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          []byte                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`    // where its tree is in the export
+	Links         uint32                 `protobuf:"varint,4,opt,name=links,proto3" json:"links,omitempty"` // between it and the provider
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MuteNode) Reset() {
+	*x = MuteNode{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MuteNode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MuteNode) ProtoMessage() {}
+
+func (x *MuteNode) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MuteNode.ProtoReflect.Descriptor instead.
+func (*MuteNode) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *MuteNode) GetNode() []byte {
+	if x != nil {
+		return x.Node
+	}
+	return nil
+}
+
+func (x *MuteNode) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MuteNode) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *MuteNode) GetLinks() uint32 {
+	if x != nil {
+		return x.Links
+	}
+	return 0
+}
+
 // The progress of one priority channel: what was sent, and what was applied.
 type Lane struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2010,7 +2088,7 @@ type Lane struct {
 
 func (x *Lane) Reset() {
 	*x = Lane{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[19]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2100,7 @@ func (x *Lane) String() string {
 func (*Lane) ProtoMessage() {}
 
 func (x *Lane) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[19]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2113,7 @@ func (x *Lane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lane.ProtoReflect.Descriptor instead.
 func (*Lane) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{19}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Lane) GetKind() LaneKind {
@@ -2069,7 +2147,7 @@ type SchemaBody struct {
 
 func (x *SchemaBody) Reset() {
 	*x = SchemaBody{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[20]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2081,7 +2159,7 @@ func (x *SchemaBody) String() string {
 func (*SchemaBody) ProtoMessage() {}
 
 func (x *SchemaBody) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[20]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2094,7 +2172,7 @@ func (x *SchemaBody) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaBody.ProtoReflect.Descriptor instead.
 func (*SchemaBody) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{20}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SchemaBody) GetHash() []byte {
@@ -2122,7 +2200,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[21]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2134,7 +2212,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[21]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2147,7 +2225,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{21}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Origin) GetNode() []byte {
@@ -2174,7 +2252,7 @@ type Hop struct {
 
 func (x *Hop) Reset() {
 	*x = Hop{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[22]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2264,7 @@ func (x *Hop) String() string {
 func (*Hop) ProtoMessage() {}
 
 func (x *Hop) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[22]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2277,7 @@ func (x *Hop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hop.ProtoReflect.Descriptor instead.
 func (*Hop) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{22}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Hop) GetNode() []byte {
@@ -2225,7 +2303,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[23]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2315,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[23]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2328,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{23}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Route) GetHops() []*Hop {
@@ -2279,7 +2357,7 @@ type Delta struct {
 
 func (x *Delta) Reset() {
 	*x = Delta{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[24]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2291,7 +2369,7 @@ func (x *Delta) String() string {
 func (*Delta) ProtoMessage() {}
 
 func (x *Delta) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[24]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2304,7 +2382,7 @@ func (x *Delta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delta.ProtoReflect.Descriptor instead.
 func (*Delta) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{24}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Delta) GetOrigins() []*Origin {
@@ -2390,7 +2468,7 @@ type Definition struct {
 
 func (x *Definition) Reset() {
 	*x = Definition{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[25]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2480,7 @@ func (x *Definition) String() string {
 func (*Definition) ProtoMessage() {}
 
 func (x *Definition) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[25]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2493,7 @@ func (x *Definition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Definition.ProtoReflect.Descriptor instead.
 func (*Definition) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{25}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Definition) GetOrigin() uint32 {
@@ -2505,7 +2583,7 @@ type SettingValue struct {
 
 func (x *SettingValue) Reset() {
 	*x = SettingValue{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[26]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2595,7 @@ func (x *SettingValue) String() string {
 func (*SettingValue) ProtoMessage() {}
 
 func (x *SettingValue) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[26]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2608,7 @@ func (x *SettingValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingValue.ProtoReflect.Descriptor instead.
 func (*SettingValue) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{26}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SettingValue) GetIndex() uint32 {
@@ -2560,7 +2638,7 @@ type Removal struct {
 
 func (x *Removal) Reset() {
 	*x = Removal{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[27]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2572,7 +2650,7 @@ func (x *Removal) String() string {
 func (*Removal) ProtoMessage() {}
 
 func (x *Removal) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[27]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2585,7 +2663,7 @@ func (x *Removal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Removal.ProtoReflect.Descriptor instead.
 func (*Removal) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{27}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Removal) GetOrigin() uint32 {
@@ -2639,7 +2717,7 @@ type LiveSamples struct {
 
 func (x *LiveSamples) Reset() {
 	*x = LiveSamples{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[28]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2651,7 +2729,7 @@ func (x *LiveSamples) String() string {
 func (*LiveSamples) ProtoMessage() {}
 
 func (x *LiveSamples) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[28]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2664,7 +2742,7 @@ func (x *LiveSamples) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveSamples.ProtoReflect.Descriptor instead.
 func (*LiveSamples) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{28}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LiveSamples) GetSamples() *modelv1.Samples {
@@ -2708,7 +2786,7 @@ type Overlays struct {
 
 func (x *Overlays) Reset() {
 	*x = Overlays{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[29]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2720,7 +2798,7 @@ func (x *Overlays) String() string {
 func (*Overlays) ProtoMessage() {}
 
 func (x *Overlays) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[29]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2733,7 +2811,7 @@ func (x *Overlays) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Overlays.ProtoReflect.Descriptor instead.
 func (*Overlays) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{29}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Overlays) GetStale() []*Stale {
@@ -2772,7 +2850,7 @@ type Stale struct {
 
 func (x *Stale) Reset() {
 	*x = Stale{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[30]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2862,7 @@ func (x *Stale) String() string {
 func (*Stale) ProtoMessage() {}
 
 func (x *Stale) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[30]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2875,7 @@ func (x *Stale) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stale.ProtoReflect.Descriptor instead.
 func (*Stale) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{30}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Stale) GetPath() string {
@@ -2868,7 +2946,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[31]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2880,7 +2958,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[31]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2893,7 +2971,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{31}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExecuteRequest) GetId() []byte {
@@ -3074,7 +3152,7 @@ type Restriction struct {
 
 func (x *Restriction) Reset() {
 	*x = Restriction{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[32]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3086,7 +3164,7 @@ func (x *Restriction) String() string {
 func (*Restriction) ProtoMessage() {}
 
 func (x *Restriction) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[32]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3099,7 +3177,7 @@ func (x *Restriction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restriction.ProtoReflect.Descriptor instead.
 func (*Restriction) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{32}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Restriction) GetAuthor() string {
@@ -3132,7 +3210,7 @@ type AuthorsRequest struct {
 
 func (x *AuthorsRequest) Reset() {
 	*x = AuthorsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[33]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3144,7 +3222,7 @@ func (x *AuthorsRequest) String() string {
 func (*AuthorsRequest) ProtoMessage() {}
 
 func (x *AuthorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[33]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3235,7 @@ func (x *AuthorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorsRequest.ProtoReflect.Descriptor instead.
 func (*AuthorsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{33}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AuthorsRequest) GetUpdates() []*Restriction {
@@ -3176,7 +3254,7 @@ type AuthorsResponse struct {
 
 func (x *AuthorsResponse) Reset() {
 	*x = AuthorsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[34]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3266,7 @@ func (x *AuthorsResponse) String() string {
 func (*AuthorsResponse) ProtoMessage() {}
 
 func (x *AuthorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[34]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3279,7 @@ func (x *AuthorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorsResponse.ProtoReflect.Descriptor instead.
 func (*AuthorsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{34}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AuthorsResponse) GetStored() []*Restriction {
@@ -3225,7 +3303,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[35]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3237,7 +3315,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[35]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3250,7 +3328,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{35}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Principal) GetPerson() string {
@@ -3292,7 +3370,7 @@ type SetOperation struct {
 
 func (x *SetOperation) Reset() {
 	*x = SetOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[36]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3382,7 @@ func (x *SetOperation) String() string {
 func (*SetOperation) ProtoMessage() {}
 
 func (x *SetOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[36]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3395,7 @@ func (x *SetOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperation.ProtoReflect.Descriptor instead.
 func (*SetOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{36}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SetOperation) GetName() string {
@@ -3351,7 +3429,7 @@ type CallOperation struct {
 
 func (x *CallOperation) Reset() {
 	*x = CallOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[37]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3441,7 @@ func (x *CallOperation) String() string {
 func (*CallOperation) ProtoMessage() {}
 
 func (x *CallOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[37]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3454,7 @@ func (x *CallOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOperation.ProtoReflect.Descriptor instead.
 func (*CallOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{37}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CallOperation) GetFunction() string {
@@ -3404,7 +3482,7 @@ type CreateOperation struct {
 
 func (x *CreateOperation) Reset() {
 	*x = CreateOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[38]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3416,7 +3494,7 @@ func (x *CreateOperation) String() string {
 func (*CreateOperation) ProtoMessage() {}
 
 func (x *CreateOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[38]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3429,7 +3507,7 @@ func (x *CreateOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateOperation.ProtoReflect.Descriptor instead.
 func (*CreateOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{38}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CreateOperation) GetKind() string {
@@ -3463,7 +3541,7 @@ type RemoveOperation struct {
 
 func (x *RemoveOperation) Reset() {
 	*x = RemoveOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3475,7 +3553,7 @@ func (x *RemoveOperation) String() string {
 func (*RemoveOperation) ProtoMessage() {}
 
 func (x *RemoveOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3488,7 +3566,7 @@ func (x *RemoveOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveOperation.ProtoReflect.Descriptor instead.
 func (*RemoveOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{39}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RemoveOperation) GetExpected() *modelv1.Position {
@@ -3517,7 +3595,7 @@ type ApplyOperation struct {
 
 func (x *ApplyOperation) Reset() {
 	*x = ApplyOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3529,7 +3607,7 @@ func (x *ApplyOperation) String() string {
 func (*ApplyOperation) ProtoMessage() {}
 
 func (x *ApplyOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3542,7 +3620,7 @@ func (x *ApplyOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyOperation.ProtoReflect.Descriptor instead.
 func (*ApplyOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{40}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ApplyOperation) GetEdits() []*Edit {
@@ -3577,7 +3655,7 @@ type Edit struct {
 
 func (x *Edit) Reset() {
 	*x = Edit{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3589,7 +3667,7 @@ func (x *Edit) String() string {
 func (*Edit) ProtoMessage() {}
 
 func (x *Edit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3602,7 +3680,7 @@ func (x *Edit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Edit.ProtoReflect.Descriptor instead.
 func (*Edit) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{41}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Edit) GetPath() string {
@@ -3727,7 +3805,7 @@ type TagOperation struct {
 
 func (x *TagOperation) Reset() {
 	*x = TagOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3739,7 +3817,7 @@ func (x *TagOperation) String() string {
 func (*TagOperation) ProtoMessage() {}
 
 func (x *TagOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3752,7 +3830,7 @@ func (x *TagOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TagOperation.ProtoReflect.Descriptor instead.
 func (*TagOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{42}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TagOperation) GetTags() string {
@@ -3794,7 +3872,7 @@ type LocateOperation struct {
 
 func (x *LocateOperation) Reset() {
 	*x = LocateOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3806,7 +3884,7 @@ func (x *LocateOperation) String() string {
 func (*LocateOperation) ProtoMessage() {}
 
 func (x *LocateOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3819,7 +3897,7 @@ func (x *LocateOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateOperation.ProtoReflect.Descriptor instead.
 func (*LocateOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{43}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LocateOperation) GetChange() *ChangeOperation {
@@ -3847,7 +3925,7 @@ type MoveOperation struct {
 
 func (x *MoveOperation) Reset() {
 	*x = MoveOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +3937,7 @@ func (x *MoveOperation) String() string {
 func (*MoveOperation) ProtoMessage() {}
 
 func (x *MoveOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +3950,7 @@ func (x *MoveOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveOperation.ProtoReflect.Descriptor instead.
 func (*MoveOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{44}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MoveOperation) GetTo() string {
@@ -3907,7 +3985,7 @@ type ChangeOperation struct {
 
 func (x *ChangeOperation) Reset() {
 	*x = ChangeOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3919,7 +3997,7 @@ func (x *ChangeOperation) String() string {
 func (*ChangeOperation) ProtoMessage() {}
 
 func (x *ChangeOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3932,7 +4010,7 @@ func (x *ChangeOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeOperation.ProtoReflect.Descriptor instead.
 func (*ChangeOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{45}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChangeOperation) GetSettings() []*modelv1.Argument {
@@ -3972,7 +4050,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3984,7 +4062,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3997,7 +4075,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{46}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ExecuteResponse) GetError() *modelv1.Error {
@@ -4071,7 +4149,7 @@ type RedeemRequest struct {
 
 func (x *RedeemRequest) Reset() {
 	*x = RedeemRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4083,7 +4161,7 @@ func (x *RedeemRequest) String() string {
 func (*RedeemRequest) ProtoMessage() {}
 
 func (x *RedeemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4096,7 +4174,7 @@ func (x *RedeemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemRequest.ProtoReflect.Descriptor instead.
 func (*RedeemRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{47}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RedeemRequest) GetSecret() []byte {
@@ -4159,7 +4237,7 @@ type ExportTerms struct {
 
 func (x *ExportTerms) Reset() {
 	*x = ExportTerms{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4171,7 +4249,7 @@ func (x *ExportTerms) String() string {
 func (*ExportTerms) ProtoMessage() {}
 
 func (x *ExportTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4184,7 +4262,7 @@ func (x *ExportTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportTerms.ProtoReflect.Descriptor instead.
 func (*ExportTerms) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{48}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ExportTerms) GetPatterns() []string {
@@ -4221,7 +4299,7 @@ type RedeemResponse struct {
 
 func (x *RedeemResponse) Reset() {
 	*x = RedeemResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4233,7 +4311,7 @@ func (x *RedeemResponse) String() string {
 func (*RedeemResponse) ProtoMessage() {}
 
 func (x *RedeemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4246,7 +4324,7 @@ func (x *RedeemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemResponse.ProtoReflect.Descriptor instead.
 func (*RedeemResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{49}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RedeemResponse) GetError() *modelv1.Error {
@@ -4297,7 +4375,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4309,7 +4387,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4322,7 +4400,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{50}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MeetRequest) GetVersion() uint32 {
@@ -4374,7 +4452,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4464,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4477,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{51}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MeetResponse) GetError() *modelv1.Error {
@@ -4459,7 +4537,7 @@ type KeepRequest struct {
 
 func (x *KeepRequest) Reset() {
 	*x = KeepRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4471,7 +4549,7 @@ func (x *KeepRequest) String() string {
 func (*KeepRequest) ProtoMessage() {}
 
 func (x *KeepRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4484,7 +4562,7 @@ func (x *KeepRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepRequest.ProtoReflect.Descriptor instead.
 func (*KeepRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{52}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *KeepRequest) GetBody() isKeepRequest_Body {
@@ -4553,7 +4631,7 @@ type Keeping struct {
 
 func (x *Keeping) Reset() {
 	*x = Keeping{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4565,7 +4643,7 @@ func (x *Keeping) String() string {
 func (*Keeping) ProtoMessage() {}
 
 func (x *Keeping) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4578,7 +4656,7 @@ func (x *Keeping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keeping.ProtoReflect.Descriptor instead.
 func (*Keeping) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{53}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Keeping) GetMost() uint64 {
@@ -4607,7 +4685,7 @@ type KeepAnswer struct {
 
 func (x *KeepAnswer) Reset() {
 	*x = KeepAnswer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4619,7 +4697,7 @@ func (x *KeepAnswer) String() string {
 func (*KeepAnswer) ProtoMessage() {}
 
 func (x *KeepAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4632,7 +4710,7 @@ func (x *KeepAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAnswer.ProtoReflect.Descriptor instead.
 func (*KeepAnswer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{54}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *KeepAnswer) GetSum() []byte {
@@ -4676,7 +4754,7 @@ type KeepResponse struct {
 
 func (x *KeepResponse) Reset() {
 	*x = KeepResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4688,7 +4766,7 @@ func (x *KeepResponse) String() string {
 func (*KeepResponse) ProtoMessage() {}
 
 func (x *KeepResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4701,7 +4779,7 @@ func (x *KeepResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepResponse.ProtoReflect.Descriptor instead.
 func (*KeepResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{55}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *KeepResponse) GetBody() isKeepResponse_Body {
@@ -4755,7 +4833,7 @@ type KeepOffer struct {
 
 func (x *KeepOffer) Reset() {
 	*x = KeepOffer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4767,7 +4845,7 @@ func (x *KeepOffer) String() string {
 func (*KeepOffer) ProtoMessage() {}
 
 func (x *KeepOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4780,7 +4858,7 @@ func (x *KeepOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepOffer.ProtoReflect.Descriptor instead.
 func (*KeepOffer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{56}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *KeepOffer) GetSum() []byte {
@@ -4811,7 +4889,7 @@ type RecoverRequest struct {
 
 func (x *RecoverRequest) Reset() {
 	*x = RecoverRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4901,7 @@ func (x *RecoverRequest) String() string {
 func (*RecoverRequest) ProtoMessage() {}
 
 func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +4914,7 @@ func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
 func (*RecoverRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{57}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RecoverRequest) GetBody() isRecoverRequest_Body {
@@ -4910,7 +4988,7 @@ type RecoverResponse struct {
 
 func (x *RecoverResponse) Reset() {
 	*x = RecoverResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5000,7 @@ func (x *RecoverResponse) String() string {
 func (*RecoverResponse) ProtoMessage() {}
 
 func (x *RecoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5013,7 @@ func (x *RecoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverResponse.ProtoReflect.Descriptor instead.
 func (*RecoverResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{58}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RecoverResponse) GetBody() isRecoverResponse_Body {
@@ -5022,7 +5100,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5034,7 +5112,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5047,7 +5125,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{59}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExplainRequest) GetPrincipal() *Principal {
@@ -5095,7 +5173,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5107,7 +5185,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5120,7 +5198,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{60}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ExplainResponse) GetError() *modelv1.Error {
@@ -5156,7 +5234,7 @@ type ExplainedHop struct {
 
 func (x *ExplainedHop) Reset() {
 	*x = ExplainedHop{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5246,7 @@ func (x *ExplainedHop) String() string {
 func (*ExplainedHop) ProtoMessage() {}
 
 func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5259,7 @@ func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainedHop.ProtoReflect.Descriptor instead.
 func (*ExplainedHop) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{61}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ExplainedHop) GetNode() string {
@@ -5264,7 +5342,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5276,7 +5354,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5289,7 +5367,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{62}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *InspectRequest) GetConsumer() *InspectResponse {
@@ -5329,7 +5407,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5341,7 +5419,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5354,7 +5432,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{63}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *InspectResponse) GetVersion() uint32 {
@@ -5476,7 +5554,7 @@ type LearnedAddresses struct {
 
 func (x *LearnedAddresses) Reset() {
 	*x = LearnedAddresses{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5488,7 +5566,7 @@ func (x *LearnedAddresses) String() string {
 func (*LearnedAddresses) ProtoMessage() {}
 
 func (x *LearnedAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5501,7 +5579,7 @@ func (x *LearnedAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LearnedAddresses.ProtoReflect.Descriptor instead.
 func (*LearnedAddresses) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LearnedAddresses) GetFollows() bool {
@@ -5546,7 +5624,7 @@ type InspectedExport struct {
 
 func (x *InspectedExport) Reset() {
 	*x = InspectedExport{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5558,7 +5636,7 @@ func (x *InspectedExport) String() string {
 func (*InspectedExport) ProtoMessage() {}
 
 func (x *InspectedExport) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5571,7 +5649,7 @@ func (x *InspectedExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectedExport.ProtoReflect.Descriptor instead.
 func (*InspectedExport) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *InspectedExport) GetName() string {
@@ -5628,7 +5706,7 @@ type OfferEventsRequest struct {
 
 func (x *OfferEventsRequest) Reset() {
 	*x = OfferEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5640,7 +5718,7 @@ func (x *OfferEventsRequest) String() string {
 func (*OfferEventsRequest) ProtoMessage() {}
 
 func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5653,7 +5731,7 @@ func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsRequest.ProtoReflect.Descriptor instead.
 func (*OfferEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *OfferEventsRequest) GetExport() string {
@@ -5696,7 +5774,7 @@ type LogWish struct {
 
 func (x *LogWish) Reset() {
 	*x = LogWish{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5708,7 +5786,7 @@ func (x *LogWish) String() string {
 func (*LogWish) ProtoMessage() {}
 
 func (x *LogWish) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5721,7 +5799,7 @@ func (x *LogWish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogWish.ProtoReflect.Descriptor instead.
 func (*LogWish) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *LogWish) GetLog() EventLog {
@@ -5762,7 +5840,7 @@ type OfferEventsResponse struct {
 
 func (x *OfferEventsResponse) Reset() {
 	*x = OfferEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5774,7 +5852,7 @@ func (x *OfferEventsResponse) String() string {
 func (*OfferEventsResponse) ProtoMessage() {}
 
 func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5787,7 +5865,7 @@ func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsResponse.ProtoReflect.Descriptor instead.
 func (*OfferEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *OfferEventsResponse) GetEpoch() *modelv1.Epoch {
@@ -5815,7 +5893,7 @@ type LogOffer struct {
 
 func (x *LogOffer) Reset() {
 	*x = LogOffer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5827,7 +5905,7 @@ func (x *LogOffer) String() string {
 func (*LogOffer) ProtoMessage() {}
 
 func (x *LogOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5840,7 +5918,7 @@ func (x *LogOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogOffer.ProtoReflect.Descriptor instead.
 func (*LogOffer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *LogOffer) GetLog() EventLog {
@@ -5883,7 +5961,7 @@ type EventRange struct {
 
 func (x *EventRange) Reset() {
 	*x = EventRange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5895,7 +5973,7 @@ func (x *EventRange) String() string {
 func (*EventRange) ProtoMessage() {}
 
 func (x *EventRange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5908,7 +5986,7 @@ func (x *EventRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRange.ProtoReflect.Descriptor instead.
 func (*EventRange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *EventRange) GetSource() *Origin {
@@ -5981,7 +6059,7 @@ type FetchEventsRequest struct {
 
 func (x *FetchEventsRequest) Reset() {
 	*x = FetchEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5993,7 +6071,7 @@ func (x *FetchEventsRequest) String() string {
 func (*FetchEventsRequest) ProtoMessage() {}
 
 func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6006,7 +6084,7 @@ func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsRequest.ProtoReflect.Descriptor instead.
 func (*FetchEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FetchEventsRequest) GetExport() string {
@@ -6062,7 +6140,7 @@ type FetchEventsResponse struct {
 
 func (x *FetchEventsResponse) Reset() {
 	*x = FetchEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6074,7 +6152,7 @@ func (x *FetchEventsResponse) String() string {
 func (*FetchEventsResponse) ProtoMessage() {}
 
 func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6087,7 +6165,7 @@ func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsResponse.ProtoReflect.Descriptor instead.
 func (*FetchEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FetchEventsResponse) GetPieces() []*EventPiece {
@@ -6123,7 +6201,7 @@ type EventPiece struct {
 
 func (x *EventPiece) Reset() {
 	*x = EventPiece{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6135,7 +6213,7 @@ func (x *EventPiece) String() string {
 func (*EventPiece) ProtoMessage() {}
 
 func (x *EventPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6148,7 +6226,7 @@ func (x *EventPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPiece.ProtoReflect.Descriptor instead.
 func (*EventPiece) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EventPiece) GetRange() *EventRange {
@@ -6186,7 +6264,7 @@ type CopiedEvent struct {
 
 func (x *CopiedEvent) Reset() {
 	*x = CopiedEvent{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6198,7 +6276,7 @@ func (x *CopiedEvent) String() string {
 func (*CopiedEvent) ProtoMessage() {}
 
 func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6211,7 +6289,7 @@ func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEvent.ProtoReflect.Descriptor instead.
 func (*CopiedEvent) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CopiedEvent) GetNumber() uint64 {
@@ -6315,7 +6393,7 @@ type CopiedField struct {
 
 func (x *CopiedField) Reset() {
 	*x = CopiedField{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6327,7 +6405,7 @@ func (x *CopiedField) String() string {
 func (*CopiedField) ProtoMessage() {}
 
 func (x *CopiedField) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6340,7 +6418,7 @@ func (x *CopiedField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedField.ProtoReflect.Descriptor instead.
 func (*CopiedField) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CopiedField) GetName() uint32 {
@@ -6388,7 +6466,7 @@ type SearchRequest struct {
 
 func (x *SearchRequest) Reset() {
 	*x = SearchRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6400,7 +6478,7 @@ func (x *SearchRequest) String() string {
 func (*SearchRequest) ProtoMessage() {}
 
 func (x *SearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6413,7 +6491,7 @@ func (x *SearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRequest.ProtoReflect.Descriptor instead.
 func (*SearchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{76}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SearchRequest) GetPrincipal() *Principal {
@@ -6561,7 +6639,7 @@ type EventPlace struct {
 
 func (x *EventPlace) Reset() {
 	*x = EventPlace{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6573,7 +6651,7 @@ func (x *EventPlace) String() string {
 func (*EventPlace) ProtoMessage() {}
 
 func (x *EventPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6586,7 +6664,7 @@ func (x *EventPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPlace.ProtoReflect.Descriptor instead.
 func (*EventPlace) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{77}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *EventPlace) GetSource() *Origin {
@@ -6623,7 +6701,7 @@ type SearchResponse struct {
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6635,7 +6713,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6648,7 +6726,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{78}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SearchResponse) GetFound() *FetchEventsResponse {
@@ -6698,7 +6776,7 @@ type SearchedNode struct {
 
 func (x *SearchedNode) Reset() {
 	*x = SearchedNode{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6710,7 +6788,7 @@ func (x *SearchedNode) String() string {
 func (*SearchedNode) ProtoMessage() {}
 
 func (x *SearchedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6723,7 +6801,7 @@ func (x *SearchedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchedNode.ProtoReflect.Descriptor instead.
 func (*SearchedNode) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{79}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *SearchedNode) GetNode() []byte {
@@ -6752,7 +6830,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6764,7 +6842,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6777,7 +6855,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CountRequest) GetSearch() *SearchRequest {
@@ -6833,7 +6911,7 @@ type CountResponse struct {
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6845,7 +6923,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6858,7 +6936,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{81}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CountResponse) GetContexts() []*modelv1.ContextId {
@@ -6978,7 +7056,7 @@ type CountedSource struct {
 
 func (x *CountedSource) Reset() {
 	*x = CountedSource{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6990,7 +7068,7 @@ func (x *CountedSource) String() string {
 func (*CountedSource) ProtoMessage() {}
 
 func (x *CountedSource) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7003,7 +7081,7 @@ func (x *CountedSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedSource.ProtoReflect.Descriptor instead.
 func (*CountedSource) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{82}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CountedSource) GetSource() *Origin {
@@ -7050,7 +7128,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7062,7 +7140,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7075,7 +7153,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{83}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *HistoryRequest) GetPrincipal() *Principal {
@@ -7197,7 +7275,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7209,7 +7287,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7222,7 +7300,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{84}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *HistoryResponse) GetSeries() []*HistorySeries {
@@ -7278,7 +7356,7 @@ type WithdrawnRequest struct {
 
 func (x *WithdrawnRequest) Reset() {
 	*x = WithdrawnRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7290,7 +7368,7 @@ func (x *WithdrawnRequest) String() string {
 func (*WithdrawnRequest) ProtoMessage() {}
 
 func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7303,7 +7381,7 @@ func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawnRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *WithdrawnRequest) GetEntries() []*StoredEntry {
@@ -7335,7 +7413,7 @@ type StoredEntry struct {
 
 func (x *StoredEntry) Reset() {
 	*x = StoredEntry{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7347,7 +7425,7 @@ func (x *StoredEntry) String() string {
 func (*StoredEntry) ProtoMessage() {}
 
 func (x *StoredEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7360,7 +7438,7 @@ func (x *StoredEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEntry.ProtoReflect.Descriptor instead.
 func (*StoredEntry) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *StoredEntry) GetPath() string {
@@ -7419,7 +7497,7 @@ type WithdrawnResponse struct {
 
 func (x *WithdrawnResponse) Reset() {
 	*x = WithdrawnResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7431,7 +7509,7 @@ func (x *WithdrawnResponse) String() string {
 func (*WithdrawnResponse) ProtoMessage() {}
 
 func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7444,7 +7522,7 @@ func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawnResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *WithdrawnResponse) GetEntries() []Retention {
@@ -7507,7 +7585,7 @@ type HistorySeries struct {
 
 func (x *HistorySeries) Reset() {
 	*x = HistorySeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7519,7 +7597,7 @@ func (x *HistorySeries) String() string {
 func (*HistorySeries) ProtoMessage() {}
 
 func (x *HistorySeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7532,7 +7610,7 @@ func (x *HistorySeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySeries.ProtoReflect.Descriptor instead.
 func (*HistorySeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *HistorySeries) GetFailure() string {
@@ -7644,7 +7722,7 @@ type RemovedRequest struct {
 
 func (x *RemovedRequest) Reset() {
 	*x = RemovedRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7656,7 +7734,7 @@ func (x *RemovedRequest) String() string {
 func (*RemovedRequest) ProtoMessage() {}
 
 func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7669,7 +7747,7 @@ func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedRequest.ProtoReflect.Descriptor instead.
 func (*RemovedRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RemovedRequest) GetBelow() string {
@@ -7699,7 +7777,7 @@ type RemovedResponse struct {
 
 func (x *RemovedResponse) Reset() {
 	*x = RemovedResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7711,7 +7789,7 @@ func (x *RemovedResponse) String() string {
 func (*RemovedResponse) ProtoMessage() {}
 
 func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7724,7 +7802,7 @@ func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedResponse.ProtoReflect.Descriptor instead.
 func (*RemovedResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RemovedResponse) GetSeries() []*RemovedSeries {
@@ -7777,7 +7855,7 @@ type RemovedSeries struct {
 
 func (x *RemovedSeries) Reset() {
 	*x = RemovedSeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7789,7 +7867,7 @@ func (x *RemovedSeries) String() string {
 func (*RemovedSeries) ProtoMessage() {}
 
 func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7802,7 +7880,7 @@ func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedSeries.ProtoReflect.Descriptor instead.
 func (*RemovedSeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RemovedSeries) GetAddress() string {
@@ -7916,7 +7994,7 @@ type RemovedAncestor struct {
 
 func (x *RemovedAncestor) Reset() {
 	*x = RemovedAncestor{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7928,7 +8006,7 @@ func (x *RemovedAncestor) String() string {
 func (*RemovedAncestor) ProtoMessage() {}
 
 func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7941,7 +8019,7 @@ func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAncestor.ProtoReflect.Descriptor instead.
 func (*RemovedAncestor) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RemovedAncestor) GetPath() string {
@@ -7983,7 +8061,7 @@ type AggregateRequest struct {
 
 func (x *AggregateRequest) Reset() {
 	*x = AggregateRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7995,7 +8073,7 @@ func (x *AggregateRequest) String() string {
 func (*AggregateRequest) ProtoMessage() {}
 
 func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8008,7 +8086,7 @@ func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateRequest.ProtoReflect.Descriptor instead.
 func (*AggregateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *AggregateRequest) GetAddresses() []string {
@@ -8083,7 +8161,7 @@ type AggregateResponse struct {
 
 func (x *AggregateResponse) Reset() {
 	*x = AggregateResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8095,7 +8173,7 @@ func (x *AggregateResponse) String() string {
 func (*AggregateResponse) ProtoMessage() {}
 
 func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8108,7 +8186,7 @@ func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateResponse.ProtoReflect.Descriptor instead.
 func (*AggregateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *AggregateResponse) GetGroups() []*AggregateGroup {
@@ -8164,7 +8242,7 @@ type AggregateGroup struct {
 
 func (x *AggregateGroup) Reset() {
 	*x = AggregateGroup{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8176,7 +8254,7 @@ func (x *AggregateGroup) String() string {
 func (*AggregateGroup) ProtoMessage() {}
 
 func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8189,7 +8267,7 @@ func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGroup.ProtoReflect.Descriptor instead.
 func (*AggregateGroup) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *AggregateGroup) GetGroup() uint32 {
@@ -8225,7 +8303,7 @@ type AggregateGap struct {
 
 func (x *AggregateGap) Reset() {
 	*x = AggregateGap{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8237,7 +8315,7 @@ func (x *AggregateGap) String() string {
 func (*AggregateGap) ProtoMessage() {}
 
 func (x *AggregateGap) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8250,7 +8328,7 @@ func (x *AggregateGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGap.ProtoReflect.Descriptor instead.
 func (*AggregateGap) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *AggregateGap) GetIndex() uint32 {
@@ -8296,7 +8374,7 @@ type HistoryChangesRequest struct {
 
 func (x *HistoryChangesRequest) Reset() {
 	*x = HistoryChangesRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8308,7 +8386,7 @@ func (x *HistoryChangesRequest) String() string {
 func (*HistoryChangesRequest) ProtoMessage() {}
 
 func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8321,7 +8399,7 @@ func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChangesRequest.ProtoReflect.Descriptor instead.
 func (*HistoryChangesRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *HistoryChangesRequest) GetPath() string {
@@ -8368,7 +8446,7 @@ type HistoryChanges struct {
 
 func (x *HistoryChanges) Reset() {
 	*x = HistoryChanges{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8380,7 +8458,7 @@ func (x *HistoryChanges) String() string {
 func (*HistoryChanges) ProtoMessage() {}
 
 func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8393,7 +8471,7 @@ func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChanges.ProtoReflect.Descriptor instead.
 func (*HistoryChanges) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *HistoryChanges) GetScope() string {
@@ -8464,7 +8542,7 @@ type HistoryChange struct {
 
 func (x *HistoryChange) Reset() {
 	*x = HistoryChange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8476,7 +8554,7 @@ func (x *HistoryChange) String() string {
 func (*HistoryChange) ProtoMessage() {}
 
 func (x *HistoryChange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8489,7 +8567,7 @@ func (x *HistoryChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChange.ProtoReflect.Descriptor instead.
 func (*HistoryChange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *HistoryChange) GetPath() string {
@@ -8529,7 +8607,7 @@ type HistoryRevision struct {
 
 func (x *HistoryRevision) Reset() {
 	*x = HistoryRevision{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8541,7 +8619,7 @@ func (x *HistoryRevision) String() string {
 func (*HistoryRevision) ProtoMessage() {}
 
 func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8554,7 +8632,7 @@ func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRevision.ProtoReflect.Descriptor instead.
 func (*HistoryRevision) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *HistoryRevision) GetAddress() string {
@@ -8720,13 +8798,19 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\v2\x16.banyan.model.v1.ErrorR\x05error\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x12\n" +
 	"\x04link\x18\x03 \x01(\bR\x04link\x12\x16\n" +
-	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\x8c\x01\n" +
+	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xba\x01\n" +
 	"\x04Beat\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04echo\x18\x02 \x01(\x04R\x04echo\x12\x14\n" +
 	"\x05clock\x18\x03 \x01(\x10R\x05clock\x12*\n" +
 	"\x05lanes\x18\x04 \x03(\v2\x14.banyan.link.v1.LaneR\x05lanes\x12\x16\n" +
-	"\x06notice\x18\x05 \x01(\x04R\x06notice\"b\n" +
+	"\x06notice\x18\x05 \x01(\x04R\x06notice\x12,\n" +
+	"\x04mute\x18\x06 \x03(\v2\x18.banyan.link.v1.MuteNodeR\x04mute\"\\\n" +
+	"\bMuteNode\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\fR\x04node\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\x12\x14\n" +
+	"\x05links\x18\x04 \x01(\rR\x05links\"b\n" +
 	"\x04Lane\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.banyan.link.v1.LaneKindR\x04kind\x12\x12\n" +
 	"\x04head\x18\x02 \x01(\x04R\x04head\x12\x18\n" +
@@ -9325,7 +9409,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -9352,99 +9436,100 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*WantBulk)(nil),              // 22: banyan.link.v1.WantBulk
 	(*Farewell)(nil),              // 23: banyan.link.v1.Farewell
 	(*Beat)(nil),                  // 24: banyan.link.v1.Beat
-	(*Lane)(nil),                  // 25: banyan.link.v1.Lane
-	(*SchemaBody)(nil),            // 26: banyan.link.v1.SchemaBody
-	(*Origin)(nil),                // 27: banyan.link.v1.Origin
-	(*Hop)(nil),                   // 28: banyan.link.v1.Hop
-	(*Route)(nil),                 // 29: banyan.link.v1.Route
-	(*Delta)(nil),                 // 30: banyan.link.v1.Delta
-	(*Definition)(nil),            // 31: banyan.link.v1.Definition
-	(*SettingValue)(nil),          // 32: banyan.link.v1.SettingValue
-	(*Removal)(nil),               // 33: banyan.link.v1.Removal
-	(*LiveSamples)(nil),           // 34: banyan.link.v1.LiveSamples
-	(*Overlays)(nil),              // 35: banyan.link.v1.Overlays
-	(*Stale)(nil),                 // 36: banyan.link.v1.Stale
-	(*ExecuteRequest)(nil),        // 37: banyan.link.v1.ExecuteRequest
-	(*Restriction)(nil),           // 38: banyan.link.v1.Restriction
-	(*AuthorsRequest)(nil),        // 39: banyan.link.v1.AuthorsRequest
-	(*AuthorsResponse)(nil),       // 40: banyan.link.v1.AuthorsResponse
-	(*Principal)(nil),             // 41: banyan.link.v1.Principal
-	(*SetOperation)(nil),          // 42: banyan.link.v1.SetOperation
-	(*CallOperation)(nil),         // 43: banyan.link.v1.CallOperation
-	(*CreateOperation)(nil),       // 44: banyan.link.v1.CreateOperation
-	(*RemoveOperation)(nil),       // 45: banyan.link.v1.RemoveOperation
-	(*ApplyOperation)(nil),        // 46: banyan.link.v1.ApplyOperation
-	(*Edit)(nil),                  // 47: banyan.link.v1.Edit
-	(*TagOperation)(nil),          // 48: banyan.link.v1.TagOperation
-	(*LocateOperation)(nil),       // 49: banyan.link.v1.LocateOperation
-	(*MoveOperation)(nil),         // 50: banyan.link.v1.MoveOperation
-	(*ChangeOperation)(nil),       // 51: banyan.link.v1.ChangeOperation
-	(*ExecuteResponse)(nil),       // 52: banyan.link.v1.ExecuteResponse
-	(*RedeemRequest)(nil),         // 53: banyan.link.v1.RedeemRequest
-	(*ExportTerms)(nil),           // 54: banyan.link.v1.ExportTerms
-	(*RedeemResponse)(nil),        // 55: banyan.link.v1.RedeemResponse
-	(*MeetRequest)(nil),           // 56: banyan.link.v1.MeetRequest
-	(*MeetResponse)(nil),          // 57: banyan.link.v1.MeetResponse
-	(*KeepRequest)(nil),           // 58: banyan.link.v1.KeepRequest
-	(*Keeping)(nil),               // 59: banyan.link.v1.Keeping
-	(*KeepAnswer)(nil),            // 60: banyan.link.v1.KeepAnswer
-	(*KeepResponse)(nil),          // 61: banyan.link.v1.KeepResponse
-	(*KeepOffer)(nil),             // 62: banyan.link.v1.KeepOffer
-	(*RecoverRequest)(nil),        // 63: banyan.link.v1.RecoverRequest
-	(*RecoverResponse)(nil),       // 64: banyan.link.v1.RecoverResponse
-	(*ExplainRequest)(nil),        // 65: banyan.link.v1.ExplainRequest
-	(*ExplainResponse)(nil),       // 66: banyan.link.v1.ExplainResponse
-	(*ExplainedHop)(nil),          // 67: banyan.link.v1.ExplainedHop
-	(*InspectRequest)(nil),        // 68: banyan.link.v1.InspectRequest
-	(*InspectResponse)(nil),       // 69: banyan.link.v1.InspectResponse
-	(*LearnedAddresses)(nil),      // 70: banyan.link.v1.LearnedAddresses
-	(*InspectedExport)(nil),       // 71: banyan.link.v1.InspectedExport
-	(*OfferEventsRequest)(nil),    // 72: banyan.link.v1.OfferEventsRequest
-	(*LogWish)(nil),               // 73: banyan.link.v1.LogWish
-	(*OfferEventsResponse)(nil),   // 74: banyan.link.v1.OfferEventsResponse
-	(*LogOffer)(nil),              // 75: banyan.link.v1.LogOffer
-	(*EventRange)(nil),            // 76: banyan.link.v1.EventRange
-	(*FetchEventsRequest)(nil),    // 77: banyan.link.v1.FetchEventsRequest
-	(*FetchEventsResponse)(nil),   // 78: banyan.link.v1.FetchEventsResponse
-	(*EventPiece)(nil),            // 79: banyan.link.v1.EventPiece
-	(*CopiedEvent)(nil),           // 80: banyan.link.v1.CopiedEvent
-	(*CopiedField)(nil),           // 81: banyan.link.v1.CopiedField
-	(*SearchRequest)(nil),         // 82: banyan.link.v1.SearchRequest
-	(*EventPlace)(nil),            // 83: banyan.link.v1.EventPlace
-	(*SearchResponse)(nil),        // 84: banyan.link.v1.SearchResponse
-	(*SearchedNode)(nil),          // 85: banyan.link.v1.SearchedNode
-	(*CountRequest)(nil),          // 86: banyan.link.v1.CountRequest
-	(*CountResponse)(nil),         // 87: banyan.link.v1.CountResponse
-	(*CountedSource)(nil),         // 88: banyan.link.v1.CountedSource
-	(*HistoryRequest)(nil),        // 89: banyan.link.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 90: banyan.link.v1.HistoryResponse
-	(*WithdrawnRequest)(nil),      // 91: banyan.link.v1.WithdrawnRequest
-	(*StoredEntry)(nil),           // 92: banyan.link.v1.StoredEntry
-	(*WithdrawnResponse)(nil),     // 93: banyan.link.v1.WithdrawnResponse
-	(*HistorySeries)(nil),         // 94: banyan.link.v1.HistorySeries
-	(*RemovedRequest)(nil),        // 95: banyan.link.v1.RemovedRequest
-	(*RemovedResponse)(nil),       // 96: banyan.link.v1.RemovedResponse
-	(*RemovedSeries)(nil),         // 97: banyan.link.v1.RemovedSeries
-	(*RemovedAncestor)(nil),       // 98: banyan.link.v1.RemovedAncestor
-	(*AggregateRequest)(nil),      // 99: banyan.link.v1.AggregateRequest
-	(*AggregateResponse)(nil),     // 100: banyan.link.v1.AggregateResponse
-	(*AggregateGroup)(nil),        // 101: banyan.link.v1.AggregateGroup
-	(*AggregateGap)(nil),          // 102: banyan.link.v1.AggregateGap
-	(*HistoryChangesRequest)(nil), // 103: banyan.link.v1.HistoryChangesRequest
-	(*HistoryChanges)(nil),        // 104: banyan.link.v1.HistoryChanges
-	(*HistoryChange)(nil),         // 105: banyan.link.v1.HistoryChange
-	(*HistoryRevision)(nil),       // 106: banyan.link.v1.HistoryRevision
-	nil,                           // 107: banyan.link.v1.AggregateResponse.SameTimesEntry
-	(*modelv1.Epoch)(nil),         // 108: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 109: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 110: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 111: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 112: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 113: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 114: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 115: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 116: banyan.model.v1.Location
-	(modelv1.Right)(0),            // 117: banyan.model.v1.Right
+	(*MuteNode)(nil),              // 25: banyan.link.v1.MuteNode
+	(*Lane)(nil),                  // 26: banyan.link.v1.Lane
+	(*SchemaBody)(nil),            // 27: banyan.link.v1.SchemaBody
+	(*Origin)(nil),                // 28: banyan.link.v1.Origin
+	(*Hop)(nil),                   // 29: banyan.link.v1.Hop
+	(*Route)(nil),                 // 30: banyan.link.v1.Route
+	(*Delta)(nil),                 // 31: banyan.link.v1.Delta
+	(*Definition)(nil),            // 32: banyan.link.v1.Definition
+	(*SettingValue)(nil),          // 33: banyan.link.v1.SettingValue
+	(*Removal)(nil),               // 34: banyan.link.v1.Removal
+	(*LiveSamples)(nil),           // 35: banyan.link.v1.LiveSamples
+	(*Overlays)(nil),              // 36: banyan.link.v1.Overlays
+	(*Stale)(nil),                 // 37: banyan.link.v1.Stale
+	(*ExecuteRequest)(nil),        // 38: banyan.link.v1.ExecuteRequest
+	(*Restriction)(nil),           // 39: banyan.link.v1.Restriction
+	(*AuthorsRequest)(nil),        // 40: banyan.link.v1.AuthorsRequest
+	(*AuthorsResponse)(nil),       // 41: banyan.link.v1.AuthorsResponse
+	(*Principal)(nil),             // 42: banyan.link.v1.Principal
+	(*SetOperation)(nil),          // 43: banyan.link.v1.SetOperation
+	(*CallOperation)(nil),         // 44: banyan.link.v1.CallOperation
+	(*CreateOperation)(nil),       // 45: banyan.link.v1.CreateOperation
+	(*RemoveOperation)(nil),       // 46: banyan.link.v1.RemoveOperation
+	(*ApplyOperation)(nil),        // 47: banyan.link.v1.ApplyOperation
+	(*Edit)(nil),                  // 48: banyan.link.v1.Edit
+	(*TagOperation)(nil),          // 49: banyan.link.v1.TagOperation
+	(*LocateOperation)(nil),       // 50: banyan.link.v1.LocateOperation
+	(*MoveOperation)(nil),         // 51: banyan.link.v1.MoveOperation
+	(*ChangeOperation)(nil),       // 52: banyan.link.v1.ChangeOperation
+	(*ExecuteResponse)(nil),       // 53: banyan.link.v1.ExecuteResponse
+	(*RedeemRequest)(nil),         // 54: banyan.link.v1.RedeemRequest
+	(*ExportTerms)(nil),           // 55: banyan.link.v1.ExportTerms
+	(*RedeemResponse)(nil),        // 56: banyan.link.v1.RedeemResponse
+	(*MeetRequest)(nil),           // 57: banyan.link.v1.MeetRequest
+	(*MeetResponse)(nil),          // 58: banyan.link.v1.MeetResponse
+	(*KeepRequest)(nil),           // 59: banyan.link.v1.KeepRequest
+	(*Keeping)(nil),               // 60: banyan.link.v1.Keeping
+	(*KeepAnswer)(nil),            // 61: banyan.link.v1.KeepAnswer
+	(*KeepResponse)(nil),          // 62: banyan.link.v1.KeepResponse
+	(*KeepOffer)(nil),             // 63: banyan.link.v1.KeepOffer
+	(*RecoverRequest)(nil),        // 64: banyan.link.v1.RecoverRequest
+	(*RecoverResponse)(nil),       // 65: banyan.link.v1.RecoverResponse
+	(*ExplainRequest)(nil),        // 66: banyan.link.v1.ExplainRequest
+	(*ExplainResponse)(nil),       // 67: banyan.link.v1.ExplainResponse
+	(*ExplainedHop)(nil),          // 68: banyan.link.v1.ExplainedHop
+	(*InspectRequest)(nil),        // 69: banyan.link.v1.InspectRequest
+	(*InspectResponse)(nil),       // 70: banyan.link.v1.InspectResponse
+	(*LearnedAddresses)(nil),      // 71: banyan.link.v1.LearnedAddresses
+	(*InspectedExport)(nil),       // 72: banyan.link.v1.InspectedExport
+	(*OfferEventsRequest)(nil),    // 73: banyan.link.v1.OfferEventsRequest
+	(*LogWish)(nil),               // 74: banyan.link.v1.LogWish
+	(*OfferEventsResponse)(nil),   // 75: banyan.link.v1.OfferEventsResponse
+	(*LogOffer)(nil),              // 76: banyan.link.v1.LogOffer
+	(*EventRange)(nil),            // 77: banyan.link.v1.EventRange
+	(*FetchEventsRequest)(nil),    // 78: banyan.link.v1.FetchEventsRequest
+	(*FetchEventsResponse)(nil),   // 79: banyan.link.v1.FetchEventsResponse
+	(*EventPiece)(nil),            // 80: banyan.link.v1.EventPiece
+	(*CopiedEvent)(nil),           // 81: banyan.link.v1.CopiedEvent
+	(*CopiedField)(nil),           // 82: banyan.link.v1.CopiedField
+	(*SearchRequest)(nil),         // 83: banyan.link.v1.SearchRequest
+	(*EventPlace)(nil),            // 84: banyan.link.v1.EventPlace
+	(*SearchResponse)(nil),        // 85: banyan.link.v1.SearchResponse
+	(*SearchedNode)(nil),          // 86: banyan.link.v1.SearchedNode
+	(*CountRequest)(nil),          // 87: banyan.link.v1.CountRequest
+	(*CountResponse)(nil),         // 88: banyan.link.v1.CountResponse
+	(*CountedSource)(nil),         // 89: banyan.link.v1.CountedSource
+	(*HistoryRequest)(nil),        // 90: banyan.link.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 91: banyan.link.v1.HistoryResponse
+	(*WithdrawnRequest)(nil),      // 92: banyan.link.v1.WithdrawnRequest
+	(*StoredEntry)(nil),           // 93: banyan.link.v1.StoredEntry
+	(*WithdrawnResponse)(nil),     // 94: banyan.link.v1.WithdrawnResponse
+	(*HistorySeries)(nil),         // 95: banyan.link.v1.HistorySeries
+	(*RemovedRequest)(nil),        // 96: banyan.link.v1.RemovedRequest
+	(*RemovedResponse)(nil),       // 97: banyan.link.v1.RemovedResponse
+	(*RemovedSeries)(nil),         // 98: banyan.link.v1.RemovedSeries
+	(*RemovedAncestor)(nil),       // 99: banyan.link.v1.RemovedAncestor
+	(*AggregateRequest)(nil),      // 100: banyan.link.v1.AggregateRequest
+	(*AggregateResponse)(nil),     // 101: banyan.link.v1.AggregateResponse
+	(*AggregateGroup)(nil),        // 102: banyan.link.v1.AggregateGroup
+	(*AggregateGap)(nil),          // 103: banyan.link.v1.AggregateGap
+	(*HistoryChangesRequest)(nil), // 104: banyan.link.v1.HistoryChangesRequest
+	(*HistoryChanges)(nil),        // 105: banyan.link.v1.HistoryChanges
+	(*HistoryChange)(nil),         // 106: banyan.link.v1.HistoryChange
+	(*HistoryRevision)(nil),       // 107: banyan.link.v1.HistoryRevision
+	nil,                           // 108: banyan.link.v1.AggregateResponse.SameTimesEntry
+	(*modelv1.Epoch)(nil),         // 109: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 110: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 111: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 112: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 113: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 114: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 115: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 116: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 117: banyan.model.v1.Location
+	(modelv1.Right)(0),            // 118: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	10,  // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -9455,191 +9540,192 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	21,  // 5: banyan.link.v1.ConsumerFrame.join_bulk:type_name -> banyan.link.v1.JoinBulk
 	17,  // 6: banyan.link.v1.ConsumerFrame.permit:type_name -> banyan.link.v1.Permit
 	11,  // 7: banyan.link.v1.ProviderFrame.welcome:type_name -> banyan.link.v1.Welcome
-	26,  // 8: banyan.link.v1.ProviderFrame.schema:type_name -> banyan.link.v1.SchemaBody
-	30,  // 9: banyan.link.v1.ProviderFrame.delta:type_name -> banyan.link.v1.Delta
-	34,  // 10: banyan.link.v1.ProviderFrame.samples:type_name -> banyan.link.v1.LiveSamples
-	35,  // 11: banyan.link.v1.ProviderFrame.overlays:type_name -> banyan.link.v1.Overlays
+	27,  // 8: banyan.link.v1.ProviderFrame.schema:type_name -> banyan.link.v1.SchemaBody
+	31,  // 9: banyan.link.v1.ProviderFrame.delta:type_name -> banyan.link.v1.Delta
+	35,  // 10: banyan.link.v1.ProviderFrame.samples:type_name -> banyan.link.v1.LiveSamples
+	36,  // 11: banyan.link.v1.ProviderFrame.overlays:type_name -> banyan.link.v1.Overlays
 	24,  // 12: banyan.link.v1.ProviderFrame.beat:type_name -> banyan.link.v1.Beat
 	22,  // 13: banyan.link.v1.ProviderFrame.want_bulk:type_name -> banyan.link.v1.WantBulk
 	23,  // 14: banyan.link.v1.ProviderFrame.farewell:type_name -> banyan.link.v1.Farewell
 	8,   // 15: banyan.link.v1.ProviderFrame.bindings:type_name -> banyan.link.v1.Bindings
 	18,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
-	27,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
+	28,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	9,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	108, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	109, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	109, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	110, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	15,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	108, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	109, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	109, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	110, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
-	27,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
+	28,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	13,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
 	16,  // 27: banyan.link.v1.Interest.rules:type_name -> banyan.link.v1.InterestRule
 	19,  // 28: banyan.link.v1.Freshness.hops:type_name -> banyan.link.v1.HopFreshness
-	28,  // 29: banyan.link.v1.HopFreshness.from:type_name -> banyan.link.v1.Hop
-	28,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
+	29,  // 29: banyan.link.v1.HopFreshness.from:type_name -> banyan.link.v1.Hop
+	29,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	20,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	110, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
-	25,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
-	1,   // 35: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	108, // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
-	28,  // 37: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
-	27,  // 38: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
-	29,  // 39: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
-	31,  // 40: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
-	33,  // 41: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
-	32,  // 42: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	111, // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	112, // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
-	36,  // 45: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
-	41,  // 46: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
-	42,  // 47: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
-	43,  // 48: banyan.link.v1.ExecuteRequest.call:type_name -> banyan.link.v1.CallOperation
-	44,  // 49: banyan.link.v1.ExecuteRequest.create:type_name -> banyan.link.v1.CreateOperation
-	45,  // 50: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
-	46,  // 51: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
-	37,  // 52: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
-	113, // 53: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	114, // 54: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
-	38,  // 55: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
-	38,  // 56: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
-	38,  // 57: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
-	111, // 58: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	113, // 59: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	115, // 60: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	115, // 61: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	113, // 62: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
-	47,  // 63: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
-	44,  // 64: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
-	51,  // 65: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
-	45,  // 66: banyan.link.v1.Edit.remove:type_name -> banyan.link.v1.RemoveOperation
-	49,  // 67: banyan.link.v1.Edit.locate:type_name -> banyan.link.v1.LocateOperation
-	50,  // 68: banyan.link.v1.Edit.move:type_name -> banyan.link.v1.MoveOperation
-	48,  // 69: banyan.link.v1.Edit.tag:type_name -> banyan.link.v1.TagOperation
-	44,  // 70: banyan.link.v1.TagOperation.create:type_name -> banyan.link.v1.CreateOperation
-	51,  // 71: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	49,  // 72: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
-	51,  // 73: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	116, // 74: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	113, // 75: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	115, // 76: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	113, // 77: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	110, // 78: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	113, // 79: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	115, // 80: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
-	2,   // 81: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	113, // 82: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	114, // 83: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
-	54,  // 84: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	117, // 85: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	110, // 86: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
-	54,  // 87: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	110, // 88: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	109, // 89: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	110, // 90: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	109, // 91: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
-	59,  // 92: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
-	60,  // 93: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	110, // 94: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
-	62,  // 95: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
-	62,  // 96: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	110, // 97: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
-	41,  // 98: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	117, // 99: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	110, // 100: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
-	67,  // 101: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	117, // 102: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	117, // 103: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
-	69,  // 104: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
-	71,  // 105: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
-	70,  // 106: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
-	117, // 107: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	108, // 108: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
-	73,  // 109: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
-	3,   // 110: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	108, // 111: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
-	75,  // 112: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
-	3,   // 113: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
-	76,  // 114: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
-	27,  // 115: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
-	76,  // 116: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
-	3,   // 117: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
-	79,  // 118: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	114, // 119: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
-	76,  // 120: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
-	80,  // 121: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
-	81,  // 122: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	111, // 123: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
-	41,  // 124: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
-	3,   // 125: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
-	83,  // 126: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
-	27,  // 127: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
-	78,  // 128: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
-	83,  // 129: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
-	85,  // 130: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	4,   // 131: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
-	82,  // 132: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	114, // 133: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
-	88,  // 134: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
-	85,  // 135: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	27,  // 136: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
-	41,  // 137: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
-	95,  // 138: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
-	99,  // 139: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
-	103, // 140: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
-	91,  // 141: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
-	94,  // 142: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
-	96,  // 143: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
-	100, // 144: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
-	104, // 145: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
-	93,  // 146: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
-	92,  // 147: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
-	5,   // 148: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
-	97,  // 149: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
-	98,  // 150: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
-	101, // 151: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
-	102, // 152: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	107, // 153: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
-	105, // 154: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
-	106, // 155: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	6,   // 156: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	6,   // 157: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	37,  // 158: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	37,  // 159: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	56,  // 160: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	65,  // 161: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	68,  // 162: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	72,  // 163: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	77,  // 164: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	82,  // 165: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	86,  // 166: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	89,  // 167: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	39,  // 168: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
-	58,  // 169: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	53,  // 170: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	63,  // 171: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	7,   // 172: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	7,   // 173: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	52,  // 174: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	52,  // 175: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	57,  // 176: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	66,  // 177: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	69,  // 178: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	74,  // 179: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	78,  // 180: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	84,  // 181: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	87,  // 182: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	90,  // 183: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	40,  // 184: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
-	61,  // 185: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	55,  // 186: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	64,  // 187: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	172, // [172:188] is the sub-list for method output_type
-	156, // [156:172] is the sub-list for method input_type
-	156, // [156:156] is the sub-list for extension type_name
-	156, // [156:156] is the sub-list for extension extendee
-	0,   // [0:156] is the sub-list for field type_name
+	111, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	26,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
+	25,  // 35: banyan.link.v1.Beat.mute:type_name -> banyan.link.v1.MuteNode
+	1,   // 36: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
+	109, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	29,  // 38: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
+	28,  // 39: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
+	30,  // 40: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
+	32,  // 41: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
+	34,  // 42: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
+	33,  // 43: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
+	112, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	113, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	37,  // 46: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
+	42,  // 47: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
+	43,  // 48: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
+	44,  // 49: banyan.link.v1.ExecuteRequest.call:type_name -> banyan.link.v1.CallOperation
+	45,  // 50: banyan.link.v1.ExecuteRequest.create:type_name -> banyan.link.v1.CreateOperation
+	46,  // 51: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
+	47,  // 52: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
+	38,  // 53: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
+	114, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	115, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	39,  // 56: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
+	39,  // 57: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
+	39,  // 58: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
+	112, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	114, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	116, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	116, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	114, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	48,  // 64: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
+	45,  // 65: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
+	52,  // 66: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
+	46,  // 67: banyan.link.v1.Edit.remove:type_name -> banyan.link.v1.RemoveOperation
+	50,  // 68: banyan.link.v1.Edit.locate:type_name -> banyan.link.v1.LocateOperation
+	51,  // 69: banyan.link.v1.Edit.move:type_name -> banyan.link.v1.MoveOperation
+	49,  // 70: banyan.link.v1.Edit.tag:type_name -> banyan.link.v1.TagOperation
+	45,  // 71: banyan.link.v1.TagOperation.create:type_name -> banyan.link.v1.CreateOperation
+	52,  // 72: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
+	50,  // 73: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
+	52,  // 74: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
+	117, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	114, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	116, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	114, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	111, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	114, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	116, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	2,   // 82: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
+	114, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	115, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	55,  // 85: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
+	118, // 86: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	111, // 87: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	55,  // 88: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
+	111, // 89: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	110, // 90: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	111, // 91: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	110, // 92: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	60,  // 93: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
+	61,  // 94: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
+	111, // 95: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	63,  // 96: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
+	63,  // 97: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
+	111, // 98: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	42,  // 99: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
+	118, // 100: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	111, // 101: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	68,  // 102: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
+	118, // 103: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	118, // 104: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	70,  // 105: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
+	72,  // 106: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
+	71,  // 107: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
+	118, // 108: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	109, // 109: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	74,  // 110: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
+	3,   // 111: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
+	109, // 112: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	76,  // 113: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
+	3,   // 114: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
+	77,  // 115: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
+	28,  // 116: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
+	77,  // 117: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
+	3,   // 118: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
+	80,  // 119: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
+	115, // 120: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	77,  // 121: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
+	81,  // 122: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
+	82,  // 123: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
+	112, // 124: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	42,  // 125: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
+	3,   // 126: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
+	84,  // 127: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
+	28,  // 128: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
+	79,  // 129: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
+	84,  // 130: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
+	86,  // 131: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	4,   // 132: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
+	83,  // 133: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
+	115, // 134: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	89,  // 135: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
+	86,  // 136: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	28,  // 137: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
+	42,  // 138: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
+	96,  // 139: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
+	100, // 140: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
+	104, // 141: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
+	92,  // 142: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
+	95,  // 143: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
+	97,  // 144: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
+	101, // 145: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
+	105, // 146: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
+	94,  // 147: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
+	93,  // 148: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
+	5,   // 149: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
+	98,  // 150: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
+	99,  // 151: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
+	102, // 152: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
+	103, // 153: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
+	108, // 154: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
+	106, // 155: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
+	107, // 156: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
+	6,   // 157: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	6,   // 158: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	38,  // 159: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	38,  // 160: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	57,  // 161: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	66,  // 162: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	69,  // 163: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	73,  // 164: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	78,  // 165: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	83,  // 166: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	87,  // 167: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	90,  // 168: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	40,  // 169: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
+	59,  // 170: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	54,  // 171: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	64,  // 172: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	7,   // 173: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	7,   // 174: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	53,  // 175: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	53,  // 176: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	58,  // 177: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	67,  // 178: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	70,  // 179: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	75,  // 180: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	79,  // 181: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	85,  // 182: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	88,  // 183: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	91,  // 184: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	41,  // 185: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
+	62,  // 186: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	56,  // 187: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	65,  // 188: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	173, // [173:189] is the sub-list for method output_type
+	157, // [157:173] is the sub-list for method input_type
+	157, // [157:157] is the sub-list for extension type_name
+	157, // [157:157] is the sub-list for extension extendee
+	0,   // [0:157] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -9668,7 +9754,7 @@ func file_banyan_link_v1_link_proto_init() {
 		(*ProviderFrame_Bindings)(nil),
 		(*ProviderFrame_Freshness)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[31].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[32].OneofWrappers = []any{
 		(*ExecuteRequest_Set)(nil),
 		(*ExecuteRequest_Call)(nil),
 		(*ExecuteRequest_Create)(nil),
@@ -9676,7 +9762,7 @@ func file_banyan_link_v1_link_proto_init() {
 		(*ExecuteRequest_Apply)(nil),
 		(*ExecuteRequest_Restricted)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[41].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[42].OneofWrappers = []any{
 		(*Edit_Create)(nil),
 		(*Edit_Change)(nil),
 		(*Edit_Remove)(nil),
@@ -9684,22 +9770,22 @@ func file_banyan_link_v1_link_proto_init() {
 		(*Edit_Move)(nil),
 		(*Edit_Tag)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[45].OneofWrappers = []any{}
-	file_banyan_link_v1_link_proto_msgTypes[52].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[46].OneofWrappers = []any{}
+	file_banyan_link_v1_link_proto_msgTypes[53].OneofWrappers = []any{
 		(*KeepRequest_Keeping)(nil),
 		(*KeepRequest_Answer)(nil),
 		(*KeepRequest_Received)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[55].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[56].OneofWrappers = []any{
 		(*KeepResponse_Offer)(nil),
 		(*KeepResponse_Chunk)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[57].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[58].OneofWrappers = []any{
 		(*RecoverRequest_Secret)(nil),
 		(*RecoverRequest_Answer)(nil),
 		(*RecoverRequest_Kept)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[58].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[59].OneofWrappers = []any{
 		(*RecoverResponse_Challenge)(nil),
 		(*RecoverResponse_Backup)(nil),
 		(*RecoverResponse_Chunk)(nil),
@@ -9711,7 +9797,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   102,
+			NumMessages:   103,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -17,5 +17,6 @@
 //     reads acknowledgements back, and inbound receives from Alertmanager.
 //   - devicealarms: Makes alerts of the alarms that devices detect themselves, and passes
 //     acknowledgements back.
+//   - mutenodes: Raises an alert for each node below that cannot store its own.
 //   - ruleapi: Serves Prometheus's API of rules and alerts, for Grafana.
 package alerting

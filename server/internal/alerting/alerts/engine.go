@@ -33,6 +33,7 @@ type engine struct {
 	reschedule  chan struct{} // capacity 1: a timer was added from outside the evaluation loop
 	correct     chan struct{} // capacity 1: a corrective action is due
 	start       uint64        // the position in the ring of samples when the alerts were loaded
+	storage     storage
 
 	mu       sync.Mutex // guards everything below
 	now      model.Time

@@ -337,6 +337,9 @@ func (e *engine) applyExternal(in *instance, a *External) {
 		for name, value := range a.Labels {
 			r.Labels[lifecycle.Shorten(name, maxLabelBytes)] = lifecycle.Shorten(value, maxLabelBytes)
 		}
+		if e.followsUpgrade(in.def.builtin, "") {
+			r.Labels[LabelAfterUpgrade] = "true"
+		}
 		r.Description = cmp.Or(lifecycle.Shorten(strings.ToValidUTF8(a.Description, "?"), lifecycle.MaxMessageBytes), in.def.description)
 		r.Runbook = cmp.Or(lifecycle.Shorten(strings.ToValidUTF8(a.Runbook, "?"), lifecycle.MaxMessageBytes), in.def.runbook)
 		if a.Since != 0 {

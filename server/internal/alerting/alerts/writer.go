@@ -130,7 +130,9 @@ func (e *engine) flush(ctx context.Context) error {
 	journal := e.journal
 	e.mu.Unlock()
 
+	e.storage.begin()
 	failed, err := e.commit(ctx, batch)
+	e.storage.end(err)
 	f.err = err
 	close(f.done)
 	e.lock()

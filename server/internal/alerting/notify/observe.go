@@ -8,6 +8,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/core/controller"
@@ -106,6 +107,9 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 	}
 	if skew, err := a.Root.Join(clockSkew); err == nil && skew == a.Definition { // about a link, but of the sites behind it
 		o.reaches = func(r *route) bool { return s.reaches(r, s.cfg.Subjects.MountedOver(a.Path)) }
+	}
+	if a.Definition.Base() == builtin.NotStored { // it stands for every alert of its site
+		o.reaches = func(r *route) bool { return s.reaches(r, []model.Path{a.Path.Parent()}) }
 	}
 	for _, p := range a.Pending {
 		switch {

@@ -88,6 +88,13 @@ func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
 	}
 }
 
+// noteMute marks the site of the latest context as one that cannot store alerts.
+func (o *overview) noteMute() {
+	o.site.worsen(levelCritical, o.site.path)
+	o.site.outside = max(o.site.outside, levelCritical)
+	o.total.worsen(levelCritical, o.site.path)
+}
+
 // notePlanned records the device or link whose outage an alert in maintenance reports, and what is
 // behind it.
 func (o *overview) notePlanned(a *alerts.Alert) {
@@ -173,6 +180,9 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 	v.survey(path, func(c *tree.Context, summary *tree.Summary, r role, l level) {
 		if controller.Sees(v.decider, v.who, c) {
 			o.add(c, summary, r, l)
+			if summary.Unreachable == 0 && s.cfg.Mute(c) {
+				o.noteMute()
+			}
 			o.site.leftOut = o.site.leftOut || r == roleDevice && !coverage.Includes(c)
 		}
 	})

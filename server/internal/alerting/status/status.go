@@ -24,6 +24,8 @@ type Config struct {
 	Now      func() time.Time
 	Decider  func() *access.Decider
 	Alerts   func() []*alerts.Alert // the open ones
+	// Mute reports whether the owner of a context cannot store alerts, so that their absence says nothing.
+	Mute func(*tree.Context) bool
 }
 
 // Service is the module.
@@ -131,6 +133,9 @@ func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 		v.survey(paths[i], func(c *tree.Context, _ *tree.Summary, r role, l level) {
 			if l != levelOK && controller.Sees(v.decider, who, c) {
 				t.addContext(c.Path, r, l)
+			}
+			if s.cfg.Mute(c) && controller.Sees(v.decider, who, c) {
+				t.worsen(levelUnknown, c.Path)
 			}
 			if r == roleDevice && !e.GetAlertsLeftOut() && !coverage.Includes(c) {
 				e.AlertsLeftOut = controller.Sees(v.decider, who, c)

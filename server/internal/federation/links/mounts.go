@@ -46,6 +46,9 @@ func (m *Mount) PurgeConfirmed() bool { return m.mirror.PurgeConfirmed() }
 // Notice is as in peering.Mirror.
 func (m *Mount) Notice() peering.Notice { return m.mirror.Notice() }
 
+// Mute is as in peering.Mirror.
+func (m *Mount) Mute() []peering.MuteNode { return m.mirror.Mute() }
+
 // File returns the stored mirror.
 func (m *Mount) File() *store.Mirror { return m.store }
 

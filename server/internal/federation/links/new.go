@@ -37,6 +37,8 @@ type Config struct {
 	Quotas func() Quotas
 	// PurgedAll reports whether a revoked link has been purged.
 	PurgedAll func(ctx context.Context, link model.ContextID) bool
+	// Mute is as in peering.HubConfig.
+	Mute func() []peering.MuteNode
 }
 
 // Hooks are how the packages that build on links take part in their life cycle. All are required.
@@ -88,6 +90,7 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Meet, hub.Succeed, hub.Twins, hub.Permitted = l.Meet, l.succeed, l.twins, l.Permitted
 	hub.Members, hub.Learned, hub.Stored = l.OwnAddresses, l.storeMembers, l.storedMembers
 	hub.Authors = l.serveAuthors
+	hub.Mute = cfg.Mute
 	hub.Wished = func() { controller.Signal(l.Interests.wake) }
 	if cfg.Cluster != nil {
 		hub.Confirm = cfg.Cluster.Confirm

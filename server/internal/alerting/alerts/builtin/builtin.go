@@ -18,13 +18,14 @@ const (
 	External = "external" // holds the alerts of other systems
 	Checks   = "checks"   // holds the alerts of the checks that come with devices
 
-	IncidentWaiting = "incident-waiting" // holds the alerts that call someone to an incident
-	DeviceAlarm     = "device-alarm"     // holds the alarms that devices detect themselves
+	IncidentWaiting = "incident-waiting"  // holds the alerts that call someone to an incident
+	DeviceAlarm     = "device-alarm"      // holds the alarms that devices detect themselves
+	NotStored       = "alerts-not-stored" // holds the alerts about nodes below that cannot store their own
 )
 
 // Received reports whether a definition's alerts are handed to it, with their own texts.
 func Received(name string) bool {
-	return name == External || name == IncidentWaiting || name == DeviceAlarm
+	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored}, name)
 }
 
 // linkDown holds for a link that should be up and is not. States such as invited and disabled are
@@ -44,8 +45,8 @@ var ReportKinds = []string{"table", "availability-report", "alert-report", "cons
 // state of every other context need not be watched.
 var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
 
-// Added are the definitions that release 0.4.0 lacks. Each has at most one alert, which sums up its node.
-var Added = []string{"history-overwritten"}
+// Added are the definitions that release 0.4.0 lacks. Each has at most one alert for a node, which sums it up.
+var Added = []string{"history-overwritten", NotStored}
 
 // Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
 // watched value that holds only such findings. They too have at most one alert.
@@ -174,8 +175,9 @@ var Definitions = map[string]map[string]model.Value{
 		"when":     model.String(`!(name in ["incident_end", "incident_revoked", "gap"]) && !(name == "state" && path == "/events")`),
 		"severity": model.String("event"), "by": model.String("path,source,message"), "clear_after": model.Duration(time.Hour),
 	},
-	// The log and the condition of these two are not used. They make them valid for older releases.
+	// The log and the condition of these three are not used. They make them valid for older releases.
 	DeviceAlarm:     {"log": model.String("alert"), "when": model.String("false")},
+	NotStored:       {"log": model.String("alert"), "when": model.String("false"), "severity": model.String("critical")},
 	IncidentWaiting: {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	"incident-policy-failing": {
 		"watch": model.String("/incident-policies/**:problem"), "when": model.String(`kind == "incident-policy" && value != ""`),
