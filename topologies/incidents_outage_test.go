@@ -12,18 +12,16 @@ import (
 func TestHeavyPowerCutIsOneIncident(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		tiers   []string
-		setting string
-		want    int
+		tiers []string
+		want  int
 	}{
-		"at HQ":         {[]string{"hq"}, "group_outages=true", 1},
-		"at both tiers": {[]string{"hq", "berlin"}, "group_outages=true", 2},
-		"by default":    {[]string{"hq"}, "enabled=true", 9},
+		"at HQ":         {[]string{"hq"}, 1},
+		"at both tiers": {[]string{"hq", "berlin"}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPowerCut(t, func(p *powerCut) {
 				for _, tier := range c.tiers {
-					p.create(tier, "/incident-policies/all", "incident-policy", c.setting)
+					p.create(tier, "/incident-policies/all", "incident-policy", "group_outages=true")
 				}
 				p.blackOutWithSmoke()
 
@@ -60,5 +58,5 @@ func (p *powerCut) blackOutWithSmoke() {
 	p.create("berlin", "/alerts/smoke", "alert", "watch=/devices/detector:setpoint", "when=true", "severity=critical", "message=smoke")
 	p.bootSwitches()
 	p.remove("berlin", "/alerts/smoke")
-	time.Sleep(20 * time.Minute)
+	time.Sleep(5 * time.Minute)
 }

@@ -13,6 +13,7 @@ import (
 const (
 	ofSite   = "site"   // it has lost its power or its link
 	ofDevice = "device" // it is down, or has restarted
+	ofPort   = "port"   // as that of a dead device's neighbour; it joins an outage, but neither begins nor prolongs one
 )
 
 // OutageOf returns which kind of outage an alert reports. It is empty if there is none, or the policy
@@ -25,6 +26,8 @@ func (p *Policy) OutageOf(a *alerts.Alert) string {
 		return ofSite
 	case name == "device-down", check == "reboot":
 		return ofDevice
+	case check == "port-down" && a.Severity < model.SeverityCritical:
+		return ofPort
 	}
 	return ""
 }
@@ -39,7 +42,7 @@ func (p *Policy) sharesOutage(in *timeline.Incident, f *Facts, now model.Time) b
 	recent := func(e *timeline.Entry) bool { return time.Duration(now-e.Arrived) <= p.Within }
 	return slices.ContainsFunc(in.Members, func(m *timeline.Member) bool {
 		switch {
-		case m.Outage == "", m.Site != f.Site:
+		case m.Outage == "", m.Outage == ofPort, m.Site != f.Site:
 			return false
 		case m.End != nil:
 			return recent(m.End)
