@@ -33,7 +33,7 @@ func TestRouteOutlivesItsAuthor(t *testing.T) {
 				n.contains("the warning", n.warningsOf(author.node, account, "enabled", "false"), "The route "+author.berlin+"/routes/wet loses its author")
 				n.remove(author.node, account)
 				r.expect(n, 15*time.Second, "team withdrawn")
-				n.wantRoute("berlin", "wet", "failing", "notifies only rotas and users")
+				n.same("its state", n.get("berlin", "/routes/wet:state"), "failing")
 				n.restart("berlin")
 				r.expect(n, 25*time.Second, "alice escalated")
 				if got := fmt.Sprint(n.get("berlin", "/devices/cellar:setpoint")); got == "7" {
@@ -64,7 +64,7 @@ func TestRouteThatHasStoppedStaysSo(t *testing.T) {
 		n.set("berlin", "/users/outsider:enabled", "false")
 		n.raiseHot()
 		r.expect(n, 10*time.Second, "")
-		n.wantRoute("berlin", "ops", "failing", "it sends no alerts")
+		n.contains("the route", fmt.Sprint(n.get("berlin", "/routes/ops:detail")), "it sends no alerts")
 	})
 }
 

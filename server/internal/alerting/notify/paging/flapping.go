@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"banyan/fault"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 )
@@ -15,8 +14,6 @@ const (
 	flapRaises = 3
 	flapWindow = 10 * time.Minute
 	flapSettle = 5 * time.Minute
-	// lastsAfter is how long a critical occurrence is covered by the acknowledgement of an earlier one.
-	lastsAfter = 30 * time.Second
 	// settledWait lets alerts that flapped together share one summary.
 	settledWait = 10 * time.Second
 	// settledID is the outage without a scope that sums up the settled alerts other than root causes.
@@ -32,9 +29,10 @@ type flap struct {
 	stored  bool
 
 	// These are set while it flaps.
-	Since  time.Time `json:"since,omitzero"`
-	Lasted time.Time `json:"lasted,omitzero"` // when an occurrence began the escalation anew
-	Drops  int       `json:"drops,omitempty"`
+	Since   time.Time `json:"since,omitzero"`
+	Lasted  time.Time `json:"lasted,omitzero"`  // when people were last told of an occurrence that stayed
+	Renewed time.Time `json:"renewed,omitzero"` // when that began the escalation anew
+	Drops   int       `json:"drops,omitempty"`
 	// Uncounted is set once its definition's flap_count holds it active, so that changes are not seen.
 	Uncounted    bool           `json:"uncounted,omitempty"`
 	Muted        bool           `json:"muted,omitempty"` // it has also changed while it was held, which Drops does not count
@@ -89,7 +87,7 @@ func (t *Tracker) noteRaise(e *Entry, s Situation) {
 
 	switch n := t.notes[f.Key]; {
 	case f.flapping() && !f.Acknowledged:
-		e.continueEscalation(cmp.Or(f.Lasted, f.Since), f.Steps, s)
+		e.continueEscalation(cmp.Or(f.Renewed, f.Since), f.Steps, s)
 	case n.stillDown(e):
 		e.continueEscalation(n.First, f.Steps, s)
 	}
@@ -173,47 +171,13 @@ func (t *Tracker) settleFlaps(now time.Time) {
 		if f.unsettledBy(live) {
 			f.Changed = now
 		}
-		if t.outlastsAcknowledgement(f, live, now) {
+		if t.hasComeToStay(f, live, now) {
 			t.announceLasting(f, live, now)
 		}
 		if now.Sub(f.Changed) >= f.steadyAfter() || !t.gathers() {
 			t.settleFlap(f, now)
 		}
 	}
-}
-
-// outlastsAcknowledgement reports whether a critical occurrence, which may be nil, has come to stay while
-// people believe that the alert is in hand.
-func (t *Tracker) outlastsAcknowledgement(f *flap, live *Entry, now time.Time) bool {
-	switch {
-	case live == nil, !f.Acknowledged, fault.Planted(fault.LastingAlarmCountsAsFlapping):
-		return false
-	case live.Phase != PhaseTold, live.acknowledged(), live.muted(t.situation(now)) != "":
-		return false
-	}
-	return t.severityOf(live) == model.SeverityCritical && now.Sub(live.Sent.First) >= lastsAfter
-}
-
-// announceLasting sends such an occurrence to people as new. The alert still counts as flapping, so they
-// are not sent each further change.
-func (t *Tracker) announceLasting(f *flap, e *Entry, now time.Time) {
-	f.Acknowledged = false
-	f.Told, f.Lasted = now, now
-	f.Steps = e.Sent.Steps
-	t.touchFlap(f)
-
-	people := slices.DeleteFunc(slices.Clone(e.Sent.Channels), func(channel string) bool { return !t.reachesPeople(channel) })
-	if len(people) == 0 {
-		return
-	}
-	o := cmp.Or(t.outages[settledID], &outage{ID: settledID})
-	t.outages[o.ID] = o
-	t.limit(o, now)
-
-	n := &note{Outage: o.ID, Alert: e.Alert, Channels: oncePerUser(people), Withheld: true, Chain: DeriveID(e.Sent.Chain, "lasting")}
-	n.Alert.Event = message.EventRaised
-	n.Alert.Severity = model.SeverityCritical.String()
-	t.putNote(n)
 }
 
 // unsettledBy reports whether an active occurrence, which may be nil, keeps it from counting as steady.
