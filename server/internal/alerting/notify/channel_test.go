@@ -295,7 +295,7 @@ func TestAnswersOfAReceiver(t *testing.T) {
 		"/broken":          {Text: "HTTP 502 Bad Gateway"},
 		"/moved":           {Text: "HTTP 307 Temporary Redirect: redirects are not followed; set the final address", Permanent: true},
 		"/hush-hush":       {Text: "HTTP 404 Not Found: no hook /(secret)", Permanent: true},
-		"/hangs":           {Text: "no answer within 100ms"},
+		"/hangs":           {Text: "no answer within 100ms", Unreached: true},
 	} {
 		timeout := map[bool]string{true: "timeout=100ms", false: "timeout=1m"}[path == "/hangs"]
 		if _, got := mustChannel(t, KindWebhook, "secret_url="+receiver.URL+path, timeout).attempt(t.Context(), n); got == nil || *got != want {
