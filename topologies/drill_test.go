@@ -46,10 +46,10 @@ func TestDrillTakesTheRoutesAndDoesNothingElse(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 
-		// Rules, sinks and reports read nothing but events.
+		// Rules, sinks and reports read nothing but events. The call itself is audited like any other.
 		effects := func() (all []string) {
 			for _, node := range []string{"berlin", "hq"} {
-				events, err := n.at(node).Events.Read(n.Context(), &apiv1.ReadRequest{Limit: 1000})
+				events, err := n.at(node).Events.Read(n.Context(), &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Where: `name != "audit"`}, Limit: 1000})
 				n.must(err)
 				stats, err := n.at(node).Alerts.GetAlertStats(n.Context(), &apiv1.GetAlertStatsRequest{})
 				n.must(err)
@@ -58,7 +58,7 @@ func TestDrillTakesTheRoutesAndDoesNothingElse(t *testing.T) {
 				status, err := apiv1connect.NewStatusServiceClient(n.at(node).http, n.at(node).url).Status(n.Context(), &apiv1.StatusRequest{})
 				n.must(err)
 				for _, figure := range []any{
-					len(events.GetEvents()), stats.GetRaised(), len(incidents.GetIncidents()), status.GetStatus(), len(n.alerts(node)), n.get(node, "/tasks/react:runs"),
+					len(events.GetEvents()), stats.GetRaised(), len(incidents.GetIncidents()), status.GetStatus(), len(n.alerts(node)), n.get(node, "/tasks/react:succeeded_total"),
 				} {
 					all = append(all, fmt.Sprint(figure))
 				}

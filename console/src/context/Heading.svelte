@@ -77,7 +77,9 @@
     ) ?? [],
   );
   const checkNodes = useCheckNodes();
-  const drills = $derived(context && isDevice(context) && !stale && checkNodes.at(path).find((node) => mayAccept(node, path)));
+  const drills = $derived(
+    context && isDevice(context) && !stale && checkNodes.at(path).find((node) => mayAccept(node, path)),
+  );
 
   const drill = () => drills && openDialog(DrillDialog, { path, name, checks: drills.path });
 
