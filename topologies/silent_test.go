@@ -64,6 +64,8 @@ func exemption(kind string, h hindrances) string {
 		return "a controller reports only on its own alarms"
 	case h.has("flapping") && strings.HasPrefix(kind, "incident"):
 		return "a person's call does not come and go by itself"
+	case h.has("desk: in progress") && kind == "incident escalated":
+		return "the ticket of an incident that its site has acknowledged is in progress already"
 	case len(h.from("desk")) > 1, len(h.from("PagerDuty")) > 1, len(h.from("controller")) > 1:
 		return "two reports of one party exclude each other"
 	}

@@ -76,7 +76,7 @@ func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Al
 		return nil
 	case in.State == timeline.Resolved:
 		return receive(a.Path)
-	case !call.Active && a.AcknowledgedBy == "":
+	case !call.Active && a.AcknowledgedBy == "" && !s.handedBack(in, a):
 		return s.Alerts.ActAsNode(ctx, a, lifecycle.Action{Name: lifecycle.Acknowledge, By: s.responder(in), Comment: "its incident no longer waits here"})
 	case !call.Active:
 		return nil
@@ -89,6 +89,14 @@ func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Al
 		return s.keeper.Acknowledge(ctx, in, a.AcknowledgedBy)
 	}
 	return nil
+}
+
+// handedBack reports whether a call has lost its acknowledgement since anybody last moved its incident on.
+func (s *Service) handedBack(in *index.Stored, a *alerts.Alert) bool {
+	answer := s.Outbox.Projected(in).Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindState })
+	return slices.ContainsFunc(a.Timeline, func(e lifecycle.Entry) bool {
+		return e.Kind == lifecycle.Unacknowledged && (answer == nil || e.Time > answer.Written)
+	})
 }
 
 // responder returns the user who has last moved an incident on.

@@ -58,8 +58,8 @@ func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool
 	case !s.Combine, !t.gathers(), !t.IsPager(channel):
 		return false
 
-	// The link hides the alert of the UPS, which therefore has no reminders.
-	case e.ofLink() && why == ReasonRepeat:
+	// No incident may have listed these two.
+	case (e.ofLink() || e.ofPort()) && why == ReasonRepeat:
 		return false
 	case e.Sent.deferralAt(channel) >= 0:
 		return true
@@ -73,11 +73,33 @@ func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool
 		}
 		d.Lead = lead.Alert.ID
 
-	case t.isCriticalNews(e), !t.belongsToOutage(e, channel):
+	case t.isCriticalNews(e):
+		return false
+
+	// Its switch has just booted, and a device that the outage has left dead is probably at its other end.
+	case e.ofPort() && t.isStarting(e, s.Now):
+		lead := t.pagedOn(channel, func(other *Entry) bool { return other.ofDevice() && other.Site == e.Site && other.Sent.Severity >= s.Severity })
+		if lead != nil {
+			d.Lead = lead.Alert.ID
+		}
+
+	case !t.belongsToOutage(e, channel):
 		return false
 	}
 	e.Sent.Deferred = append(slices.Clip(e.Sent.Deferred), d)
 	return true
+}
+
+func (e *Entry) ofPort() bool { return e.Alert.Labels["check"] == "port-down" }
+
+// isStarting reports whether devices at an alert's site have just restarted after an outage.
+func (t *Tracker) isStarting(e *Entry, now time.Time) bool {
+	for _, other := range t.deferred {
+		if other.restart() && other.Site == e.Site && now.Sub(other.Sent.First) <= startUp {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *Tracker) belongsToOutage(e *Entry, channel string) bool {
