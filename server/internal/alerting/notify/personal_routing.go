@@ -205,8 +205,8 @@ func (s *Service) prospect(target string, supposed *alerts.Alert, at time.Time) 
 	case !alerts.Visible(s.cfg.Router.Decider(), auth.Principal(user, s.cfg.Name), supposed):
 		return mayNotView(user)
 	case s.cfg.OnCall.Resting(user, at):
-		return "waits for the end of the quiet hours of " + user
+		return prospectWaits + user
 	default:
-		return "notifies " + user
+		return prospectNotifies + user
 	}
 }

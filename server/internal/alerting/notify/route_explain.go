@@ -3,12 +3,14 @@ package notify
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/notify/explanation"
+	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/tags"
@@ -75,33 +77,98 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 	}
 	supposed := &alerts.Alert{Path: o.path, Definition: o.definition}
 	supposed.Root, supposed.Context = s.placeOfAlert(o)
-	if matches && s.sightOf(r, supposed) == sightHidden {
-		reason, matches = "its author may not see that alert", false
+	if problem := s.withholds(r, supposed, when.Std()); matches && problem != "" {
+		reason, matches = problem, false
 	}
 	if !inside || !defined && !given["definition"].IsNone() {
 		reason, matches = "its node does not see that alert", false
 	}
 	table := &model.Table{Columns: routeTestColumns}
-	add := func(channel, role string, after model.Value) {
-		path, _ := model.ParsePath(channel)
-		state := "missing"
-		if found, there := s.cfg.Tree.Lookup(path); there && controller.Sees(decider, by, &found) {
-			state = cmp.Or(s.prospect(channel, supposed, when.Std().Add(after.Duration())), s.cfg.Variable(path, "state").Text())
-		} else if !decider.Decide(access.Question{Principal: by, Entity: access.Entity{Path: path, Kind: KindWebhook}, Need: model.RightView}).Allowed || there {
-			state = ""
+	for _, st := range r.stages() {
+		if !matches {
+			break
 		}
-		table.Rows = append(table.Rows, []model.Value{model.String(channel), model.String(role), after, model.String(state)})
-	}
-	for i := 0; matches && i < len(r.Channels); i++ {
-		add(r.Channels[i], "first", model.Duration(0))
-	}
-	for i := 0; matches && i < len(r.Steps); i++ {
-		add(r.Steps[i].Channel, "escalation", model.Duration(r.Steps[i].After))
-	}
-	if matches && r.Fallback != "" {
-		add(r.Fallback, "fallback", model.Duration(r.fallbackAfter))
+		state, visible := s.stageState(r, st, supposed, by, when.Std())
+		if path, _ := model.ParsePath(st.target); visible && state == "" {
+			state = s.cfg.Variable(path, "state").Text()
+		}
+		table.Rows = append(table.Rows, []model.Value{model.String(st.target), model.String(st.role), model.Duration(st.after), model.String(state)})
 	}
 	return []model.Argument{{Name: "channels", Value: model.TableValue(table)}, {Name: "reason", Value: model.String(reason)}}, nil
+}
+
+// Roles of what a route names.
+const (
+	roleFirst      = "first"
+	roleEscalation = "escalation"
+	roleFallback   = "fallback"
+)
+
+// What a test says of a route and of its stages.
+const (
+	reasonOffDuty    = "it is off duty then"
+	stateMissing     = "missing"
+	stateStopped     = "stopped, because the route's author is gone or may no longer see the route"
+	prospectNotifies = "notifies " // and the user
+	prospectWaits    = "waits for the end of the quiet hours of "
+)
+
+// stage is a channel, a rota or a user in one of its roles.
+type stage struct {
+	target, role string
+	after        time.Duration
+}
+
+// stages lists them in order, with the fallback last.
+func (r *route) stages() (all []stage) {
+	for _, channel := range r.Channels {
+		all = append(all, stage{channel, roleFirst, 0})
+	}
+	for _, step := range r.Steps {
+		all = append(all, stage{step.Channel, roleEscalation, step.After})
+	}
+	if r.Fallback != "" {
+		all = append(all, stage{r.Fallback, roleFallback, r.fallbackAfter})
+	}
+	return all
+}
+
+// takes reports whether the route's filters select a new alert.
+func (r *route) takes(o *observed) bool {
+	r.match(o, nil)
+	return o.Match != paging.Unmatched
+}
+
+// withholds says why a route would not send an alert that its filters select, or is empty.
+func (s *Service) withholds(r *route, a *alerts.Alert, raised time.Time) string {
+	switch {
+	case s.sightOf(r, a) == sightHidden:
+		return "its author may not see that alert"
+	case !r.schedule.covers(raised):
+		return reasonOffDuty
+	}
+	return ""
+}
+
+// stageState says what would become of an alert at one stage of a route. It is empty for a channel
+// that the route would use, and for a target that is not visible to the caller.
+func (s *Service) stageState(r *route, st stage, a *alerts.Alert, by access.Principal, raised time.Time) (state string, visible bool) {
+	path, _ := model.ParsePath(st.target) // the root if it is none
+	entity := access.Entity{Path: path, Kind: KindWebhook}
+	found, there := s.cfg.Tree.Lookup(path)
+	if there {
+		entity.Kind = found.Schema.Kind
+	}
+
+	switch {
+	case !s.cfg.Router.Decider().Decide(access.Question{Principal: by, Entity: entity, Need: model.RightView}).Allowed:
+		return "", false
+	case !there:
+		return stateMissing, true
+	case s.stopped(r, st.target):
+		return stateStopped, true
+	}
+	return s.prospect(st.target, a, raised.Add(st.after)), true
 }
 
 // placeOfAlert returns the root of the node that would own an alert, and a path like the one that the
@@ -139,7 +206,7 @@ func (r *route) explain(o *observed, enabled bool, when model.Time) (reason stri
 	case o.Alert.Labels != nil && !r.labels.Matches(o.Alert.Labels):
 		return "its labels do not match", false
 	case !r.schedule.covers(when.Std()):
-		return "it is off duty then", false
+		return reasonOffDuty, false
 	case anyDefinition && len(r.definitions) > 0:
 		return "only for some definitions", true
 	case o.Alert.Labels == nil && !r.labels.IsZero():

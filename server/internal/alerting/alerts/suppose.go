@@ -1,0 +1,187 @@
+package alerts
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/core/controller"
+)
+
+// Supposed is an alert that the failure of a device or a link would raise.
+type Supposed struct {
+	Definition model.Path     `json:"definition"`
+	Severity   model.Severity `json:"severity"`
+	RootCause  bool           `json:"root_cause,omitempty"`
+	Local      bool           `json:"local,omitempty"`
+	Silenced   bool           `json:"silenced,omitempty"`  // it would be shelved, or in maintenance at its owner
+	Uncertain  bool           `json:"uncertain,omitempty"` // its condition cannot be evaluated in advance
+}
+
+// Watch is what this node's checks and definitions do about one device or link.
+type Watch struct {
+	OnFailure []Supposed
+	// Checks counts those that notify, and Definitions those on more than its reachability.
+	Checks      int
+	Definitions []model.Path
+	// QuietBy is the context whose switch keeps some of its checks from notifying, or the root.
+	QuietBy model.Path
+}
+
+// reachability lists the variables that only say whether a device answers.
+var reachability = []string{
+	devices.VariableState, devices.VariableStateSince, devices.VariableLastError, devices.VariablePolls,
+	devices.VariableLastPollDuration, devices.VariableScrapeUp,
+}
+
+// Watches maps devices and links to what watches them.
+type Watches map[model.Path]*Watch
+
+// above returns the entry that a path is or is a part of, or nil.
+func (all Watches) above(path model.Path) (w *Watch, itself bool) {
+	for at := path; !at.IsRoot(); at = at.Parent() {
+		if w := all[at]; w != nil {
+			return w, at == path
+		}
+	}
+	return nil, false
+}
+
+func (w *Watch) addDefinition(path model.Path) {
+	if !slices.Contains(w.Definitions, path) {
+		w.Definitions = append(w.Definitions, path)
+	}
+}
+
+func (w *Watch) addAlert(a Supposed) {
+	if !slices.Contains(w.OnFailure, a) {
+		w.OnFailure = append(w.OnFailure, a)
+	}
+}
+
+// Suppose fills in what watches each device and link, and raises nothing. It counts only the
+// variables that who may see; the caller filters the definitions.
+func (s *Service) Suppose(who access.Principal, all Watches) {
+	e, viewer := s.engine, &author{Principal: who}
+	queries := map[model.Path]*spec{}
+
+	e.lock()
+	e.sync()
+	e.refreshChecks(true)
+	for path, list := range e.byPath {
+		w, itself := all.above(path)
+		for i := 0; i < len(list) && w != nil; i++ {
+			e.suppose(list[i], w, itself, viewer)
+		}
+	}
+	for path, d := range e.definitions {
+		if d.rule != nil && d.author != nil && d.running() {
+			queries[path] = d.spec
+		}
+	}
+	e.mu.Unlock()
+	controller.Signal(e.reschedule)
+
+	for path, d := range queries {
+		s.supposeQuery(path, d, all, viewer)
+	}
+}
+
+func (e *engine) suppose(in *instance, w *Watch, itself bool, viewer *author) {
+	d := in.def
+	visible := func() bool { return viewer.sees(e.decider, in.path, in.kind, model.EntryVariable, in.variable) }
+	if c := in.check; c != nil {
+		applies := c.Enabled && c.listed() && !c.unused() && !c.countsLosses()
+		switch quiet := e.Checks.QuietFor(in.path, c.Added); {
+		case !applies || !visible():
+		case quiet.IsRoot() || c.yields != nil:
+			w.Checks++
+		default:
+			w.QuietBy = quiet
+		}
+		return
+	}
+
+	ofState := itself && in.variable == devices.VariableState
+	ofReachability := itself && slices.Contains(reachability, in.variable)
+	a := Supposed{Definition: d.path, Severity: d.severity, RootCause: d.rootCause, Local: d.local}
+	switch {
+	case in.unfit:
+		return
+	case ofState && e.raisedByFailure(in):
+		a.Silenced = e.wouldBeSilenced(in)
+		w.addAlert(a)
+	case d.missingFor != 0, ofReachability && !ofState:
+		a.Uncertain = true
+		w.addAlert(a)
+	}
+
+	if !ofReachability && d.builtin == "" && visible() {
+		w.addDefinition(d.path)
+	}
+}
+
+// raisedByFailure evaluates the condition on the state of a device or a link that no longer answers.
+func (e *engine) raisedByFailure(in *instance) bool {
+	failed := instance{def: in.def, path: in.path, variable: in.variable, input: in.input}
+	failed.previous = in.value
+	failed.value = model.String(devices.StateNoResponse)
+	if !in.device {
+		failed.value = model.String("connecting")
+	}
+
+	raise, err := e.holds(&failed, in.def.when)
+	return err == nil && raise
+}
+
+func (e *engine) wouldBeSilenced(in *instance) bool {
+	if in.Record != nil && max(in.Record.ShelvedUntil, in.Record.Shelf.Until) > e.now {
+		return true
+	}
+	open := e.openWindows.Load()
+	if len(*open) == 0 {
+		return false
+	}
+
+	var covers []model.Path
+	if in.def.rootCause && in.path.Parent() == controller.LinksPath {
+		covers, _ = dependents.MountedOver(e.Tree, in.path.Base())
+	}
+	return !open.Covering(e.decider, in.context(), in.path, covers).IsRoot()
+}
+
+// supposeQuery goes by the variables that a query selects. One that cannot run watches nothing.
+func (s *Service) supposeQuery(path model.Path, d *spec, all Watches, viewer *author) {
+	selectors, err := s.Query.Selectors(d.rule.Query)
+	if err != nil {
+		return
+	}
+	inputs, err := s.Query.AllInputs(d.author.Principal, selectors)
+	if err != nil {
+		return
+	}
+
+	for i := range inputs {
+		at := inputs[i].Address
+		w, itself := all.above(at.Path)
+		if w == nil {
+			continue
+		}
+
+		ofReachability := itself && slices.Contains(reachability, at.Name)
+		if ofReachability || strings.Contains(d.rule.Query, "absent") {
+			w.addAlert(Supposed{Definition: path, Severity: model.SeverityCritical, Local: d.local, Uncertain: true})
+		}
+		if !ofReachability && viewer.sees(s.Router.Decider(), at.Path, inputs[i].Kind, model.EntryVariable, at.Name) {
+			w.addDefinition(path)
+		}
+	}
+}
+
+// WouldSilence reports whether a maintenance window of this node covers an alert now.
+func (s *Service) WouldSilence(a *Alert) bool {
+	return !s.engine.openWindows.Load().Covering(s.Router.Decider(), a.Context, a.Path, a.Covers).IsRoot()
+}
