@@ -33,6 +33,8 @@ type Config struct {
 	Sites Sites
 	// Overview answers /status.
 	Overview Overview
+	// Coverage answers /coverage.
+	Coverage CoverageReporter
 	// Logger receives internal errors. If nil, nothing is logged.
 	Logger hclog.Logger
 	// History answers the operations on past values.
@@ -103,6 +105,7 @@ func New(cfg Config) *Handler {
 	h.addSession()
 	h.addNode()
 	h.addStatus()
+	h.addCoverage()
 	h.serveDocument()
 	return h
 }

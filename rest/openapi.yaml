@@ -944,6 +944,210 @@ components:
       required:
         - kinds
       type: object
+    Coverage:
+      properties:
+        accepted:
+          description: Holes that are accepted.
+          format: int64
+          type: integer
+        devices:
+          description: By path.
+          items:
+            $ref: "#/components/schemas/CoverageEntry"
+          type: array
+        holes:
+          description: The open ones first, then the unknown, then the accepted.
+          items:
+            $ref: "#/components/schemas/CoverageHole"
+          type: array
+        open:
+          description: Holes that are neither mended nor accepted.
+          format: int64
+          type: integer
+        silent:
+          description: Devices whose failure would reach nobody, without the accepted ones.
+          format: int64
+          type: integer
+        sites:
+          description: By path.
+          items:
+            $ref: "#/components/schemas/CoverageEntry"
+          type: array
+        time:
+          description: When it was worked out.
+          format: date-time
+          type: string
+        uncertain:
+          description: Devices of which that is unknown, without the accepted ones.
+          format: int64
+          type: integer
+        unknown:
+          description: Entries of holes whose state is unknown.
+          format: int64
+          type: integer
+      required:
+        - time
+        - open
+        - accepted
+        - unknown
+        - silent
+        - uncertain
+        - holes
+        - sites
+        - devices
+      type: object
+    CoverageEntry:
+      properties:
+        checks:
+          description: How many checks watch it.
+          format: int64
+          type: integer
+        definitions:
+          description: How many alert definitions watch more than its reachability.
+          format: int64
+          type: integer
+        history:
+          description: Whether its history would. As watched.
+          examples:
+            - hole
+          type: string
+        label:
+          description: A display name.
+          type: string
+        node:
+          description: Its owner.
+          examples:
+            - berlin
+          type: string
+        notified:
+          description: Whether someone would be told if it went down now. As watched, or silenced by maintenance or shelving.
+          examples:
+            - hole
+          type: string
+        partial:
+          description: There may be further receivers that are not known here.
+          type: boolean
+        path:
+          description: The path in this node's tree.
+          examples:
+            - /sites/berlin/devices/core
+          type: string
+        receivers:
+          description: Who would be told, if nobody acknowledged.
+          items:
+            $ref: "#/components/schemas/CoverageReceiver"
+          type: array
+        settings:
+          description: Whether its settings would survive the loss of its node. As watched.
+          examples:
+            - covered
+          type: string
+        watched:
+          description: "Whether more than its reachability is watched: covered, hole, accepted, unknown, or none if that does not apply. For a site, the worst of its devices."
+          examples:
+            - covered
+          type: string
+      required:
+        - path
+        - node
+        - watched
+        - notified
+        - settings
+        - history
+      type: object
+    CoverageHole:
+      properties:
+        accepted_by:
+          description: The context that accepts it.
+          examples:
+            - /coverage/lab
+          type: string
+        aspect:
+          description: watched, notified, routes, settings or history.
+          examples:
+            - history
+          type: string
+        cause:
+          description: A stable name for the reason.
+          examples:
+            - no-copy
+          type: string
+        context:
+          description: The route, channel or other context to repair.
+          examples:
+            - /routes/night
+          type: string
+        detail:
+          description: What is wrong.
+          type: string
+        devices:
+          description: The devices that it concerns. Absent if it concerns the site or a route.
+          items:
+            type: string
+          type: array
+        node:
+          description: The name of its node.
+          examples:
+            - berlin
+          type: string
+        path:
+          description: The deepest path that contains all that it concerns. Accepting this path accepts the hole.
+          examples:
+            - /sites/berlin/devices
+          type: string
+        reason:
+          description: Why it is accepted.
+          type: string
+        remedy:
+          description: What to do about it.
+          type: string
+        site:
+          description: The path of the site.
+          examples:
+            - /sites/berlin
+          type: string
+        state:
+          description: hole, unknown or accepted.
+          examples:
+            - hole
+          type: string
+      required:
+        - state
+        - aspect
+        - cause
+        - site
+        - node
+        - path
+        - detail
+        - remedy
+      type: object
+    CoverageReceiver:
+      properties:
+        role:
+          description: first, escalation, fallback, or heartbeat for a heartbeat that would stop.
+          examples:
+            - first
+          type: string
+        route:
+          description: The route, in this node's tree.
+          examples:
+            - /routes/all
+          type: string
+        target:
+          description: The channel, rota or user that it names, in this node's tree.
+          examples:
+            - /rotas/ops
+          type: string
+        user:
+          description: The user for whom the target stands.
+          examples:
+            - alice
+          type: string
+      required:
+        - route
+        - target
+        - role
+      type: object
     CreateEdit:
       additionalProperties: false
       properties:
@@ -5214,6 +5418,66 @@ paths:
       summary: Count events on all nodes
       tags:
         - events
+  /coverage:
+    get:
+      description: Says for each site and device what is watched, who would be told of its failure, and what would survive the loss of its node, as far as the caller may see it. Nothing is sent.
+      operationId: getCoverage
+      parameters:
+        - description: Only the devices at or below it, and their sites.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: Only the devices at or below it, and their sites.
+            examples:
+              - /devices
+            type: string
+        - description: Only the counts, which may be up to 5 minutes old.
+          explode: false
+          in: query
+          name: summary
+          schema:
+            description: Only the counts, which may be up to 5 minutes old.
+            type: boolean
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Coverage"
+          description: OK
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+      summary: Find the holes in monitoring
+      tags:
+        - node
   /edits:
     post:
       description: All edits are applied in one commit. If any is refused, none is applied, and the problem lists up to 20 refusals. Each edit is checked like a separate request, as if the earlier ones had been applied.

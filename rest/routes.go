@@ -59,6 +59,7 @@ var Routes = access.Methods{
 	"GET " + Prefix + "/session":                 {Who: access.Authenticated},
 	"DELETE " + Prefix + "/session":              {Who: access.Authenticated},
 	"GET " + Prefix + "/node":                    {Who: access.Public},
+	"GET " + Prefix + "/coverage":                {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/status":                  {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/openapi.json":            {Who: access.Public},
 	"GET " + Prefix + "/openapi.yaml":            {Who: access.Public},

@@ -74,6 +74,7 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"POST /api/v1/handovers":           {body: `{"path":"/devices/hall/sim","to":"/devices/new"}`},
 	"GET /api/v1/watch":                {query: "?address=/devices/hall/sim:step"},
 	"GET /api/v1/tail":                 {query: "?path=/devices/hall/sim"},
+	"GET /api/v1/coverage":             {query: "?path=/devices"},
 	"GET /api/v1/status":               {query: "?path=/devices"},
 }
 
@@ -116,8 +117,8 @@ func (r *running) wholeAnswer(method, path, token, contentType string, body []by
 	return times.ReplaceAllString(all.String()+compacted(raw), "")
 }
 
-// times are when a session asked last, which is now, and when the newest value came of something that is shown: a node counts its devices each second.
-var times = regexp.MustCompile(`"(used|newest)":"[^"]*",`)
+// times are when a session asked last or coverage was checked, which is now, and when the newest value came of something that is shown: a node counts its devices each second.
+var times = regexp.MustCompile(`"(used|checked|newest)":"[^"]*",`)
 
 // compacted takes out the white space that protojson puts in at random, of one message or of a stream of them.
 func compacted(raw []byte) string {

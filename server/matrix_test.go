@@ -153,6 +153,7 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/alerts/{id}/explanation": {hides: true},
 	"POST /api/v1/alerts/{id}/actions":    {body: `{"action":"comment","comment":"x"}`, need: model.RightOperate},
 
+	"GET /api/v1/coverage": {},
 	"GET /api/v1/status":   {},
 	"GET /api/v1/count":    {},
 	"GET /api/v1/report":   {},

@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/admin/coverage"
 	"banyan/server/internal/admin/sites"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/admin/tenants"
@@ -91,6 +92,11 @@ func (n *Node) list() []controller.Module {
 		Assignment: n.fleet.Containing, Incidents: incidentService.Index,
 	})
 	n.api.Sites = siteService
+	coverageService := coverage.New(coverage.Config{
+		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
+	})
+	n.api.Coverage = coverageService
+	n.checks.Coverage = coverageService.Answer
 	deviceAlarms := devicealarms.New(devicealarms.Config{Env: n.env(), Alerts: n.alerts, Devices: n.devices, Logs: n.logs})
 	n.devices.Alarms = deviceAlarms
 	return []controller.Module{
@@ -147,6 +153,7 @@ func (n *Node) list() []controller.Module {
 		n.tasks.Module(),
 		n.fleet.Module(),
 		n.tenants.Module(),
+		coverageService.Module(),
 		sinks.Module(sinks.Config{Env: n.env(), Router: n.router, Logs: n.logs, Searcher: n.searcher, History: n.history}),
 
 		n.system.Module(),

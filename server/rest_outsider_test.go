@@ -429,6 +429,9 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	}
 	o.login(hq.password)
 	far.login(berlin.password)
+	if report := o.good("getCoverage", nil); member(report["sites"].([]any)[0], "node") != "hq" {
+		t.Errorf("the first site of %v is not the node itself", report)
+	}
 	if status := o.good("getStatus", nil); member(status["sites"].([]any)[0], "name") != "hq" {
 		t.Errorf("the first site of %v is not the node itself", status)
 	}

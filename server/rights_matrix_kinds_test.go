@@ -69,6 +69,7 @@ var matrixKinds = map[string]matrixEntry{
 	"metrics-receiver": madeIn("/metrics"),
 	"history-policy":   madeIn("/history", "paths=/devices/**"),
 	"history-unit":     madeIn("/history", "paths=/devices/**", "variables=energy", "unit=Wh", "recorded_as=none"),
+	"accepted-hole":    madeIn("/coverage", "paths=/devices", "aspect=watched", "reason=test"),
 	"history-copy":     madeIn("/history"),
 	"history-storage":  {at: "/history/storage"},
 	"remote-write":     madeIn("/history", "url=http://{inbox}"),

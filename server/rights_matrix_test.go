@@ -28,7 +28,7 @@ const hiddenDevice = "/devices/" + secretWord
 
 // matrixPatterns are the restriction: configure on nearly everything but the hidden device.
 var matrixPatterns = strings.Fields(`
-	/devices /devices/pump/** /devices/new/** /devices/broker /alerts /alerts/* /maintenance/** /checks/** /models/** /tasks/** /routes/** /channels/**
+	/devices /devices/pump/** /devices/new/** /devices/broker /alerts /alerts/* /maintenance/** /checks/** /coverage/** /models/** /tasks/** /routes/** /channels/**
 	/reports/** /dashboards/** /searches/** /queues/** /metrics/** /history/** /rules/** /fleet/** /sinks/** /incident-policies/** /procedures/** /rotas/** /desks/** /events`)
 
 // placement is a network in which the restriction stands at one place.

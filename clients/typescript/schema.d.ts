@@ -216,6 +216,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/coverage": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Find the holes in monitoring
+         * @description Says for each site and device what is watched, who would be told of its failure, and what would survive the loss of its node, as far as the caller may see it. Nothing is sent.
+         */
+        get: operations["getCoverage"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/edits": {
         parameters: {
             query?: never;
@@ -1443,6 +1463,164 @@ export interface components {
         ContextKinds: {
             /** @description By name. */
             kinds: components["schemas"]["ContextKind"][];
+        };
+        Coverage: {
+            /**
+             * Format: int64
+             * @description Holes that are accepted.
+             */
+            accepted: number;
+            /** @description By path. */
+            devices: components["schemas"]["CoverageEntry"][];
+            /** @description The open ones first, then the unknown, then the accepted. */
+            holes: components["schemas"]["CoverageHole"][];
+            /**
+             * Format: int64
+             * @description Holes that are neither mended nor accepted.
+             */
+            open: number;
+            /**
+             * Format: int64
+             * @description Devices whose failure would reach nobody, without the accepted ones.
+             */
+            silent: number;
+            /** @description By path. */
+            sites: components["schemas"]["CoverageEntry"][];
+            /**
+             * Format: date-time
+             * @description When it was worked out.
+             */
+            time: string;
+            /**
+             * Format: int64
+             * @description Devices of which that is unknown, without the accepted ones.
+             */
+            uncertain: number;
+            /**
+             * Format: int64
+             * @description Entries of holes whose state is unknown.
+             */
+            unknown: number;
+        };
+        CoverageEntry: {
+            /**
+             * Format: int64
+             * @description How many checks watch it.
+             */
+            checks?: number;
+            /**
+             * Format: int64
+             * @description How many alert definitions watch more than its reachability.
+             */
+            definitions?: number;
+            /**
+             * @description Whether its history would. As watched.
+             * @example hole
+             */
+            history: string;
+            /** @description A display name. */
+            label?: string;
+            /**
+             * @description Its owner.
+             * @example berlin
+             */
+            node: string;
+            /**
+             * @description Whether someone would be told if it went down now. As watched, or silenced by maintenance or shelving.
+             * @example hole
+             */
+            notified: string;
+            /** @description There may be further receivers that are not known here. */
+            partial?: boolean;
+            /**
+             * @description The path in this node's tree.
+             * @example /sites/berlin/devices/core
+             */
+            path: string;
+            /** @description Who would be told, if nobody acknowledged. */
+            receivers?: components["schemas"]["CoverageReceiver"][];
+            /**
+             * @description Whether its settings would survive the loss of its node. As watched.
+             * @example covered
+             */
+            settings: string;
+            /**
+             * @description Whether more than its reachability is watched: covered, hole, accepted, unknown, or none if that does not apply. For a site, the worst of its devices.
+             * @example covered
+             */
+            watched: string;
+        };
+        CoverageHole: {
+            /**
+             * @description The context that accepts it.
+             * @example /coverage/lab
+             */
+            accepted_by?: string;
+            /**
+             * @description watched, notified, routes, settings or history.
+             * @example history
+             */
+            aspect: string;
+            /**
+             * @description A stable name for the reason.
+             * @example no-copy
+             */
+            cause: string;
+            /**
+             * @description The route, channel or other context to repair.
+             * @example /routes/night
+             */
+            context?: string;
+            /** @description What is wrong. */
+            detail: string;
+            /** @description The devices that it concerns. Absent if it concerns the site or a route. */
+            devices?: string[];
+            /**
+             * @description The name of its node.
+             * @example berlin
+             */
+            node: string;
+            /**
+             * @description The deepest path that contains all that it concerns. Accepting this path accepts the hole.
+             * @example /sites/berlin/devices
+             */
+            path: string;
+            /** @description Why it is accepted. */
+            reason?: string;
+            /** @description What to do about it. */
+            remedy: string;
+            /**
+             * @description The path of the site.
+             * @example /sites/berlin
+             */
+            site: string;
+            /**
+             * @description hole, unknown or accepted.
+             * @example hole
+             */
+            state: string;
+        };
+        CoverageReceiver: {
+            /**
+             * @description first, escalation, fallback, or heartbeat for a heartbeat that would stop.
+             * @example first
+             */
+            role: string;
+            /**
+             * @description The route, in this node's tree.
+             * @example /routes/all
+             */
+            route: string;
+            /**
+             * @description The channel, rota or user that it names, in this node's tree.
+             * @example /rotas/ops
+             */
+            target: string;
+            /**
+             * @description The user for whom the target stands.
+             * @example alice
+             */
+            user?: string;
         };
         CreateEdit: {
             /**
@@ -4607,6 +4785,69 @@ export interface operations {
                 };
                 content: {
                     "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getCoverage: {
+        parameters: {
+            query?: {
+                /** @description Only the devices at or below it, and their sites. */
+                path?: string;
+                /** @description Only the counts, which may be up to 5 minutes old. */
+                summary?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Coverage"];
                 };
             };
             /** @description The token is missing, invalid or expired. */

@@ -3,5 +3,6 @@
 //
 //   - sites: Retires a site, and hands a device over to another node.
 //   - tenants: Tenants, their users, probes and quotas, and their placement on workers.
+//   - coverage: Where a failure would reach nobody, or lose settings or history.
 //   - system: /system, root CA rotation, health checks and /metrics.
 package admin

@@ -11,7 +11,7 @@ import (
 // Commands returns the top-level commands of this package.
 func Commands(c *cli.Invocation) []*cobra.Command {
 	return cli.InGroup(cli.GroupTree,
-		newStatus(c), newAlerts(c), newMaintenance(c),
+		newStatus(c), newCoverage(c), newAlerts(c), newMaintenance(c),
 		newChecks(c), newRoutes(c), newOnCall(c),
 	)
 }

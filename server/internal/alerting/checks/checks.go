@@ -70,6 +70,9 @@ const (
 
 // Service is the module.
 type Service struct {
+	// Coverage answers FunctionCoverage for the node or tenant at scope. It is set before the node serves.
+	Coverage func(ctx context.Context, by access.Principal, scope model.Path, path model.Value) ([]model.Argument, error)
+
 	cfg     Config
 	Learned *Learned
 	windows windows

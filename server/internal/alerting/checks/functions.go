@@ -27,6 +27,10 @@ type functions struct {
 // Call runs a function on the checks of this node, or of one of its tenants.
 func (f functions) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	given := controller.ArgumentsOf(arguments)
+	if function == FunctionCoverage {
+		return f.Coverage(ctx, by, at.Path.Parent(), given[parameterPath])
+	}
+
 	path, err := targetOf(at.Path, given[parameterPath])
 	if err != nil {
 		return nil, err
@@ -59,6 +63,10 @@ func (s *Service) shown(who access.Principal, path model.Path) (found bool) {
 // Relay applies this node's rules to a call that it forwards. The owner knows only its export, and
 // would list or change devices that the caller has no right to here.
 func (f functions) Relay(who access.Principal, q *router.Request, forward func() (router.Response, error)) (router.Response, error) {
+	if q.Name == FunctionCoverage { // every release that has it applies the caller's restriction
+		return forward()
+	}
+
 	d := f.cfg.Router.Decider()
 	if q.Name != functionList {
 		path, _ := q.Path.Parent().Join(controller.DevicesPath)

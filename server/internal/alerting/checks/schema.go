@@ -55,6 +55,10 @@ const (
 	parameterPath  = "path"
 )
 
+// FunctionCoverage is how a node asks one below it for its part of a coverage report. It is here
+// because a right on devices with related includes this context.
+const FunctionCoverage = "coverage"
+
 // parameters are the settings of an override that change a check.
 var parameters = []model.Setting{
 	setting(settingWarning, model.TypeFloat64, "The threshold of the warning level, in the unit of the check."),
@@ -142,6 +146,12 @@ var Schema = model.Schema{
 				{Name: "unknown", Type: model.TypeInt64, Description: "How many were left as they are, because they have no good value now."},
 				{Name: "parts", Type: model.TypeTable, Description: "The paths of the first 2,000 of the accepted parts."},
 			},
+		},
+		{
+			Name: FunctionCoverage, Right: model.RightView, Idempotent: true,
+			Description: "Gives the node above this node's part of a coverage report. To read one, use banyan coverage.",
+			Parameters:  []model.Field{{Name: parameterPath, Type: model.TypeRef, Optional: true, Description: "Only the sites and devices at or below it."}},
+			Results:     []model.Field{{Name: "facts", Type: model.TypeBytes, Description: "In a format that only nodes read."}},
 		},
 	},
 }

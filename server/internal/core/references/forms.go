@@ -49,6 +49,7 @@ var Forms = map[string]map[string]Form{
 		"watch": patterns, "when": code, "clear": code, "query": code, "on_raise": patterns, "on_clear": patterns, "on_escalate": patterns,
 	},
 	"maintenance":         {"paths": covering},
+	"accepted-hole":       {"paths": covering},
 	"desk":                {"paths": subtrees},
 	"route":               {"paths": subtrees, "definitions": subtrees},
 	"incident-policy":     {"paths": subtrees, "definitions": subtrees},

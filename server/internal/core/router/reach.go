@@ -24,7 +24,8 @@ var ownPathKinds = strings.Fields(`
 // ownPathFunctions are the functions, besides those of devices, that concern only their own context,
 // or whose answers this node filters. "*" stands for any kind or name.
 var ownPathFunctions = strings.Fields(`
-	open-alert:* incident:add queue:* checks:* tenant:add_event task:cancel history-copy:resync prometheus-targets:refresh
+	open-alert:* incident:add queue:* tenant:add_event task:cancel history-copy:resync prometheus-targets:refresh
+	checks:list checks:set checks:unset checks:accept
 	devices:profiles devices:test devices:cancel_discovery node:cluster_status link:* rule:behind
 	*:send *:store *:stored *:download *:preview *:resend email:test webhook:test xmpp:test alertmanager:test`)
 

@@ -43,11 +43,12 @@ type API struct {
 	Router    *router.Router
 	Streams   atomic.Int64
 	Follows   follows
-	Catalog   rest.Catalog   // set before the API runs
-	Sites     rest.Sites     // likewise
-	Incidents rest.Incidents // likewise
-	Reviews   rest.Reviewer  // likewise
-	Reports   http.Handler   // likewise
+	Catalog   rest.Catalog          // set before the API runs
+	Coverage  rest.CoverageReporter // likewise
+	Sites     rest.Sites            // likewise
+	Incidents rest.Incidents        // likewise
+	Reviews   rest.Reviewer         // likewise
+	Reports   http.Handler          // likewise
 	appender  *dedup.Appender
 
 	refusedLinks rate.Sometimes // limits how often they are logged

@@ -1,0 +1,93 @@
+package coverage
+
+import "strings"
+
+// cause is the stable name of a reason.
+type cause string
+
+// Causes of holes.
+const (
+	causeOnlyReachability cause = "only-reachability"
+	causeQuietChecks      cause = "quiet-checks"
+	causeNoAlert          cause = "no-alert"
+	causeNeverOffline     cause = "never-offline"
+	causeNoRoute          cause = "no-route"
+	causeRouteWithholds   cause = "route-withholds"
+	causeNoReceiver       cause = "no-receiver"
+	causeNoHeartbeat      cause = "no-heartbeat"
+	causeStoppedRoute     cause = "stopped-route"
+	causeStoppedChannel   cause = "stopped-channel"
+	causeNoBackup         cause = "no-backup"
+	causeOldBackup        cause = "old-backup"
+	causeNoOwnBackup      cause = "no-own-backup"
+	causeNoCopy           cause = "no-copy"
+	causePartialCopy      cause = "partial-copy"
+	causeFailingCopy      cause = "failing-copy"
+	causeNoOwnCopy        cause = "no-own-copy"
+)
+
+// Causes of what is unknown.
+const (
+	causeUnreachable   cause = "unreachable"
+	causeNotAsked      cause = "not-asked"
+	causeNoAnswer      cause = "no-answer"
+	causeHidden        cause = "hidden"
+	causeAbove         cause = "tier-above"
+	causeTwoWays       cause = "two-ways"
+	causeBelow         cause = "tier-below"
+	causeAwaited       cause = "awaited"
+	causeUnpredictable cause = "unpredictable"
+	causeCopying       cause = "copying"
+	causeBackupDir     cause = "backup-dir"
+)
+
+// wordings may name the note's {about} and {text}, and the {site}.
+var wordings = map[cause]struct{ detail, remedy string }{
+	causeOnlyReachability: {"only reachability is watched", "define an alert on a value, or choose a profile that has checks"},
+	causeQuietChecks:      {"the checks notify nobody", "review them, and set notify and notify_new of {about} to true"},
+	causeNoAlert:          {"a failure would raise no alert", "enable or repair the definition device-down, or link-down for a site"},
+	causeNeverOffline:     {"silence never counts as a failure", "set offline_after of the device"},
+	causeNoRoute:          {"no route would take the alert of a failure", "create a route, or widen the filters of one"},
+	causeRouteWithholds:   {"{about} would not send the alert of a failure: {text}", "change that route, or add another"},
+	causeNoReceiver:       {"a failure would reach nobody at {about}: {text}", "repair that, or give the route a fallback"},
+	causeNoHeartbeat:      {"nobody would be told if this node went down", "create a heartbeat, or repair the one that it has"},
+	causeStoppedRoute:     {"{about} has stopped, because its author is gone or may no longer see it", "take it over by setting its channel again"},
+	causeStoppedChannel:   {"{about} no longer sends to {text}, because its author is gone", "take it over by setting its channel again"},
+	causeNoBackup: {
+		"no other node holds a backup of the settings",
+		"run `banyan doctor` at the site; it needs a recovery key, and its link needs backup_up and keep_backups",
+	},
+	causeOldBackup:   {"the newest backup of the settings is more than two days old", "run `banyan doctor` at the site"},
+	causeNoOwnBackup: {"the settings have no recent backup", "set /system:backup_dir to a directory on another machine, or run a cluster"},
+	causeNoCopy:      {"the history has no copy on another node", "run `banyan create /history/NAME history-copy 'paths={site}/**'`"},
+	causePartialCopy: {"{about} copies only a part of the history", "widen its paths and variables, or raise its max_series"},
+	causeFailingCopy: {"the history copy {about} is failing", "see its variable detail"},
+	causeNoOwnCopy:   {"the history is in no recent backup", "set /history/storage:backup and /system:backup_dir, or run a cluster"},
+
+	causeUnreachable: {"the site is unreachable", "ask again when it is back"},
+	causeNotAsked: {
+		"the site, or a node on the way, cannot be asked",
+		"include its /checks in the export and in your rights, or upgrade it",
+	},
+	causeNoAnswer:      {"the site gave no answer: {text}", "ask again, or for a narrower path"},
+	causeHidden:        {"an export or your rights may hide {text}", "widen the export, or ask as a user who sees them"},
+	causeAbove:         {"it depends on the nodes above this one", "ask at the top node"},
+	causeTwoWays:       {"it depends on another path at which the site is mounted", "ask for the whole tree, and let routes select both paths"},
+	causeBelow:         {"it depends on whether the sites below would report the loss of their link", "create a heartbeat"},
+	causeAwaited:       {"the checks are not known until the device answers", "see its variable last_error"},
+	causeUnpredictable: {"it depends on {about}, which cannot be evaluated in advance", "let a route take device-down too"},
+	causeCopying:       {"the history copy {about} has yet to catch up", "see its variables complete_until and detail"},
+	causeBackupDir:     {"backups go to a directory, which may be on the same machine", "make sure that it is not, and accept this"},
+}
+
+// words returns what a note says, and its remedy. A newer node may name a cause that this one lacks.
+func (n note) words(site string) (detail, remedy string) {
+	w, known := wordings[n.Cause]
+	if !known {
+		return "the site reports " + string(n.Cause), "run `banyan coverage` at the site"
+	}
+	r := strings.NewReplacer("{about}", n.About.String(), "{text}", n.Text, "{site}", strings.TrimSuffix(site, "/"))
+	return r.Replace(w.detail), r.Replace(w.remedy)
+}
+
+func hidden(what string) note { return note{Cause: causeHidden, Text: what} }

@@ -1,0 +1,142 @@
+// Package coverage finds the holes in monitoring: devices of which only the reachability is watched,
+// failures that would reach nobody, and settings or history that exist on one machine only. It raises
+// and sends nothing, and leaves to alerts and notify what they would do.
+//
+// A report travels as an alert does. A node asks the nearest nodes below it, with the caller's
+// rights, and adds what its own definitions, routes, copies and backups contribute. Only the node
+// that the user asked judges the sum, and calls it unknown where a part is missing.
+package coverage
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/rest"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/notify"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/offsite"
+	"banyan/server/internal/timeseries/history"
+	"banyan/tree"
+)
+
+// Config holds the module's dependencies.
+type Config struct {
+	controller.Env
+	Router  *router.Router
+	Links   *links.Links
+	Backups *offsite.KeptShelf
+	History *history.History
+	Checks  *checks.Service
+	Alerts  *alerts.Service
+	Notify  *notify.Service
+}
+
+// Every open console asks for the counts, and working them out asks every site. So they are cached.
+const (
+	summaryAge   = 5 * time.Minute
+	maxSummaries = 1000
+)
+
+type summaryKey struct {
+	user  access.Person
+	scope *access.Scope
+	path  model.Path
+}
+
+type summary struct {
+	counts  rest.Coverage
+	at      time.Time
+	decider *access.Decider
+}
+
+// Service is the module.
+type Service struct {
+	cfg Config
+
+	mu        sync.Mutex // guards the rest
+	summaries map[summaryKey]summary
+	edits     uint64 // how often they were dropped
+}
+
+var _ rest.CoverageReporter = (*Service)(nil)
+
+// New makes the module.
+func New(cfg Config) *Service { return &Service{cfg: cfg, summaries: map[summaryKey]summary{}} }
+
+// Module registers coverage with a node.
+func (s *Service) Module() controller.Module {
+	return controller.Module{
+		Name:    "coverage",
+		Kinds:   []controller.Declaration{{Schema: acceptanceSchema, Kind: controller.Kind{Controller: acceptances{}, Folder: folder}}},
+		Observe: s.observe,
+		Checks:  s.findings,
+	}
+}
+
+// observe drops the cached counts when this node's settings change.
+func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
+	isSetting := func(kind string) bool { return kind != access.KindOpenAlert && !access.OfIncident(kind) }
+	edited := slices.ContainsFunc(changed, func(c tree.Context) bool { return isSetting(c.Schema.Kind) }) ||
+		slices.ContainsFunc(removed, func(t tree.Tombstone) bool { return isSetting(t.Kind) })
+	if !edited {
+		return
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.summaries)
+	s.edits++
+}
+
+// Coverage answers the API.
+func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Coverage, error) {
+	path, err := model.ParsePath(cmp.Or(q.Path, "/"))
+	if err != nil {
+		return nil, err
+	}
+	who, decider := auth.CallerOf(ctx).Principal, s.cfg.Router.Decider()
+	key := summaryKey{who.Chain.Person, who.Scope, path}
+
+	s.mu.Lock()
+	cached, edits := s.summaries[key], s.edits
+	s.mu.Unlock()
+	if q.Summary && cached.decider == decider && s.cfg.Now().Sub(cached.at).Abs() < summaryAge {
+		return &cached.counts, nil
+	}
+
+	report, err := s.report(ctx, who, path)
+	if err != nil {
+		return nil, err
+	}
+	counts := *report
+	counts.Holes = []rest.CoverageHole{}
+	counts.Sites = []rest.CoverageEntry{}
+	counts.Devices = []rest.CoverageEntry{}
+	s.remember(key, summary{counts, s.cfg.Now(), decider}, edits)
+
+	if q.Summary {
+		return &counts, nil
+	}
+	return report, nil
+}
+
+func (s *Service) remember(key summaryKey, counts summary, edits uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.summaries) >= maxSummaries {
+		clear(s.summaries)
+	}
+	if edits == s.edits {
+		s.summaries[key] = counts
+	}
+}

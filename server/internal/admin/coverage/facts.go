@@ -1,0 +1,94 @@
+package coverage
+
+import (
+	"cmp"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/notify"
+)
+
+// facts is what the tiers have found so far about a device or a site. Nodes exchange it as JSON, so
+// fields may be added but not renamed.
+type facts struct {
+	Watched  evidence `json:"watched,omitzero"`
+	Notified evidence `json:"notified,omitzero"`
+	Backup   evidence `json:"backup,omitzero"` // of a site's settings
+	History  evidence `json:"history,omitzero"`
+
+	Checks      int  `json:"checks,omitempty"`
+	Definitions int  `json:"definitions,omitempty"`
+	Raises      bool `json:"raises,omitempty"` // its failure raises an alert at some tier
+	Silenced    bool `json:"silenced,omitempty"`
+	// Tenant means that it belongs to a tenant, for whom the provider's hidden routes do not count.
+	Tenant bool `json:"tenant,omitempty"`
+
+	Alerts    []alert           `json:"alerts,omitempty"` // those that reach the next tier
+	Receivers []notify.Prospect `json:"receivers,omitempty"`
+	Stopped   []notify.Prospect `json:"stopped,omitempty"` // of a site
+	// Witnesses are whom a site would tell if the node that asks it went down.
+	Witnesses []notify.Prospect `json:"witnesses,omitempty"`
+}
+
+// evidence is about one aspect. One tier that covers it is enough. Otherwise a doubt makes it
+// unknown, and without one it is a hole, for which a tier may know the reason.
+type evidence struct {
+	Covered bool `json:"covered,omitempty"`
+	Doubt   note `json:"doubt,omitzero"`
+	Problem note `json:"problem,omitzero"`
+}
+
+// note is a reason. About is the context to repair, or the root.
+type note struct {
+	Cause cause      `json:"cause"`
+	About model.Path `json:"about"`
+	Text  string     `json:"text,omitempty"`
+}
+
+// alert is one that a failure would raise. Link is its subject if the failure is that of a site.
+type alert struct {
+	alerts.Supposed
+	Link model.Path `json:"link"`
+}
+
+func (e *evidence) doubt(n note)   { e.Doubt = cmp.Or(e.Doubt, n) }
+func (e *evidence) problem(n note) { e.Problem = cmp.Or(e.Problem, n) }
+
+func (f *facts) aspects() [4]*evidence {
+	return [...]*evidence{&f.Watched, &f.Notified, &f.Backup, &f.History}
+}
+
+func (f *facts) addReceiver(p notify.Prospect) {
+	f.Notified.Covered = true
+	if !slices.Contains(f.Receivers, p) {
+		f.Receivers = append(f.Receivers, p)
+	}
+}
+
+// translated returns a copy for another tree. Appending to its lists copies them, so that many
+// devices can share it.
+func (f facts) translated(translate func(model.Path) model.Path) facts {
+	change := func(paths ...*model.Path) {
+		for _, path := range paths {
+			if !path.IsRoot() {
+				*path = translate(*path)
+			}
+		}
+	}
+
+	for _, e := range f.aspects() {
+		change(&e.Doubt.About, &e.Problem.About)
+	}
+	f.Alerts = slices.Clip(slices.Clone(f.Alerts))
+	for i := range f.Alerts {
+		change(&f.Alerts[i].Definition, &f.Alerts[i].Link)
+	}
+	for _, list := range []*[]notify.Prospect{&f.Receivers, &f.Stopped, &f.Witnesses} {
+		*list = slices.Clip(slices.Clone(*list))
+		for i := range *list {
+			change(&(*list)[i].Route, &(*list)[i].Target)
+		}
+	}
+	return f
+}

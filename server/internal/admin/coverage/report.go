@@ -1,0 +1,233 @@
+package coverage
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/rest"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+)
+
+// The aspects of coverage.
+const (
+	aspectNotified = "notified"
+	aspectRoutes   = "routes"
+	aspectSettings = "settings"
+	aspectHistory  = "history"
+	aspectWatched  = "watched"
+)
+
+// The states of an aspect.
+const (
+	stateHole     = "hole"
+	stateUnknown  = "unknown"
+	stateAccepted = "accepted"
+	stateSilenced = "silenced"
+	stateCovered  = "covered"
+	stateNone     = "none"
+)
+
+// Both are ordered from the most urgent.
+var (
+	aspects = []string{aspectNotified, aspectRoutes, aspectSettings, aspectHistory, aspectWatched}
+	states  = []string{stateHole, stateUnknown, stateAccepted, stateSilenced, stateCovered, stateNone}
+)
+
+func compareIn(order []string, a, b string) int {
+	return cmp.Compare(slices.Index(order, a), slices.Index(order, b))
+}
+
+func worse(a, b string) string { return states[min(slices.Index(states, a), slices.Index(states, b))] }
+
+// holeKey is what the devices of one hole have in common.
+type holeKey struct {
+	site          *entry
+	ofSite        bool
+	state, aspect string
+	why           note
+	acceptance    *acceptance
+}
+
+type hole struct {
+	holeKey
+	path    model.Path
+	devices []string
+}
+
+// judge turns the facts of all tiers into a report.
+type judge struct {
+	*survey
+	accepted accepted
+	repeats  map[*entry]bool // further paths of a site or device, whose holes count once
+	holes    []*hole
+	byKey    map[holeKey]*hole
+}
+
+func (s *Service) report(ctx context.Context, who access.Principal, path model.Path) (*rest.Coverage, error) {
+	v, err := s.survey(ctx, who, path)
+	if err != nil {
+		return nil, err
+	}
+	if _, visible := v.visible(path); len(v.entries) == 0 && !path.IsRoot() && !visible {
+		return nil, access.NotFound("coverage", model.Address{Path: path}) // a mistyped path must not look covered
+	}
+	v.doubtAbove()
+	j := &judge{survey: v, accepted: v.acceptances(), repeats: v.mergeRepeats(), byKey: map[holeKey]*hole{}}
+
+	out := &rest.Coverage{
+		Checked: model.TimeOf(v.Now()).String(), Holes: []rest.CoverageHole{}, Sites: []rest.CoverageEntry{},
+		Devices: make([]rest.CoverageEntry, 0, len(v.entries)),
+	}
+	rowOf := map[*entry]int{}
+	for _, e := range v.entries {
+		if e.isSite() {
+			rowOf[e] = len(out.Sites)
+			out.Sites = append(out.Sites, j.site(e))
+		} else {
+			out.Devices = append(out.Devices, j.device(e, &out.Sites[rowOf[e.site]]))
+		}
+	}
+
+	slices.SortStableFunc(j.holes, func(a, b *hole) int {
+		return cmp.Or(compareIn(states, a.state, b.state), compareIn(aspects, a.aspect, b.aspect))
+	})
+	for _, h := range j.holes {
+		j.describe(out, h)
+	}
+	return out, nil
+}
+
+func (j *judge) nodeOf(e *entry) string { return cmp.Or(subjects.OwnerOf(&e.Context).Name, j.Name) }
+
+func (j *judge) row(e *entry) rest.CoverageEntry {
+	return rest.CoverageEntry{Path: e.Path.String(), Label: e.Label, Node: j.nodeOf(e), Watched: stateNone, Notified: stateNone, History: stateNone}
+}
+
+func (j *judge) site(e *entry) rest.CoverageEntry {
+	row, system := j.row(e), join(e.Path, controller.SystemPath)
+	j.notified(e, system, &row)
+
+	usual := causeNoBackup
+	if e.isOwn() {
+		usual = causeNoOwnBackup
+	}
+	row.Settings = j.state(e, system, aspectSettings, e.Backup, usual)
+
+	for _, p := range e.Stopped {
+		why := note{Cause: causeStoppedRoute, About: p.Route}
+		if !p.Target.IsRoot() {
+			why = note{causeStoppedChannel, p.Route, p.Target.String()}
+		}
+		j.state(e, p.Route, aspectRoutes, evidence{Problem: why}, "")
+	}
+	return row
+}
+
+// device also updates the row of its site.
+func (j *judge) device(e *entry, site *rest.CoverageEntry) rest.CoverageEntry {
+	row := j.row(e)
+	row.Settings = site.Settings
+
+	usual := causeNoCopy
+	if e.isOwn() {
+		usual = causeNoOwnCopy
+	}
+	row.History = j.state(e, e.Path, aspectHistory, e.History, usual)
+
+	if disabled := e.SettingNamed(devices.SettingEnabled).Equal(model.Bool(false)); !disabled {
+		row.Checks = e.Checks
+		row.Definitions = e.Definitions
+		row.Watched = j.state(e, e.Path, aspectWatched, e.Watched, causeOnlyReachability)
+		j.notified(e, e.Path, &row)
+	}
+
+	site.Watched = worse(site.Watched, row.Watched)
+	site.History = worse(site.History, row.History)
+	return row
+}
+
+func (j *judge) notified(e *entry, subject model.Path, row *rest.CoverageEntry) {
+	row.Partial = e.Notified.Doubt != note{}
+	for _, p := range e.Receivers {
+		row.Receivers = append(row.Receivers, rest.CoverageReceiver{Route: p.Route.String(), Target: p.Target.String(), User: p.User, Role: p.Role})
+	}
+
+	usual := causeNoRoute
+	switch {
+	case e.Silenced && !e.Notified.Covered:
+		row.Notified = stateSilenced
+		return
+	case e.isSite() && e.isOwn():
+		usual = causeNoHeartbeat
+	case !e.Raises:
+		usual = causeNoAlert
+	}
+	row.Notified = j.state(e, subject, aspectNotified, e.Notified, usual)
+}
+
+// state judges one aspect, and files what is not covered under its hole. usual is the cause if no
+// tier has named one.
+func (j *judge) state(e *entry, subject model.Path, aspect string, found evidence, usual cause) string {
+	if found.Covered {
+		return stateCovered
+	}
+
+	key := holeKey{site: e.site, ofSite: e.isSite(), state: stateHole, aspect: aspect, why: cmp.Or(found.Doubt, found.Problem, note{Cause: usual})}
+	if key.acceptance = j.accepted.of(subject, aspect); key.acceptance != nil {
+		key.state = stateAccepted
+	} else if key.why == found.Doubt {
+		key.state = stateUnknown
+	}
+	if j.repeats[e] {
+		return key.state
+	}
+
+	h := j.byKey[key]
+	if h == nil {
+		h = &hole{holeKey: key, path: subject}
+		j.byKey[key] = h
+		j.holes = append(j.holes, h)
+	}
+	for !h.path.Contains(subject) {
+		h.path = h.path.Parent()
+	}
+	if !e.isSite() {
+		h.devices = append(h.devices, subject.String())
+	}
+	return key.state
+}
+
+// describe adds a hole to a report and its counts.
+func (j *judge) describe(out *rest.Coverage, h *hole) {
+	row := rest.CoverageHole{
+		State: h.state, Aspect: h.aspect, Cause: string(h.why.Cause), Site: h.site.Path.String(), Node: j.nodeOf(h.site),
+		Path: h.path.String(), Devices: h.devices,
+	}
+	row.Detail, row.Remedy = h.why.words(row.Site)
+	if _, visible := j.visible(h.why.About); visible {
+		row.Context = h.why.About.String()
+	}
+
+	untold := 0
+	if h.aspect == aspectNotified {
+		untold = len(h.devices)
+	}
+	switch h.state {
+	case stateHole:
+		out.Open++
+		out.Silent += untold
+	case stateUnknown:
+		out.Unknown++
+		out.Uncertain += untold
+	default:
+		out.Accepted++
+		row.AcceptedBy = h.acceptance.at.String()
+		row.Reason = h.acceptance.reason
+	}
+	out.Holes = append(out.Holes, row)
+}

@@ -1,0 +1,93 @@
+package coverage
+
+import (
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/tree"
+)
+
+// addWatches adds this node's checks and definitions, and the alerts that they would raise.
+func (v *survey) addWatches() {
+	watches := make(alerts.Watches, len(v.entries))
+	subjects := make([]model.Path, len(v.entries))
+	for i, e := range v.entries {
+		subjects[i] = v.subjectOf(e)
+		watches[subjects[i]] = &alerts.Watch{}
+	}
+	uplink, err := controller.LinksPath.Child(v.who.Link) // a local user has none
+	if err == nil {
+		watches[uplink] = &alerts.Watch{}
+	}
+	v.Alerts.Suppose(v.who, watches)
+
+	if err == nil {
+		v.uplink = &entry{Context: tree.Context{Path: uplink}}
+		for _, supposed := range watches[uplink].OnFailure {
+			v.uplink.Alerts = append(v.uplink.Alerts, alert{Supposed: supposed})
+		}
+	}
+
+	for i, e := range v.entries {
+		w := watches[subjects[i]]
+		if !e.isSite() {
+			v.addWatch(e, w)
+		}
+		if !e.isSite() && e.SettingNamed("offline_after").Equal(model.Duration(0)) && e.Schema.Kind == "push" {
+			e.Notified.problem(note{Cause: causeNeverOffline, About: e.Path})
+			w.OnFailure = slices.DeleteFunc(w.OnFailure, func(a alerts.Supposed) bool { return !a.Uncertain })
+		}
+
+		slices.SortFunc(w.OnFailure, func(a, b alerts.Supposed) int { return a.Definition.Compare(b.Definition) })
+		for _, supposed := range w.OnFailure {
+			a := alert{Supposed: supposed}
+			if e.isSite() {
+				a.Link = subjects[i]
+			}
+			e.Alerts = append(e.Alerts, a)
+		}
+	}
+}
+
+// subjectOf returns the context whose state shows the failure of an entry here, or the root.
+func (v *survey) subjectOf(e *entry) model.Path {
+	if !e.isSite() {
+		return e.Path
+	}
+	link, direct := v.linkOf(e)
+	if !direct {
+		return model.Root
+	}
+	if probe, is := isolation.ProbeOfLink(v.Tree, link.Base()); is && v.Router.Has(probe.Context()) {
+		return probe.Context()
+	}
+	return link
+}
+
+func (v *survey) addWatch(e *entry, w *alerts.Watch) {
+	e.Checks += w.Checks
+	for _, definition := range w.Definitions {
+		if _, visible := v.visible(definition); visible {
+			e.Definitions++
+		}
+	}
+	reportsAlarms := e.Schema.Kind == "bacnet" && slices.Contains([]string{"read", "register"}, e.SettingNamed("alarms").Text())
+	e.Watched.Covered = e.Watched.Covered || e.Checks+e.Definitions > 0 || reportsAlarms
+	if e.Watched.Covered {
+		return
+	}
+
+	if !w.QuietBy.IsRoot() {
+		e.Watched.problem(note{Cause: causeQuietChecks, About: w.QuietBy})
+	}
+	if _, availability := v.Checks.Rules(e.Path); availability == checks.Awaited {
+		e.Watched.doubt(note{Cause: causeAwaited})
+	}
+	if !v.seesAllFor(e, alerts.Root) {
+		e.Watched.doubt(hidden("alert definitions"))
+	}
+}
