@@ -77,6 +77,7 @@ test('axe-core finds nothing serious in any view', async ({ net, visit }) => {
     'events',
     'reports',
     'queues',
+    'coverage',
     'oncall',
     'network',
     'network?section=links&context=/links/hamburg',

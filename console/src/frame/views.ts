@@ -7,6 +7,7 @@ import Situation from '../views/situation/Situation.svelte';
 import Tree from '../views/tree/Tree.svelte';
 
 const Admin = onDemand(() => import('../views/admin/Admin.svelte'));
+const Coverage = onDemand(() => import('../views/coverage/Coverage.svelte'));
 const Dashboards = onDemand(() => import('../views/dashboards/Dashboards.svelte'));
 const Devices = onDemand(() => import('../views/devices/Devices.svelte'));
 const Events = onDemand(() => import('../views/events/Events.svelte'));
@@ -45,6 +46,7 @@ export const VIEWS: View[] = [
   { id: 'reports', title: 'Reports', key: 'r', group: 'Analyse', component: Reports },
 
   { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
+  { id: 'coverage', title: 'Coverage', key: 'c', group: 'Manage', component: Coverage },
   { id: 'maintenance', title: 'Maintenance', key: 'm', group: 'Manage', component: Maintenance },
   { id: 'oncall', title: 'On-call', key: 'o', group: 'Manage', component: OnCall },
   { id: 'queues', title: 'Queues', key: 'q', group: 'Manage', component: Queues },

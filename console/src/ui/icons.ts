@@ -36,6 +36,7 @@ export const icons = {
   left: lucide.ChevronLeft,
   link: lucide.Link2,
   lock: lucide.Lock,
+  coverage: lucide.Umbrella,
   maintenance: lucide.Wrench,
   map: lucide.MapPin,
   merge: lucide.Merge,

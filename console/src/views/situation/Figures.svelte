@@ -1,13 +1,16 @@
 <!-- The counts at the top of Situation. What is unknown is counted as unknown, never as OK. -->
 <script lang="ts">
   import { live } from '../../api/live.svelte';
+  import { Resource } from '../../api/resource.svelte';
   import type { Site } from '../../api/types';
+  import { MINUTE } from '../../format/time';
   import { toneOf, type Tone } from '../../format/tones';
   import { alerts } from '../../state/alerts.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Mark from '../../ui/Mark.svelte';
   import Time from '../../ui/Time.svelte';
+  import { loadCoverage } from '../coverage/coverage';
 
   interface Part {
     tone: Tone;
@@ -16,6 +19,10 @@
   }
 
   const sites = useSites();
+  /** Nobody mends a hole at a wall display. */
+  const wall = $derived(Boolean(route.params.wall));
+  const coverage = new Resource(async (signal) => (wall ? undefined : loadCoverage({ summary: true }, signal)), MINUTE);
+  const oldHoles = $derived(Boolean(coverage.problem || live.lostSince));
   const total = (pick: (site: Site) => number) => sites.all.reduce((sum, site) => sum + pick(site), 0);
   const devices = $derived(total((s) => s.devices));
   const down = $derived(total((s) => s.down));
@@ -102,6 +109,20 @@
       oldSites,
     )}
   </a>
+  {#if !wall}
+    <a class={['card holes', { old: oldHoles }]} href={route.to('coverage')}>
+      <span class="soft">Holes in coverage</span>
+      <span class="big number">{known(coverage.value, coverage.value?.open ?? 0)}</span>
+      {@render breakdown(
+        [
+          { tone: coverage.value?.silent ? 'error' : 'warning', count: coverage.value?.open ?? 0, word: 'open' },
+          { tone: 'unknown', count: coverage.value?.unknown ?? 0, word: 'unknown' },
+        ],
+        coverage.value ? 'None open' : '',
+        oldHoles,
+      )}
+    </a>
+  {/if}
 </div>
 
 <style>
@@ -109,7 +130,8 @@
     display: grid;
     flex: none;
     grid-column: 1 / -1;
-    grid-template-columns: repeat(4, minmax(0, 1fr));
+    grid-auto-columns: minmax(0, 1fr);
+    grid-auto-flow: column;
     gap: 12px;
   }
   .card {
@@ -169,7 +191,20 @@
   @media (max-width: 760px) {
     .figures {
       grid-template-columns: repeat(2, minmax(0, 1fr));
+      grid-auto-flow: row;
       gap: 8px;
+    }
+    .holes {
+      grid-column: 1 / -1;
+      flex-direction: row;
+      align-items: center;
+      justify-content: space-between;
+    }
+    .holes .parts {
+      flex: none;
+    }
+    .holes :is(.big, .meter) {
+      display: none;
     }
     .card {
       padding: 10px 12px 12px;
