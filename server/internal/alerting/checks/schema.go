@@ -55,6 +55,10 @@ const (
 	parameterPath  = "path"
 )
 
+// FunctionCoverage is how a node asks one below it for its part of a coverage report. It is here
+// because a right on devices with related includes this context.
+const FunctionCoverage = "coverage"
+
 // parameters are the settings of an override that change a check.
 var parameters = []model.Setting{
 	setting(settingWarning, model.TypeFloat64, "The threshold of the warning level, in the unit of the check."),
@@ -144,5 +148,11 @@ var Schema = model.Schema{
 			},
 		},
 		drillFunction,
+		{
+			Name: FunctionCoverage, Right: model.RightView, Idempotent: true,
+			Description: "Gives the node above this node's part of a coverage report. To read one, use banyan coverage.",
+			Parameters:  []model.Field{{Name: parameterPath, Type: model.TypeRef, Optional: true, Description: "Only the sites and devices at or below it."}},
+			Results:     []model.Field{{Name: "facts", Type: model.TypeBytes, Description: "In a format that only nodes read."}},
+		},
 	},
 }
