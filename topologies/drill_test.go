@@ -49,7 +49,7 @@ func TestDrillTakesTheRoutesAndDoesNothingElse(t *testing.T) {
 		// Rules, sinks and reports read nothing but events. The call itself is audited like any other.
 		effects := func() (all []string) {
 			for _, node := range []string{"berlin", "hq"} {
-				events, err := n.at(node).Events.Read(n.Context(), &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Where: `name != "audit"`}, Limit: 1000})
+				events, err := n.at(node).Events.Read(n.Context(), &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Where: `name != "act"`}, Limit: 1000})
 				n.must(err)
 				stats, err := n.at(node).Alerts.GetAlertStats(n.Context(), &apiv1.GetAlertStatsRequest{})
 				n.must(err)
