@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"banyan/proto/apiv1"
-"banyan/proto/apiv1/apiv1connect"
+	"banyan/proto/apiv1/apiv1connect"
 )
 
 const (

@@ -40,4 +40,6 @@ func (s *stored) ended(now model.Time) *stored {
 }
 
 // DrillEndsBy reports whether the alert is a drill that is over at a time.
-func (a *Alert) DrillEndsBy(t model.Time) bool { return lifecycle.IsDrill(a.ID) && t >= a.record.Expires }
+func (a *Alert) DrillEndsBy(t model.Time) bool {
+	return lifecycle.IsDrill(a.ID) && t >= a.record.Expires
+}
