@@ -55,7 +55,7 @@ func (t *Tracker) combine(e *Entry, why Reason, to, informed []string, s Situati
 func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool {
 	d := Deferral{Channel: channel, Since: s.Now}
 	switch {
-	case !s.Combine, !t.gathers(), !t.IsPager(channel):
+	case !s.Combine, !t.gathers(), !t.IsPager(channel), e.Alert.Drill():
 		return false
 
 	// No incident may have listed these two.
