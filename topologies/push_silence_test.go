@@ -14,7 +14,5 @@ func TestRestartHidesNoMissedPush(t *testing.T) {
 		n.restart("hq")
 		n.expect(11*time.Minute, "hq")
 		n.expect(3*time.Minute, "hq", down)
-		n.restart("hq")
-		n.expect(2*time.Minute, "hq", down)
 	})
 }

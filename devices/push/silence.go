@@ -1,52 +1,41 @@
 package push
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"time"
 
 	"banyan/devices"
 )
 
 // startGrace is how long after a start a sender has to report, since it could not while the node was
-// down. It is also the shortest time between two writes of a device that keeps reporting.
+// down. It is also the shortest time between two writes of the last contact.
 const startGrace = 10 * time.Minute
 
-// contact is what a device stores as the mark of its events, so that a restart does not hide its silence.
-type contact struct {
-	Heard   time.Time `json:"heard"` // its last message, or its first start
-	Offline bool      `json:"offline,omitempty"`
-}
-
-// silence decides when a device is offline. Only Poll uses it.
+// silence decides when a device is offline. It stores the last contact as the mark of the device's
+// events, so that a restart does not reset the time. Only Poll uses it.
 type silence struct {
 	limit   time.Duration // offline_after
 	started time.Time
 
 	loaded  bool
-	saved   contact
+	saved   time.Time // the last message, or the first start
 	savedAt time.Time
 }
 
 // isTooLong reports whether the device is offline. heard is its last message since the start, or zero.
 func (s *silence) isTooLong(ctx context.Context, publish devices.Publisher, heard time.Time) bool {
-	if s.limit == 0 {
-		return false
+	last := cmp.Or(heard, s.started)
+	if s.limit <= startGrace {
+		return s.limit > 0 && time.Since(last) > s.limit
 	}
+
 	s.load(ctx, publish)
-
-	now := contact{Heard: heard, Offline: time.Since(heard) > s.limit}
-	if heard.IsZero() {
-		now.Heard = s.started
-		if !s.saved.Heard.IsZero() && s.saved.Heard.Before(s.started) {
-			now.Heard = s.saved.Heard
-		}
-		hadItsChance := s.saved.Offline || time.Since(s.started) > min(s.limit, startGrace)
-		now.Offline = hadItsChance && time.Since(now.Heard) > s.limit
+	if heard.IsZero() && !s.saved.IsZero() && s.saved.Before(last) {
+		last = s.saved
 	}
-
-	s.save(ctx, publish, now)
-	return now.Offline
+	s.save(ctx, publish, last)
+	return time.Since(s.started) > startGrace && time.Since(last) > s.limit
 }
 
 func (s *silence) load(ctx context.Context, publish devices.Publisher) {
@@ -55,20 +44,16 @@ func (s *silence) load(ctx context.Context, publish devices.Publisher) {
 	}
 	mark, err := publish.Mark(ctx)
 	s.loaded = err == nil
-	_ = json.Unmarshal(mark, &s.saved) // without a mark, the time counts from the start
+	s.saved, _ = time.Parse(time.RFC3339Nano, string(mark)) // without a mark, the time counts from the start
 }
 
-// save stores what has changed. If that fails, as on a full disk, the next poll tries again.
-func (s *silence) save(ctx context.Context, publish devices.Publisher, now contact) {
-	outdated := s.limit > startGrace && !now.Heard.Equal(s.saved.Heard) && time.Since(s.savedAt) >= startGrace
-	due := outdated || now.Offline != s.saved.Offline
-	if !s.loaded || !due {
+// save stores a new contact. If that fails, as on a full disk, the next poll tries again.
+func (s *silence) save(ctx context.Context, publish devices.Publisher, last time.Time) {
+	if !s.loaded || last.Equal(s.saved) || time.Since(s.savedAt) < startGrace {
 		return
 	}
-
-	mark, _ := json.Marshal(now) // a time of this clock always encodes
-	if publish.Record(ctx, nil, mark) == nil {
-		s.saved = now
+	if publish.Record(ctx, nil, []byte(last.Format(time.RFC3339Nano))) == nil {
+		s.saved = last
 		s.savedAt = time.Now()
 	}
 }
