@@ -950,6 +950,10 @@ components:
           description: Holes that are accepted.
           format: int64
           type: integer
+        checked:
+          description: When it was worked out.
+          format: date-time
+          type: string
         devices:
           description: By path.
           items:
@@ -973,10 +977,6 @@ components:
           items:
             $ref: "#/components/schemas/CoverageEntry"
           type: array
-        time:
-          description: When it was worked out.
-          format: date-time
-          type: string
         uncertain:
           description: Devices of which that is unknown, without the accepted ones.
           format: int64
@@ -986,7 +986,7 @@ components:
           format: int64
           type: integer
       required:
-        - time
+        - checked
         - open
         - accepted
         - unknown

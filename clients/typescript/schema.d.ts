@@ -1470,6 +1470,11 @@ export interface components {
              * @description Holes that are accepted.
              */
             accepted: number;
+            /**
+             * Format: date-time
+             * @description When it was worked out.
+             */
+            checked: string;
             /** @description By path. */
             devices: components["schemas"]["CoverageEntry"][];
             /** @description The open ones first, then the unknown, then the accepted. */
@@ -1486,11 +1491,6 @@ export interface components {
             silent: number;
             /** @description By path. */
             sites: components["schemas"]["CoverageEntry"][];
-            /**
-             * Format: date-time
-             * @description When it was worked out.
-             */
-            time: string;
             /**
              * Format: int64
              * @description Devices of which that is unknown, without the accepted ones.
