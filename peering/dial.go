@@ -26,6 +26,8 @@ type Destination struct {
 	IP netip.AddrPort
 	// SmallSegments asks for TCP segments that pass a network which loses large packets.
 	SmallSegments bool
+	// Stalled, if not nil, is told what a slow Dial is still waiting for.
+	Stalled func(error)
 }
 
 // Endpoint is one of the IP addresses by which an address is reached. It is the proxy's, if there is one.

@@ -289,11 +289,20 @@ func (l *link) connect(ctx context.Context) (*peerConn, error) {
 // showStall shows why a link is not connecting while its search goes on, which can take most of a
 // minute. The fuller explanation of an earlier search stays.
 func (l *link) showStall(err error) {
+	next, inHandshake := "; still waiting", model.KindOf(err) == model.KindTimeout
+	if inHandshake {
+		next = "; other ways are being tried"
+	}
+
 	l.mu.Lock()
-	explained := model.KindOf(l.problem) == model.KindTimeout && l.status.Detail == l.problem.Error()
+	explained := l.status.Detail == err.Error()
+	if inHandshake && model.KindOf(l.problem) == model.KindTimeout {
+		explained = l.status.Detail == l.problem.Error()
+	}
 	changed := false
 	if l.status.State == StateConnecting && !explained {
-		changed = l.setState(StateConnecting, err.Error()+"; other ways are being tried")
+		changed = l.setState(StateConnecting, err.Error()+next)
+		l.status.Problem, l.status.Failed = err.Error(), l.hub.clock()
 	}
 	l.mu.Unlock()
 
@@ -313,7 +322,7 @@ func (l *link) dialTelling(ctx context.Context, stalled func(error)) (*peerConn,
 		}
 	}
 	plan := l.plan(addresses)
-	plan.stalled = stalled
+	plan.stalled, plan.to.Stalled = stalled, stalled
 	conn, err := l.hub.connectTo(ctx, plan, l.pkiConfig())
 	if err == nil {
 		l.noteRoute(conn)

@@ -45,6 +45,8 @@ const (
 	// refusedPatience is how long other addresses are waited for once one has refused. That machine
 	// is reachable, and a node that restarts there must not wait for an address that never answers.
 	refusedPatience = 5 * time.Second
+	// stalledAfter is when a link shows which stage it is waiting for.
+	stalledAfter = 3 * time.Second
 )
 
 // Dialer opens connections.

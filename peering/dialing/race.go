@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -75,6 +76,7 @@ func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 	}
 	timer := time.NewTimer(r.dialer.cfg.Stagger)
 	defer timer.Stop()
+	slow := time.After(stalledAfter)
 	var enough <-chan time.Time
 	ready, patient := true, false // ready: the next attempt may start; patient: stop waiting for unresolved names
 	for {
@@ -109,6 +111,8 @@ func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 				return peering.Dialled{}, r.late(context.DeadlineExceeded)
 			}
 			enough = time.After(refusedPatience)
+		case <-slow:
+			r.reportStall()
 		case <-timer.C:
 			ready, patient = true, true
 			timer.Reset(r.dialer.cfg.Stagger)
@@ -251,6 +255,16 @@ func (r *race) over() bool {
 		}
 	}
 	return true
+}
+
+// reportStall says what the error would be if the race ended now, unless something has answered before.
+func (r *race) reportStall() {
+	if r.to.Stalled == nil || len(r.to.Skip) > 0 {
+		return
+	}
+	ended := *r
+	ended.failed = failures{order: slices.Clone(r.failed.order), said: maps.Clone(r.failed.said)}
+	r.to.Stalled(ended.late(context.DeadlineExceeded))
 }
 
 // late returns the error after a timeout. It blames the stage that each address has reached.
