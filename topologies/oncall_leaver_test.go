@@ -68,10 +68,10 @@ func TestRouteThatHasStoppedStaysSo(t *testing.T) {
 	})
 }
 
-func TestCriticalAlertDoesNotWaitOutQuietHours(t *testing.T) {
+func TestErrorDoesNotWaitOutQuietHours(t *testing.T) {
 	withRota(t, []string{"channel=/users/bob", "fallback=/channels/push"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/bob:quiet_hours", "00:00-08:00")
-		n.defineHot("berlin", "severity=critical")
+		n.defineHot("berlin", "severity=error")
 		n.set("berlin", setpoint, "91")
 		r.expect(n, 15*time.Second, "team raised")
 

@@ -30,7 +30,7 @@
   }
 </script>
 
-<Dialog {title} {close} {submit} danger onsubmit={confirm}>
+<Dialog help={routes.length > 0 ? 'kind/route' : undefined} {title} {close} {submit} danger onsubmit={confirm}>
   {#each warnings as paragraph, i (i)}<p class="soft wrap">{paragraph}</p>{/each}
   {#if routes.length > 0}
     <label class="choice">

@@ -68,7 +68,7 @@ var incidentActions = []incidentAction{
 	{"resolve ID", "resolve", "resolved", "Resolve an incident, and those that were merged into it", `--note "seal replaced"`},
 	{"reopen ID", "reopen", "reopened", "Make an incident open again", ""},
 	{"escalate ID", "escalate", "escalated", "Call the tier above this node for help", `--note "we need a crane"`},
-	{"assign ID NAME", "assign", "assigned", "Name the owner, or a rota for its user on call; an empty name removes it", "bob"},
+	{"assign ID NAME", "assign", "assigned", "Name and notify the owner, or a rota for its user on call; an empty name removes it", "bob"},
 	{"severity ID SEVERITY", "severity", "changed", "Change the severity", "critical"},
 	{"title ID TITLE", "title", "renamed", "Change the title", `"Burst main"`},
 	{"add ID ALERT...", "add", "added the alert to", "Add open alerts", "k3v9"},

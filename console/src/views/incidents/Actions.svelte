@@ -5,6 +5,7 @@
   import { Action } from '../../api/resource.svelte';
   import type { Incident } from '../../api/types';
   import { parent, within } from '../../format/paths';
+  import { alerts } from '../../state/alerts.svelte';
   import { openDialog } from '../../state/overlays.svelte';
   import { zone } from '../../state/zone.svelte';
   import Failure from '../../ui/Failure.svelte';
@@ -51,8 +52,10 @@
     ];
     if (expectedState(incident) === 'resolved') return [review, change('Reopen…', 'refresh', 'reopen'), ...edits];
 
+    // It pages again when its severity is raised, or its alert is handed back.
+    const pages = alerts.unacknowledged.some((alert) => alert.active && alert.path === incident.path);
     return [
-      ...(awaitsResponse(incident) ? [acknowledge] : []),
+      ...(awaitsResponse(incident) || pages ? [acknowledge] : []),
       ...(expectedState(incident) === 'mitigated' ? [] : [mitigate]),
       resolve,
       change('Escalate…', 'escalate', 'escalate'),

@@ -173,7 +173,7 @@ func (f *Forecast) appendSteps(all []Prospect, r *route, a *alerts.Alert) []Pros
 		}
 
 		p := f.prospectOf(r, st, a)
-		waits := strings.HasPrefix(p.Problem, prospectWaits) && a.Severity < model.SeverityCritical
+		waits := strings.HasPrefix(p.Problem, prospectWaits) && a.Severity < cannotWait
 		fallsBack = fallsBack || p.Problem != "" && !waits
 		awaited = awaited || p.Problem == ""
 		all = append(all, p)

@@ -3,10 +3,15 @@ package notify
 import (
 	"slices"
 	"time"
+
+	"banyan/model"
 )
 
 // restGrace is how long a notification has after quiet hours before it counts as late.
 const restGrace = 30 * time.Second
+
+// cannotWait is the severity from which the fallback gets what quiet hours hold. A dead device has it.
+const cannotWait = model.SeverityError
 
 // attend applies a user's present rights and quiet hours to what waits in their lane.
 func (d *dispatcher) attend(l *lane, now time.Time) {

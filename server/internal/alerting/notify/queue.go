@@ -262,7 +262,7 @@ func (q *queue) expire(now time.Time) {
 			case d.Alerts == nil: // pushed out by a copy for this channel
 			case d != l.busy && l.channel == nil:
 				q.giveUp(l, d, l.unusable, now)
-			case d.Held && d.urgency == model.SeverityCritical && d.Urgent():
+			case d.Held && d.urgency >= cannotWait && d.Urgent():
 				q.fallBack(l, d, now)
 			case d.Held: // it is not late
 			case d != l.busy && l.failures > 0 && q.isOlder(d, l.channel.retryFor, now):

@@ -93,10 +93,13 @@ func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Al
 
 // handedBack reports whether a call has lost its acknowledgement since anybody last moved its incident on.
 func (s *Service) handedBack(in *index.Stored, a *alerts.Alert) bool {
-	answer := s.Outbox.Projected(in).Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindState })
-	return slices.ContainsFunc(a.Timeline, func(e lifecycle.Entry) bool {
-		return e.Kind == lifecycle.Unacknowledged && (answer == nil || e.Time > answer.Written)
-	})
+	var answered model.Time
+	for _, e := range s.Outbox.Projected(in).Entries {
+		if e.Kind == timeline.KindState { // also a second acknowledgement, which is overruled
+			answered = max(answered, e.Written)
+		}
+	}
+	return slices.ContainsFunc(a.Timeline, func(e alerts.Entry) bool { return e.Kind == lifecycle.Unacknowledged && e.Time > answered })
 }
 
 // responder returns the user who has last moved an incident on.
