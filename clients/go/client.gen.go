@@ -1286,6 +1286,162 @@ type ContextKinds struct {
 	Kinds []ContextKind `json:"kinds"`
 }
 
+// Coverage defines model for Coverage.
+type Coverage struct {
+	// Accepted Holes that are accepted.
+	Accepted int64 `json:"accepted"`
+
+	// Checked When it was worked out.
+	Checked time.Time `json:"checked"`
+
+	// Devices By path.
+	Devices []CoverageEntry `json:"devices"`
+
+	// Holes The open ones first, then the unknown, then the accepted.
+	Holes []CoverageHole `json:"holes"`
+
+	// Open Holes that are neither mended nor accepted.
+	Open int64 `json:"open"`
+
+	// Silent Devices whose failure would reach nobody, without the accepted ones.
+	Silent int64 `json:"silent"`
+
+	// Sites By path.
+	Sites []CoverageEntry `json:"sites"`
+
+	// Uncertain Devices of which that is unknown, without the accepted ones.
+	Uncertain int64 `json:"uncertain"`
+
+	// Unknown Entries of holes whose state is unknown.
+	Unknown int64 `json:"unknown"`
+}
+
+// CoverageEntry defines model for CoverageEntry.
+type CoverageEntry struct {
+	// Checks How many checks watch it.
+	Checks *int64 `json:"checks,omitempty"`
+
+	// Definitions How many alert definitions watch more than its reachability.
+	Definitions *int64 `json:"definitions,omitempty"`
+
+	// History Whether its history would. As watched.
+	//
+	// Examples: hole
+	History string `json:"history"`
+
+	// Label A display name.
+	Label *string `json:"label,omitempty"`
+
+	// Node Its owner.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Notified Whether someone would be told if it went down now. As watched, or silenced by maintenance or shelving.
+	//
+	// Examples: hole
+	Notified string `json:"notified"`
+
+	// Partial There may be further receivers that are not known here.
+	Partial *bool `json:"partial,omitempty"`
+
+	// Path The path in this node's tree.
+	//
+	// Examples: /sites/berlin/devices/core
+	Path string `json:"path"`
+
+	// Receivers Who would be told, if nobody acknowledged.
+	Receivers *[]CoverageReceiver `json:"receivers,omitempty"`
+
+	// Settings Whether its settings would survive the loss of its node. As watched.
+	//
+	// Examples: covered
+	Settings string `json:"settings"`
+
+	// Watched Whether more than its reachability is watched: covered, hole, accepted, unknown, or none if that does not apply. For a site, the worst of its devices.
+	//
+	// Examples: covered
+	Watched string `json:"watched"`
+}
+
+// CoverageHole defines model for CoverageHole.
+type CoverageHole struct {
+	// AcceptedBy The context that accepts it.
+	//
+	// Examples: /coverage/lab
+	AcceptedBy *string `json:"accepted_by,omitempty"`
+
+	// Aspect watched, notified, routes, settings or history.
+	//
+	// Examples: history
+	Aspect string `json:"aspect"`
+
+	// Cause A stable name for the reason.
+	//
+	// Examples: no-copy
+	Cause string `json:"cause"`
+
+	// Context The route, channel or other context to repair.
+	//
+	// Examples: /routes/night
+	Context *string `json:"context,omitempty"`
+
+	// Detail What is wrong.
+	Detail string `json:"detail"`
+
+	// Devices The devices that it concerns. Absent if it concerns the site or a route.
+	Devices *[]string `json:"devices,omitempty"`
+
+	// Node The name of its node.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Path The deepest path that contains all that it concerns. Accepting this path accepts the hole.
+	//
+	// Examples: /sites/berlin/devices
+	Path string `json:"path"`
+
+	// Reason Why it is accepted.
+	Reason *string `json:"reason,omitempty"`
+
+	// Remedy What to do about it.
+	Remedy string `json:"remedy"`
+
+	// Site The path of the site.
+	//
+	// Examples: /sites/berlin
+	Site string `json:"site"`
+
+	// State hole, unknown or accepted.
+	//
+	// Examples: hole
+	State string `json:"state"`
+}
+
+// CoverageReceiver defines model for CoverageReceiver.
+type CoverageReceiver struct {
+	// Role first, escalation, fallback, or heartbeat for a heartbeat that would stop.
+	//
+	// Examples: first
+	Role string `json:"role"`
+
+	// Route The route, in this node's tree.
+	//
+	// Examples: /routes/all
+	Route string `json:"route"`
+
+	// Target The channel, rota or user that it names, in this node's tree.
+	//
+	// Examples: /rotas/ops
+	Target string `json:"target"`
+
+	// User The user for whom the target stands.
+	//
+	// Examples: alice
+	User *string `json:"user,omitempty"`
+}
+
 // CreateEdit defines model for CreateEdit.
 type CreateEdit struct {
 	// Kind The kind of context.
@@ -3792,6 +3948,15 @@ type CountEventsParamsLog string
 // CountEventsParamsSeverity defines parameters for CountEvents.
 type CountEventsParamsSeverity string
 
+// GetCoverageParams defines parameters for GetCoverage.
+type GetCoverageParams struct {
+	// Path Only the devices at or below it, and their sites.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Summary Only the counts, which may be up to 5 minutes old.
+	Summary *bool `form:"summary,omitempty" json:"summary,omitempty"`
+}
+
 // ApplyEditsParams defines parameters for ApplyEdits.
 type ApplyEditsParams struct {
 	// Until A duration such as 10m, or a time, at most 7 days ahead. The node queues the request and retries until the owner answers or this time passes. If it is still pending after 2 s, the response is 202 with its URL in Location.
@@ -4456,6 +4621,13 @@ type ClientInterface interface {
 	// Corresponds with GET /count (the `CountEvents` operationId).
 	CountEvents(ctx context.Context, params *CountEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetCoverage Find the holes in monitoring
+	//
+	// Says for each site and device what is watched, who would be told of its failure, and what would survive the loss of its node, as far as the caller may see it. Nothing is sent.
+	//
+	// Corresponds with GET /coverage (the `GetCoverage` operationId).
+	GetCoverage(ctx context.Context, params *GetCoverageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ApplyEditsWithBody Apply several changes atomically
 	//
 	// All edits are applied in one commit. If any is refused, none is applied, and the problem lists up to 20 refusals. Each edit is checked like a separate request, as if the earlier ones had been applied.
@@ -5110,6 +5282,23 @@ func (c *Client) GetContext(ctx context.Context, path string, reqEditors ...Requ
 // Corresponds with GET /count (the `CountEvents` operationId).
 func (c *Client) CountEvents(ctx context.Context, params *CountEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCountEventsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetCoverage Find the holes in monitoring
+//
+// Says for each site and device what is watched, who would be told of its failure, and what would survive the loss of its node, as far as the caller may see it. Nothing is sent.
+//
+// Corresponds with GET /coverage (the `GetCoverage` operationId).
+func (c *Client) GetCoverage(ctx context.Context, params *GetCoverageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetCoverageRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -6952,6 +7141,72 @@ func NewCountEventsRequest(server string, params *CountEventsParams) (*http.Requ
 		if params.Limit != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetCoverageRequest constructs an http.Request for the GetCoverage method
+func NewGetCoverageRequest(server string, params *GetCoverageParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/coverage")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Summary != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "summary", *params.Summary, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -10078,6 +10333,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /count (the `CountEvents` operationId).
 	CountEventsWithResponse(ctx context.Context, params *CountEventsParams, reqEditors ...RequestEditorFn) (*CountEventsResponse, error)
 
+	// GetCoverageWithResponse Find the holes in monitoring
+	//
+	// Says for each site and device what is watched, who would be told of its failure, and what would survive the loss of its node, as far as the caller may see it. Nothing is sent.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /coverage (the `GetCoverage` operationId).
+	GetCoverageWithResponse(ctx context.Context, params *GetCoverageParams, reqEditors ...RequestEditorFn) (*GetCoverageResponse, error)
+
 	// ApplyEditsWithBodyWithResponse Apply several changes atomically
 	//
 	// All edits are applied in one commit. If any is refused, none is applied, and the problem lists up to 20 refusals. Each edit is checked like a separate request, as if the earlier ones had been applied.
@@ -11117,6 +11381,54 @@ func (r CountEventsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CountEventsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetCoverageResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Coverage
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetCoverageResponse) GetJSON200() *Coverage {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetCoverageResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetCoverageResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetCoverageResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetCoverageResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetCoverageResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -13154,6 +13466,21 @@ func (c *ClientWithResponses) CountEventsWithResponse(ctx context.Context, param
 	return ParseCountEventsResponse(rsp)
 }
 
+// GetCoverageWithResponse Find the holes in monitoring
+//
+// Says for each site and device what is watched, who would be told of its failure, and what would survive the loss of its node, as far as the caller may see it. Nothing is sent.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /coverage (the `GetCoverage` operationId).
+func (c *ClientWithResponses) GetCoverageWithResponse(ctx context.Context, params *GetCoverageParams, reqEditors ...RequestEditorFn) (*GetCoverageResponse, error) {
+	rsp, err := c.GetCoverage(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetCoverageResponse(rsp)
+}
+
 // ApplyEditsWithBodyWithResponse Apply several changes atomically
 //
 // All edits are applied in one commit. If any is refused, none is applied, and the problem lists up to 20 refusals. Each edit is checked like a separate request, as if the earlier ones had been applied.
@@ -14364,6 +14691,39 @@ func ParseCountEventsResponse(rsp *http.Response) (*CountEventsResponse, error) 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest EventCounts
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetCoverageResponse parses an HTTP response from a GetCoverageWithResponse call
+func ParseGetCoverageResponse(rsp *http.Response) (*GetCoverageResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetCoverageResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Coverage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
