@@ -76,7 +76,7 @@ func (n *Node) list() []controller.Module {
 	n.router.Warners = []router.Warner{
 		{Folders: []model.Path{controller.LinksPath, controller.ExportsPath}, Warnings: n.withdrawal.Warnings},
 		{Folders: []model.Path{controller.UsersPath}, Warnings: n.authors.Warnings},
-		{Folders: []model.Path{oncall.Folder}, Warnings: onCall.Warnings},
+		{Folders: []model.Path{oncall.Folder, controller.UsersPath}, Warnings: onCall.Warnings},
 	}
 	notifier := notify.New(notify.Config{
 		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, Storable: n.storable, CheckNames: n.checks.Names,

@@ -21,7 +21,7 @@ import (
 // topicInbox is an ntfy server. A topic is NODE-RECEIVER, and those that end in "broken" are refused.
 type topicInbox struct {
 	*httptest.Server
-	mu     sync.Mutex
+	mu    sync.Mutex
 	texts map[string]string // all of each topic
 }
 

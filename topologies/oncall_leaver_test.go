@@ -87,3 +87,21 @@ func (n *alertNetwork) warningsOf(place, path, setting, text string) string {
 	n.must(err)
 	return fmt.Sprint(answer.GetWarnings())
 }
+
+func TestLeaverOnCallIsReportedToTheTeam(t *testing.T) {
+	withRota(t, []string{"channel=/rotas/ops", "fallback=/channels/push"}, func(n *alertNetwork, r *toldReceiver) {
+		n.set("berlin", "/users/alice:rules", "pattern,right\n/**,configure")
+		n.set("alice@berlin", "/routes/ops:definitions", "/alerts/nobody-on-call")
+		time.Sleep(time.Second)
+		n.contains("the warnings", n.warningsOf("berlin", "/users/alice", "enabled", "false"), "Nobody will be on call for /rotas/ops during the shifts of alice")
+		n.set("berlin", "/users/alice:enabled", "false")
+		r.expect(n, 20*time.Second, "team raised")
+
+		id := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "fire"})
+		for user, warnings := range map[string]int{"alice": 1, "bob": 0} {
+			answer, err := incidentsOf(n.at("berlin")).ActOnIncident(n.Context(), &apiv1.ActOnIncidentRequest{Id: id, Action: "assign", Value: user})
+			n.must(err)
+			n.same("warnings of assigning to "+user, len(answer.GetWarnings()), warnings)
+		}
+	})
+}

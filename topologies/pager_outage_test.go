@@ -37,7 +37,7 @@ func TestHeavyPowerCutIsFewPages(t *testing.T) {
 				if strings.Count(combined, "\n")-smoke > 3 || strings.Count(single, "\n") < 14 {
 					p.Errorf("by default there are\n%s", single)
 				}
-				p.contains("the incidents", combined, deadSwitch+" is down (no-response): triggered")
+				p.contains("the open incidents", pagers["true"].open(), deadSwitch+" is down")
 			})
 		})
 	}
@@ -48,6 +48,17 @@ func (p *pagerService) list() (text string) {
 	defer p.mu.Unlock()
 	for _, in := range p.incidents {
 		text += in.summary + ": " + in.status + "\n"
+	}
+	return text
+}
+
+func (p *pagerService) open() (text string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, in := range p.incidents {
+		if in.status == "triggered" {
+			text += in.summary + in.listed
+		}
 	}
 	return text
 }

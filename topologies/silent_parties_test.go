@@ -105,10 +105,10 @@ type pagerService struct {
 }
 
 type pagerIncident struct {
-	key, summary string
-	status, by   string
-	changed      time.Time
-	lapses       bool
+	key, summary, listed string
+	status, by           string
+	changed              time.Time
+	lapses               bool
 }
 
 func startPagerService(t *testing.T) *pagerService {
@@ -147,13 +147,16 @@ func (p *pagerService) enqueue(r *http.Request) {
 	var event struct {
 		Key     string `json:"dedup_key"`
 		Action  string `json:"event_action"`
-		Payload struct{ Summary string }
+		Payload struct {
+			Summary string
+			Details struct{ Description string } `json:"custom_details"`
+		}
 	}
 	_ = json.NewDecoder(r.Body).Decode(&event)
 	at := slices.IndexFunc(p.incidents, func(in *pagerIncident) bool { return in.key == event.Key && in.status != "resolved" })
 	switch {
 	case at < 0 && event.Action == "trigger":
-		p.incidents = append(p.incidents, &pagerIncident{key: event.Key, summary: event.Payload.Summary, status: "triggered"})
+		p.incidents = append(p.incidents, &pagerIncident{key: event.Key, summary: event.Payload.Summary, listed: event.Payload.Details.Description, status: "triggered"})
 	case at >= 0 && event.Action != "trigger":
 		p.incidents[at].status = event.Action + "d"
 	}

@@ -120,7 +120,7 @@ func reportDrill(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {
 		return err
 	}
 	if !slices.ContainsFunc(e.GetRoutes(), func(r *apiv1.AlertRouting) bool { return r.GetState() == "notified" }) {
-		return model.Errorf(model.KindConflict, "the drill has reached nobody, as far as you can see at this node")
+		return model.Errorf(model.KindConflict, "you can see no delivery: either the drill has reached nobody, or its routes are hidden from you or at a node above")
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func testRoutes(ctx context.Context, c *cli.Invocation, at *cli.Client, given ma
 
 func printNotified(c *cli.Invocation, list []notified) error {
 	if len(list) == 0 {
-		c.Note("Nobody would be notified.")
+		c.Note("Nobody would be notified by the routes that you may see.")
 		return nil
 	}
 	t := &cli.Table{}

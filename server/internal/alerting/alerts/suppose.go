@@ -94,9 +94,8 @@ func (e *engine) suppose(in *instance, w *Watch, itself bool, viewer *author) {
 	d := in.def
 	visible := func() bool { return viewer.sees(e.decider, in.path, in.kind, model.EntryVariable, in.variable) }
 	if c := in.check; c != nil {
-		applies := c.Enabled && c.listed() && !c.unused() && !c.countsLosses()
 		switch quiet := e.Checks.QuietFor(in.path, c.Added); {
-		case !applies || !visible():
+		case !in.watchesDevice() || !visible():
 		case quiet.IsRoot() || c.yields != nil:
 			w.Checks++
 		default:
@@ -124,6 +123,19 @@ func (e *engine) suppose(in *instance, w *Watch, itself bool, viewer *author) {
 	}
 }
 
+// watchesDevice reports whether a check could find a fault of its device.
+func (in *instance) watchesDevice() bool {
+	switch c := in.check; {
+	case !c.Enabled, !c.listed(), c.unused():
+		return false
+
+	// These are about the monitoring itself.
+	case c.countsLosses(), c.Name == "series-left-out":
+		return false
+	}
+	return in.quality.Reason != model.ReasonNotSet && in.quality.Reason != model.ReasonUnsupported
+}
+
 // raisedByFailure evaluates the condition on the state of a device or a link that no longer answers.
 func (e *engine) raisedByFailure(in *instance) bool {
 	failed := instance{def: in.def, path: in.path, variable: in.variable, input: in.input}
@@ -141,6 +153,16 @@ func (e *engine) wouldBeSilenced(in *instance) bool {
 	if in.Record != nil && max(in.Record.ShelvedUntil, in.Record.Shelf.Until) > e.now {
 		return true
 	}
+	if in.device && in.suspended() { // it is not polled, so only the alert of its parent can tell anybody
+		cause := e.downAncestor(in.path)
+		isSilenced := func(parent *instance) bool {
+			return parent.def == in.def && !parent.suspended() && e.wouldBeSilenced(parent)
+		}
+		if slices.ContainsFunc(e.byPath[cause], isSilenced) {
+			return true
+		}
+	}
+
 	open := e.openWindows.Load()
 	if len(*open) == 0 {
 		return false

@@ -112,3 +112,10 @@ func (d *dispatcher) rememberRights() {
 
 // allMembersCurrent reports whether no member of the cluster runs release 0.4.0 or earlier.
 func (s *Service) allMembersCurrent() bool { return s.cfg.Storable(KindRoute, settingCombine) }
+
+// isOwnFailure reports whether an alert is about a route or one of its rotas. Even a channel that has stopped
+// gets it, since nobody else may be left to hear that the route reaches nobody.
+func (s *Service) isOwnFailure(r *route, a *Alert) bool {
+	isNamed := slices.ContainsFunc(r.uses(), func(u use) bool { return u.channel == a.Path })
+	return a.Path == r.path || isNamed && s.cfg.OnCall.StandsForUser(a.Path)
+}

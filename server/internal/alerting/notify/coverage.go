@@ -12,6 +12,7 @@ import (
 	"banyan/doctor"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/tags"
@@ -198,7 +199,8 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 			}
 		}
 		for id, a := range d.open {
-			if a.Active && !d.takes(id) && alerts.Visible(decider, by, a) {
+			isFault := a.Active && !lifecycle.IsDrill(id)
+			if isFault && !d.takes(id) && alerts.Visible(decider, by, a) {
 				unrouted = append(unrouted, fmt.Sprintf("%s (%s, %s)", a.Path, a.Severity, id))
 			}
 		}

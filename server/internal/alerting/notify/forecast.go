@@ -159,7 +159,7 @@ func (f *Forecast) appendSteps(all []Prospect, r *route, a *alerts.Alert) []Pros
 	awaited, fallsBack := false, false
 	for _, st := range r.stages() {
 		if st.role == roleEscalation {
-			if awaited { // a step that reaches nobody is skipped at once
+			if awaited || st.target == r.Fallback { // a step that reaches nobody is skipped at once
 				after = st.after
 			}
 			awaited = false

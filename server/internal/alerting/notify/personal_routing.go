@@ -19,8 +19,8 @@ func mayNotView(user string) string { return user + " may not view the alert" }
 // recipient returns whom a target of a route stands for. The route may be nil if it was removed.
 func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time) paging.Recipient {
 	to := paging.Recipient{Target: target}
-	ofOthers := r != nil && r.route != nil && a.Path != r.route.path // all get the route's own failure
-	if ofOthers && d.outlived(r.route) && d.stopped(r.route, target) {
+	outlived := r != nil && r.route != nil && d.outlived(r.route)
+	if outlived && d.stopped(r.route, target) && !d.isOwnFailure(r.route, a) {
 		return paging.Recipient{Target: target, Problem: problemStopped}
 	}
 	if d.channels[target] != nil {
@@ -214,3 +214,6 @@ func (s *Service) prospect(target string, supposed *alerts.Alert, at time.Time) 
 		return prospectNotifies + user
 	}
 }
+
+// Reaches reports whether a user can be sent a message.
+func (s *Service) Reaches(user string) bool { return len(s.cfg.OnCall.Channels(user)) > 0 }

@@ -13,6 +13,7 @@ import (
 	"banyan/internal/schedule"
 	"banyan/model"
 	"banyan/server/internal/alerting/oncall/rota"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 )
 
@@ -54,8 +55,9 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	return nil
 }
 
-// Warnings says where somebody else would be on call at once, if the rotas were as in another view.
-func (s *Service) Warnings(_ access.Principal, after controller.View) (warnings []string) {
+// Warnings says where somebody else would be on call at once, or nobody during some shifts, if the rotas
+// and users were as in another view.
+func (s *Service) Warnings(by access.Principal, after controller.View) (warnings []string) {
 	now := s.cfg.Now()
 	onCallIn := func(view controller.View, path model.Path) (user string) {
 		if c, there := view.Lookup(path); there {
@@ -69,8 +71,36 @@ func (s *Service) Warnings(_ access.Principal, after controller.View) (warnings 
 		if was, is := onCallIn(s.cfg.Tree, c.Path), onCallIn(after, c.Path); was != is {
 			warnings = append(warnings, fmt.Sprintf("This puts %s on call for %s at once, in place of %s.", is, c.Path, was))
 		}
+		if controller.Sees(s.cfg.Router.Decider(), by, &c) {
+			for _, user := range s.leaversIn(c.Path, after) {
+				warnings = append(warnings, fmt.Sprintf("Nobody will be on call for %s during the shifts of %s. Replace them in that rota.", c.Path, user))
+			}
+		}
 	}
 	return warnings
+}
+
+// leaversIn returns the users who still have turns in a rota, in a view where they are newly disabled or removed.
+func (s *Service) leaversIn(path model.Path, after controller.View) (users []string) {
+	c, there := after.Lookup(path)
+	if !there {
+		return nil
+	}
+	r, err := rotaOf(c.SettingNamed)
+	if err != nil {
+		return nil
+	}
+
+	users = []string{r.At(s.cfg.Now()).User}
+	for _, l := range r.Layers {
+		users = append(users, l.Users...)
+	}
+	enabled := func(view controller.View, name string) bool {
+		user, there := userIn(view, name)
+		return there && user.SettingNamed(auth.SettingEnabled).Bool()
+	}
+	slices.Sort(users)
+	return slices.DeleteFunc(slices.Compact(users), func(name string) bool { return !enabled(s.cfg.Tree, name) || enabled(after, name) })
 }
 
 // namedBy returns the users that a rota had before a proposal.

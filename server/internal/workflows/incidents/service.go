@@ -55,6 +55,7 @@ func New(cfg Config) *Service {
 	return &Service{
 		Server: &endpoint.Server{
 			Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x, Outbox: endpoint.NewOutbox(cfg.Env, cfg.Router), Search: cfg.Search, Grants: cfg.Grants,
+			Reaches: cfg.Notifier.Reaches,
 		},
 		keeper:   &keeper.Keeper{Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x, Storable: cfg.Storable},
 		notifier: cfg.Notifier, assigned: map[string]model.Time{},

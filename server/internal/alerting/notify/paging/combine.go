@@ -24,8 +24,11 @@ const (
 // Deferral is a pager that was not sent an alert, so that an outage opens few incidents there.
 type Deferral struct {
 	Channel string    `json:"channel"`
-	Since   time.Time `json:"since"`          // when it began to wait
-	Lead    string    `json:"lead,omitempty"` // the alert whose incident stands for it; empty while it waits
+	Since   time.Time `json:"since"`            // when it began to wait
+	Lead    string    `json:"lead,omitempty"`   // the alert whose incident stands for it; empty while it waits
+	Listed  bool      `json:"listed,omitempty"` // that incident names it
+	// Ended is the lead once that has recovered. Its incident stays open until all that it lists have.
+	Ended *message.Alert `json:"ended,omitempty"`
 }
 
 func (s *Sent) deferralAt(channel string) int {
@@ -58,8 +61,8 @@ func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool
 	case !s.Combine, !t.gathers(), !t.IsPager(channel), e.Alert.Drill():
 		return false
 
-	// No incident may have listed these two.
-	case (e.ofLink() || e.ofPort()) && why == ReasonRepeat:
+	// No incident lists it, so nobody there has heard of it.
+	case why == ReasonRepeat && !e.restart() && !e.isListedAt(channel):
 		return false
 	case e.Sent.deferralAt(channel) >= 0:
 		return true
@@ -78,7 +81,9 @@ func (t *Tracker) defers(e *Entry, why Reason, channel string, s Situation) bool
 
 	// Its switch has just booted, and a device that the outage has left dead is probably at its other end.
 	case e.ofPort() && t.isStarting(e, s.Now):
-		lead := t.pagedOn(channel, func(other *Entry) bool { return other.ofDevice() && other.Site == e.Site && other.Sent.Severity >= s.Severity })
+		lead := t.pagedOn(channel, func(other *Entry) bool {
+			return other.ofDevice() && other.Site == e.Site && other.Sent.Severity >= s.Severity
+		})
 		if lead != nil {
 			d.Lead = lead.Alert.ID
 		}
@@ -174,12 +179,19 @@ func (t *Tracker) combined(s Situation) (out []Message) {
 	return out
 }
 
-// needsIncident reports whether a deferred alert is to be in the next incident. One that outlasts its
-// lead begins to wait again.
+// needsIncident reports whether a deferred alert is to be in the next incident. One whose lead no
+// longer stands for it begins to wait again.
 func (t *Tracker) needsIncident(e *Entry, d *Deferral, s Situation) bool {
+	if d.Ended != nil {
+		return false
+	}
 	d.Since = UnlessAhead(d.Since, s.Now)
-	if lead := t.entries[d.Lead]; d.Lead != "" && (lead == nil || !lead.outstandingOn(d.Channel)) {
-		d.Lead, d.Since = "", s.Now
+	lead := t.entries[d.Lead]
+	if lead != nil && !lead.live() && !lead.Finished() {
+		return false // its end has yet to be reported
+	}
+	if d.Lead != "" && (lead == nil || !lead.outstandingOn(d.Channel)) {
+		*d = Deferral{Channel: d.Channel, Since: s.Now}
 		t.touch(e)
 	}
 
@@ -202,7 +214,7 @@ func (t *Tracker) incidentOf(entries []*Entry, channel string, s Situation) Mess
 	var list strings.Builder
 	for _, e := range entries {
 		fmt.Fprintf(&list, "%s: %s\n", e.Alert.Path, clip.Marked(e.Alert.Message, maxListedBytes, "…"))
-		e.Sent.Deferred[e.Sent.deferralAt(channel)].Lead = lead.Alert.ID
+		e.Sent.Deferred[e.Sent.deferralAt(channel)] = Deferral{Channel: channel, Since: s.Now, Lead: lead.Alert.ID, Listed: true}
 		t.touch(e)
 	}
 	lead.Sent.endDeferral(channel)

@@ -33,10 +33,15 @@ func TestDevicesThatFailTogetherShareAnIncident(t *testing.T) {
 	s.expect(time.Hour)
 
 	s.end("b")
+	s.end("a")
+	s.end("fire")
+	s.expect(time.Hour, "1 pager resolved a", "1 pager resolved fire")
+	s.restart("c", "d")
+	s.expect(2*time.Hour, "7082 pager reminder b")
 	s.end("c")
-	s.expect(time.Hour, "1 pager resolved b", "121 pager raised d")
+	s.expect(time.Minute)
 	s.end("d")
-	s.expect(time.Minute, "1 pager resolved d")
+	s.expect(time.Minute, "1 pager resolved b")
 }
 
 func TestCombinedAlertThatBecomesCriticalPages(t *testing.T) {

@@ -30,6 +30,9 @@ func (e *Entry) stepReachesNobody(s Situation) bool {
 	if e.Sent.Steps > 0 {
 		targets = []string{s.Steps[e.Sent.Steps-1].Channel}
 	}
+	if s.Steps[e.Sent.Steps].Channel == s.Fallback { // it gets a copy anyway
+		targets = include(targets, s.Fallback)
+	}
 	return !slices.ContainsFunc(targets, func(target string) bool {
 		asked := latestFor(e.Sent.Channels, target)
 		return asked == "" || !s.Unreached(RecipientOf(asked), e.Alert.ID)

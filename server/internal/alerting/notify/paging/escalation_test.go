@@ -56,3 +56,11 @@ func TestErrorsAfterABriefOutageDoNotWait(t *testing.T) {
 	}
 	s.expect(time.Minute)
 }
+
+func TestStepToTheFallbackKeepsItsTime(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "escalate=10m boss", "fallback=boss")
+	s.Unreached = func(to Recipient, _ string) bool { return to.Target == "ops" }
+	s.set("a")
+	s.expect(time.Hour, "1 ops raised a", "602 boss escalated a")
+}

@@ -173,6 +173,11 @@ func (t *Tracker) report(r *round, e *Entry, d Decision, s Situation) {
 	if message.AsksToAct(event) {
 		channels = t.combine(e, d.Reason, channels, informed, s)
 	}
+	if event == message.EventResolved {
+		channels = t.keepShared(shown, channels)
+	}
+	t.reportShared(r, e, d)
+
 	fallback := s.Fallback
 	if latestFor(channels, fallback) != "" {
 		fallback = "" // it gets this event anyway

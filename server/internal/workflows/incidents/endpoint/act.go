@@ -94,6 +94,10 @@ func (s sender) act(ctx context.Context, in *index.Stored, e timeline.Entry) (*a
 	}
 
 	result, warnings, err := s.sendAll(ctx, in, s.stamped(in, e))
+	toColleague := e.Notify && !strings.Contains(e.Value, "@") && e.Value != s.who.Chain.Person.Name
+	if toColleague && !s.Reaches(e.Value) {
+		warnings = append(warnings, e.Value+" gets no message, because this node has no such user with a usable address")
+	}
 	return &apiv1.ActOnIncidentResponse{Pending: result.pending, Warnings: warnings}, err
 }
 

@@ -26,6 +26,8 @@ type Server struct {
 	Search func(context.Context, *apiv1.SearchRequest) (*apiv1.SearchResponse, error)
 	// Grants returns what this node exports to each of its consumers.
 	Grants func() map[string]*access.Grant
+	// Reaches reports whether a name is that of a user of this node who can be sent a message.
+	Reaches func(user string) bool
 }
 
 var (
