@@ -19,6 +19,7 @@ var fieldLimits = map[string]int{
 	// There is one staleness marker for each mount behind the provider, and one for each restart
 	// there.
 	"link.v1.Overlays.stale": 10_000, "link.v1.Stale.nodes": 64, "link.v1.Freshness.hops": 5000, "link.v1.HopFreshness.lanes": 16, "link.v1.Beat.lanes": 16,
+	"link.v1.Beat.mute":      100,
 	"link.v1.Interest.rules": 512, "link.v1.Permit.patterns": 64, "link.v1.Permit.revoked": 10_000,
 	"link.v1.Principal.relays": 64, "link.v1.ExecuteResponse.via": 64, "link.v1.ExplainResponse.hops": 64, "link.v1.InspectResponse.exports": 1024,
 	"link.v1.CallOperation.arguments": model.MaxSchemaEntries, "link.v1.CreateOperation.settings": model.MaxSchemaEntries,

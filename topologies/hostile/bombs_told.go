@@ -102,6 +102,13 @@ func toldBombs() []*Bomb {
 			}
 			return nil
 		}},
+		{Name: "mute nodes without end", Sends: "a heartbeat with 60,000 nodes that cannot store alerts", Reason: "more than 100", Aims: []string{"MuteNode"}, follow: func(f *Following) error {
+			beat := &linkv1.Beat{Number: 1}
+			for range 60_000 {
+				beat.Mute = append(beat.Mute, &linkv1.MuteNode{Name: "a", Path: "/a"})
+			}
+			return f.Send(beatFrame(beat))
+		}},
 		{Name: "heartbeats at once", Sends: "300,000 heartbeats as fast as they go", Aims: []string{"ProviderFrame.beat"}, follow: func(f *Following) error {
 			return f.flood(300_000, func(n uint64) *linkv1.ProviderFrame {
 				return beatFrame(&linkv1.Beat{Number: n, Echo: math.MaxUint64 - n, Clock: math.MinInt64})
