@@ -246,7 +246,7 @@ func TestExplainLink(t *testing.T) {
 		},
 		"another node listens": func(p *pair) {
 			p.dial(makeNode(p.t, "other").LinksAddress())
-			p.berlin.explains("hq", false, "a node other than hq answers", "check that the address is hq's", "banyan invite --again")
+			p.berlin.explains("hq", false, "a node other than hq answers", "correct the link's addresses", "remove the link and invite it again")
 		},
 		"somebody takes the connection and is silent": func(p *pair) {
 			address := listener(p.t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
