@@ -1,10 +1,12 @@
 package topologies
 
 import (
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
+	"banyan/internal/desktest"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )
@@ -19,7 +21,12 @@ func TestHeavyPowerCutIsOneIncident(t *testing.T) {
 		"at both tiers": {[]string{"hq", "berlin"}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
+			desk := desktest.New("servicenow")
+			server := httptest.NewServer(desk)
+			t.Cleanup(server.Close)
 			inPowerCut(t, func(p *powerCut) {
+				p.set("berlin", "/exports/hq:right", "operate")
+				p.create("hq", "/desks/it", "desk", "preset=servicenow", "url="+server.URL, "token="+desktest.Token, "automatic=true")
 				for _, tier := range c.tiers {
 					p.create(tier, "/incident-policies/all", "incident-policy", "group_outages=true")
 				}
@@ -34,6 +41,7 @@ func TestHeavyPowerCutIsOneIncident(t *testing.T) {
 				p.contains("the titles", titles, "smoke\n")
 				p.omits("the titles", titles, "community")
 				p.same("incidents besides the smoke in\n"+titles, strings.Count(titles, "\n")-1, c.want)
+				desk.Do(func() { p.same("tickets besides the smoke", len(desk.Tickets)-1, c.want) })
 			})
 		})
 	}

@@ -90,3 +90,17 @@ func TestAssigneeIsToldOnce(t *testing.T) {
 		n.contains("the timeline", n.storyAt("berlin", id), "no message was sent to /users/outsider")
 	})
 }
+
+func TestAnsweredCallIsRepeatedAsAReminder(t *testing.T) {
+	inPagedIncidents(t, "severity=critical", func(n *alertNetwork, r *toldReceiver) {
+		const call = " incident escalated from berlin: Fire"
+		fire := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Fire", Severity: "critical"})
+		n.workOn("berlin", fire, "acknowledge", "escalate")
+		time.Sleep(20 * time.Second)
+		n.workOn("north", fire, "acknowledge")
+		time.Sleep(20 * time.Second)
+		n.workOn("berlin", fire, "escalate")
+		time.Sleep(time.Minute)
+		n.same("raises and reminders", [2]int{r.count("raised" + call), r.count("reminder" + call)}, [2]int{1, 1})
+	})
+}

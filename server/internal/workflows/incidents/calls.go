@@ -21,6 +21,8 @@ var waitingPath = model.MustPath("/alerts/" + builtin.IncidentWaiting)
 // labelCall tells the calls for one incident apart, so that an old acknowledgement silences no new one.
 const labelCall = "call"
 
+const waitsAgain = "its incident waits again"
+
 // caller is one pass over the calls for all incidents.
 type caller struct {
 	*Service
@@ -81,14 +83,27 @@ func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Al
 	case !call.Active:
 		return nil
 	case call.Labels[labelCall] != a.Labels[labelCall]:
-		call.Renewal = "its incident waits again"
-		return receive(a.Path)
+		return s.callAgain(ctx, in, a, call)
 	case call.Message != a.Message, call.Severity != a.Severity:
 		return receive(a.Path)
 	case a.AcknowledgedBy != "" && in.Tier() == 0:
 		return s.keeper.Acknowledge(ctx, in, a.AcknowledgedBy)
 	}
 	return nil
+}
+
+// callAgain makes the alert of an earlier call page again. Taking back its acknowledgement is enough if it
+// has one, and receivers expect the reminder that this sends.
+func (s *Service) callAgain(ctx context.Context, in *index.Stored, a *alerts.Alert, call alerts.External) error {
+	if a.AcknowledgedBy != "" && call.Severity <= a.Severity && a.Suppressed == "" {
+		action := lifecycle.Action{Name: lifecycle.Unacknowledge, By: s.responder(in), Comment: waitsAgain}
+		if err := s.Alerts.ActAsNode(ctx, a, action); err != nil {
+			return err
+		}
+	} else {
+		call.Renewal = waitsAgain
+	}
+	return s.Alerts.ReceiveAs(ctx, builtin.IncidentWaiting, a.Path, []alerts.External{call})
 }
 
 // handedBack reports whether a call has lost its acknowledgement since anybody last moved its incident on.
@@ -99,7 +114,9 @@ func (s *Service) handedBack(in *index.Stored, a *alerts.Alert) bool {
 			answered = max(answered, e.Written)
 		}
 	}
-	return slices.ContainsFunc(a.Timeline, func(e alerts.Entry) bool { return e.Kind == lifecycle.Unacknowledged && e.Time > answered })
+	return slices.ContainsFunc(a.Timeline, func(e alerts.Entry) bool {
+		return e.Kind == lifecycle.Unacknowledged && e.Time > answered && e.Text != waitsAgain
+	})
 }
 
 // responder returns the user who has last moved an incident on.
@@ -135,7 +152,9 @@ func (c *caller) callFor(ctx context.Context, in *index.Stored, a *alerts.Alert)
 		call.Active = true
 
 	// Only an answer ends a call, even if an alert pages by now.
-	case a != nil && (a.Labels[labelCall] == call.Labels[labelCall] || in.Raised && a.AcknowledgedBy == ""):
+	case a != nil && a.Labels[labelCall] == call.Labels[labelCall]:
+		call.Active = true
+	case a != nil && in.Raised && a.AcknowledgedBy == "":
 		call.Active = true
 	default:
 		call.Active = c.staysOverlooked(ctx, in, &call)
