@@ -124,3 +124,34 @@ func TestCoverageOfASiteInTwoRegions(t *testing.T) {
 		}
 	})
 }
+
+func TestCoverageShowsAComingGapInARota(t *testing.T) {
+	t.Parallel()
+	in := newTopicInbox(t)
+	inNetworkOf(t, coverageDiamond, func(n *alertNetwork) {
+		n.create("hq", "/channels/ops", "webhook", "preset=ntfy", "url="+in.URL+"/ops", "personal=true")
+		n.set("hq", "/users/admin:ntfy", "admin")
+		n.create("hq", "/rotas/ops", "rota", "users=admin,leaver")
+		n.create("hq", "/routes/ops", "route", "channel=/rotas/ops")
+		n.expectHoles("hq", "/", "routes", "hole rota-gap 0")
+
+		n.set("hq", "/routes/ops:fallback", "/channels/ops")
+		n.expectHoles("hq", "/", "routes", "")
+	})
+}
+
+func TestCoverageCountsNothingThatCannotPage(t *testing.T) {
+	listening := newTopicInbox(t).Listener.Addr().String()
+	paging(t, "", nil, func(n *alertNetwork, _ *toldReceiver) {
+		n.create("berlin", "/maintenance/work", "maintenance", "paths=/devices/sim", inMinutes(60))
+		n.set("berlin", "/devices/sim:fail_ratio", "1")
+		n.create("berlin", "/devices/behind", "simulator", "points=0", "fail_ratio=1", "parent=/devices/sim")
+		time.Sleep(time.Minute)
+		n.same("a device behind a dead one in maintenance", n.coverage("hq", berlinAtHQ+"/devices/behind").Devices[0].Notified, "silenced")
+
+		// Without TLS, its only check has no certificate to look at.
+		n.create("berlin", "/devices/port", "tcp", "address="+listening)
+		time.Sleep(time.Minute)
+		n.same("a plain port", n.coverage("hq", berlinAtHQ+"/devices/port").Devices[0].Watched, "hole")
+	})
+}

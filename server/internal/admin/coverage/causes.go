@@ -17,6 +17,7 @@ const (
 	causeNoHeartbeat      cause = "no-heartbeat"
 	causeStoppedRoute     cause = "stopped-route"
 	causeStoppedChannel   cause = "stopped-channel"
+	causeRotaGap          cause = "rota-gap"
 	causeNoBackup         cause = "no-backup"
 	causeOldBackup        cause = "old-backup"
 	causeNoOwnBackup      cause = "no-own-backup"
@@ -53,6 +54,7 @@ var wordings = map[cause]struct{ detail, remedy string }{
 	causeNoHeartbeat:      {"nobody would be told if this node went down", "create a heartbeat, or repair the one that it has"},
 	causeStoppedRoute:     {"{about} has stopped, because its author is gone or may no longer see it", "take it over by setting its channel again"},
 	causeStoppedChannel:   {"{about} no longer sends to {text}, because its author is gone", "take it over by setting its channel again"},
+	causeRotaGap:          {"{about} will reach nobody from {text}", "give the user of that shift an address, add an override, or give the route a fallback"},
 	causeNoBackup: {
 		"no other node holds a backup of the settings",
 		"run `banyan doctor` at the site; it needs a recovery key, and its link needs backup_up and keep_backups",

@@ -19,7 +19,7 @@ const (
 
 var warnings = map[string]string{
 	aspectNotified: "a failure would reach nobody",
-	aspectRoutes:   "a route or one of its channels has stopped",
+	aspectRoutes:   "a route has stopped, at least in part, or will reach nobody",
 	aspectSettings: "settings have no recent backup",
 	aspectHistory:  "history has no complete copy",
 	aspectWatched:  "only the reachability of some devices is watched",

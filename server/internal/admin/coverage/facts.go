@@ -27,6 +27,7 @@ type facts struct {
 	Alerts    []alert           `json:"alerts,omitempty"` // those that reach the next tier
 	Receivers []notify.Prospect `json:"receivers,omitempty"`
 	Stopped   []notify.Prospect `json:"stopped,omitempty"` // of a site
+	Gaps      []notify.Prospect `json:"gaps,omitempty"`    // of a site
 	// Witnesses are whom a site would tell if the node that asks it went down.
 	Witnesses []notify.Prospect `json:"witnesses,omitempty"`
 }
@@ -84,7 +85,7 @@ func (f facts) translated(translate func(model.Path) model.Path) facts {
 	for i := range f.Alerts {
 		change(&f.Alerts[i].Definition, &f.Alerts[i].Link)
 	}
-	for _, list := range []*[]notify.Prospect{&f.Receivers, &f.Stopped, &f.Witnesses} {
+	for _, list := range []*[]notify.Prospect{&f.Receivers, &f.Stopped, &f.Gaps, &f.Witnesses} {
 		*list = slices.Clip(slices.Clone(*list))
 		for i := range *list {
 			change(&(*list)[i].Route, &(*list)[i].Target)

@@ -33,6 +33,7 @@ func (v *survey) addReceivers(forecast *notify.Forecast) {
 	for _, e := range v.entries {
 		if e.isSite() && e.isOwn() { // a node that is down notifies nobody
 			e.Stopped = forecast.Stopped()
+			e.Gaps = forecast.Gaps()
 			v.addHeartbeats(e)
 			r.addWitnesses(e)
 			continue

@@ -125,6 +125,9 @@ func (j *judge) site(e *entry) rest.CoverageEntry {
 		}
 		j.state(e, p.Route, aspectRoutes, evidence{Problem: why}, "")
 	}
+	for _, p := range e.Gaps {
+		j.state(e, p.Route, aspectRoutes, evidence{Problem: note{causeRotaGap, p.Target, p.Problem}}, "")
+	}
 	return row
 }
 

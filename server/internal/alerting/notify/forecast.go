@@ -231,3 +231,31 @@ func (f *Forecast) Stopped() (all []Prospect) {
 	}
 	return all
 }
+
+// Gaps lists the routes that will reach nobody when the next gap in one of their rotas begins. Problem is that time.
+func (f *Forecast) Gaps() (all []Prospect) {
+	for _, r := range f.routes {
+		for _, st := range r.stages() {
+			path, _ := model.ParsePath(st.target) // the root if it is none
+			rota, there := f.service.cfg.Tree.Lookup(path)
+			gap := f.service.cfg.Variable(path, "next_gap")
+			if !there || gap.Type() != model.TypeTime || !f.service.cfg.Router.Sees(f.by, &rota) {
+				continue
+			}
+
+			if at := gap.Time().Std(); r.schedule.covers(at) && !f.hasReceiver(r, at) {
+				all = append(all, Prospect{Route: model.MustPath(r.path), Target: path, Problem: at.UTC().Format("2006-01-02 15:04 UTC")})
+				break
+			}
+		}
+	}
+	return all
+}
+
+// hasReceiver reports whether any stage of a route stands for a channel or a user at a time.
+func (f *Forecast) hasReceiver(r *route, at time.Time) bool {
+	return slices.ContainsFunc(r.stages(), func(st stage) bool {
+		_, problem := f.service.cfg.OnCall.Who(st.target, at)
+		return problem == "" && !f.service.stopped(r, st.target)
+	})
+}
