@@ -2,6 +2,7 @@ package topologies
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -161,5 +162,17 @@ func TestDrillIsRefusedWithItsCause(t *testing.T) {
 		_, err = n.act("hq", &apiv1.ActOnAlertRequest{Id: id, Action: "clear"})
 		n.must(err)
 		n.drill()
+	})
+}
+
+func TestDrillSaysThatRoutesMayBeHidden(t *testing.T) {
+	paging(t, "", ofDeadDevices, func(n *alertNetwork, r *toldReceiver) {
+		id := n.drill()
+		r.expect(n, 5*time.Second, drillRaised)
+		for place, gaps := range map[string]bool{"hq": false, "local@hq": true} {
+			e, err := n.at(place).Alerts.ExplainAlert(n.Context(), &apiv1.ExplainAlertRequest{Id: id})
+			n.must(err)
+			n.same("hidden routes for "+place, strings.Contains(fmt.Sprint(e.GetGaps()), "may hide routes of hq"), gaps)
+		}
 	})
 }

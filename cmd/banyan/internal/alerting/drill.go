@@ -27,8 +27,8 @@ would take, on every tier, so real people are notified. Each message is marked a
 action, task or rule, opens no incident, counts in no report, and ends by itself.
 
 The command waits for the deliveries and escalations that are due within --for, and lists them as
-"banyan explain alert" does. The exit code is 1 if you can see no delivery, and 5 if a node did not
-answer. You need the right operate on the device.`,
+"banyan explain alert" does. The exit code is 1 if there was no delivery, and 5 if that is unknown
+or a node did not answer. You need the right operate on the device.`,
 		Example:           "  banyan drill /devices/pump\n  banyan drill /sites/berlin/devices/pump --for 20m",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompletePath,
@@ -119,8 +119,15 @@ func reportDrill(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {
 	if err := cli.Incomplete("drill", silentNodes(e)); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(e.GetRoutes(), func(r *apiv1.AlertRouting) bool { return r.GetState() == "notified" }) {
-		return model.Errorf(model.KindConflict, "you can see no delivery: either the drill has reached nobody, or its routes are hidden from you or at a node above")
+
+	switch {
+	case slices.ContainsFunc(e.GetRoutes(), func(r *apiv1.AlertRouting) bool { return r.GetState() == "notified" }):
+		return nil
+	case len(e.GetGaps()) > 0:
+		return &model.Error{
+			Kind: model.KindUnavailable, Detail: "it is unknown whether the drill has reached anybody, because you cannot see all routes",
+			Remedy: "ask those who should have got it, or run the drill as an administrator",
+		}
 	}
-	return nil
+	return model.Errorf(model.KindConflict, "the drill has reached nobody through this node or those below it")
 }

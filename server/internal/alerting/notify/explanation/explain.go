@@ -9,6 +9,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -84,6 +85,10 @@ func (x *explainer) explain(ctx context.Context, found *apiv1.GetAlertResponse, 
 	answer.OtherDeliveries = x.deliveries(others)
 
 	x.addGaps(answer, found, nodes, routes)
+	if lifecycle.IsDrill(answer.GetAlert().GetId()) && !x.seesAll() { // or its silence would count as a failure
+		hidden := &apiv1.AlertRoutingGap{Node: x.node, Reason: GapNotVisible, Text: "Your rights may hide routes of " + x.node + "."}
+		answer.Gaps = append(answer.Gaps, hidden)
+	}
 	answer.Summary = summaryOf(answer, x.seesAll())
 	return answer
 }
