@@ -149,7 +149,7 @@ func (n *Node) list() []controller.Module {
 		reporter.Module(),
 		incidentService.Module(),
 		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService, Console: notifier.ConsoleURL}),
-		pagerduty.Module(pagerduty.Config{Env: n.env(), Router: n.router, Alerts: n.alerts}),
+		pagerduty.Module(pagerduty.Config{Env: n.env(), Router: n.router, Alerts: n.alerts, Shared: notifier.SharedIncidents}),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env()),
 		n.status.Module(),

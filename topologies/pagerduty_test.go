@@ -47,3 +47,26 @@ func TestPagerDutyPagesWheneverNobodyHasTheAlert(t *testing.T) {
 		})
 	}
 }
+
+func TestSharedIncidentIsAcknowledgedAsAWhole(t *testing.T) {
+	t.Parallel()
+	service := &desktest.PagerDuty{}
+	server := httptest.NewServer(service)
+	t.Cleanup(server.Close)
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		n.create("hq", "/channels/pd", "webhook", "preset=pagerduty", "url="+server.URL+"/v2/enqueue", "token=t", "api_url="+server.URL, "api_token=t", "api_interval=5s")
+		n.create("hq", "/routes/pd", "route", "channel=/channels/pd", "combine=true", "gather=1m")
+		n.set("berlin", "/alerts/device-down:message", "down")
+		for _, name := range []string{"a", "b", "c"} {
+			n.create("berlin", "/devices/"+name, "simulator", "points=0", "fail_ratio=1")
+			time.Sleep(10 * time.Second)
+		}
+		time.Sleep(3 * time.Minute)
+		n.same("the incidents", fmt.Sprint(service.Statuses()), "[triggered triggered]")
+
+		service.Move("acknowledged", time.Now())
+		n.expect(15*time.Second, "berlin", "down [admin@hq]", "down [admin@hq]", "down [admin@hq]")
+		service.Move("triggered", time.Now())
+		n.expect(15*time.Second, "berlin", "down", "down", "down")
+	})
+}

@@ -170,3 +170,16 @@ func (s *Service) inLoop(ctx context.Context, f func(*dispatcher)) error {
 		return ctx.Err()
 	}
 }
+
+// SharedIncidents returns the further alerts that the incidents at a pager list, by the ID of each one's first alert.
+func (s *Service) SharedIncidents(ctx context.Context, channel string) (map[string][]string, error) {
+	listed := map[string][]string{}
+	err := s.inLoop(ctx, func(d *dispatcher) {
+		for _, r := range d.routes {
+			if r.tracker != nil {
+				r.tracker.AddListed(listed, channel)
+			}
+		}
+	})
+	return listed, err
+}

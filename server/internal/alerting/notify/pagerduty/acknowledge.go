@@ -24,6 +24,17 @@ const (
 // alertID strips the severity from the key of an alert that got worse.
 func (ack acknowledgement) alertID() string { return strings.TrimSuffix(ack.key, "-"+ack.severity) }
 
+// withListed repeats what happened to a shared incident for each further alert that it lists.
+func withListed(found []acknowledgement, shared map[string][]string) []acknowledgement {
+	all := slices.Clone(found)
+	for _, ack := range found {
+		for _, ack.key = range shared[ack.alertID()] {
+			all = append(all, ack)
+		}
+	}
+	return all
+}
+
 // applies reports whether the user has acknowledged the alert as it is now.
 func (ack acknowledgement) applies(a *alerts.Alert) bool {
 	pending := slices.ContainsFunc(a.Pending, func(p index.Pending) bool { return p.Action == lifecycle.Acknowledge })

@@ -29,7 +29,7 @@ func Lapsed(a *alerts.Alert) bool {
 
 // takeBackLapsed unacknowledges the alerts that were acknowledged in PagerDuty, and whose incidents are
 // triggered again. Those of an unreachable node wait for a later poll, since PagerDuty pages meanwhile.
-func (m *module) takeBackLapsed(ctx context.Context, who access.Principal, from *client, standing []acknowledgement) error {
+func (m *module) takeBackLapsed(ctx context.Context, who access.Principal, from *client, standing []acknowledgement, shared map[string][]string) error {
 	doubtful := map[string]*alerts.Alert{}
 	for _, a := range m.Alerts.Open() {
 		fromThere := strings.HasPrefix(a.Comment, "by ") && strings.HasSuffix(a.Comment, commentEnd)
@@ -47,7 +47,7 @@ func (m *module) takeBackLapsed(ctx context.Context, who access.Principal, from 
 	}
 
 	lapses, err := from.lapses(ctx)
-	for _, lapse := range lapses {
+	for _, lapse := range withListed(lapses, shared) {
 		if a := doubtful[lapse.alertID()]; a != nil && lapse.isCurrent(a) && alerts.Visible(m.Router.Decider(), who, a) {
 			action := &lifecycle.Action{Name: lifecycle.Unacknowledge, Token: "lapse-" + lapse.token(), Comment: commentLapsed}
 			err = cmp.Or(err, m.act(ctx, who, a, action))

@@ -24,6 +24,8 @@ type Config struct {
 	controller.Env
 	Router *router.Router
 	Alerts *alerts.Service
+	// Shared returns the further alerts that the incidents of a channel list, by the ID of the first.
+	Shared func(ctx context.Context, channel string) (map[string][]string, error)
 }
 
 type module struct {
@@ -149,9 +151,15 @@ func (m *module) poll(ctx context.Context, c *tree.Context, from *client) error 
 		return errors.New(runas.Gone + "; set " + settingURL + " again to become the author")
 	}
 
+	shared, err := m.Shared(ctx, c.Path.String())
+	if err != nil {
+		return err
+	}
+
 	found, err := from.acknowledgements(ctx)
+	found = withListed(found, shared)
 	if err == nil {
-		err = m.takeBackLapsed(ctx, author.Principal, from, found)
+		err = m.takeBackLapsed(ctx, author.Principal, from, found, shared)
 	}
 	for _, ack := range found {
 		err = cmp.Or(err, m.acknowledge(ctx, author.Principal, ack))

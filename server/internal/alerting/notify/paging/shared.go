@@ -59,3 +59,13 @@ func (r round) has(channel, event, alert string) bool {
 		return m.Channel == channel && m.Event == event && slices.ContainsFunc(m.Alerts, func(a message.Alert) bool { return a.ID == alert })
 	})
 }
+
+// AddListed adds the active alerts that the shared incidents at a channel list, by the ID of each one's first alert.
+func (t *Tracker) AddListed(to map[string][]string, channel string) {
+	for id, e := range t.deferred {
+		if e.live() && e.isListedAt(channel) {
+			lead := e.Sent.Deferred[e.Sent.deferralAt(channel)].Lead
+			to[lead] = append(to[lead], id)
+		}
+	}
+}
