@@ -68,11 +68,13 @@ func (n *alertNetwork) statusOfBerlin(place string) string {
 
 func TestHeavyNodeThatCannotStoreAlertsIsReportedAbove(t *testing.T) {
 	t.Parallel()
-	r := newTold(t)
+	r, own := newTold(t), newTold(t)
 	withSmallDisk(t, func(n *alertNetwork, filler string) {
 		const mute = "berlin cannot store alerts: check its disk"
 		n.create("vendor", "/channels/ops", "webhook", "url="+r.URL)
 		n.create("vendor", "/routes/ops", "route", "channel=/channels/ops", "paths=/north/berlin/devices")
+		n.create("berlin", "/channels/ops", "webhook", "url="+own.URL)
+		n.create("berlin", "/routes/ops", "route", "channel=/channels/ops", "paths=/devices")
 		n.create("berlin", "/alerts/wet", "alert", "watch=/devices/pump:polls", "when=value > 10")
 		fillFor := func(seconds int) {
 			file, err := os.OpenFile(filler, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
@@ -89,6 +91,7 @@ func TestHeavyNodeThatCannotStoreAlertsIsReportedAbove(t *testing.T) {
 
 		fillFor(50)
 		r.expect(n, 0, "raised "+mute)
+		n.same("pages by the node itself", own.count("raised "+mute), 1)
 		for _, place := range []string{"berlin", "north", "hq", "vendor"} {
 			n.same("the status at "+place, n.statusOfBerlin(place), "critical")
 		}
@@ -104,6 +107,7 @@ func TestHeavyNodeThatCannotStoreAlertsIsReportedAbove(t *testing.T) {
 		n.Heal("berlin", "north")
 		time.Sleep(2 * time.Minute)
 		n.same("recoveries", r.count("resolved berlin cannot"), 1)
+		n.same("recoveries by the node itself", own.count("resolved berlin cannot"), 1)
 		n.same("the status", n.statusOfBerlin("vendor"), "ok")
 	})
 }

@@ -57,3 +57,8 @@ func (c *Config) followsUpgrade(definition, value string) bool {
 	isNew := model.TimeOf(c.Now()) < c.newUntil[definition]
 	return isNew && strings.HasPrefix(value, builtin.Extended[definition])
 }
+
+// AddedAtThisStart reports whether this is the first start after the upgrade that brought a built-in definition.
+func (s *Service) AddedAtThisStart(definition string) bool {
+	return s.newUntil[definition] >= model.TimeOf(s.Started.Add(newFor))
+}

@@ -56,6 +56,10 @@ type Feed interface {
 	End(id string) (End, bool)
 	// EndAt is End for an alert whose context is known, even if it has recurred several times since.
 	EndAt(id string, context model.Path) (End, bool)
+	// CannotStore reports whether changes of own alerts are stuck in memory, and so missing from the feed.
+	CannotStore() bool
+	// WouldSilence reports whether a maintenance window of this node covers an alert now.
+	WouldSilence(a *Alert) bool
 	Subscribe() Subscription
 	// SubscribeWithDrills adds the drills, which Open, Lookup and Subscribe leave out.
 	SubscribeWithDrills() Subscription

@@ -44,12 +44,23 @@ type Service struct {
 	// sites has those that are reported or have an alert of this node, by the path of their /system. It
 	// belongs to the goroutine of run.
 	sites map[model.Path]*site
+	// gatherUntil is when the first findings after an upgrade are reported. It is zero from then on.
+	gatherUntil time.Time
 }
 
 type site struct {
 	peering.MuteNode
 	first time.Time // when it was first reported
 	last  time.Time // when it was last reported, or could not be
+
+	summary *site        // whose alert stands for it, or nil
+	members []model.Path // of a summary
+	names   []string     // of its members
+}
+
+// isDue reports whether the site needs an alert of its own, unless a tier in between has one.
+func (s *site) isDue(now time.Time) bool {
+	return s.summary == nil && s.last.Equal(now) && now.Sub(s.first) >= time.Duration(s.Links-1)*headStart
 }
 
 // New makes the module.
@@ -76,6 +87,10 @@ func (s *Service) run(ctx context.Context) error {
 	own, _ := s.raised()
 	for path := range own {
 		s.sites[path] = &site{last: time.Now()}
+	}
+
+	if s.cfg.Alerts.AddedAtThisStart(builtin.NotStored) {
+		s.gatherUntil = time.Now().Add(gatherFor)
 	}
 
 	for backoff.Sleep(ctx, lookEvery) {
@@ -118,7 +133,15 @@ func (s *Service) track(now time.Time) bool {
 			s.sites[path] = &site{first: now}
 		}
 		s.sites[path].MuteNode = n
-		s.sites[path].last = now
+		s.sites[path].stillMute(now)
+	}
+
+	if now.Before(s.gatherUntil) {
+		return false
+	}
+	if !s.gatherUntil.IsZero() {
+		s.gatherUntil = time.Time{}
+		summarize(s.sites)
 	}
 	return len(s.sites) > 0
 }
@@ -148,18 +171,20 @@ func (s *Service) updateAlerts(ctx context.Context, now time.Time) {
 	for path, at := range s.sites {
 		overlay, stale := s.cfg.Tree.Staleness(path)
 		recovered := now.Sub(at.last) >= clearAfter
-		due := at.last.Equal(now) && now.Sub(at.first) >= time.Duration(at.Links-1)*headStart
 
 		switch {
 		// Silence is no recovery.
 		case stale && overlay.Before == 0:
-			at.last = now
+			at.stillMute(now)
 		case recovered && own[path]:
 			_ = s.cfg.Alerts.ReceiveAs(ctx, builtin.NotStored, path, []alerts.External{{}})
 		case recovered:
 			delete(s.sites, path)
-		case due && !own[path] && !below[path]:
-			alert := alerts.External{Active: true, Label: at.Name, Message: at.Name + " cannot store alerts: check its disk", Description: description}
+		case at.isDue(now) && !own[path] && !below[path]:
+			alert := alerts.External{Active: true, Label: at.Name, Message: at.Name + " cannot store alerts", Description: at.description(), Named: at.members}
+			if len(at.members) == 0 {
+				alert.Message += ": check its disk"
+			}
 			_ = s.cfg.Alerts.ReceiveAs(ctx, builtin.NotStored, path, []alerts.External{alert})
 		}
 	}

@@ -37,6 +37,7 @@ type dispatcher struct {
 	named      map[string][]string // the routes and heartbeats that name each channel
 	remembered *access.Decider     // that the authors' last rights were recorded from
 	stranded   map[stranded]bool   // as of the latest scan
+	unstored   unstored
 	scanAt     time.Time
 	saveAt     time.Time
 	missing    bool // some alerts that routes have sent are neither open nor known to have ended
@@ -118,6 +119,7 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 		d.reauthorize(ctx, now)
 	}
 	if scan {
+		d.reportUnstored(now)
 		d.retag(now)
 		d.findStranded(now)
 	}

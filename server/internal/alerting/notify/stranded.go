@@ -34,7 +34,8 @@ func (d *dispatcher) findStranded(now time.Time) {
 		for _, w := range l.waiting {
 			limit, escalates := patience[w.Route]
 			late := l.problem != "" && now.Sub(w.Time) >= limit
-			if stuck := w.Held || late; !stuck || !escalates || !w.Urgent() {
+			stuck := w.Held || late
+			if !stuck || !escalates || !w.Urgent() {
 				continue
 			}
 			for _, id := range w.AlertIDs {

@@ -19,7 +19,8 @@ func (r *Remote) Warnings(by access.Principal, after controller.View) (warnings 
 	leavers := map[string]bool{}
 	for _, user := range controller.DirectlyBelow(r.cfg.Tree, controller.UsersPath) {
 		later, stays := after.Lookup(user.Path)
-		if user.Schema.Kind == controller.KindUser && !disabled(&user) && (!stays || disabled(&later)) {
+		isActive := user.Schema.Kind == controller.KindUser && !disabled(&user)
+		if isActive && (!stays || disabled(&later)) {
 			leavers[user.Path.Base()] = true
 		}
 	}

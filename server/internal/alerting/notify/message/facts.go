@@ -200,10 +200,14 @@ func valueOf(a *Alert, event string, attempted time.Time) string {
 	return joined(", ", now, then)
 }
 
+// unshownLabels are for programs, or have a place of their own in a message.
+var unshownLabels = []string{"node_id", "severity", "runbook_url", "generator_url"}
+
 func labelsOf(a *Alert) string {
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(a.Labels)) {
-		if name != "node_id" && name != "severity" && name != "runbook_url" && name != "generator_url" {
+		ofCall := name == "call" && strings.HasSuffix(a.Definition, "/incident-waiting")
+		if !ofCall && !slices.Contains(unshownLabels, name) {
 			all = append(all, name+"="+a.Labels[name])
 		}
 	}
