@@ -37,7 +37,7 @@ demo: build ## build and run a simulated city with its console; Ctrl-C ends it a
 GENERATORS := bin/tools/buf bin/tools/protoc-gen-go bin/tools/oapi-codegen clients/typescript/node_modules/.package-lock.json
 
 .PHONY: gen
-gen: $(GENERATORS) ## regenerate the code of the .proto files, the OpenAPI document, its clients, the command reference and the chart's version
+gen: $(GENERATORS) ## regenerate the code of the .proto files, the OpenAPI document, its clients, the reference pages and the chart's version
 	tools/generate
 
 .PHONY: fmt

@@ -77,6 +77,7 @@ func Complete(own *model.Schema) *model.Schema {
 	}, func(common model.Setting) bool {
 		return (common.Name == SettingPollInterval || common.Name == SettingTimeout) && own.SettingIndex(common.Name) >= 0
 	}))
+	s.Form = completeForm(&s)
 	s.Variables = slices.Concat(own.Variables, commonVariables)
 	s.Functions = slices.Concat(own.Functions, []model.Function{{
 		Name: FunctionPollNow, Right: model.RightOperate,

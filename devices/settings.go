@@ -12,8 +12,9 @@ import (
 type Settings map[string]model.Value
 
 // Resolve validates given against a completed schema and fills in defaults. The result has every
-// declared setting; one with neither a default nor a given value has no value. An undeclared name
-// or a wrong type gives an error that names the setting. given is not modified.
+// declared setting; one with neither a default nor a given value has no value. An undeclared name,
+// a wrong type or a value outside of its range gives an error that names the setting.
+// given is not modified.
 func Resolve(schema *model.Schema, given Settings) (Settings, error) {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if schema.SettingIndex(name) < 0 {
@@ -28,6 +29,9 @@ func Resolve(schema *model.Schema, given Settings) (Settings, error) {
 		}
 		if !v.IsNone() && v.Type() != s.Type {
 			return nil, BadSetting(s.Name, "it is a %s, not a %s", s.Type, v.Type())
+		}
+		if err := schema.Form.Check(s.Name, v); err != nil {
+			return nil, err
 		}
 		resolved[s.Name] = v
 	}

@@ -22,6 +22,8 @@ type Schema struct {
 	Functions   []Function
 	Events      []EventType
 	Layout      string // JSON that lays out a device's page in the console; empty for the default
+	// Form is not in the bytes or the hash, so only the program that declares a kind has it.
+	Form Form
 }
 
 // Setting declares a configuration value. Users set it; it is stored durably and has a revision.

@@ -26,7 +26,13 @@ func NewSchema(s model.Schema) (*model.Schema, error) {
 	if err != nil {
 		return nil, model.Errorf(model.KindInternal, "encoding schema %s: %w", s.Kind, err)
 	}
-	return ToSchema(raw)
+
+	encoded, err := ToSchema(raw)
+	if err != nil {
+		return nil, err
+	}
+	encoded.Form = s.Form
+	return encoded, nil
 }
 
 // laterType names an entry whose type this version does not know.

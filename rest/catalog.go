@@ -44,13 +44,14 @@ type kindsQuery struct {
 
 // ContextKind is a kind of context.
 type ContextKind struct {
-	Name        string          `json:"name" example:"snmp" doc:"The name of the kind."`
-	Description string          `json:"description,omitempty" doc:"The description of the kind."`
-	Creatable   bool            `json:"creatable" doc:"Users can create contexts of this kind."`
-	Movable     bool            `json:"movable" doc:"They can be renamed and moved."`
-	Device      bool            `json:"device" doc:"It is a driver."`
-	Folder      string          `json:"folder,omitempty" example:"/devices" doc:"Where such contexts live at their owner; absent for anywhere."`
-	Settings    []ExportSetting `json:"settings" nullable:"false" doc:"The kind's settings."`
+	Name        string           `json:"name" example:"snmp" doc:"The name of the kind."`
+	Description string           `json:"description,omitempty" doc:"The description of the kind."`
+	Creatable   bool             `json:"creatable" doc:"Users can create contexts of this kind."`
+	Movable     bool             `json:"movable" doc:"They can be renamed and moved."`
+	Device      bool             `json:"device" doc:"It is a driver."`
+	Folder      string           `json:"folder,omitempty" example:"/devices" doc:"Where such contexts live at their owner; absent for anywhere."`
+	Settings    []ExportSetting  `json:"settings" nullable:"false" doc:"The kind's settings."`
+	Form        []SettingControl `json:"form,omitempty" nullable:"false" doc:"How users enter them. A setting that is not listed is advanced."`
 }
 
 // ContextKinds are the kinds of one node.
@@ -64,7 +65,7 @@ func KindsOf(answer *apiv1.KindsResponse) ContextKinds {
 	for _, k := range answer.GetKinds() {
 		out.Kinds = append(out.Kinds, ContextKind{
 			Name: k.GetName(), Description: k.GetDescription(), Creatable: k.GetCreatable(), Movable: k.GetMovable(), Device: k.GetDevice(),
-			Folder: k.GetFolder(), Settings: exportSettingsOf(k.GetSettings()),
+			Folder: k.GetFolder(), Settings: exportSettingsOf(k.GetSettings()), Form: formOf(k.GetForm()),
 		})
 	}
 	return out

@@ -914,6 +914,11 @@ components:
           examples:
             - /devices
           type: string
+        form:
+          description: How users enter them. A setting that is not listed is advanced.
+          items:
+            $ref: "#/components/schemas/SettingControl"
+          type: array
         movable:
           description: They can be renamed and moved.
           type: boolean
@@ -3745,6 +3750,64 @@ components:
         - type
         - value
         - quality
+      type: object
+    SettingControl:
+      properties:
+        basic:
+          description: It is shown without unfolding anything.
+          type: boolean
+        choices:
+          description: The values to offer.
+          items:
+            type: string
+          type: array
+        example:
+          description: A typical value.
+          type: string
+        internal:
+          description: The node writes it, so forms leave it out.
+          type: boolean
+        kinds:
+          description: It refers to contexts of these kinds; device stands for those of all drivers.
+          items:
+            type: string
+          type: array
+        list:
+          description: It takes several values, separated by commas.
+          type: boolean
+        max:
+          description: The highest value.
+          examples:
+            - 24h
+          type: string
+        min:
+          description: The lowest value.
+          examples:
+            - 1s
+          type: string
+        open:
+          description: The choices are only suggestions.
+          type: boolean
+        setting:
+          description: The name of the setting.
+          examples:
+            - version
+          type: string
+        syntax:
+          description: "How it is written: code, lines, path, patterns, variables, name, owner, steps, profile, check, kind, cron, hours, clock or timezone. More may be added."
+          examples:
+            - cron
+          type: string
+        unit:
+          description: The unit, if the setting itself names none.
+          type: string
+        when:
+          description: It is basic only while another setting has one of these values.
+          examples:
+            - version=1,2c
+          type: string
+      required:
+        - setting
       type: object
     SettingsChange:
       additionalProperties: false

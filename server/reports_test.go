@@ -181,11 +181,22 @@ func TestReportsAreMailedWithTheirAuthorsRights(t *testing.T) {
 	}
 	rules := []access.Rule{rule("/reports/**", model.RightConfigure), rule("/channels/mail", model.RightOperate), rule("/devices/open", model.RightView)}
 	bob := n.user("bob", rules...)
-	for _, wrong := range []string{"channel=/channels/other", "principal={}", "schedule=@every 1s"} {
+	for _, wrong := range []string{"channel=/channels/other", "principal={}", "schedule=@every 1s", "to=boss@example.com"} {
 		if _, err := n.execute(bob, creation("/reports/daily", "availability-report", wrong)); model.KindOf(err) != model.KindInvalid {
 			t.Errorf("%s: %v", wrong, err)
 		}
 	}
+	// Other recipients need the right that changing the channel's does.
+	addressed := creation("/reports/boss", "availability-report", "channel=/channels/mail", "format=csv", "to=boss@example.com")
+	if _, err := n.execute(bob, addressed); model.KindOf(err) != model.KindDenied {
+		t.Errorf("an operator of the channel chose its recipients: %v", err)
+	}
+	n.must(addressed)
+	n.must(router.Request{Op: controller.OpCall, Path: addressed.Path, Name: "send"})
+	if to := receive().Headers["To"]; strings.Trim(to, "<>") != "boss@example.com" {
+		t.Errorf("the report went to %s", to)
+	}
+
 	// The administrator's report becomes Bob's when he changes it.
 	path := model.MustPath("/reports/daily")
 	n.must(creation(path.String(), "availability-report", "channel=/channels/mail", "format=csv", "period=1m", "timezone=UTC"))

@@ -1450,6 +1450,8 @@ export interface components {
              * @example /devices
              */
             folder?: string;
+            /** @description How users enter them. A setting that is not listed is advanced. */
+            form?: components["schemas"]["SettingControl"][];
             /** @description They can be renamed and moved. */
             movable: boolean;
             /**
@@ -3455,6 +3457,49 @@ export interface components {
              *     ]
              */
             via?: string[];
+        };
+        SettingControl: {
+            /** @description It is shown without unfolding anything. */
+            basic?: boolean;
+            /** @description The values to offer. */
+            choices?: string[];
+            /** @description A typical value. */
+            example?: string;
+            /** @description The node writes it, so forms leave it out. */
+            internal?: boolean;
+            /** @description It refers to contexts of these kinds; device stands for those of all drivers. */
+            kinds?: string[];
+            /** @description It takes several values, separated by commas. */
+            list?: boolean;
+            /**
+             * @description The highest value.
+             * @example 24h
+             */
+            max?: string;
+            /**
+             * @description The lowest value.
+             * @example 1s
+             */
+            min?: string;
+            /** @description The choices are only suggestions. */
+            open?: boolean;
+            /**
+             * @description The name of the setting.
+             * @example version
+             */
+            setting: string;
+            /**
+             * @description How it is written: code, lines, path, patterns, variables, name, owner, steps, profile, check, kind, cron, hours, clock or timezone. More may be added.
+             * @example cron
+             */
+            syntax?: string;
+            /** @description The unit, if the setting itself names none. */
+            unit?: string;
+            /**
+             * @description It is basic only while another setting has one of these values.
+             * @example version=1,2c
+             */
+            when?: string;
         };
         SettingsChange: {
             /**

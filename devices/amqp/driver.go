@@ -34,6 +34,7 @@ func text(name, standard, description string) model.Setting {
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a queue of an AMQP 0-9-1 broker, such as RabbitMQ.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."},
 		{Name: "queue", Type: model.TypeString, Right: model.RightConfigure, Description: "The queue to consume."},

@@ -123,6 +123,7 @@ func optional(name string, t model.Type, description string) model.Field {
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A building controller that speaks BACnet/IP, or is behind a BACnet router.",
+	Form: form,
 	Settings: []model.Setting{
 		setting("address", model.String(""), "HOST or HOST:PORT of the device or its router. Empty or :PORT searches the node's subnets."),
 		{Name: "instance", Type: model.TypeInt64, Right: model.RightConfigure, Description: "The device's instance number, 0 to 4194302."},

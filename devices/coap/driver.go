@@ -38,6 +38,7 @@ func text(name, description string) model.Setting {
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A CoAP device, over UDP or DTLS.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."},
 		text("resources", "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),

@@ -30,6 +30,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A name server, monitored with a DNS query.",
+	Form:        form,
 	Settings: slices.Concat([]model.Setting{
 		configure("server", model.String(""), "Address or host name of the name server, with an optional port. The default is 53, or 853 for TLS."),
 		configure("name", model.String(""), "Name to query. For the type PTR it can be an IP address."),

@@ -50,6 +50,7 @@ const (
 var nagiosSchema = &model.Schema{
 	Kind:        NagiosKind,
 	Description: "A check by a Nagios or Icinga plugin.",
+	Form:        programForm,
 	Settings: []model.Setting{
 		local("program", "The plugin: an absolute path in the folder exec of the node's directory, or one that the file exec/"+allowedFile+" allows.", false),
 		local("arguments", "Arguments of the plugin, one per line. There is no shell; $NAME$ stands for a variable of environment or secret_environment.", false),

@@ -25,6 +25,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A local program that prints measurements.",
+	Form:        form,
 	Settings: []model.Setting{
 		local("program", "The program to run: an absolute path in the folder exec of the node's directory.", false),
 		local("arguments", "Arguments of the program, one per line. There is no shell expansion.", false),

@@ -51,6 +51,7 @@ var parts = []struct {
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A collector of NetFlow v5 and v9, IPFIX and sFlow v5 records over UDP.",
+	Form:        form,
 	Settings: []model.Setting{
 		configure("listen", model.String(":2055"), "UDP address to listen on, for all formats: HOST:PORT, or :PORT for all addresses of this machine."),
 		configure("window", model.Duration(time.Minute), "Period over which flow records are summed into events, 1s to 1h."),

@@ -33,6 +33,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "The machine on which the node runs.",
+	Form:        form,
 	Settings: []model.Setting{
 		{Name: "disks", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each local disk, below disks."},
 		{Name: "interfaces", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each network interface, below interfaces."},

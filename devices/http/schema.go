@@ -42,6 +42,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A web page or HTTP service to monitor.",
+	Form:        form,
 	Settings: slices.Concat([]model.Setting{
 		configure("url", model.String(""), "", "URL to request, beginning with http:// or https://, without a user name or password."),
 		configure("method", model.String("GET"), "", "HTTP method: GET, HEAD, POST, PUT, PATCH, DELETE or OPTIONS."),

@@ -34,6 +34,7 @@ const joinPatience = 8 * time.Second
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a Kafka topic as events, alone or shared with other nodes.",
+	Form: form,
 	Settings: slices.Concat(consumer.Settings, []model.Setting{
 		consumer.Required("topic", "The topic to consume. It must exist."),
 		consumer.Setting("group", model.String(""), "The consumer group; banyan-TOPIC if empty. Nodes with the same group share the records."),

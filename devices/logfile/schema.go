@@ -63,6 +63,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "Follows text log files, and turns each line into an event.",
+	Form:        form,
 	Settings: []model.Setting{
 		{Name: "path", Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
 			Description: "Absolute path of the file. A * in the file name matches up to 100 files."},

@@ -90,6 +90,7 @@ const functionRead = 0
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A Modbus TCP or RTU device, connected directly or through a gateway.",
+	Form:        form,
 	Settings: append([]model.Setting{
 		{Name: "address", Type: model.TypeString, Right: model.RightConfigure, Description: "HOST or HOST:PORT. The default port is 502."},
 		{Name: "unit", Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure,

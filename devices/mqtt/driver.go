@@ -65,6 +65,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A client of an MQTT broker, which turns messages into values.",
+	Form:        form,
 	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: mqtt://HOST:PORT, mqtts:// for TLS, ws:// or wss:// for WebSocket; the default ports are 1883, 8883, 80 and 443."},
 		{Name: "client_id", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,

@@ -31,6 +31,7 @@ var (
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a NATS JetStream stream as events, alone or shared with other nodes.",
+	Form: form,
 	Settings: slices.Concat(consumer.Settings, []model.Setting{
 		consumer.Required("stream", "The stream to consume. It must exist."),
 		consumer.Setting("group", model.String("banyan"), "The durable consumer. Nodes with the same group share the messages."),

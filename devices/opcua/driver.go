@@ -49,6 +49,7 @@ func text(name, standard, description string) model.Setting {
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "An OPC UA server, such as a PLC.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The server, like opc.tcp://plc.example.com:4840."},
 		text("security", "encrypt", "encrypt, sign or none."),

@@ -35,6 +35,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A host monitored by ping.",
+	Form:        form,
 	Settings: []model.Setting{
 		configure("host", model.String(""), "", "The host's address or name."),
 		configure("family", model.String(familyAny), "", "Address family to use for a host name: ipv4, ipv6, or any for the resolver's first answer."),

@@ -60,6 +60,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A Prometheus scrape target.",
+	Form:        form,
 	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "URL of the metrics, like http://host:9100/metrics."},
 		{Name: "profile", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,

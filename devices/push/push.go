@@ -34,6 +34,7 @@ const (
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A device or program that sends its values to /v1/push, by HTTP or WebSocket.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: devices.SettingProfile, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "The device profile. Without one, each field of a message becomes a variable of the child context values."},

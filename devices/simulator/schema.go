@@ -32,6 +32,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A device that exists in memory only, for tests, demonstrations and benchmarks.",
+	Form:        form,
 	Settings: []model.Setting{
 		configure("points", model.Int64(0), "", "Number of simulated points, 0 to 1000000. They are variables of child contexts."),
 		configure("group_size", model.Int64(maxGroup), "", "Number of points per child context, 1 to 1000."),

@@ -36,6 +36,7 @@ const (
 var base = &model.Schema{
 	Kind:        Kind,
 	Description: "A device polled over SNMP.",
+	Form:        settingsForm,
 	Settings: []model.Setting{
 		{Name: "address", Type: model.TypeString, Right: model.RightConfigure, Description: "Host or host:port of the agent. The default port is 161. Write an IPv6 address with a port as [address]:port."},
 		{Name: "version", Type: model.TypeString, Default: model.String("2c"), Right: model.RightConfigure, Description: "SNMP version: 1, 2c or 3."},

@@ -24,6 +24,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A receiver of SNMP traps and informs. Each becomes an event.",
+	Form:        form,
 	Settings: []model.Setting{
 		{Name: "listen", Type: model.TypeString, Default: model.String(":162"), Right: model.RightConfigure,
 			Description: "UDP address to listen on: HOST:PORT, or :PORT for all addresses of this machine."},

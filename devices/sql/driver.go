@@ -63,6 +63,7 @@ func local(name, description string) model.Setting {
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A PostgreSQL, MySQL or MariaDB server.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure,
 			Description: "The server and database: postgres://HOST:PORT/DATABASE, or mysql://HOST:PORT/DATABASE for MySQL and MariaDB."},

@@ -53,6 +53,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A syslog server. Each message becomes an event.",
+	Form:        form,
 	Settings: []model.Setting{
 		configure("udp", model.String(""), "Address and port for messages over UDP, like 0.0.0.0:514, or [::]:514 for IPv6 as well; empty for none."),
 		configure("tcp", model.String(""), "Address and port for messages over TCP, like 0.0.0.0:514; empty for none."),

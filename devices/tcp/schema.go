@@ -35,6 +35,7 @@ const maxBanner = 1024
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A TCP port to monitor.",
+	Form:        form,
 	Settings: slices.Concat([]model.Setting{
 		configure("address", model.String(""), "Host and port to connect to, like 192.0.2.1:25 or mail.example.org:25."),
 		configure("wanted", model.String(wantedOpen), "Expected state of the port: open, or closed (connections are refused). Any other result is a failure."),

@@ -72,6 +72,7 @@ func textSetting(name, description string) model.Setting {
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A host with a Zabbix agent.",
+	Form:        form,
 	Settings: slices.Concat([]model.Setting{
 		{Name: "address", Type: model.TypeString, Right: model.RightConfigure, Description: "Host of the agent, with its port if that is not 10050."},
 		textSetting(devices.SettingProfile, "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),

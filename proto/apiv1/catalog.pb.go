@@ -291,6 +291,7 @@ type KindInfo struct {
 	Folder        string                 `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"`  // where such contexts live at their owner; empty for anywhere
 	Settings      []*ExportSetting       `protobuf:"bytes,6,rep,name=settings,proto3" json:"settings,omitempty"`
 	Movable       bool                   `protobuf:"varint,7,opt,name=movable,proto3" json:"movable,omitempty"`
+	Form          []*SettingControl      `protobuf:"bytes,8,rep,name=form,proto3" json:"form,omitempty"` // a setting without one is advanced
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -374,6 +375,154 @@ func (x *KindInfo) GetMovable() bool {
 	return false
 }
 
+func (x *KindInfo) GetForm() []*SettingControl {
+	if x != nil {
+		return x.Form
+	}
+	return nil
+}
+
+// How users enter one setting.
+type SettingControl struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Setting       string                 `protobuf:"bytes,1,opt,name=setting,proto3" json:"setting,omitempty"`
+	Basic         bool                   `protobuf:"varint,2,opt,name=basic,proto3" json:"basic,omitempty"`       // it is shown without unfolding anything
+	When          string                 `protobuf:"bytes,3,opt,name=when,proto3" json:"when,omitempty"`          // it is basic only while another setting has one of some values, like version=1,2c
+	Internal      bool                   `protobuf:"varint,4,opt,name=internal,proto3" json:"internal,omitempty"` // the node writes it
+	Choices       []string               `protobuf:"bytes,5,rep,name=choices,proto3" json:"choices,omitempty"`
+	Open          bool                   `protobuf:"varint,6,opt,name=open,proto3" json:"open,omitempty"`    // the choices are only suggestions
+	Kinds         []string               `protobuf:"bytes,7,rep,name=kinds,proto3" json:"kinds,omitempty"`   // of the contexts that it refers to
+	List          bool                   `protobuf:"varint,8,opt,name=list,proto3" json:"list,omitempty"`    // it takes several values, separated by commas
+	Syntax        string                 `protobuf:"bytes,9,opt,name=syntax,proto3" json:"syntax,omitempty"` // like cron or patterns
+	Min           string                 `protobuf:"bytes,10,opt,name=min,proto3" json:"min,omitempty"`
+	Max           string                 `protobuf:"bytes,11,opt,name=max,proto3" json:"max,omitempty"`
+	Unit          string                 `protobuf:"bytes,12,opt,name=unit,proto3" json:"unit,omitempty"`
+	Example       string                 `protobuf:"bytes,13,opt,name=example,proto3" json:"example,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettingControl) Reset() {
+	*x = SettingControl{}
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettingControl) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettingControl) ProtoMessage() {}
+
+func (x *SettingControl) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettingControl.ProtoReflect.Descriptor instead.
+func (*SettingControl) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SettingControl) GetSetting() string {
+	if x != nil {
+		return x.Setting
+	}
+	return ""
+}
+
+func (x *SettingControl) GetBasic() bool {
+	if x != nil {
+		return x.Basic
+	}
+	return false
+}
+
+func (x *SettingControl) GetWhen() string {
+	if x != nil {
+		return x.When
+	}
+	return ""
+}
+
+func (x *SettingControl) GetInternal() bool {
+	if x != nil {
+		return x.Internal
+	}
+	return false
+}
+
+func (x *SettingControl) GetChoices() []string {
+	if x != nil {
+		return x.Choices
+	}
+	return nil
+}
+
+func (x *SettingControl) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
+func (x *SettingControl) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *SettingControl) GetList() bool {
+	if x != nil {
+		return x.List
+	}
+	return false
+}
+
+func (x *SettingControl) GetSyntax() string {
+	if x != nil {
+		return x.Syntax
+	}
+	return ""
+}
+
+func (x *SettingControl) GetMin() string {
+	if x != nil {
+		return x.Min
+	}
+	return ""
+}
+
+func (x *SettingControl) GetMax() string {
+	if x != nil {
+		return x.Max
+	}
+	return ""
+}
+
+func (x *SettingControl) GetUnit() string {
+	if x != nil {
+		return x.Unit
+	}
+	return ""
+}
+
+func (x *SettingControl) GetExample() string {
+	if x != nil {
+		return x.Example
+	}
+	return ""
+}
+
 type MoveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
@@ -387,7 +536,7 @@ type MoveRequest struct {
 
 func (x *MoveRequest) Reset() {
 	*x = MoveRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -399,7 +548,7 @@ func (x *MoveRequest) String() string {
 func (*MoveRequest) ProtoMessage() {}
 
 func (x *MoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -412,7 +561,7 @@ func (x *MoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRequest.ProtoReflect.Descriptor instead.
 func (*MoveRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{5}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MoveRequest) GetPath() string {
@@ -462,7 +611,7 @@ type MoveResponse struct {
 
 func (x *MoveResponse) Reset() {
 	*x = MoveResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +623,7 @@ func (x *MoveResponse) String() string {
 func (*MoveResponse) ProtoMessage() {}
 
 func (x *MoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +636,7 @@ func (x *MoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveResponse.ProtoReflect.Descriptor instead.
 func (*MoveResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{6}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MoveResponse) GetRevision() string {
@@ -530,7 +679,7 @@ type PreviewMoveRequest struct {
 
 func (x *PreviewMoveRequest) Reset() {
 	*x = PreviewMoveRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +691,7 @@ func (x *PreviewMoveRequest) String() string {
 func (*PreviewMoveRequest) ProtoMessage() {}
 
 func (x *PreviewMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +704,7 @@ func (x *PreviewMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewMoveRequest.ProtoReflect.Descriptor instead.
 func (*PreviewMoveRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{7}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PreviewMoveRequest) GetPath() string {
@@ -596,7 +745,7 @@ type PreviewMoveResponse struct {
 
 func (x *PreviewMoveResponse) Reset() {
 	*x = PreviewMoveResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +757,7 @@ func (x *PreviewMoveResponse) String() string {
 func (*PreviewMoveResponse) ProtoMessage() {}
 
 func (x *PreviewMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +770,7 @@ func (x *PreviewMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewMoveResponse.ProtoReflect.Descriptor instead.
 func (*PreviewMoveResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{8}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PreviewMoveResponse) GetVia() []string {
@@ -654,7 +803,7 @@ type MoveReference struct {
 
 func (x *MoveReference) Reset() {
 	*x = MoveReference{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -666,7 +815,7 @@ func (x *MoveReference) String() string {
 func (*MoveReference) ProtoMessage() {}
 
 func (x *MoveReference) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -679,7 +828,7 @@ func (x *MoveReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReference.ProtoReflect.Descriptor instead.
 func (*MoveReference) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{9}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MoveReference) GetNode() string {
@@ -741,7 +890,7 @@ type ReadSpreadsheetRequest struct {
 
 func (x *ReadSpreadsheetRequest) Reset() {
 	*x = ReadSpreadsheetRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -753,7 +902,7 @@ func (x *ReadSpreadsheetRequest) String() string {
 func (*ReadSpreadsheetRequest) ProtoMessage() {}
 
 func (x *ReadSpreadsheetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -766,7 +915,7 @@ func (x *ReadSpreadsheetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSpreadsheetRequest.ProtoReflect.Descriptor instead.
 func (*ReadSpreadsheetRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{10}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReadSpreadsheetRequest) GetName() string {
@@ -793,7 +942,7 @@ type ReadSpreadsheetResponse struct {
 
 func (x *ReadSpreadsheetResponse) Reset() {
 	*x = ReadSpreadsheetResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +954,7 @@ func (x *ReadSpreadsheetResponse) String() string {
 func (*ReadSpreadsheetResponse) ProtoMessage() {}
 
 func (x *ReadSpreadsheetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +967,7 @@ func (x *ReadSpreadsheetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSpreadsheetResponse.ProtoReflect.Descriptor instead.
 func (*ReadSpreadsheetResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{11}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReadSpreadsheetResponse) GetColumns() []string {
@@ -845,7 +994,7 @@ type SpreadsheetRow struct {
 
 func (x *SpreadsheetRow) Reset() {
 	*x = SpreadsheetRow{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +1006,7 @@ func (x *SpreadsheetRow) String() string {
 func (*SpreadsheetRow) ProtoMessage() {}
 
 func (x *SpreadsheetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +1019,7 @@ func (x *SpreadsheetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpreadsheetRow.ProtoReflect.Descriptor instead.
 func (*SpreadsheetRow) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{12}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SpreadsheetRow) GetLine() int32 {
@@ -897,7 +1046,7 @@ type ChangePasswordRequest struct {
 
 func (x *ChangePasswordRequest) Reset() {
 	*x = ChangePasswordRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1058,7 @@ func (x *ChangePasswordRequest) String() string {
 func (*ChangePasswordRequest) ProtoMessage() {}
 
 func (x *ChangePasswordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1071,7 @@ func (x *ChangePasswordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePasswordRequest.ProtoReflect.Descriptor instead.
 func (*ChangePasswordRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{13}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ChangePasswordRequest) GetCurrent() string {
@@ -948,7 +1097,7 @@ type ChangePasswordResponse struct {
 
 func (x *ChangePasswordResponse) Reset() {
 	*x = ChangePasswordResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1109,7 @@ func (x *ChangePasswordResponse) String() string {
 func (*ChangePasswordResponse) ProtoMessage() {}
 
 func (x *ChangePasswordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1122,7 @@ func (x *ChangePasswordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePasswordResponse.ProtoReflect.Descriptor instead.
 func (*ChangePasswordResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{14}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ChangePasswordResponse) GetEnded() int64 {
@@ -1007,7 +1156,7 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\fKindsRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\">\n" +
 	"\rKindsResponse\x12-\n" +
-	"\x05kinds\x18\x01 \x03(\v2\x17.banyan.api.v1.KindInfoR\x05kinds\"\xe2\x01\n" +
+	"\x05kinds\x18\x01 \x03(\v2\x17.banyan.api.v1.KindInfoR\x05kinds\"\x95\x02\n" +
 	"\bKindInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x1c\n" +
@@ -1015,7 +1164,23 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\x06device\x18\x04 \x01(\bR\x06device\x12\x16\n" +
 	"\x06folder\x18\x05 \x01(\tR\x06folder\x128\n" +
 	"\bsettings\x18\x06 \x03(\v2\x1c.banyan.api.v1.ExportSettingR\bsettings\x12\x18\n" +
-	"\amovable\x18\a \x01(\bR\amovable\"u\n" +
+	"\amovable\x18\a \x01(\bR\amovable\x121\n" +
+	"\x04form\x18\b \x03(\v2\x1d.banyan.api.v1.SettingControlR\x04form\"\xb2\x02\n" +
+	"\x0eSettingControl\x12\x18\n" +
+	"\asetting\x18\x01 \x01(\tR\asetting\x12\x14\n" +
+	"\x05basic\x18\x02 \x01(\bR\x05basic\x12\x12\n" +
+	"\x04when\x18\x03 \x01(\tR\x04when\x12\x1a\n" +
+	"\binternal\x18\x04 \x01(\bR\binternal\x12\x18\n" +
+	"\achoices\x18\x05 \x03(\tR\achoices\x12\x12\n" +
+	"\x04open\x18\x06 \x01(\bR\x04open\x12\x14\n" +
+	"\x05kinds\x18\a \x03(\tR\x05kinds\x12\x12\n" +
+	"\x04list\x18\b \x01(\bR\x04list\x12\x16\n" +
+	"\x06syntax\x18\t \x01(\tR\x06syntax\x12\x10\n" +
+	"\x03min\x18\n" +
+	" \x01(\tR\x03min\x12\x10\n" +
+	"\x03max\x18\v \x01(\tR\x03max\x12\x12\n" +
+	"\x04unit\x18\f \x01(\tR\x04unit\x12\x18\n" +
+	"\aexample\x18\r \x01(\tR\aexample\"u\n" +
 	"\vMoveRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x1a\n" +
@@ -1082,50 +1247,52 @@ func file_banyan_api_v1_catalog_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_catalog_proto_rawDescData
 }
 
-var file_banyan_api_v1_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_banyan_api_v1_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_banyan_api_v1_catalog_proto_goTypes = []any{
 	(*FindRequest)(nil),             // 0: banyan.api.v1.FindRequest
 	(*FindResponse)(nil),            // 1: banyan.api.v1.FindResponse
 	(*KindsRequest)(nil),            // 2: banyan.api.v1.KindsRequest
 	(*KindsResponse)(nil),           // 3: banyan.api.v1.KindsResponse
 	(*KindInfo)(nil),                // 4: banyan.api.v1.KindInfo
-	(*MoveRequest)(nil),             // 5: banyan.api.v1.MoveRequest
-	(*MoveResponse)(nil),            // 6: banyan.api.v1.MoveResponse
-	(*PreviewMoveRequest)(nil),      // 7: banyan.api.v1.PreviewMoveRequest
-	(*PreviewMoveResponse)(nil),     // 8: banyan.api.v1.PreviewMoveResponse
-	(*MoveReference)(nil),           // 9: banyan.api.v1.MoveReference
-	(*ReadSpreadsheetRequest)(nil),  // 10: banyan.api.v1.ReadSpreadsheetRequest
-	(*ReadSpreadsheetResponse)(nil), // 11: banyan.api.v1.ReadSpreadsheetResponse
-	(*SpreadsheetRow)(nil),          // 12: banyan.api.v1.SpreadsheetRow
-	(*ChangePasswordRequest)(nil),   // 13: banyan.api.v1.ChangePasswordRequest
-	(*ChangePasswordResponse)(nil),  // 14: banyan.api.v1.ChangePasswordResponse
-	(*Entry)(nil),                   // 15: banyan.api.v1.Entry
-	(*ExportSetting)(nil),           // 16: banyan.api.v1.ExportSetting
+	(*SettingControl)(nil),          // 5: banyan.api.v1.SettingControl
+	(*MoveRequest)(nil),             // 6: banyan.api.v1.MoveRequest
+	(*MoveResponse)(nil),            // 7: banyan.api.v1.MoveResponse
+	(*PreviewMoveRequest)(nil),      // 8: banyan.api.v1.PreviewMoveRequest
+	(*PreviewMoveResponse)(nil),     // 9: banyan.api.v1.PreviewMoveResponse
+	(*MoveReference)(nil),           // 10: banyan.api.v1.MoveReference
+	(*ReadSpreadsheetRequest)(nil),  // 11: banyan.api.v1.ReadSpreadsheetRequest
+	(*ReadSpreadsheetResponse)(nil), // 12: banyan.api.v1.ReadSpreadsheetResponse
+	(*SpreadsheetRow)(nil),          // 13: banyan.api.v1.SpreadsheetRow
+	(*ChangePasswordRequest)(nil),   // 14: banyan.api.v1.ChangePasswordRequest
+	(*ChangePasswordResponse)(nil),  // 15: banyan.api.v1.ChangePasswordResponse
+	(*Entry)(nil),                   // 16: banyan.api.v1.Entry
+	(*ExportSetting)(nil),           // 17: banyan.api.v1.ExportSetting
 }
 var file_banyan_api_v1_catalog_proto_depIdxs = []int32{
-	15, // 0: banyan.api.v1.FindResponse.entries:type_name -> banyan.api.v1.Entry
+	16, // 0: banyan.api.v1.FindResponse.entries:type_name -> banyan.api.v1.Entry
 	4,  // 1: banyan.api.v1.KindsResponse.kinds:type_name -> banyan.api.v1.KindInfo
-	16, // 2: banyan.api.v1.KindInfo.settings:type_name -> banyan.api.v1.ExportSetting
-	9,  // 3: banyan.api.v1.MoveResponse.references:type_name -> banyan.api.v1.MoveReference
-	9,  // 4: banyan.api.v1.PreviewMoveResponse.references:type_name -> banyan.api.v1.MoveReference
-	12, // 5: banyan.api.v1.ReadSpreadsheetResponse.rows:type_name -> banyan.api.v1.SpreadsheetRow
-	0,  // 6: banyan.api.v1.CatalogService.Find:input_type -> banyan.api.v1.FindRequest
-	2,  // 7: banyan.api.v1.CatalogService.Kinds:input_type -> banyan.api.v1.KindsRequest
-	5,  // 8: banyan.api.v1.CatalogService.Move:input_type -> banyan.api.v1.MoveRequest
-	7,  // 9: banyan.api.v1.CatalogService.PreviewMove:input_type -> banyan.api.v1.PreviewMoveRequest
-	10, // 10: banyan.api.v1.CatalogService.ReadSpreadsheet:input_type -> banyan.api.v1.ReadSpreadsheetRequest
-	13, // 11: banyan.api.v1.AccountService.ChangePassword:input_type -> banyan.api.v1.ChangePasswordRequest
-	1,  // 12: banyan.api.v1.CatalogService.Find:output_type -> banyan.api.v1.FindResponse
-	3,  // 13: banyan.api.v1.CatalogService.Kinds:output_type -> banyan.api.v1.KindsResponse
-	6,  // 14: banyan.api.v1.CatalogService.Move:output_type -> banyan.api.v1.MoveResponse
-	8,  // 15: banyan.api.v1.CatalogService.PreviewMove:output_type -> banyan.api.v1.PreviewMoveResponse
-	11, // 16: banyan.api.v1.CatalogService.ReadSpreadsheet:output_type -> banyan.api.v1.ReadSpreadsheetResponse
-	14, // 17: banyan.api.v1.AccountService.ChangePassword:output_type -> banyan.api.v1.ChangePasswordResponse
-	12, // [12:18] is the sub-list for method output_type
-	6,  // [6:12] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	17, // 2: banyan.api.v1.KindInfo.settings:type_name -> banyan.api.v1.ExportSetting
+	5,  // 3: banyan.api.v1.KindInfo.form:type_name -> banyan.api.v1.SettingControl
+	10, // 4: banyan.api.v1.MoveResponse.references:type_name -> banyan.api.v1.MoveReference
+	10, // 5: banyan.api.v1.PreviewMoveResponse.references:type_name -> banyan.api.v1.MoveReference
+	13, // 6: banyan.api.v1.ReadSpreadsheetResponse.rows:type_name -> banyan.api.v1.SpreadsheetRow
+	0,  // 7: banyan.api.v1.CatalogService.Find:input_type -> banyan.api.v1.FindRequest
+	2,  // 8: banyan.api.v1.CatalogService.Kinds:input_type -> banyan.api.v1.KindsRequest
+	6,  // 9: banyan.api.v1.CatalogService.Move:input_type -> banyan.api.v1.MoveRequest
+	8,  // 10: banyan.api.v1.CatalogService.PreviewMove:input_type -> banyan.api.v1.PreviewMoveRequest
+	11, // 11: banyan.api.v1.CatalogService.ReadSpreadsheet:input_type -> banyan.api.v1.ReadSpreadsheetRequest
+	14, // 12: banyan.api.v1.AccountService.ChangePassword:input_type -> banyan.api.v1.ChangePasswordRequest
+	1,  // 13: banyan.api.v1.CatalogService.Find:output_type -> banyan.api.v1.FindResponse
+	3,  // 14: banyan.api.v1.CatalogService.Kinds:output_type -> banyan.api.v1.KindsResponse
+	7,  // 15: banyan.api.v1.CatalogService.Move:output_type -> banyan.api.v1.MoveResponse
+	9,  // 16: banyan.api.v1.CatalogService.PreviewMove:output_type -> banyan.api.v1.PreviewMoveResponse
+	12, // 17: banyan.api.v1.CatalogService.ReadSpreadsheet:output_type -> banyan.api.v1.ReadSpreadsheetResponse
+	15, // 18: banyan.api.v1.AccountService.ChangePassword:output_type -> banyan.api.v1.ChangePasswordResponse
+	13, // [13:19] is the sub-list for method output_type
+	7,  // [7:13] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_catalog_proto_init() }
@@ -1140,7 +1307,7 @@ func file_banyan_api_v1_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_catalog_proto_rawDesc), len(file_banyan_api_v1_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

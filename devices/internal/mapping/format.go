@@ -194,3 +194,6 @@ func selectOne(path *jsonpath.Path, in any) any {
 	}
 	return nil
 }
+
+// FormatControl describes the setting payload_format.
+var FormatControl = model.Control{Setting: "payload_format", Choices: []string{"auto", "text", "array", "telegraf", "influx"}}

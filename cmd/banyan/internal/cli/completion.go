@@ -124,6 +124,9 @@ const (
 // CompleteAddress completes PATH:NAME: paths until there is a colon, then names.
 func (c *Invocation) CompleteAddress(kind NameKind) Complete {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		if len(args) == 1 && kind == NameSettable {
+			return c.completeValue(cmd, args[0], typed), cobra.ShellCompDirectiveNoFileComp
+		}
 		if len(args) > 0 && kind != NameReadable {
 			return c.CompleteParameters(cmd, args, kind)
 		}

@@ -23,7 +23,7 @@ one setting from standard input, such as a table in CSV. Other settings take the
   banyan create /rules/owners processor when=true match=source --stdin table < owners.csv
   banyan create /roles/viewers role --values '{"rules":{"columns":[{"name":"pattern","type":"string"},{"name":"right","type":"string"}],"rows":[["/**","view"]]}}'`,
 		Args:              cobra.MinimumNArgs(2),
-		ValidArgsFunction: c.CompletePath,
+		ValidArgsFunction: c.CompleteCreation,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := cli.ParsePath(cmd, args)
 			if err == nil {

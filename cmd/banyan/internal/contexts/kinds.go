@@ -1,7 +1,9 @@
 package contexts
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
@@ -99,5 +101,23 @@ func printKind(c *cli.Invocation, kinds []*apiv1.KindInfo, name string) error {
 		}
 		t.Add(s.GetName(), typ, cli.OrDash(cli.Cut(cli.CellText(s.GetType(), s.GetDefault()), 30)), s.GetRight(), s.GetDescription())
 	}
-	return t.Write(c.Out)
+	if err := t.Write(c.Out); err != nil {
+		return err
+	}
+
+	if basic := basicSettings(kinds[i]); len(basic) > 0 {
+		c.Note("Usually you need only: %s", cli.Clean(strings.Join(basic, " ")))
+	}
+	return nil
+}
+
+// basicSettings returns them as "banyan create" takes them, with their choices or an example.
+func basicSettings(kind *apiv1.KindInfo) (all []string) {
+	for _, control := range kind.GetForm() {
+		if control.GetBasic() {
+			value := cmp.Or(strings.Join(control.GetChoices(), "|"), control.GetExample(), "...")
+			all = append(all, control.GetSetting()+"="+value)
+		}
+	}
+	return all
 }

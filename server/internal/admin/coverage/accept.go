@@ -23,6 +23,7 @@ const (
 
 var acceptanceSchema = model.Schema{
 	Kind: kindAcceptance, Description: "Accepts a hole in the coverage, so that it no longer counts. It changes no alert or notification.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: "paths", Type: model.TypeString, Right: model.RightConfigure, Description: "Devices, folders, sites or routes, separated by commas. Each includes all below it."},
 		{Name: "aspect", Type: model.TypeString, Right: model.RightConfigure, Description: "What may be lacking there: watched, notified, routes, settings or history."},

@@ -24,6 +24,7 @@ import (
 
 var NodeSchema = model.Schema{
 	Kind: controller.KindNode, Description: "The node itself.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{{
 		Name: controller.SettingHosts, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
 		Description: "Comma-separated DNS names and IP addresses at which users reach the API. They are included in its certificate from the next start.",

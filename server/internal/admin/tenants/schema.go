@@ -65,6 +65,7 @@ func text(name string, optional bool, description string) model.Field {
 
 var tenantSchema = model.Schema{
 	Kind: isolation.Kind, Description: "A customer with its own users, devices, alerts, channels and dashboards, who sees nothing of others.",
+	Form: form,
 	Settings: []model.Setting{
 		setting(isolation.SettingAllow, model.String(""), "",
 			"Addresses that its devices and channels may reach, like 10.1.0.0/16, 192.0.2.7:502, public:443. Empty allows none."),

@@ -67,6 +67,7 @@ func flag(name string, usual bool, description string) model.Setting {
 
 var definitionSchema = model.Schema{
 	Kind: KindDefinition, Description: "Defines when to raise an alert. Its open alerts are below it.",
+	Form: definitionForm,
 	Settings: slices.Concat([]model.Setting{
 		flag(settingEnabled, true, "False closes its alerts and raises no more."),
 		text(settingWatch, "The variables to watch, as PATTERN:NAME separated by commas, like /devices/*:temperature. NAME may contain *."),
@@ -140,6 +141,7 @@ func actionFunctions() []model.Function {
 
 var maintenanceSchema = model.Schema{
 	Kind: KindMaintenance, Description: "A maintenance window: alerts are still listed, but nobody is notified and no corrective action runs.",
+	Form: maintenanceForm,
 	Settings: slices.Concat([]model.Setting{
 		flag(settingEnabled, true, "False switches the window off."),
 		text("paths", "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),

@@ -82,6 +82,7 @@ func setting(name string, t model.Type, description string) model.Setting {
 
 var overrideSchema = model.Schema{
 	Kind: KindOverride, Description: "Changes a check for a row, a device, a folder or the devices with some tags. A setting without a value changes nothing.",
+	Form: overrideForm,
 	Settings: slices.Concat([]model.Setting{
 		setting(settingCheck, model.TypeString, "The name of the check, such as temperature."),
 		setting(settingTarget, model.TypeRef, "The row, device or folder to which it applies. Without it, all devices of the node."),

@@ -30,6 +30,7 @@ const heartbeatKey = "h/"
 
 var heartbeatSchema = model.Schema{
 	Kind: KindHeartbeat, Description: "Calls an outside service regularly while this node can raise and deliver alerts. That service alarms when the calls stop.",
+	Form: heartbeatForm,
 	Settings: []model.Setting{
 		address(transport.SettingURL, "", "The http:// or https:// address to post to. Everyone who may view the heartbeat can read it."),
 		secret(transport.SettingSecretURL, "Instead of url, for an address that is a credential."),

@@ -98,9 +98,9 @@ var wordingSettings = []model.Setting{
 	personalSetting,
 }
 
-func channelSchema(kind, description string, own ...model.Setting) model.Schema {
+func channelSchema(kind, description string, form model.Form, own ...model.Setting) model.Schema {
 	return model.Schema{
-		Kind: kind, Description: description,
+		Kind: kind, Description: description, Form: slices.Concat(form, channelForm),
 		Settings: slices.Concat(own, []model.Setting{
 			address(transport.SettingCA, "", "Certificates to trust instead of the system's, as PEM."),
 			address(message.SettingConsoleURL, "", "The console's address in links, like https://banyan.example.com. Empty is this node's; none leaves links out."),
@@ -151,7 +151,7 @@ var channelFunctions = []model.Function{
 		Results: []model.Field{{Name: "alerts", Type: model.TypeInt64, Description: "How many alerts the reminder has."}}},
 }
 
-var webhookSchema = channelSchema(KindWebhook, "A channel that posts notifications over HTTP: to your own service, Slack, Teams, Telegram, ntfy, PagerDuty or Twilio.",
+var webhookSchema = channelSchema(KindWebhook, "A channel that posts notifications over HTTP: to your own service, Slack, Teams, Telegram, ntfy, PagerDuty or Twilio.", webhookForm,
 	slices.Concat([]model.Setting{
 		address(transport.SettingURL, "", "The http:// or https:// address. Everyone who may view the channel can read it."),
 		secret(transport.SettingSecretURL, "Instead of url, for an address that is a credential, as with Slack and Teams."),
@@ -167,7 +167,7 @@ var webhookSchema = channelSchema(KindWebhook, "A channel that posts notificatio
 		address(transport.SettingContentType, transport.MediaJSON, "The media type of template."),
 	}, wordingSettings)...)
 
-var emailSchema = channelSchema(KindEmail, "A channel that sends notifications as mail through an SMTP server.",
+var emailSchema = channelSchema(KindEmail, "A channel that sends notifications as mail through an SMTP server.", emailForm,
 	slices.Concat([]model.Setting{
 		address(transport.SettingServer, "", "HOST or HOST:PORT. The default port is 587 for starttls, 465 for tls and 25 for none."),
 		address(transport.SettingTLS, transport.TLSStartTLS, "starttls (required, not opportunistic), tls (from the first byte) or none."),
@@ -182,7 +182,7 @@ var emailSchema = channelSchema(KindEmail, "A channel that sends notifications a
 		address(transport.SettingOAuthScope, "", "The scope of client credentials. Empty is https://outlook.office365.com/.default."),
 	}, wordingSettings)...)
 
-var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as XMPP (Jabber) messages to users and rooms.",
+var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as XMPP (Jabber) messages to users and rooms.", xmppForm,
 	slices.Concat([]model.Setting{
 		address(transport.SettingUsername, "", "The account that sends, like banyan@example.com."),
 		secret(transport.SettingPassword, "The account's password."),
@@ -192,7 +192,7 @@ var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as 
 		address(transport.SettingTLS, transport.TLSStartTLS, "starttls (required, not opportunistic) or tls (from the first byte)."),
 	}, wordingSettings)...)
 
-var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts alerts to Prometheus Alertmanager.",
+var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts alerts to Prometheus Alertmanager.", alertmanagerForm,
 	address(transport.SettingURL, "", "Alertmanager's address, like http://alertmanager.example.com:9093."),
 	address(transport.SettingUsername, "", "For HTTP basic authentication."),
 	secret(transport.SettingPassword, "For HTTP basic authentication."),
@@ -201,6 +201,7 @@ var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts a
 
 var routeSchema = model.Schema{
 	Kind: KindRoute, Description: "Chooses which alerts of this node and of the nodes below it go to which channels.",
+	Form: routeForm,
 	Settings: slices.Concat([]model.Setting{
 		text(settingChannel, "Paths of channels, rotas or users, separated by commas."),
 		text(settingSeverity, "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),

@@ -14,6 +14,9 @@ type Letter = transport.Letter
 // Receipt is the outcome of a letter that some recipients have got.
 type Receipt = transport.Receipt
 
+// CheckAddresses validates the To of a letter.
+func CheckAddresses(to string) error { return transport.CheckAddresses(to) }
+
 // Mail makes one attempt to send a letter through an email channel, past the queue, and returns the
 // server's answer. The caller has checked the rights.
 func (s *Service) Mail(ctx context.Context, at *tree.Context, letter Letter) (Receipt, error) {
@@ -25,7 +28,7 @@ func (s *Service) Mail(ctx context.Context, at *tree.Context, letter Letter) (Re
 	if !isMail || !ch.enabled {
 		return Receipt{}, model.Errorf(model.KindUnavailable, "the channel is disabled, or does not send mail")
 	}
-	if ch.onlyPersonal {
+	if ch.onlyPersonal && letter.To == "" {
 		return Receipt{}, model.Errorf(model.KindUnavailable, detailOnlyPersonal)
 	}
 	ctx, cancel := ch.bound(ctx)

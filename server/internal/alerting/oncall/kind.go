@@ -55,6 +55,7 @@ var periodParameters = []model.Field{
 
 var schema = model.Schema{
 	Kind: Kind, Description: "Says which user is on call when. A route that names it notifies that user.",
+	Form: form,
 	Settings: []model.Setting{
 		option(settingUsers, model.String(""), "Users of this node in the order of their turns, separated by commas."),
 		option(settingShift, model.Duration(7*day), "How long a turn lasts by the local clock, 1h to 90d."),

@@ -47,6 +47,7 @@ func text(name, standard, description string) model.Setting {
 
 var schema = model.Schema{
 	Kind: Kind, Description: "Prometheus scrape targets from static lists, files or HTTP service discovery. Each becomes a device below it.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		text("static_configs", "", "Fixed targets, as a YAML list like that of prometheus.yml."),
 		{Name: "files", Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,

@@ -39,6 +39,7 @@ func rulesSetting(description string) model.Setting {
 
 var UserSchema = model.Schema{
 	Kind: controller.KindUser, Description: "A user who can log in to this node. The name is the last segment of the path.",
+	Form: userForm,
 	Settings: append([]model.Setting{
 		{Name: SettingPassword, Type: model.TypeString, Secret: true, Right: model.RightAdminister,
 			Description: "10 to 256 bytes, stored only as an argon2id hash. If unset, the user cannot log in with a password."},
@@ -81,6 +82,7 @@ var foreignSchema = model.Schema{
 
 var tokenSchema = model.Schema{
 	Kind: controller.KindToken, Description: "An API token of the user above it. Remove it to revoke the token.",
+	Form: tokenForm,
 	Settings: []model.Setting{
 		{Name: settingHash, Type: model.TypeBytes, Secret: true, Description: "SHA-256 of the token."},
 		{Name: settingExpires, Type: model.TypeTime, Description: "When the token expires."},

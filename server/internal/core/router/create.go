@@ -82,10 +82,15 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	return p, r.judge(ctx, &kind, p)
 }
 
-// judge asks the gate and then the controller about a create or a set.
+// judge asks the gate, the ranges of the form and then the controller about a create or a set.
 func (r *Router) judge(ctx context.Context, kind *controller.Kind, p *controller.Proposal) error {
 	if r.gate != nil {
 		if err := r.gate(p); err != nil {
+			return err
+		}
+	}
+	for _, s := range p.Settings {
+		if err := kind.Schema.Form.Check(s.Name, s.Value); err != nil {
 			return err
 		}
 	}

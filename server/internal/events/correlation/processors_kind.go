@@ -35,6 +35,7 @@ const (
 
 var processorSchema = model.Schema{
 	Kind: KindProcessor, Description: "Parses, enriches or drops this node's events before they are stored. Processors run in the order of their paths, and each sees the changes of earlier ones.",
+	Form: processorForm,
 	Settings: []model.Setting{
 		{Name: auth.SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Whether the processor is active."},
 		{Name: SettingWhen, Type: model.TypeString, Right: model.RightAdminister, Description: "CEL condition that selects the events, such as path == \"/devices/syslog\"."},

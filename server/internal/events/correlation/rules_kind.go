@@ -86,6 +86,7 @@ var RulesSchema = model.Schema{
 
 var ruleSchema = model.Schema{
 	Kind: KindRule, Description: "Correlates this node's events, and reports each finding as a new event.",
+	Form:     ruleForm,
 	Settings: ruleSettings,
 	Variables: []model.Variable{
 		variableRuleState:     {Name: "state", Type: model.TypeString, Description: "active, disabled, stopped (too slow or too much memory) or failed."},

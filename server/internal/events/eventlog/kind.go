@@ -42,6 +42,7 @@ const (
 
 var EventsSchema = model.Schema{
 	Kind: controller.KindEvents, Description: "An event log.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: SettingKeepFor, Type: model.TypeDuration, Right: model.RightConfigure, Default: model.Duration(30 * 24 * time.Hour),
 			Description: "How long events are stored, at least 1m. With 0, only the size limit applies."},

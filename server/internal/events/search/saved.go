@@ -27,6 +27,7 @@ const (
 // order, since each request gives that.
 var SearchSchema = model.Schema{
 	Kind: KindSearch, Description: "A saved event search. Anyone who can see it can run it, and gets only the events they may see.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events of contexts at and below this path."},
 		{Name: SettingSeverity, Type: model.TypeString, Right: model.RightConfigure, Description: "Minimum severity: debug, info, notice, warning, error or critical."},

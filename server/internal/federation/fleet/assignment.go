@@ -46,6 +46,7 @@ func setting(name string, t model.Type, usual model.Value, description string) m
 
 var schema = model.Schema{
 	Kind: kindAssignment, Description: "Keeps a settings file and device profiles applied at the sites below this node.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		setting(settingSites, model.TypeString, model.Value{}, "Patterns of the paths where sites are mounted, separated by commas, like /regions/*/sites/*."),
 		setting(settingTags, model.TypeString, model.Value{}, "Only sites whose tags match, like env=prod."),

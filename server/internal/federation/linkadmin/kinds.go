@@ -60,6 +60,7 @@ var LinksSchema = model.Schema{
 
 var linkSchema = model.Schema{
 	Kind: controller.KindLink, Description: "A link to another node.",
+	Form: linkForm,
 	Settings: slices.Concat([]model.Setting{
 		{Name: links.SettingPeer, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "ID of the other node; empty while nobody has joined."},
 		{Name: links.SettingPeerName, Type: model.TypeString, Right: model.RightAdminister, Description: "This node's name for the other node."},
@@ -107,6 +108,7 @@ var purgeFunction = model.Function{
 
 var ExportSchema = model.Schema{
 	Kind: controller.KindExport, Description: "The part of this node's tree that is shared over links, and the highest right granted on it.",
+	Form: exportForm,
 	Settings: slices.Concat([]model.Setting{
 		{Name: controller.SettingLinks, Type: model.TypeString, Right: model.RightAdminister, Description: "Names of the links that get this export, separated by commas."},
 		{Name: links.SettingPaths, Type: model.TypeString, Default: model.String("/**"), Right: model.RightAdminister, Description: "Path patterns to export, separated by commas."},
@@ -122,6 +124,7 @@ var ExportSchema = model.Schema{
 
 var mountSchema = model.Schema{
 	Kind: controller.KindMount, Description: "Attaches another node's tree at a path in this one.",
+	Form: mountForm,
 	Settings: slices.Concat([]model.Setting{
 		{Name: controller.SettingLink, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the link."},
 		{Name: links.SettingExport, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the other node's export. Empty means its only export, or the one created with the link."},

@@ -23,6 +23,7 @@ var Folder = model.MustPath("/profiles")
 
 var schema = model.Schema{
 	Kind: Kind, Description: "A device profile. Devices of this node refer to it by the name of this context.",
+	Form:     form,
 	Settings: []model.Setting{{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "The profile's YAML text."}},
 }
 

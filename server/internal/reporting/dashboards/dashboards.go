@@ -23,6 +23,7 @@ const (
 
 var dashboardSchema = model.Schema{
 	Kind: "dashboard", Description: "A grid of widgets in the console. Each viewer sees the values that their own rights allow.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: "description", Type: model.TypeString, Right: model.RightConfigure, Description: "What it is for, in a sentence."},
 		{Name: settingRange, Type: model.TypeDuration, Default: model.Duration(6 * time.Hour), Right: model.RightConfigure, Description: "How far back its charts reach when it is opened."},

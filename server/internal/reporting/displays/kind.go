@@ -31,6 +31,7 @@ var folder = model.MustPath("/displays")
 
 var schema = model.Schema{
 	Kind: kind, Description: "A wall display that shows a playlist without a user. It can only view.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: settingPaths, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
 			Description: "What it may see: paths, each with everything below it, or patterns, separated by commas."},

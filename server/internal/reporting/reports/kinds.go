@@ -38,6 +38,7 @@ const (
 	settingQuery       = "query"
 	settingSchedule    = "schedule"
 	settingChannel     = "channel"
+	settingTo          = "to"
 	settingFormat      = "format"
 	settingLogo        = "logo"
 	settingRetention   = "retention"
@@ -65,16 +66,18 @@ var (
 var delivery = append([]model.Setting{
 	text(settingSchedule, "When it is stored and mailed, as a cron expression like 0 6 * * mon. Empty is never."),
 	text(settingChannel, "The path of the email channel that sends it. Empty is no mail."),
+	text(settingTo, "Up to 100 mail addresses, separated by commas. Empty is the recipients of the channel."),
 	option(settingFormat, model.String("pdf"), "Of the stored file and the attachment: pdf, xlsx, csv or html."),
 	option(settingRetention, model.Duration(400*24*time.Hour), "How long scheduled runs are stored; 0 stores none."),
 	option(settingEnabled, model.Bool(true), "If false, the schedule is paused."),
 }, runas.Settings...)
 
-func schema(kind, description string, own ...model.Setting) model.Schema {
+func schema(kind, description string, form model.Form, own ...model.Setting) model.Schema {
 	zone := option(settingTimezone, model.String("Local"), "The time zone of days, times and the schedule, like Europe/Berlin. Local is the node's.")
 	logo := text(settingLogo, "The path of a logo, or none. Empty is /reports/logo, if there is one.")
 	return model.Schema{
 		Kind: kind, Description: description, Settings: slices.Concat(own, []model.Setting{zone, logo}, delivery),
+		Form: slices.Concat(form, deliveryForm),
 		Variables: []model.Variable{
 			{Name: "state", Type: model.TypeString, Description: "Of its schedule: idle (it has none), ok, failing or disabled."},
 			{Name: "detail", Type: model.TypeString, Description: "The outcome of the latest scheduled run."},
@@ -93,26 +96,26 @@ func schema(kind, description string, own ...model.Setting) model.Schema {
 
 // schemas are the kinds, by the type that a request names.
 var schemas = map[string]model.Schema{
-	"table": schema(kindTable, "Current values of many contexts, filtered, grouped and sorted.", paths,
+	"table": schema(kindTable, "Current values of many contexts, filtered, grouped and sorted.", tableForm, paths,
 		text(settingVariables, "The columns, separated by commas: variables, where * stands for any text, settings, or tags.KEY. Each context that has the first is a row."),
 		text(settingWhere, "Only rows for which this CEL condition holds, like value > 80 or vars.state != \"ok\". value is the first column."),
 		text(settingGroupBy, "One row for each node, kind, parent, tags.KEY or value of a column, separated by commas; all for one row."),
 		option(settingAggregate, model.String("avg"), "What a group shows of each numeric column: sum, avg, min or max, separated by commas."),
 		text(settingSort, "Columns to sort by, separated by commas. A leading - sorts in descending order."),
 		option(settingLimit, model.Int64(0), "Only the first so many rows; 0 for all.")),
-	"availability": schema(kindAvailability, "How long each device was up, down or not observed.", paths, period("24h"),
+	"availability": schema(kindAvailability, "How long each device was up, down or not observed.", availabilityForm, paths, period("24h"),
 		option(settingTarget, model.Float64(99.9), "The availability to reach, in percent."),
 		text(settingVariables, "The variables to judge, separated by commas. Empty is the state of each device."),
 		text(settingUp, "With variables: a CEL condition on value that holds while it is up, like value < 8."),
 		text(settingMaintenance, "Patterns of this node's maintenance windows whose time is left out, like /maintenance/**. Empty is none.")),
-	"alerts": schema(kindAlerts, "How many alerts were raised, by what, and how soon they were acknowledged.", paths, period("7d"), step),
-	"consumption": schema(kindConsumption, "What counters such as energy meters counted in each hour, day, week or month.", paths,
+	"alerts": schema(kindAlerts, "How many alerts were raised, by what, and how soon they were acknowledged.", alertsForm, paths, period("7d"), step),
+	"consumption": schema(kindConsumption, "What counters such as energy meters counted in each hour, day, week or month.", consumptionForm, paths,
 		text(settingVariables, "The counters, separated by commas; * stands for any text."), period("this-month"), step,
 		option(settingRollover, model.Float64(0), "The reading at which the counters wrap to 0, like 4294967296; 0 if they do not."),
 		option(settingReadings, model.Bool(false), "Whether each row also has its start and end reading, with their times."),
 		option(settingMeterType, model.String(typeAuto), "Of the meters that no meter-type context declares: "+typeNames+". auto assumes rising, and marks those that look otherwise."),
 		meterInterval, meterResetTime),
-	"query": schema(kindQuery, "A PromQL query, evaluated at the end of each hour, day, week or month.",
+	"query": schema(kindQuery, "A PromQL query, evaluated at the end of each hour, day, week or month.", queryForm,
 		text(settingQuery, "PromQL. $__interval stands for the length of the step, as in max_over_time(cpu_percent[$__interval])."), period("7d"), step),
 }
 

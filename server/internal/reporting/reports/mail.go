@@ -57,23 +57,32 @@ func checkDelivery(p *controller.Proposal, now time.Time) error {
 		return invalid.Setting(settingRetention, "use 0 to store nothing", "it is negative")
 	case expression != "" && channel == "" && retention == 0:
 		return invalid.Setting(settingRetention, "set a retention or a channel", "scheduled runs would be neither stored nor mailed")
-	case channel == "":
+	case channel == "" && p.After(settingTo).Text() == "":
 		return nil
 	}
-	_, err := mailChannel(p.Tree, p.Rights, p.By, p.Path, channel)
+	_, err := mailChannel(p.Tree, p.Rights, p.By, p.Path, p.After)
 	return err
 }
 
-// mailChannel finds an own email channel that a user may operate, for a report.
-func mailChannel(view controller.View, rights *access.Decider, who access.Principal, report model.Path, text string) (tree.Context, error) {
-	path, err := model.ParsePath(text)
+// mailChannel finds an own email channel that a user may operate, for a report. Mailing to other
+// addresses than its own needs the right that changing those does.
+func mailChannel(view controller.View, rights *access.Decider, who access.Principal, report model.Path, get settings) (tree.Context, error) {
+	need := model.RightOperate
+	if to := get(settingTo).Text(); to != "" {
+		need = model.RightAdminister
+		if err := notify.CheckAddresses(to); err != nil {
+			return tree.Context{}, err
+		}
+	}
+
+	path, err := model.ParsePath(get(settingChannel).Text())
 	if err != nil {
 		return tree.Context{}, invalid.Setting(settingChannel, "write the path of an email channel, like /channels/mail", "mail needs a channel")
 	}
 	c, there := view.Lookup(path)
 	var decision access.Decision
 	if there {
-		decision = rights.Decide(access.Question{Principal: who, Entity: access.Entity{Path: path, Kind: c.Schema.Kind}, Need: model.RightOperate})
+		decision = rights.Decide(access.Question{Principal: who, Entity: access.Entity{Path: path, Kind: c.Schema.Kind}, Need: need})
 	}
 	switch {
 	case !decision.Visible:
@@ -98,7 +107,7 @@ func (s *Service) mail(ctx context.Context, c *tree.Context, m mailing) (sent no
 	if err != nil {
 		return sent, err
 	}
-	channel, err := mailChannel(s.cfg.Tree, s.cfg.Router.Decider(), who, c.Path, c.SettingNamed(settingChannel).Text())
+	channel, err := mailChannel(s.cfg.Tree, s.cfg.Router.Decider(), who, c.Path, c.SettingNamed)
 	if err != nil {
 		return sent, spelledOut(err)
 	}
@@ -113,6 +122,6 @@ func (s *Service) mail(ctx context.Context, c *tree.Context, m mailing) (sent no
 	}
 	return s.cfg.Notify.Mail(ctx, &channel, notify.Letter{
 		ID: fmt.Sprintf("%s.%d", c.ID, m.at.UnixMilli()), Subject: e.mail.Subject, Text: strings.Join([]string{e.mail.Text, m.remark, e.mail.Origin}, "\n"),
-		FileName: e.File, MediaType: document.MediaTypes[e.Format], Content: e.content, Recipients: m.recipients,
+		FileName: e.File, MediaType: document.MediaTypes[e.Format], Content: e.content, To: c.SettingNamed(settingTo).Text(), Recipients: m.recipients,
 	})
 }

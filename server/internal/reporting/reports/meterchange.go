@@ -28,6 +28,7 @@ const (
 // samples and the device, and a consumer can record one for a meter that it may only view.
 var meterChangeSchema = model.Schema{
 	Kind: kindMeterChange, Description: "Records that a meter was replaced, so that consumption reports stay exact.",
+	Form: meterChangeForm,
 	Settings: []model.Setting{
 		text(settingMeter, "The counter, like /devices/main-meter:energy."),
 		{Name: settingTime, Type: model.TypeTime, Right: model.RightConfigure, Description: "When the meter was replaced."},

@@ -32,6 +32,7 @@ var (
 
 var meterTypeSchema = model.Schema{
 	Kind: meterscope.Kind, Description: "Declares what the readings of meters mean, for all consumption reports.",
+	Form: meterTypeForm,
 	Settings: []model.Setting{
 		text(settingPaths, paths.Description),
 		text(settingVariables, "The meters, separated by commas; * stands for any text."),

@@ -71,6 +71,7 @@ func setting(name string, usual model.Value, description string) model.Setting {
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "An MQTT broker: devices publish into the tree, and applications subscribe to it.",
+	Form:        form,
 	Settings: []model.Setting{
 		setting("listen", model.String(""), "Address and port for MQTT without encryption, like 127.0.0.1:1883. Clients sign in with an API token as their password."),
 		setting("listen_tls", model.String(""), "Address and port for MQTT over TLS, like 0.0.0.0:8883."),

@@ -78,7 +78,8 @@ func (c *Catalog) describe(schema *model.Schema) *apiv1.KindInfo {
 		kind = controller.Kind{Schema: schema, Folder: controller.DevicesPath, Movable: true}
 	}
 	info := &apiv1.KindInfo{
-		Name: schema.Kind, Description: schema.Description, Creatable: api.Creatable(&kind), Device: c.isDevice(schema), Movable: kind.Movable,
+		Name: schema.Kind, Description: kind.Schema.Description, Creatable: api.Creatable(&kind), Device: c.isDevice(schema), Movable: kind.Movable,
+		Form: formOf(kind.Schema),
 	}
 	if !kind.Folder.IsRoot() {
 		info.Folder = kind.Folder.String()

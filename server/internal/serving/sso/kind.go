@@ -44,6 +44,7 @@ func setting(name string, initial model.Value, description string) model.Setting
 
 var schema = model.Schema{
 	Kind: kindOIDC, Description: "An OpenID Connect provider through which users sign in. Its label is shown on the sign-in page.",
+	Form: oidcForm,
 	Settings: []model.Setting{
 		setting(settingIssuer, model.String(""), "The provider's issuer URL, such as https://id.example.org/realms/staff."),
 		setting(settingClientID, model.String(""), "The ID of the client that is registered for this node."),

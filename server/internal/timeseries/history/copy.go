@@ -17,6 +17,7 @@ const kindCopy = "history-copy"
 
 var copySchema = model.Schema{
 	Kind: kindCopy, Description: "Copies the history of mounted variables to this node, so that it can be read while their owners are down.",
+	Form: copyForm,
 	Settings: append(jobSettings(30*24*time.Hour),
 		setting("retention", model.Duration(0), "How long copied samples are stored; 0 for as long as they fit."),
 		setting("rollup_retention", model.Duration(0), "How long their hourly rollups are stored; 0 for as long as they fit.")),

@@ -15,6 +15,7 @@ const kindUnit = "history-unit"
 
 var unitSchema = model.Schema{
 	Kind: kindUnit, Description: "Which unit the past values of some variables really had. Reads convert them from it; nothing stored is changed.",
+	Form: unitForm,
 	Settings: []model.Setting{
 		setting("paths", model.String(""), "Patterns of this node's own contexts, separated by commas."),
 		setting("variables", model.String(""), "Names of variables, separated by commas; * stands for any text."),

@@ -33,6 +33,7 @@ func setting(name string, value model.Value, description string) model.Setting {
 
 var policySchema = model.Schema{
 	Kind: kindPolicy, Description: "How the past values of some variables are recorded. The first policy by name that matches a variable applies.",
+	Form: policyForm,
 	Settings: []model.Setting{
 		setting("paths", model.String("/devices/**"), "Patterns of this node's own contexts, separated by commas."),
 		setting("variables", model.String("*"), "Names of variables, separated by commas; * stands for any text."),
@@ -49,6 +50,7 @@ var policySchema = model.Schema{
 
 var storageSchema = model.Schema{
 	Kind: kindStorage, Description: "Limits of this node's history. Without this context the defaults apply.",
+	Form: storageForm,
 	Settings: []model.Setting{
 		setting("max_bytes", model.Int64(0), "Disk budget; 0 for up to half of the disk. To stay within it, the oldest samples give way to hourly, then daily rollups."),
 		setting("max_series", model.Int64(600_000), "How many variables are recorded at a time; 0 switches recording off."),

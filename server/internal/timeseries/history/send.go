@@ -30,6 +30,7 @@ var remoteWriteSchema = func() model.Schema {
 	return model.Schema{
 		Kind: kindRemoteWrite, Settings: settings, Variables: slices.Concat(jobVariables, senderVariables),
 		Description: "Sends the recorded numbers of own and mounted variables to a store that accepts Prometheus remote write.",
+		Form:        remoteWriteForm,
 	}
 }()
 

@@ -28,6 +28,7 @@ var folder = model.MustPath("/metrics")
 
 var schema = model.Schema{
 	Kind: kindReceiver, Description: "Accepts metrics by Prometheus remote write and OTLP from whoever may operate it.",
+	Form: form,
 	Settings: []model.Setting{
 		{Name: "max_series", Type: model.TypeInt64, Default: model.Int64(20_000), Right: model.RightConfigure, Description: "Samples of further series are rejected. Series that have ended do not count."},
 		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure, Description: "How long a sample is valid."},

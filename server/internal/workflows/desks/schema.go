@@ -45,6 +45,7 @@ func secret(name, description string) model.Setting {
 
 var schema = model.Schema{
 	Kind: kindDesk, Description: "Keeps one ticket for each incident in ServiceNow, Jira Service Management, Zammad or Redmine, and reads its changes back.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		address("preset", "The product: servicenow, jira, zammad or redmine."),
 		address("url", "The desk's address, like https://desk.example.com."),

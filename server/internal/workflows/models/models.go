@@ -34,6 +34,7 @@ var root = model.MustPath("/models")
 // schema is what a model is created with. Each model is then rebound to one that has its variables.
 var schema = model.Schema{
 	Kind: kind, Description: "Computes variables from other variables, own or mounted.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		{
 			Name: settingFormulas, Type: model.TypeString, Right: model.RightConfigure,

@@ -82,6 +82,7 @@ var (
 // their results out of the stored requests; what a repeated take reserves comes back by itself.
 var schema = model.Schema{
 	Kind: Kind, Description: "A durable first-in, first-out queue of text messages.",
+	Form: form,
 	Settings: []model.Setting{
 		option(settingReserveTimeout, model.Duration(30*time.Second), "How long a taken message stays reserved before it is delivered again, 100ms to 12h."),
 		option(settingMaxAttempts, model.Int64(10), "After this many failed deliveries a message becomes a dead letter. 0 is unlimited."),

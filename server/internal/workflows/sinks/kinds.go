@@ -78,8 +78,9 @@ var serverSettings = []model.Setting{
 	secret("key", "The client certificate's private key in PEM."),
 }
 
-func schemaOf(kind, description string, own ...[]model.Setting) model.Schema {
+func schemaOf(kind, description string, form model.Form, own ...[]model.Setting) model.Schema {
 	schema := model.Schema{Kind: kind, Description: description, Variables: variables, Settings: slices.Concat(slices.Concat(own...), commonSettings, runas.Settings)}
+	schema.Form = slices.Concat(form, commonForm)
 	if kind != kindParquet { // files refuse no record
 		schema.Functions = functions
 	}
@@ -87,20 +88,20 @@ func schemaOf(kind, description string, own ...[]model.Setting) model.Schema {
 }
 
 var schemas = []model.Schema{
-	schemaOf(kindPostgres, "Inserts events, alerts or history into a PostgreSQL table, each exactly once.", serverSettings, []model.Setting{
+	schemaOf(kindPostgres, "Inserts events, alerts or history into a PostgreSQL table, each exactly once.", postgresForm, serverSettings, []model.Setting{
 		setting("database", model.String("banyan"), "The database, which must exist."),
 		text("table", "NAME or SCHEMA.NAME; it is created if missing. By default banyan_events, banyan_alerts and so on."),
 	}),
-	schemaOf(kindKafka, "Sends events, alerts or history to a Kafka topic, as JSON.", serverSettings, []model.Setting{
+	schemaOf(kindKafka, "Sends events, alerts or history to a Kafka topic, as JSON.", kafkaForm, serverSettings, []model.Setting{
 		text("topic", "By default banyan.events, banyan.alerts and so on."),
 		setting("mechanism", model.String("scram-sha-512"), "SASL mechanism, used with a username: scram-sha-512, scram-sha-256 or plain."),
 	}),
-	schemaOf(kindNATS, "Sends events, alerts or history to a NATS JetStream stream, as JSON.", serverSettings, []model.Setting{
+	schemaOf(kindNATS, "Sends events, alerts or history to a NATS JetStream stream, as JSON.", natsForm, serverSettings, []model.Setting{
 		text("subject", "A stream must take it. By default banyan.events, banyan.alerts and so on."),
 		secret("token", "A token, instead of username and password."),
 		secret("credentials", "The content of a .creds file, instead of username and password."),
 	}),
-	schemaOf(kindParquet, "Writes events, alerts or history to Parquet files on the node's host.", []model.Setting{{
+	schemaOf(kindParquet, "Writes events, alerts or history to Parquet files on the node's host.", parquetForm, []model.Setting{{
 		Name: "directory", Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "An existing directory of the node's host.",
 	}}),
 }

@@ -75,6 +75,7 @@ var SystemFunctions = []model.Function{{
 
 var schema = model.Schema{
 	Kind: kind, Description: "Runs a Starlark script on request, on a schedule, or for events, alerts or queue messages.",
+	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		text(settingScript, "Starlark, a dialect of Python. It can use get, read, find, set, call, history, query, emit and put."),
 		text(settingSchedule, "A cron expression like 0 6 * * mon, or an interval like @every 30s."),

@@ -20,7 +20,8 @@ type Letter struct {
 	Subject, Text       string
 	FileName, MediaType string
 	Content             []byte
-	Recipients          []string // nil means all of the channel's
+	To                  string   // replaces the channel's addresses, unless it is empty
+	Recipients          []string // those of them who still need it; nil means all
 }
 
 // Receipt is the outcome of a letter that some recipients have got.
@@ -36,6 +37,14 @@ type Mailer interface {
 
 // Mail makes one attempt. If only some recipients get the letter, the answer names the others.
 func (e *email) Mail(ctx context.Context, letter Letter, now time.Time) (Receipt, error) {
+	if letter.To != "" {
+		to, err := parseAddresses(SettingTo, letter.To, maxRecipients)
+		if err != nil {
+			return Receipt{}, err
+		}
+		e = e.withRecipients(to)
+	}
+
 	m := e.compose(letter.ID, now, message.OneLine(letter.Subject), letter.Text)
 	if err := m.AttachReader(letter.FileName, bytes.NewReader(letter.Content), mail.WithFileContentType(mail.ContentType(letter.MediaType))); err != nil {
 		return Receipt{}, err
@@ -46,4 +55,10 @@ func (e *email) Mail(ctx context.Context, letter Letter, now time.Time) (Receipt
 		return Receipt{"SMTP 250" + NotDeliveredTo + strings.Join(deferred, ", ") + " (" + refused.Text + ")", deferred}, nil
 	}
 	return Receipt{Answer: answer}, err
+}
+
+// CheckAddresses validates the To of a letter.
+func CheckAddresses(to string) error {
+	_, err := parseAddresses(SettingTo, to, maxRecipients)
+	return err
 }

@@ -10,9 +10,13 @@ type Personal interface {
 
 // To implements Personal.
 func (e *email) To(address string) Sender {
+	return e.withRecipients([]*netmail.Address{{Address: address}})
+}
+
+func (e *email) withRecipients(to []*netmail.Address) *email {
 	return &email{
 		host: e.host, port: e.port, mode: e.mode, tls: e.tls, username: e.username, password: e.password, oauth: e.oauth,
-		from: e.from, to: []*netmail.Address{{Address: address}},
+		from: e.from, to: to,
 	}
 }
 

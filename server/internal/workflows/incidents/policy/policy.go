@@ -34,6 +34,7 @@ func text(name, description string) model.Setting {
 // Schema declares a policy.
 var Schema = model.Schema{
 	Kind: Kind, Description: "Opens incidents for alerts, and groups those that belong together.",
+	Form: form,
 	Settings: append([]model.Setting{
 		setting("enabled", model.Bool(true), "False opens and resolves no more incidents."),
 		setting("severity", model.String("warning"), "The minimum severity of an alert."),

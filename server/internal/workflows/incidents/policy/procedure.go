@@ -21,6 +21,7 @@ var Procedures = model.MustPath("/procedures")
 // ProcedureSchema declares a checklist.
 var ProcedureSchema = model.Schema{
 	Kind: KindProcedure, Description: "A checklist for incidents. An incident keeps the steps as they were when it was attached.",
+	Form:     procedureForm,
 	Settings: []model.Setting{text(SettingSteps, "One step on each line. To offer a command, add it after =>, like: Stop the pump => set {path}:setpoint 0")},
 }
 

@@ -1,0 +1,18 @@
+package exec
+
+import (
+	"slices"
+
+	"banyan/model"
+)
+
+var programForm = model.Form{
+	{Setting: "program", Basic: true},
+	{Setting: "arguments", Basic: true, Syntax: model.SyntaxLines},
+	{Setting: "environment", Syntax: model.SyntaxLines},
+	{Setting: "secret_environment", Syntax: model.SyntaxLines},
+}
+
+var form = slices.Concat(programForm, model.Form{
+	{Setting: "points", Basic: true, Syntax: model.SyntaxLines, Example: "temperature:float64:°C"},
+})

@@ -1,0 +1,31 @@
+package alerts
+
+import "banyan/model"
+
+var definitionForm = model.Form{
+	{Setting: "watch", Basic: true, Syntax: model.SyntaxVariables, List: true, Example: "/devices/*:temperature"},
+	{Setting: "warning_at", Basic: true, Example: "80"},
+	{Setting: "critical_at", Basic: true, Example: "90"},
+	{Setting: "direction", Basic: true, Choices: []string{"above", "below"}},
+	{Setting: "when", Basic: true, Syntax: model.SyntaxCode, Example: "value > 80"},
+	{Setting: "severity", Basic: true, Choices: []string{"debug", "info", "notice", "warning", "error", "critical", "event"}},
+	{Setting: "message", Basic: true},
+	{Setting: "query", Syntax: model.SyntaxCode},
+	{Setting: "clear", Syntax: model.SyntaxCode, Example: "value < 75"},
+	{Setting: "log", Choices: []string{"event", "alert"}},
+	{Setting: "by", Choices: []string{"path", "source", "name", "message", "node"}, Open: true, List: true},
+	{Setting: "on_raise", Syntax: model.SyntaxCode},
+	{Setting: "on_clear", Syntax: model.SyntaxCode},
+	{Setting: "on_escalate", Syntax: model.SyntaxCode},
+	{Setting: "builtin", Internal: true},
+}
+
+var maintenanceForm = model.Form{
+	{Setting: "paths", Basic: true, Syntax: model.SyntaxPatterns, List: true, Example: "/devices"},
+	{Setting: "from", Basic: true},
+	{Setting: "until", Basic: true, Example: "2030-01-31T18:00:00Z"},
+	{Setting: "comment", Basic: true},
+	{Setting: "at", Syntax: model.SyntaxClock},
+	{Setting: "days", Choices: []string{"mon-fri", "mon", "tue", "wed", "thu", "fri", "sat", "sun"}, Open: true, List: true},
+	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
+}

@@ -1,0 +1,17 @@
+package auth
+
+import "banyan/model"
+
+var userForm = model.Form{
+	{Setting: "enabled", Basic: true},
+	{Setting: "password", Basic: true},
+	{Setting: "email", Basic: true},
+	{Setting: "roles", Basic: true, Kinds: []string{"role"}, Syntax: model.SyntaxName, List: true},
+	{Setting: "rules", Basic: true},
+	{Setting: "quiet_hours", Syntax: model.SyntaxHours},
+	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
+}
+
+var tokenForm = model.Form{
+	{Setting: "hash", Internal: true},
+}

@@ -1,0 +1,7 @@
+package eventlog
+
+import "banyan/model"
+
+var form = model.Form{
+	{Setting: "max_bytes", Unit: "bytes"},
+}
