@@ -1,4 +1,5 @@
 // Operations on contexts. Each change makes every loaded resource refresh.
+import { rememberForms } from '../forms/controls';
 import { api, asProblem, at, type Query } from './http';
 import { changing } from './resource.svelte';
 import type { Context, Done, Edit, KeptRequest, Kind, Page, Reading, Result, Table, Value } from './types';
@@ -38,7 +39,16 @@ export const isListed = ({ kind = '' }: { kind?: string }) =>
 export const find = (query: Query, signal?: AbortSignal) => api<Page>('GET', 'find', { query, signal });
 
 export const kinds = async (path: string, signal?: AbortSignal) =>
-  (await api<{ kinds: Kind[] }>('GET', 'kinds', { query: { path }, signal })).kinds;
+  rememberForms((await api<{ kinds: Kind[] }>('GET', 'kinds', { query: { path }, signal })).kinds);
+
+let own: Promise<Kind[]> | undefined;
+
+/** The kinds of this node, which are loaded once. */
+export const ownKinds = () =>
+  (own ??= kinds('').catch((error) => {
+    own = undefined;
+    throw error;
+  }));
 
 export const create = (path: string, kind: string, label: string, input: Input) =>
   changing(api<Done>('POST', 'contexts', { body: { path, kind, label, settings: input.values, texts: input.texts } }));

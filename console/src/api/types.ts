@@ -9,6 +9,7 @@ export type AlertExplanation = Schemas['AlertExplanation'];
 export type AlertDetail = Schemas['AlertDetail'];
 export type AlertStats = Schemas['AlertStats'];
 export type Child = Schemas['Child'];
+export type Control = Schemas['SettingControl'];
 export type Context = Schemas['Context'];
 export type Coverage = Schemas['Coverage'];
 export type CoverageEntry = Schemas['CoverageEntry'];

@@ -5,39 +5,42 @@
   import { create, kinds } from '../api/tree';
   import type { FieldSpec, Kind } from '../api/types';
   import { join, slug } from '../format/paths';
-  import { plural } from '../format/words';
-  import { toast } from '../state/overlays.svelte';
+  import { toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Icon from '../ui/Icon.svelte';
   import Loaded from '../ui/Loaded.svelte';
+  import { arrange } from './controls';
   import { given, toDraft, toInput, type Draft } from './draft';
   import Field from './Field.svelte';
-  import { arrange } from './hints';
+  import Folded from './Folded.svelte';
   import KindPicker from './KindPicker.svelte';
+  import { existing, freeName, mayRoute, routeTo } from './routing';
   import SitePicker from './SitePicker.svelte';
   import { trialOf } from './trial';
 
   interface Props {
     noun: string;
-    /** The path of the node, and the folder in that node's own tree. */
+    /** The path of the node, and the folder in that node's own tree. Without one, the kind decides. */
     site: string;
-    folder: string;
+    folder?: string;
     accepts: (kind: Kind) => boolean;
     /** Whether the user may choose another node. */
     anywhere?: boolean;
     preset?: Record<string, Draft>;
     /** The link to follow afterwards. By default the context opens in the side panel. */
     opens?: (path: string) => string;
+    /** Gets the new path instead, for a form that has opened this one. */
+    done?: (path: string) => void;
     close: () => void;
   }
-  let { noun, site, folder, accepts, anywhere = false, preset = {}, opens, close }: Props = $props();
+  let { noun, site, folder: place = '', accepts, anywhere = false, preset = {}, opens, done, close }: Props = $props();
 
   const sites = useSites();
   const action = new Action();
   const offered = new Resource(async (signal) =>
-    (await kinds(join(site, folder), signal).catch(() => kinds('', signal))).filter((k) => k.creatable && accepts(k)),
+    (await kinds(join(site, place), signal).catch(() => kinds('', signal))).filter((k) => k.creatable && accepts(k)),
   );
 
   let chosen = $state('');
@@ -46,10 +49,22 @@
   let drafts = $state(untrack(() => ({ ...preset })));
 
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
-  const name = $derived(typedName ?? slug(label));
+  const folder = $derived(place || (kind?.folder ?? '/'));
+  const kindName = $derived(kind?.name ?? '');
+  const unused = new Resource(async (signal) => kindName && freeName(join(site, folder), kindName, signal));
+  const name = $derived(typedName ?? (slug(label) || (unused.value ?? '')));
   const path = $derived(join(site, folder, name));
-  const fields = $derived(arrange(kind?.settings ?? [], kind?.name));
-  const help = $derived(kind ? `kind/${kind.name}` : `admin/${folder.split('/')[1]}`);
+  const valueOf = (name: string) => drafts[name] ?? kind?.settings.find((s) => s.name === name)?.default;
+  const fields = $derived(arrange(kind?.settings ?? [], kindName, valueOf));
+  const help = $derived(kind ? `kind/${kind.name}` : place ? `admin/${place.split('/')[1]}` : 'view/tree');
+
+  /** A channel notifies nobody without a route. The first one gets its own, unless the user declines. */
+  const isChannel = $derived(folder === '/channels' && kindName !== 'heartbeat');
+  const routable = $derived(isChannel && !done && mayRoute(site));
+  const routes = new Resource(async (signal) => (routable ? existing(site, 'routes', 'route', signal) : undefined));
+  let routeWanted = $state<boolean>();
+  const onlyPersonal = $derived(drafts.personal === true && !drafts.to);
+  const routed = $derived(routeWanted ?? (routes.value?.length === 0 && !onlyPersonal));
 
   const trial = $derived(kind && trialOf(kind));
   /** A result counts only for the settings that were tested. */
@@ -66,9 +81,16 @@
 
   async function add() {
     if (!kind) return;
+    // Creating refreshes what these are derived from.
+    const [path, shown, withRoute] = [join(site, folder, name), label || name, routable && routed];
     const { via } = await create(path, kind.name, label, toInput(kind.settings, given(kind.settings, drafts)));
-    toast(`Added ${label || name}${via?.length ? ` at ${via.at(-1)}` : ''}`);
+    if (withRoute)
+      await routeTo(site, path, drafts.preset === 'pagerduty' ? { combine: true } : {}).catch(toastFailure);
+
+    toast(`Added ${shown}${via?.length ? ` at ${via.at(-1)}` : ''}`);
+    done?.(path);
     close();
+    if (done) return;
     route.go(opens?.(path) ?? (route.view === 'tree' ? route.to('tree', { path }) : route.panel({ context: path })));
   }
 </script>
@@ -125,14 +147,14 @@
           </label>
         </div>
         <p class="hint path">Its path will be <code>{name ? path : `${join(site, folder)}/…`}</code></p>
-        {#each fields.first as spec (spec.name)}{@render field(spec)}{/each}
-        {#if fields.rest.length}
-          <details open={fields.rest.some((s) => s.name === action.problem?.field) || undefined}>
-            <summary>{plural(fields.rest.length, 'more setting')}</summary>
-            <div class="stack">
-              {#each fields.rest as spec (spec.name)}{@render field(spec)}{/each}
-            </div>
-          </details>
+        <Folded {...fields} {field} invalid={action.problem?.field} />
+        {#if routable}
+          <label class="choice">
+            <input type="checkbox" bind:checked={() => routed, (wanted) => (routeWanted = wanted)} />
+            <span>
+              Send it all warnings and worse <span class="hint">This adds a route, which you can narrow later.</span>
+            </span>
+          </label>
         {/if}
       {/if}
     {/snippet}

@@ -1,19 +1,23 @@
-<!-- One control of a generated form, chosen by the declared type. -->
+<!-- One control of a generated form, chosen by what its kind declares. -->
 <script lang="ts">
   import type { FieldSpec } from '../api/types';
   import { caption } from '../format/words';
+  import { session } from '../state/session.svelte';
+  import Choice from './Choice.svelte';
+  import { controlOf, placeholder } from './controls';
   import type { Draft } from './draft';
-  import { choices, CODE, MULTILINE, placeholder, suggestions } from './hints';
   import Matches from './Matches.svelte';
+  import { hasOptions } from './options';
   import { namingOf, treeOf } from './paths';
   import Picker from './Picker.svelte';
+  import Schedule from './Schedule.svelte';
   import TableEditor from './TableEditor.svelte';
 
   interface Props {
     spec: FieldSpec;
     value: Draft;
     onchange: (value: Draft) => void;
-    /** The kind of the context and the path of its node, for suggestions. */
+    /** The kind of the context and the path of its node, for what the field offers. */
     kind?: string;
     site?: string;
     disabled?: boolean;
@@ -35,16 +39,19 @@
   }: Props = $props();
 
   const id = $props.id();
-  let suggested = $state<string[]>([]);
-  const options = $derived(choices(spec, kind));
-  const naming = $derived(namingOf(spec, kind));
+  const control = $derived(controlOf(kind, spec.name));
+  const naming = $derived(namingOf(control));
+  const unit = $derived(spec.unit ?? control.unit);
+  const example = $derived(placeholder(spec, control).replace(/\/(?=devices)/, `${session.tenant?.path ?? ''}/`));
+  const suggested = $derived.by(() => {
+    if (control.syntax === 'timezone') return Intl.supportedValuesOf('timeZone');
+    if (control.syntax === 'hours') return ['mon-fri 08:00-18:00', '22:00-07:00', 'sat,sun'];
+    return control.choices ?? [];
+  });
+  /** A browser would show another spelling of a time as empty. */
+  const isClock = $derived(control.syntax === 'clock' && /^(\d\d:\d\d)?$/.test(String(value)));
   const common = $derived({ id, disabled, required, 'aria-invalid': invalid, 'aria-describedby': `${id}-hint` });
   const typed = (event: { currentTarget: { value: string } }) => onchange(event.currentTarget.value);
-  const suggest = () =>
-    suggestions(spec.name, kind, site).then(
-      (found) => (suggested = found),
-      () => {},
-    );
 </script>
 
 <div
@@ -61,41 +68,32 @@
         onchange={(e) => onchange(e.currentTarget.checked)}
       />{/if}
     <label id="{id}-caption" for={id} title={spec.name}>{caption(spec.name)}</label>
-    {#if spec.unit}<span class="hint">{spec.unit}</span>{/if}
+    {#if unit}<span class="hint">{unit}</span>{/if}
     {#if remark}<span class="badge">{remark}</span>{/if}
   </div>
   {#if typeof value === 'object'}
     <TableEditor table={value} {disabled} {onchange} />
   {:else if typeof value === 'string'}
-    {#if options}
-      <select class="input" {...common} {value} onchange={typed}>
-        {#each new Set([...options, value]) as option (option)}<option value={option}>
-            {option || 'Not set'}
-          </option>{/each}
-      </select>
-    {:else if MULTILINE.includes(spec.name) || MULTILINE.includes(`${kind}:${spec.name}`) || value.includes('\n')}
-      <textarea
-        class="input mono"
-        {...common}
-        {value}
-        rows="2"
-        spellcheck="false"
-        placeholder={placeholder(spec, kind)}
-        oninput={typed}></textarea>
+    {#if hasOptions(control)}
+      <Choice {control} {kind} {site} {value} optional={!spec.default && !required} attributes={common} {onchange} />
+    {:else if control.syntax === 'cron'}
+      <Schedule {value} attributes={common} {onchange} />
+    {:else if control.syntax === 'lines' || value.includes('\n')}
+      <textarea class="input mono" {...common} {value} rows="2" spellcheck="false" placeholder={example} oninput={typed}
+      ></textarea>
     {:else}
       <div class="row wrapping control">
         <input
-          class={['input', { mono: CODE.includes(spec.name) }]}
+          class={['input', { mono: control.syntax === 'code' || naming }]}
           {...common}
           {value}
-          type={spec.secret ? 'password' : 'text'}
+          type={spec.secret ? 'password' : isClock ? 'time' : 'text'}
           autocomplete={spec.secret ? 'new-password' : 'off'}
           autocapitalize="off"
           spellcheck="false"
           list={suggested.length ? `${id}-list` : undefined}
-          placeholder={spec.secret ? 'Secret: never shown again' : placeholder(spec, kind)}
+          placeholder={example}
           oninput={typed}
-          onfocus={suggest}
         />
         {#if !disabled && (naming || spec.type === 'time')}
           <Picker {naming} {value} root={treeOf(site)} of="{id}-caption" {onchange} />
@@ -107,7 +105,7 @@
       </datalist>
     {/if}
   {/if}
-  <p class="hint" id="{id}-hint">{spec.description}</p>
+  <p class="hint" id="{id}-hint">{control.syntax === 'cron' ? '' : spec.description}</p>
 </div>
 
 <style>

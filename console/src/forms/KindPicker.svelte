@@ -55,7 +55,7 @@
     <div class="kinds">
       {#if groups.size > 1}<h3>{group}</h3>{/if}
       {#each members as [, name, title, about] (name)}
-        <button type="button" class="choice" onclick={() => onpick(name)}>
+        <button type="button" class="choice" value={name} onclick={() => onpick(name)}>
           <span><strong>{title}</strong> <span class="hint">{about}</span></span>
         </button>
       {/each}

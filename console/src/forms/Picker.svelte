@@ -4,7 +4,7 @@
   import { splitAddress } from '../history/series';
   import VariablePicker from '../history/VariablePicker.svelte';
   import { openDialog } from '../state/overlays.svelte';
-  import { fromLocalInput, MINUTE, parseDuration, toLocalInput } from '../format/time';
+  import { fromLocalInput, toLocalInput } from '../format/time';
   import { zone } from '../state/zone.svelte';
   import PathPicker from './PathPicker.svelte';
   import { items, relativeTo, type Naming } from './paths';
@@ -20,13 +20,7 @@
   }
   let { naming, value, root, of, onchange }: Props = $props();
 
-  /** Adds an escalation step a quarter of an hour after the last. */
-  function addStep(paths: string[]) {
-    const minutes = Math.ceil(parseDuration(items(value).at(-1)?.split(' ')[0] ?? '') / MINUTE) + 15;
-    onchange([...items(value), ...paths.map((path) => `${minutes}m ${relativeTo(root, path)}`)].join(', '));
-  }
-
-  function open({ noun, kind, single, variables, steps }: Naming) {
+  function open({ noun, kind, single, variables }: Naming) {
     // Patterns stay as they were typed.
     const { typed = [], plain = [] } = Object.groupBy(items(value), (item) =>
       item.includes('*') || !item.startsWith('/') ? 'typed' : 'plain',
@@ -42,7 +36,7 @@
         kind,
         single,
         chosen,
-        onchoose: steps ? addStep : onchoose,
+        onchoose,
       });
   }
 

@@ -1,8 +1,8 @@
 <!-- Edits the settings of a context. Saving never overwrites another user's change unnoticed. -->
 <script lang="ts">
   import { helpOn } from '../api/help';
-  import { Action } from '../api/resource.svelte';
-  import { change } from '../api/tree';
+  import { Action, Resource } from '../api/resource.svelte';
+  import { change, ownKinds } from '../api/tree';
   import type { Context, FieldSpec } from '../api/types';
   import { lossesOf } from '../api/withdrawal';
   import { display } from '../format/values';
@@ -13,9 +13,10 @@
   import Failure from '../ui/Failure.svelte';
   import Icon from '../ui/Icon.svelte';
   import ConfirmEdit from './ConfirmEdit.svelte';
+  import { arrange } from './controls';
   import { same, toDraft, toInput, type Draft } from './draft';
   import Field from './Field.svelte';
-  import { arrange } from './hints';
+  import Folded from './Folded.svelte';
 
   type Setting = Context['settings'][number];
 
@@ -33,14 +34,19 @@
   /** What each edited setting was when the user began to edit it. */
   let originals = $state<Record<string, unknown>>({});
 
-  const settings = $derived(
-    Object.values(
-      arrange(
-        context.settings.filter((s) => only?.(s.name) ?? true),
-        context.kind,
-      ),
-    ).flat(),
-  );
+  const declared = new Resource(ownKinds);
+  const kind = $derived(declared.value?.find(({ name }) => name === context.kind));
+  const defaultOf = (name: string) => kind?.settings.find((s) => s.name === name)?.default;
+  const settings = $derived(context.settings.filter((s) => only?.(s.name) ?? true));
+
+  /** An advanced setting that is in use stays in sight. */
+  const inUse = (s: Setting) =>
+    s.name === 'enabled' || (!s.secret && !same(toDraft(s, s.value), toDraft(s, defaultOf(s.name))));
+  const fields = $derived.by(() => {
+    const valueOf = (name: string) => drafts[name] ?? settings.find((s) => s.name === name)?.value;
+    const { first, rest } = arrange(settings, context.kind, valueOf);
+    return { first: [...first, ...rest.filter(inUse)], rest: rest.filter((s) => !inUse(s)) };
+  });
   const edited = $derived(settings.filter((s) => Object.hasOwn(drafts, s.name)));
   const conflicts = $derived(action.busy ? [] : edited.filter((s) => !same(s.value, originals[s.name])));
   const owner = $derived(context.via?.at(-1));
@@ -84,10 +90,10 @@
   }}
 >
   <div class="stack pad fields">
-    {#each settings as setting (setting.name)}
+    {#snippet field(setting: Setting)}
       {const changed = $derived(edited.includes(setting))}
       <Field
-        spec={setting}
+        spec={{ ...setting, default: defaultOf(setting.name) }}
         value={(changed ? drafts[setting.name] : undefined) ?? toDraft(setting, setting.value)}
         kind={context.kind}
         site={sites.of(context.path)?.path}
@@ -96,7 +102,8 @@
         invalid={action.problem?.field === setting.name}
         onchange={(draft) => edit(setting, draft)}
       />
-    {/each}
+    {/snippet}
+    {#if declared.value || declared.problem}<Folded {...fields} {field} invalid={action.problem?.field} />{/if}
     <p class="small">
       <a class="link" href={helpOn(help ?? `kind/${context.kind}`)} target="_blank">Read about this in the manual</a>
     </p>

@@ -2,8 +2,8 @@
   import type { Table } from '../api/types';
   import { caption } from '../format/words';
   import Icon from '../ui/Icon.svelte';
+  import { controlOf } from './controls';
   import { edited, stored } from './draft';
-  import { choices } from './hints';
 
   let {
     table: given,
@@ -28,7 +28,7 @@
   {#each table.rows as row, r (r)}
     <div class="row">
       {#each table.columns as column, c (c)}
-        {const options = $derived(choices(column))}
+        {const options = $derived(controlOf('', column.name).choices)}
         {const label = $derived(`${caption(column.name)}, row ${r + 1}`)}
         {#if column.name === 'related' && column.type === 'bool'}
           <label class="choice" title="Also the alerts, checks and maintenance of what the pattern matches">

@@ -1,6 +1,6 @@
 // Which settings name contexts, and what their patterns match.
 import { describe, find, isListed } from '../api/tree';
-import type { FieldSpec } from '../api/types';
+import type { Control } from '../api/types';
 import { join, lineage, segments } from '../format/paths';
 import { splitAddress } from '../history/series';
 import { eachNode } from '../state/checks.svelte';
@@ -14,28 +14,16 @@ export interface Naming {
   /** Whether it names variables, as PATH:NAME. */
   variables?: boolean;
   patterns?: boolean;
-  /** Whether a choice is added as a step of an escalation. */
-  steps?: boolean;
 }
 
-const CHANNELS = 'email,webhook,xmpp,alertmanager';
-const TARGETS = `${CHANNELS},rota,user`;
-/** The kinds whose `paths` are in the tree. Those of a log file, for one, are not. */
-const WITH_PATHS = /^(maintenance|route|export|table|meter-type|remote-write|history-.*|.*-sink|.*-report)$/;
-
-export function namingOf({ name }: FieldSpec, kind: string): Naming | undefined {
-  if (name === 'paths' && WITH_PATHS.test(kind)) return { noun: 'paths', patterns: true };
-  if (name === 'parent') return { noun: 'a device', kind: 'device', single: true };
-  return new Map<string, Naming>([
-    ['alert:watch', { noun: 'variables', variables: true, patterns: true }],
-    ['meter-change:meter', { noun: 'a variable', variables: true, single: true }],
-    ['route:definitions', { noun: 'alert definitions', kind: 'alert', patterns: true }],
-    ['route:channel', { noun: 'channels, rotas or users', kind: TARGETS }],
-    ['route:escalate', { noun: 'the next step', kind: TARGETS, single: true, steps: true }],
-    ['route:fallback', { noun: 'a channel, rota or user', kind: TARGETS, single: true }],
-    ['heartbeat:channel', { noun: 'a channel', kind: CHANNELS, single: true }],
-    ['heartbeat:route', { noun: 'a route', kind: 'route', single: true }],
-  ]).get(`${kind}:${name}`);
+/** How a setting names contexts that are searched for, or undefined if it does not. */
+export function namingOf({ syntax, kinds, list }: Control): Naming | undefined {
+  const [kind, single] = [kinds?.join(','), !list];
+  if (syntax === 'variables')
+    return { noun: list ? 'variables' : 'a variable', variables: true, patterns: list, single };
+  if (syntax === 'patterns') return { noun: kind === 'alert' ? 'alert definitions' : 'paths', kind, patterns: true };
+  if (syntax === 'path') return { noun: 'a path', single };
+  if (kind === 'device') return { noun: list ? 'devices' : 'a device', kind, single };
 }
 
 export const items = (text: string) =>

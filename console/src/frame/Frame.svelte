@@ -11,6 +11,7 @@
   import { members } from '../state/members.svelte';
   import { overlays } from '../state/overlays.svelte';
   import { provideSites, Sites } from '../state/overview.svelte';
+  import { preferences } from '../state/preferences.svelte';
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
   import Empty from '../ui/Empty.svelte';
@@ -21,6 +22,7 @@
   import AlertDetail from '../views/alerts/AlertDetail.svelte';
   import AlertPage from '../views/alerts/AlertPage.svelte';
   import QuietBanner from '../views/checks/QuietBanner.svelte';
+  import NextSteps from './NextSteps.svelte';
   import Playlist from './Playlist.svelte';
   import { onShortcut } from './shortcuts';
   import Sidebar from './Sidebar.svelte';
@@ -48,6 +50,7 @@
   const linked = $derived(route.view === 'alert' ? route.params.id : undefined);
   const incident = $derived(route.view === 'incident' ? route.params.id : undefined);
   const wall = $derived(display.active || Boolean(route.params.wall));
+  const guided = $derived(!wall && preferences.nextSteps !== 'hidden' && session.can('/system', 'administer'));
   const context = $derived(route.params.context);
   const alert = $derived(route.params.alert);
   const heading = $derived(view?.title ?? (linked ? 'Alert' : incident ? 'Incident' : 'Not found'));
@@ -92,6 +95,7 @@
       </div>
     {/if}
     {#if !wall && !live.lostSince}<QuietBanner />{/if}
+    {#if guided}<NextSteps />{/if}
     <main>
       <svelte:boundary onerror={crashed}>
         {#if view}<view.component />

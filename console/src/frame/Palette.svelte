@@ -32,7 +32,9 @@
   const sections = new Resource(async (signal) => (query.length > 2 ? searchManual(query, signal) : []));
 
   const options = $derived.by((): Command[] => {
-    const fixed = commands(sites.remote.map((s) => s.path)).filter((c) => matches(c.label));
+    const offered = commands(sites.remote.map((s) => s.path));
+    const fixed = offered.filter((c) => matches(c.label));
+    const related = offered.filter((c) => !matches(c.label) && matches(`${c.label} ${c.words ?? ''}`));
     if (!query) return fixed;
     const contexts = found.value?.filter(isListed).toSorted((a, b) => rank(b) - rank(a)) ?? [];
     return [
@@ -60,6 +62,7 @@
         icon: 'search',
         run: () => route.go(route.to('events', { q: query })),
       },
+      ...related.map((c) => ({ ...c, group: 'Related actions' })),
       ...(sections.value ?? []).map(({ url, page, section, part }): Command => ({
         group: 'Manual',
         label: section ? `${page} › ${section}` : page,

@@ -6,7 +6,7 @@ import { route } from '../state/route.svelte';
 import { session } from '../state/session.svelte';
 import type { IconName } from '../ui/icons';
 import PasswordDialog from '../views/admin/PasswordDialog.svelte';
-import { addDevice, defineAlert, offeredSections } from '../views/admin/sections';
+import { addAnything, addDevice, addMail, addRota, defineAlert, offeredSections } from '../views/admin/sections';
 import UserDialog from '../views/admin/UserDialog.svelte';
 import { mayAddProbe } from '../views/network/probes';
 import ProbeWizard from '../views/network/ProbeWizard.svelte';
@@ -19,6 +19,8 @@ export interface Command {
   icon: IconName;
   hint?: string;
   keys?: string;
+  /** Further words that people search for. */
+  words?: string;
   run: () => unknown;
 }
 
@@ -31,12 +33,37 @@ async function importDevices() {
 /** What the palette offers this user, given the paths of the remote sites. */
 export function commands(sites: string[]): Command[] {
   const configures = session.canAnywhere('configure');
-  const actions: [boolean, string, IconName, () => unknown][] = [
-    [configures, 'Add a device', 'device', () => addDevice()],
+  const mails = session.can(`${session.tenant?.home ?? ''}/channels`, 'administer');
+  const actions: [boolean, string, IconName, () => unknown, string?][] = [
+    [
+      configures,
+      'Add a device',
+      'device',
+      () => addDevice(),
+      'new monitor server linux host switch router snmp ping port',
+    ],
+    [configures, 'Monitor a website', 'device', () => addDevice(), 'add new url https ssl tls certificate uptime'],
+    [mails, 'Get alerts by mail', 'channel', () => addMail(), 'add email e-mail smtp notifications notify'],
+    [
+      configures,
+      'Change a threshold',
+      'edit',
+      () => route.go(route.to('tree', { path: '/devices', tab: 'checks' })),
+      'thresholds limits levels',
+    ],
+    [session.can('/rotas', 'configure'), 'Add a rota', 'oncall', () => addRota(), 'new on-call oncall schedule shift'],
+    [true, 'Report on uptime', 'reports', () => route.go(route.to('reports')), 'sla availability monthly pdf'],
     [configures, 'Import devices from a spreadsheet', 'upload', () => importDevices().catch(toastFailure)],
-    [configures, 'Define an alert', 'alerts', () => defineAlert()],
-    [mayAddProbe(sites), 'Add a probe', 'node', () => openDialog(ProbeWizard, {})],
-    [session.can('/users', 'administer'), 'Add a user', 'users', () => openDialog(UserDialog, {})],
+    [configures, 'Define an alert', 'alerts', () => defineAlert(), 'add new alarm trigger threshold limit'],
+    [mayAddProbe(sites), 'Add a probe', 'node', () => openDialog(ProbeWizard, {}), 'new remote site agent proxy'],
+    [
+      session.can('/users', 'administer'),
+      'Add a user',
+      'users',
+      () => openDialog(UserDialog, {}),
+      'new invite colleague account',
+    ],
+    [session.can('/', 'configure'), 'Add a context of any kind', 'add', addAnything],
     [true, 'Wall mode', 'wall', enterWall],
     [true, 'Switch between dark and light theme', 'theme', toggleTheme],
     [true, 'Turn the alert sound on or off', 'sound', toggleSound],
@@ -52,7 +79,9 @@ export function commands(sites: string[]): Command[] {
       keys: `G ${key.toUpperCase()}`,
       run: () => route.go(route.to(id)),
     })),
-    ...actions.filter(([offered]) => offered).map(([, label, icon, run]) => ({ group: 'Actions', label, icon, run })),
+    ...actions
+      .filter(([offered]) => offered)
+      .map(([, label, icon, run, words]) => ({ group: 'Actions', label, icon, run, words })),
     ...offeredSections(sites).map(({ id, title, icon }) => ({
       group: 'Admin',
       label: title,

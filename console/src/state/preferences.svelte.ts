@@ -3,6 +3,8 @@ const defaults = {
   theme: 'system' as 'system' | 'dark' | 'light',
   sound: false,
   notifications: false,
+  /** Empty until an administrator has first seen the node. */
+  nextSteps: '' as '' | 'shown' | 'hidden',
   systemFolders: false,
   /** Empty for the browser's. */
   timeZone: '',

@@ -9,7 +9,6 @@
   import { base, title } from '../../format/paths';
   import { isNumeric } from '../../format/values';
   import { caption } from '../../format/words';
-  import { CODE } from '../../forms/hints';
   import { route } from '../../state/route.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Loaded from '../../ui/Loaded.svelte';
@@ -114,7 +113,7 @@
                     right: numeric(name),
                     fill: i === spec.columns.length - 1,
                     stale: reading && reading.value !== null && reading.quality !== 'good',
-                    mono: CODE.includes(name) || name === 'rules',
+                    mono: ['watch', 'when', 'formulas', 'paths', 'rules'].includes(name),
                   }}
                 >
                   {#if reading && isTable(reading.value)}{listed(reading.value) || '–'}

@@ -2,12 +2,12 @@
   import { create } from '../../api/tree';
   import { slug } from '../../format/paths';
   import { RULE_COLUMNS, stored } from '../../forms/draft';
-  import Field from '../../forms/Field.svelte';
+  import Choice from '../../forms/Choice.svelte';
   import SitePicker from '../../forms/SitePicker.svelte';
   import Copy from '../../ui/Copy.svelte';
   import Dialog from '../../ui/Dialog.svelte';
 
-  let { close }: { close: () => void } = $props();
+  let { done, close }: { done?: (path: string) => void; close: () => void } = $props();
 
   const LEVELS = {
     view: ['Viewer', 'Sees values, events and alerts.'],
@@ -16,6 +16,8 @@
     administer: ['Administrator', 'Also manages users, links and backups.'],
     '': ['By roles', 'Has the rights of existing roles only.'],
   };
+  /** What a shift at one site needs of this node's own tree. */
+  const SHARED = ['/dashboards/**', '/rotas/**', '/procedures/**'];
   const ALPHABET = 'abcdefghijkmnpqrstuvwxyz23456789'; // 32 characters, so each byte maps evenly
   const password = [...crypto.getRandomValues(new Uint8Array(20))]
     .map((byte) => ALPHABET[byte % 32])
@@ -27,6 +29,8 @@
   let right = $state('operate');
   let site = $state('/');
   let roles = $state('');
+  let email = $state('');
+  let shared = $state(true);
   let related = $state(true);
   const relatedAdds = $derived(site !== '/' || right === 'operate');
   let created = $state(false);
@@ -34,12 +38,14 @@
 
   async function add() {
     const rows = right ? [[site === '/' ? '/**' : `${site}/**`, right, related && relatedAdds]] : [];
+    if (right && shared && site !== '/') rows.push(...SHARED.map((pattern) => [pattern, 'view', false]));
     const rules = stored({ columns: RULE_COLUMNS, rows });
     await create(`/users/${name}`, 'user', label, {
-      values: { password, rules, roles: right ? '' : roles },
+      values: { password, rules, roles: right ? '' : roles, ...(email && { email }) },
       texts: {},
     });
     created = true;
+    done?.(`/users/${name}`);
   }
 </script>
 
@@ -74,6 +80,13 @@
         />
       </label>
     </div>
+    <label class="field">
+      <span>Mail address <span class="hint">for alerts while on call</span></span><input
+        class="input"
+        type="email"
+        bind:value={email}
+      />
+    </label>
     <div class="field" role="radiogroup" aria-labelledby="user-level">
       <span id="user-level">Access</span>
       {#each Object.entries(LEVELS) as [value, [title, hint]] (value)}
@@ -88,12 +101,24 @@
       {#if relatedAdds}<label class="choice">
           <input type="checkbox" bind:checked={related} /><span>Include related alerts, checks and maintenance</span>
         </label>{/if}
-    {:else}<Field
-        spec={{ name: 'roles', type: 'string', description: 'Names of roles, separated by commas.' }}
-        value={roles}
-        required
-        onchange={(text) => (roles = String(text))}
-      />{/if}
+      {#if site !== '/'}<label class="choice">
+          <input type="checkbox" bind:checked={shared} /><span>
+            Let them see the dashboards, rotas and procedures of this node <span class="hint">
+              They see the names in these, but no values of other sites.
+            </span>
+          </span>
+        </label>{/if}
+    {:else}<div class="field">
+        <label for="user-roles">Roles</label><Choice
+          control={{ setting: 'roles', kinds: ['role'], syntax: 'name', list: true }}
+          kind="user"
+          site="/"
+          value={roles}
+          optional={false}
+          attributes={{ id: 'user-roles', required: true }}
+          onchange={(text) => (roles = text)}
+        />
+      </div>{/if}
   {/if}
 </Dialog>
 

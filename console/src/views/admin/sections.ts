@@ -3,7 +3,9 @@ import CreateDialog from '../../forms/CreateDialog.svelte';
 import type { Draft } from '../../forms/draft';
 import { within } from '../../format/paths';
 import { openDialog, toastFailure } from '../../state/overlays.svelte';
+import { route } from '../../state/route.svelte';
 import { session } from '../../state/session.svelte';
+import { zone } from '../../state/zone.svelte';
 import type { IconName } from '../../ui/icons';
 
 export interface CollectionSpec {
@@ -306,7 +308,16 @@ export function offeredSections(sites: string[]): Section[] {
   return SECTIONS.filter(allowed);
 }
 
+export function addAnything(): void {
+  openDialog(CreateDialog, { noun: 'context', site: '/', accepts: () => true });
+}
+
+export function addRota(at = '/'): void {
+  import('../oncall/RotaDialog.svelte').then((dialog) => openDialog(dialog.default, { at }), toastFailure);
+}
+
 export function add(spec: CollectionSpec, site = '/', preset = spec.preset): void {
+  if (spec.folder === '/rotas') return addRota(site);
   const anywhere = ['/alerts', '/models', '/rules', '/maintenance'].includes(spec.folder) && !preset && !session.tenant;
   site = session.tenant?.home ?? site;
   const accepts = (kind: { name: string; folder?: string }) =>
@@ -321,6 +332,19 @@ export function addDevice(site = '/'): void {
     folder: '/devices',
     anywhere: !session.tenant,
     accepts: (kind) => Boolean(kind.device) || kind.name === 'prometheus-targets',
+  });
+}
+
+/** Adds a mail channel, which the form offers to route alerts to unless `done` takes it. */
+export function addMail(done?: (path: string) => void): void {
+  openDialog(CreateDialog, {
+    noun: 'mail channel',
+    site: session.tenant?.home ?? '/',
+    folder: '/channels',
+    preset: { timezone: zone.name, personal: session.can('/users', 'administer') },
+    accepts: (kind) => kind.name === 'email',
+    opens: () => route.with({}),
+    done,
   });
 }
 

@@ -6,13 +6,8 @@
   import { session } from '../../state/session.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import type { Contact } from './reach';
   import ZoneInput from './ZoneInput.svelte';
-
-  interface Contact {
-    settings: Record<string, string>;
-    /** The addresses for which the node has a personal channel. */
-    served: string[];
-  }
 
   const ADDRESSES = [
     ['email', 'Mail', 'name@example.org'],

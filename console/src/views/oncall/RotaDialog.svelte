@@ -7,26 +7,38 @@
   import type { Context } from '../../api/types';
   import { base, join, parent, slug, title } from '../../format/paths';
   import { HOUR, localDate } from '../../format/time';
+  import { items } from '../../forms/paths';
+  import { freeName, mayRoute, routeTo } from '../../forms/routing';
   import SitePicker from '../../forms/SitePicker.svelte';
   import { clock } from '../../state/clock.svelte';
-  import { toast } from '../../state/overlays.svelte';
+  import { toast, toastFailure } from '../../state/overlays.svelte';
   import { route } from '../../state/route.svelte';
   import { zone } from '../../state/zone.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import { addMail } from '../admin/sections';
   import LayerFields from './LayerFields.svelte';
   import { layerOf, layersTable, shortShift } from './layers';
+  import { loadReach, makeReachable, needsPersonalChannel } from './reach';
   import ZoneInput from './ZoneInput.svelte';
 
-  let { context, close }: { context?: Context; close: () => void } = $props();
+  interface Props {
+    context?: Context;
+    /** The node at which a new one is proposed. */
+    at?: string;
+    /** Gets the new path, for the form of a route that has opened this one. */
+    done?: (path: string) => void;
+    close: () => void;
+  }
+  let { context, at = '/', done, close }: Props = $props();
 
   const saved = untrack(() => context);
   const stored = (name: string) => saved?.settings.find((setting) => setting.name === name)?.value;
   const text = (name: string, otherwise = '') => String(stored(name) ?? otherwise);
   const lastMorning = `${localDate(clock.read() - 9 * HOUR)} 09:00`;
 
-  let site = $state(saved ? parent(parent(saved.path)) : '/');
-  let label = $state(saved?.label ?? '');
+  let site = $state(saved ? parent(parent(saved.path)) : untrack(() => at));
+  let label = $state(saved ? (saved.label ?? '') : 'On call');
   let timezone = $state(text('timezone', zone.name));
   let holidays = $state(text('holidays'));
   let first = $state(
@@ -43,7 +55,19 @@
   const accounts = new Resource((signal) => children(join(site, 'users'), {}, signal));
   const users = $derived(accounts.value?.children.filter((c) => c.kind === 'user').map((c) => base(c.path)) ?? []);
 
+  const named = $derived([...new Set([first, ...layers].flatMap((layer) => items(layer.users)))]);
+  // An existing rota can be changed without first repairing those who are already in it.
+  const earlier = untrack(() => named);
+  const newcomers = $derived(
+    site === '/' ? named.filter((user) => users.includes(user) && !earlier.includes(user)).join(',') : '',
+  );
+  const reach = new Resource((signal) => loadReach(items(newcomers), signal));
+  const addresses = $state<Record<string, string>>({});
+  const routable = $derived(!saved && !done && mayRoute(site));
+  let routed = $state(true);
+
   async function save() {
+    await makeReachable(items(newcomers), addresses);
     const texts = { shift: first.shift };
     const values = {
       users: first.users,
@@ -53,15 +77,17 @@
       holidays,
       layers: layersTable(layers),
     };
-    const path = saved?.path ?? join(site, 'rotas', slug(label) || `rota-${clock.read().toString(36)}`);
+    const path = saved?.path ?? join(site, 'rotas', await freeName(join(site, 'rotas'), slug(label) || 'rota'));
     const body = { label, settings: values, texts };
     const [handover] = saved ? await lossesOf({ path, change: body }) : [];
     if (saved) await change(path, saved.revision, body);
     else await create(path, 'rota', label, { values, texts });
+    if (routable && routed) await routeTo(site, path).catch(toastFailure);
 
     toast(handover ? `Rota saved. ${handover}` : 'Rota saved');
+    if (done) done(path);
+    else route.go(route.view === 'oncall' ? route.with({ rota: path }) : route.to('oncall', { rota: path }));
     close();
-    route.go(route.with({ rota: path }));
   }
 </script>
 
@@ -100,6 +126,31 @@
   {#if layers.length}
     <label class="field">
       <span>Holidays</span><input class="input" placeholder="e.g. 12-25, 2030-04-19" bind:value={holidays} />
+    </label>
+  {/if}
+  {#if reach.value?.unreachable.length}
+    {const { unreachable, channel } = $derived(reach.value)}
+    {#each unreachable.filter(({ settings }) => !settings.email) as { user } (user)}
+      <label class="field">
+        <span>Mail address of {user}</span><input class="input" type="email" required bind:value={addresses[user]} />
+      </label>
+    {/each}
+    {#if !channel}
+      <p class="notice row" data-tone="warning">
+        <span class="grow">This node cannot send mail yet.</span>
+        <button type="button" class="button compact" onclick={() => addMail(reach.refresh)}>Set up mail</button>
+      </p>
+    {:else if needsPersonalChannel(reach.value)}
+      <p class="hint">The channel {base(channel)} will then also deliver to users' own addresses.</p>
+    {/if}
+  {/if}
+  {#if routable}
+    <label class="choice">
+      <input type="checkbox" bind:checked={routed} /><span>
+        Send all warnings and worse to whoever is on call <span class="hint">
+          This adds a route, which you can narrow later.
+        </span>
+      </span>
     </label>
   {/if}
 </Dialog>

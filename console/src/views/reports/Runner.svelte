@@ -8,6 +8,7 @@
   import CreateDialog from '../../forms/CreateDialog.svelte';
   import { toDraft } from '../../forms/draft';
   import Field from '../../forms/Field.svelte';
+  import { existing } from '../../forms/routing';
   import { openDialog, toast } from '../../state/overlays.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
@@ -50,14 +51,19 @@
     if (applied === before) report.refresh();
   }
 
-  const keep = () =>
+  const keep = (delivery: Record<string, string> = {}) =>
     openDialog(CreateDialog, {
       noun: type.id === 'table' ? 'table' : 'report',
       site: '/',
       folder: '/reports',
-      preset: drafts,
+      preset: { ...drafts, ...delivery },
       accepts: (k: Kind) => k.name === kind.name,
     });
+
+  async function mailMonthly() {
+    const [channel = ''] = await existing('/', 'channels', 'email');
+    keep({ schedule: '0 6 1 * *', period: 'last-month', channel });
+  }
 
   async function mail() {
     toast(`Mailed: ${String((await call(`${path}:send`)).results[0]?.value)}`);
@@ -99,7 +105,8 @@
     {/if}
     <a class="button" href={route.panel({ context: path, tab: 'settings' })}><Icon name="edit" />Settings</a>
   {:else if session.can('/reports', 'configure')}
-    <button class="button" onclick={keep}><Icon name="add" />Save or schedule</button>
+    <button class="button" onclick={() => action.run(mailMonthly)}><Icon name="channel" />Mail monthly</button>
+    <button class="button" onclick={() => keep()}><Icon name="add" />Save or schedule</button>
   {/if}
 </header>
 

@@ -50,7 +50,7 @@ export const TYPES: ReportType[] = [
 ];
 
 /** Settings that only a saved report has a use for. */
-export const DELIVERY = ['schedule', 'channel', 'format', 'retention', 'enabled', 'logo', 'author', 'principal'];
+export const DELIVERY = ['schedule', 'channel', 'to', 'format', 'retention', 'enabled', 'logo', 'author', 'principal'];
 
 export const run = async (query: Query, signal: AbortSignal) =>
   (await (await send('GET', 'v1/report', { query, signal })).json()) as Report;
