@@ -49,7 +49,7 @@ test('a picker creates what is missing', async ({ own, browser }) => {
   await fill(page, { URL: `${own.url('hq')}unused` });
   await submit(page, 'Add channel');
   await expect(button(page, 'Remove webhook (channel)')).toBeVisible();
-  await fill(page, { Escalate: 'admin (user)', 'Delay of step 1': '5m' });
+  await fill(page, { Escalate: '/users/admin', 'Delay of step 1': '5m' });
   await inspect(page, 'route');
   await submit(page, 'Add route');
   await expect(page.getByRole('dialog')).toHaveCount(0);
