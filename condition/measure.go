@@ -14,7 +14,7 @@ func ParseMeasure(text string) (*OnValue, error) { return parseOnValue(valueEnvi
 
 // Number evaluates an expression from ParseMeasure. A duration counts in seconds, and null is NaN.
 func (c *OnValue) Number(in *Input) (float64, error) {
-	result, _, err := c.program.Eval(valueActivation{in})
+	result, err := c.eval(in)
 	if err != nil {
 		return math.NaN(), err
 	}

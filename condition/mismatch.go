@@ -62,9 +62,9 @@ func (t typing) fixed(e ast.Expr) (never, always string) {
 		}
 		return both(leftNever, rightNever), cmp.Or(leftAlways, rightAlways)
 	case operators.Equals, operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals:
-		never = t.differ(args[0], args[1])
+		never = t.incomparable(args[0], args[1])
 	case operators.NotEquals:
-		always = t.differ(args[0], args[1])
+		always = t.incomparable(args[0], args[1])
 	case operators.In:
 		if args[1].Kind() != ast.ListKind {
 			break
@@ -76,6 +76,17 @@ func (t typing) fixed(e ast.Expr) (never, always string) {
 		}
 	}
 	return never, always
+}
+
+// incomparable is differ for the operators that take a number literal as seconds.
+func (t typing) incomparable(a, b ast.Expr) string {
+	if isNumber(a) {
+		a, b = b, a
+	}
+	if _, class := t.classOf(a); class == classDuration && isNumber(b) {
+		return ""
+	}
+	return t.differ(a, b)
 }
 
 func (t typing) differ(a, b ast.Expr) string {

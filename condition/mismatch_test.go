@@ -25,7 +25,7 @@ func TestMismatch(t *testing.T) {
 		{"status", `value == "down" && vars.load == "high"`, "can never hold: vars.load is a number"},
 		{"status", `value == "down" && settings.enabled == "true"`, "can never hold: settings.enabled is true or false"},
 		{"up", `value == 0`, "can never hold"},
-		{"age", `value > 60`, "can never hold: value is a duration"},
+		{"age", `value in [60]`, "can never hold: value is a duration"},
 		{"status", `value == 2 || value == "down"`, ""},
 		{"status", `value in [2, "down"]`, ""},
 		{"status", `value != null && has(vars.load) == true && vars.other == 1`, ""},

@@ -27,6 +27,8 @@ type OnValue struct {
 	expr    ast.Expr
 	program cel.Program
 	numeric func(float64) bool // nil unless it only compares value with numbers
+
+	inSeconds func() (cel.Program, error) // replaces program for an input with a duration
 }
 
 // Input is what an OnValue is evaluated on.
@@ -88,6 +90,7 @@ func parseOnValue(environment func() (*cel.Env, error), text string, measure boo
 	if c.program, err = env.Program(checked, cel.EvalOptions(cel.OptOptimize), cel.CostLimit(maxCost)); err != nil {
 		return nil, wrong("%v", err)
 	}
+	c.inSeconds = sync.OnceValues(func() (cel.Program, error) { return compileInSeconds(env, text) })
 	c.findWindows(checked.NativeRep())
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(checked.NativeRep()), ast.KindMatcher(ast.IdentKind)) {
 		switch name := e.AsIdent(); name {
@@ -168,12 +171,7 @@ func numeric(e ast.Expr) func(float64) bool {
 
 // Quick evaluates the condition on the value alone. If decided is false, Holds has to be asked.
 func (c *OnValue) Quick(v model.Value) (holds, decided bool) {
-	number := v.Float64()
-	if v.Type() == model.TypeInt64 {
-		number = float64(v.Int64())
-	} else if v.Type() != model.TypeFloat64 {
-		return false, false
-	}
+	number := NumberOf(v)
 	if c.numeric == nil || !(math.Abs(number) < exactInteger) {
 		return false, false
 	}
@@ -181,9 +179,9 @@ func (c *OnValue) Quick(v model.Value) (holds, decided bool) {
 }
 
 // Holds evaluates the condition. It fails if the input does not fit, as when text is compared with
-// a number.
+// a number. A duration that is compared with a number literal counts in seconds.
 func (c *OnValue) Holds(in *Input) (bool, error) {
-	result, _, err := c.program.Eval(valueActivation{in})
+	result, err := c.eval(in)
 	if err != nil {
 		return false, err
 	}

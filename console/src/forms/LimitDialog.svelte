@@ -1,5 +1,6 @@
 <!-- Defines an alert on one variable by its limit. -->
 <script lang="ts">
+  import { untrack } from 'svelte';
   import { Resource } from '../api/resource.svelte';
   import { create, describe } from '../api/tree';
   import { join, slug, title } from '../format/paths';
@@ -10,7 +11,7 @@
   import { session } from '../state/session.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Loaded from '../ui/Loaded.svelte';
-  import { settingsOf, type Limit } from './limit';
+  import { inUnit, settingsOf, type Limit } from './limit';
   import LimitFields from './LimitFields.svelte';
   import LimitPreview from './LimitPreview.svelte';
   import { treeOf } from './paths';
@@ -20,11 +21,13 @@
     site: string;
     /** The variable, in that node's own tree. */
     watch: string;
+    /** The delay to propose. */
+    delay?: string;
     /** Opens the full form with these settings. */
     advanced: (preset: Record<string, string>) => void;
     close: () => void;
   }
-  let { site, watch, advanced, close }: Props = $props();
+  let { site, watch, delay = '', advanced, close }: Props = $props();
 
   const sites = useSites();
   const [own, name] = $derived(splitAddress(watch));
@@ -33,10 +36,12 @@
   const variable = $derived(context.value?.variables.find((v) => v.name === name));
   const subject = $derived(`${caption(name)} of ${title(context.value ?? { path })}`);
   const node = $derived(sites.title(sites.of(path)) || session.nodeName);
-  const limit = $state<Limit>({ warning: '', critical: '', hysteresis: '', delay: '', below: false });
+  const limit = $state<Limit>({ warning: '', critical: '', hysteresis: '', delay: untrack(() => delay), below: false });
+  const unit = $derived(variable?.type === 'duration' ? 's' : (variable?.unit ?? ''));
+  const plain = $derived(inUnit(limit, unit));
 
   function showAll() {
-    advanced({ watch, ...settingsOf(limit) });
+    advanced({ watch, ...settingsOf(plain) });
     close();
   }
 
@@ -49,7 +54,7 @@
     const stem = slug(`${own.replace(/^.*?\/devices\//, '')}-${name}`).slice(0, 80);
     const definition = join(site, 'alerts', `${stem}-${crypto.randomUUID().slice(0, 4)}`);
     const label = [...`${subject} is ${limit.below ? 'low' : 'high'}`].slice(0, 60).join('');
-    await create(definition, 'alert', label, { values: { watch }, texts: settingsOf(limit) });
+    await create(definition, 'alert', label, { values: { watch }, texts: settingsOf(plain) });
     toast(`Added the alert definition at ${node}`);
     close();
   }
@@ -70,12 +75,12 @@
   </div>
   <LimitFields
     below={limit.below}
-    unit={variable?.type === 'duration' ? 's' : (variable?.unit ?? '')}
+    {unit}
     value={(field) => limit[field]}
     placeholder={(field) => (field === 'delay' ? 'At once' : 'None')}
     onchange={(field, text) => (limit[field] = text)}
   />
-  <Loaded from={context}><LimitPreview {site} address="{path}:{name}" {limit} /></Loaded>
+  <Loaded from={context}><LimitPreview {site} address="{path}:{name}" limit={plain} /></Loaded>
   <p class="hint">It is evaluated at <bdi>{node}</bdi>, and listed under Admin › Alert definitions.</p>
   {#snippet footer()}<button type="button" class="button quiet" onclick={showAll}>Advanced…</button>{/snippet}
 </Dialog>

@@ -15,7 +15,10 @@
 
   const id = $props.id();
   const side = $derived(below ? 'below' : 'above');
-  const note = $derived(unit ? `or at, in ${unit}` : 'or at');
+  const note = $derived.by(() => {
+    if (unit === 's') return 'or at, like 2s or 500 ms';
+    return unit ? `or at, in ${unit}` : 'or at';
+  });
 </script>
 
 {#snippet field(name: Name, caption: string, hint: string)}

@@ -1,4 +1,5 @@
 // A limit on one variable, and what it would have raised according to its node's own replay.
+import { Problem } from '../api/http';
 import { ask, records } from '../api/tree';
 import { join } from '../format/paths';
 import type { AlertMark } from '../history/marks';
@@ -11,6 +12,38 @@ export type Limit = Record<'warning' | 'critical' | 'hysteresis' | 'delay', stri
   below: boolean; /** A condition that selects the samples to judge. */
   when?: string;
 };
+
+const scaled = (unit: string, factor: number, prefixes: string[]) =>
+  prefixes.map((prefix, i): [string, number] => [prefix + unit, factor ** i]);
+const DECIMAL = ['', 'k', 'M', 'G', 'T'];
+const BINARY = ['', 'Ki', 'Mi', 'Gi', 'Ti'];
+
+/** The units in which the console shows one quantity, with their sizes. */
+const QUANTITIES = [
+  new Map(Object.entries({ ns: 1e-9, µs: 1e-6, us: 1e-6, ms: 1e-3, s: 1, min: 60, h: 3600, d: 86_400 })),
+  ...['B', 'B/s'].map((unit) => new Map([...scaled(unit, 1000, DECIMAL), ...scaled(unit, 1024, BINARY)])),
+  ...['bit/s', 'W', 'Wh', 'Hz'].map((unit) => new Map(scaled(unit, 1000, DECIMAL))),
+];
+
+/** A text like "500 ms" as a plain number of a unit. Any other text stays, for the node to judge. */
+function plain(text: string, unit: string): string {
+  const [, number, typed = ''] = /^(-?\d*\.?\d+)\s*([^\d\s]+)$/.exec(text.trim()) ?? [];
+  if (!number) return text;
+  if (typed === unit) return String(Number(number));
+
+  const sizes = QUANTITIES.find((quantity) => quantity.has(unit));
+  const from = sizes?.get(typed === 'm' ? 'min' : typed);
+  const to = sizes?.get(unit);
+  return from && to ? String(Number(((Number(number) * from) / to).toPrecision(14))) : text;
+}
+
+/** A limit with plain numbers, which is what a chart and a replay need. */
+export const inUnit = (limit: Limit, unit: string): Limit => ({
+  ...limit,
+  warning: plain(limit.warning, unit),
+  critical: plain(limit.critical, unit),
+  hysteresis: plain(limit.hysteresis, unit),
+});
 
 /** The settings of an alert definition that has this limit. */
 export function settingsOf({ warning, critical, hysteresis, delay, below }: Limit): Record<string, string> {
@@ -33,6 +66,9 @@ export interface Replay {
 export async function replay(site: string, address: string, limit: Limit, range: Range, signal: AbortSignal) {
   const [path, name] = splitAddress(address);
   const watch = `${relativeTo(treeOf(site), path)}:${name}`;
+  const unread = [limit.warning, limit.critical].find((text) => Number.isNaN(Number(text)));
+  if (unread) throw new Problem({ kind: 'invalid', detail: `“${unread}” is not a number in the unit of this value` });
+
   const notes = new Set<string>();
   const run = async (limit: Limit): Promise<AlertMark[]> => {
     const settings = {

@@ -324,13 +324,13 @@ export function addDevice(site = '/'): void {
   });
 }
 
-export function defineAlert(site = '/', watch?: string): void {
+export function defineAlert(site = '/', watch?: string, delay = ''): void {
   const spec = SECTIONS.find((section) => section.id === 'alerts')?.collection;
   if (!spec) return;
   if (!watch) return add(spec, site);
   const advanced = (preset: Record<string, Draft>) => add(spec, site, preset);
   import('../../forms/LimitDialog.svelte').then(
-    (dialog) => openDialog(dialog.default, { site: session.tenant?.home ?? site, watch, advanced }),
+    (dialog) => openDialog(dialog.default, { site: session.tenant?.home ?? site, watch, delay, advanced }),
     toastFailure,
   );
 }

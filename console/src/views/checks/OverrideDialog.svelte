@@ -7,6 +7,7 @@
   import { duration, parseDuration } from '../../format/time';
   import { capital, lead } from '../../format/words';
   import { toDraft } from '../../forms/draft';
+  import { inUnit } from '../../forms/limit';
   import LimitFields from '../../forms/LimitFields.svelte';
   import { labelOf } from '../../state/labels.svelte';
   import { toast } from '../../state/overlays.svelte';
@@ -175,7 +176,11 @@
         {#if untestable}<p class="soft">{untestable}</p>
         {:else}
           {#await import('../../forms/LimitPreview.svelte') then { default: LimitPreview }}
-            <LimitPreview site={check.node.root} address="{check.path}:{check.variable}" {limit} />
+            <LimitPreview
+              site={check.node.root}
+              address="{check.path}:{check.variable}"
+              limit={inUnit(limit, check.threshold_unit)}
+            />
             {#if check.by_state === 'true'}
               <p class="hint">The state that the device reports can raise this check too. Only the limit is tested.</p>
             {/if}

@@ -143,6 +143,9 @@ func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Pa
 	if err != nil {
 		return nil, err
 	}
+	if err := s.removeUnits(by, wanted, given); err != nil {
+		return nil, err
+	}
 	s.editing.Lock()
 	defer s.editing.Unlock()
 	edit := router.Edit{Op: controller.OpCreate, Kind: KindOverride, Path: s.freePath(folder, wanted)}

@@ -73,7 +73,11 @@ func (a *API) Set(ctx context.Context, q *apiv1.SetRequest) (*apiv1.SetResponse,
 		return nil, a.hintSecret(access.NotFound("set", address), c.Path, c.Schema.Kind, address.Name)
 	}
 	request := router.Request{Op: controller.OpSet, Path: address.Path, Name: address.Name}
-	if request.Value, err = fromValue(e.Typ, q.GetValue(), q.GetText(), q.GetText() != "" || q.GetValue() == nil && e.Typ == model.TypeString); err != nil {
+	texts, err := a.plainThresholds(who, c.Path, c.Schema.Kind, nil, map[string]string{address.Name: q.GetText()})
+	if err != nil {
+		return nil, controller.About(err, "set", address)
+	}
+	if request.Value, err = fromValue(e.Typ, q.GetValue(), texts[address.Name], q.GetText() != "" || q.GetValue() == nil && e.Typ == model.TypeString); err != nil {
 		return nil, controller.About(err, "set", address)
 	}
 	if request.Expected, err = model.ParsePosition(q.GetExpected()); err != nil {
@@ -247,7 +251,11 @@ func (a *API) Create(ctx context.Context, q *apiv1.CreateRequest) (*apiv1.Create
 		return nil, controller.About(err, "create", model.Address{Path: path})
 	}
 	request := router.Request{Op: controller.OpCreate, Path: path, Kind: q.GetKind(), Label: q.GetLabel()}
-	if request.Arguments, err = arguments(settingTypes(schema), settingNames(schema), q.GetSettings(), q.GetTexts()); err != nil {
+	texts, err := a.plainThresholds(who, path, q.GetKind(), q.GetSettings(), q.GetTexts())
+	if err != nil {
+		return nil, controller.About(err, "create", model.Address{Path: path})
+	}
+	if request.Arguments, err = arguments(settingTypes(schema), settingNames(schema), q.GetSettings(), texts); err != nil {
 		return nil, a.hintSettings(controller.About(err, "create", model.Address{Path: path}), path, q.GetKind(), q)
 	}
 	if request.ID, err = ParseID(q.GetId()); err != nil {

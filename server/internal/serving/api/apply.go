@@ -136,7 +136,11 @@ func (a *API) readCreate(who access.Principal, e *router.Edit, wire *apiv1.Creat
 	if err != nil {
 		return err
 	}
-	e.Settings, err = arguments(settingTypes(schema), settingNames(schema), wire.GetSettings(), wire.GetTexts())
+	texts, err := a.plainThresholds(who, e.Path, e.Kind, wire.GetSettings(), wire.GetTexts())
+	if err != nil {
+		return err
+	}
+	e.Settings, err = arguments(settingTypes(schema), settingNames(schema), wire.GetSettings(), texts)
 	return err
 }
 
@@ -154,11 +158,15 @@ func (a *API) readChange(who access.Principal, e *router.Edit, wire *apiv1.Chang
 	if e.Location, err = locationOf(wire.GetPosition()); err != nil {
 		return err
 	}
+	texts, err := a.plainThresholds(who, e.Path, c.Schema.Kind, wire.GetSettings(), wire.GetTexts())
+	if err != nil {
+		return err
+	}
 	decider := a.Router.Decider()
 	e.Settings, err = arguments(func(name string) (model.Type, bool) {
 		found, there := router.Settable(c.Schema, name)
 		return found.Typ, there && seesEntry(decider, who, &c, name, &found)
-	}, nil, wire.GetSettings(), wire.GetTexts())
+	}, nil, wire.GetSettings(), texts)
 	return err
 }
 
