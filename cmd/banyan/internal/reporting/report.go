@@ -40,7 +40,7 @@ func newReport(c *cli.Invocation) *cobra.Command {
 		Long: `Make a report with your own rights. PATH runs a saved report; settings replace its own.
 
 Types, and their settings besides period and timezone:
-  availability   paths, target, and variables with up to judge values instead of devices
+  availability   paths, target, outages, and variables with up to judge values instead of devices
   alerts         paths, step
   consumption    paths, variables, step, meter_type, interval, reset_time, rollover, readings
   query          query, step

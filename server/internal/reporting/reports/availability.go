@@ -37,7 +37,7 @@ func (r *run) availability(ctx context.Context) error {
 	}
 	uptimes := make([]observer, len(all))
 	err = inParallel(ctx, len(all), func(ctx context.Context, i int) error {
-		uptimes[i] = observer{Uptime: tally.Uptime{Period: r.period}, of: all[i], condition: r.condition}
+		uptimes[i] = observer{Uptime: tally.Uptime{Period: r.period, Keep: r.outagesEach(len(all))}, of: all[i], condition: r.condition}
 		uptimes[i].Exclude(spansOf(windows, &all[i].Context))
 		return r.observe(ctx, &uptimes[i])
 	})
@@ -49,15 +49,16 @@ func (r *run) availability(ctx context.Context) error {
 	if len(r.maintenance) > 0 {
 		t.Columns = append(t.Columns, number("maintenance", ""))
 	}
+	if r.outages {
+		t.Columns = append(t.Columns, number("up", ""))
+		r.listOutages(uptimes)
+	}
 	t.Columns = append(t.Columns, words("from"), words("until"))
 	var up, down, unknown float64 // in seconds: the nanoseconds of many devices overflow
 	var gaps, estimated, skipped []string
 	verdicts := map[string]int64{}
 	for i, s := range all {
-		u, name := &uptimes[i], s.Path.String()
-		if r.condition != nil {
-			name = s.address().String()
-		}
+		u, name := &uptimes[i], uptimes[i].name()
 		observed, verdict := u.Spent(tally.Up)+u.Spent(tally.Down), u.Verdict(r.target)
 		cells := []any{name, s.owner.Name, nil, share(observed, observed+u.Spent(tally.Unknown)), nil, u.Spent(tally.Unknown), nil, nil, verdict}
 		if observed > 0 {
@@ -65,6 +66,9 @@ func (r *run) availability(ctx context.Context) error {
 		}
 		if len(r.maintenance) > 0 {
 			cells = append(cells, u.Excluded())
+		}
+		if r.outages {
+			cells = append(cells, u.Spent(tally.Up))
 		}
 		t.Add(verdict == "missed" || verdict == "unknown" || u.estimated, append(cells, u.life()...)...)
 		t.Rows[i].Inexact = u.estimated
@@ -108,6 +112,14 @@ func (r *run) availability(ctx context.Context) error {
 		r.doc.Notes = append(r.doc.Notes, "The time in maintenance windows, as they are defined now, is left out too.")
 	}
 	return nil
+}
+
+// name is the path of the device, or the address of the variable that is judged.
+func (o *observer) name() string {
+	if o.condition != nil {
+		return o.of.address().String()
+	}
+	return o.of.Path.String()
 }
 
 // life returns the cells that say when the series began and ended, if that cuts the period short.

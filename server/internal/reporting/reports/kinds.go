@@ -34,6 +34,7 @@ const (
 	settingUp          = "up"
 	settingMaintenance = "maintenance"
 	settingRollover    = "rollover"
+	settingOutages     = "outages"
 	settingReadings    = "readings"
 	settingQuery       = "query"
 	settingSchedule    = "schedule"
@@ -104,6 +105,7 @@ var schemas = map[string]model.Schema{
 		option(settingTarget, model.Float64(99.9), "The availability to reach, in percent."),
 		text(settingVariables, "The variables to judge, separated by commas. Empty is the state of each device."),
 		text(settingUp, "With variables: a CEL condition on value that holds while it is up, like value < 8."),
+		option(settingOutages, model.Bool(false), "Whether each outage is listed too, and the time that each device was up."),
 		text(settingMaintenance, "Patterns of this node's maintenance windows whose time is left out, like /maintenance/**. Empty is none.")),
 	"alerts": schema(kindAlerts, "How many alerts were raised, by what, and how soon they were acknowledged.", paths, period("7d"), step),
 	"consumption": schema(kindConsumption, "What counters such as energy meters counted in each hour, day, week or month.", paths,

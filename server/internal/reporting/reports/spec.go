@@ -45,6 +45,7 @@ type spec struct {
 	steps            []tally.Period
 	target, rollover float64
 	readings         bool
+	outages          bool
 	declared         tally.Declaration // of the meters that no context declares
 	query            string
 	maintenance      []model.Pattern
@@ -71,6 +72,7 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 	s := &spec{
 		kind: kind, at: now.Truncate(time.Millisecond).In(zone), limit: get(settingLimit).Int64(), query: get(settingQuery).Text(),
 		target: get(settingTarget).Float64(), rollover: get(settingRollover).Float64(), readings: get(settingReadings).Bool(), logo: get(settingLogo).Text(),
+		outages: get(settingOutages).Bool(),
 	}
 	if err := s.parseLists(get); err != nil {
 		return nil, err

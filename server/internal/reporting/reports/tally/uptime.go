@@ -17,11 +17,21 @@ const (
 	Absent // it did not exist yet, or no longer
 )
 
+// Outage lasts from when a device was first seen down until it was last seen down.
+type Outage struct {
+	Period
+	Down  time.Duration // without the time in it that is unknown or excluded
+	Ended bool          // a later state is known
+}
+
 // Uptime adds up how long a device was in each state during a period.
 type Uptime struct {
 	Period  Period
 	Outages int64
 	Longest time.Duration // of the outages
+
+	Keep   int      // how many outages Latest holds at most
+	Latest []Outage // oldest first
 
 	spent  [Absent + 1]time.Duration
 	state  State
@@ -77,10 +87,12 @@ func (u *Uptime) Observe(at time.Time, state State) {
 		u.since = u.Period.From
 	}
 	if d := at.Sub(u.since); d > 0 {
+		span := Period{u.since, at}
 		d -= u.pass(at)
 		u.spent[u.state], u.since = u.spent[u.state]+d, at
 		switch u.state {
 		case Down:
+			u.list(span, d)
 			if u.outage == 0 && d > 0 {
 				u.Outages++
 			}
@@ -88,10 +100,28 @@ func (u *Uptime) Observe(at time.Time, state State) {
 			u.Longest = max(u.Longest, u.outage)
 		case Up, Disabled, Absent:
 			u.outage = 0
+			if n := len(u.Latest); n > 0 {
+				u.Latest[n-1].Ended = true
+			}
 		case Unknown: // a restart of the node does not make two outages of one
 		}
 	}
 	u.state = state
+}
+
+// list adds downtime to the current outage in Latest, or begins one.
+func (u *Uptime) list(span Period, down time.Duration) {
+	if u.Keep == 0 || down == 0 {
+		return
+	}
+	if u.outage == 0 {
+		u.Latest = append(u.Latest, Outage{Period: span})
+		u.Latest = u.Latest[max(0, len(u.Latest)-u.Keep):]
+	}
+
+	current := &u.Latest[len(u.Latest)-1]
+	current.Until = span.Until
+	current.Down += down
 }
 
 // Spent is the time in a state.
