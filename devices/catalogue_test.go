@@ -116,6 +116,24 @@ func TestCertificateCheck(t *testing.T) {
 	}
 }
 
+func TestOneCertificateFailsOneCheck(t *testing.T) {
+	const chain = "certificate_first_expiry certificate-chain critical"
+	now := time.Now()
+	soon, late := &x509.Certificate{NotAfter: now.AddDate(0, 0, 2)}, &x509.Certificate{NotAfter: now.AddDate(0, 0, 80)}
+	for i, c := range []struct {
+		leaf, first *x509.Certificate
+		want        string
+	}{{late, late, ""}, {nil, nil, ""}, {late, soon, chain}, {nil, soon, chain}, {soon, soon, "certificate_not_after certificate critical"}} {
+		own := devices.CertificateVariables()
+		record := devicetest.NewRecorder(&model.Schema{Variables: slices.Concat(own, devices.FirstExpiryVariables())})
+		record.Publish(devices.CertificateUpdates(0, devices.Certificate{Leaf: c.leaf, Check: devices.CertificateVerified}, model.TimeOf(now)))
+		record.Publish(devices.FirstExpiryUpdates(len(own), c.first, model.TimeOf(now)))
+		if got := new(devicetest.Checker).Failing(t, checked{FixedChecks: devices.FirstExpiryChecks}, record); got != c.want {
+			t.Errorf("case %d: got %q", i, got)
+		}
+	}
+}
+
 func TestPacketLossCheck(t *testing.T) {
 	driver := ping.Driver{}
 	record := devicetest.NewRecorder(driver.Schema())

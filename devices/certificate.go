@@ -88,6 +88,8 @@ func NewVerification(s Settings) (Verification, error) {
 type Certificate struct {
 	Leaf  *x509.Certificate
 	Check string // one of the constants above
+
+	FirstToExpire *x509.Certificate // Leaf, or a CA of its chain that expires before it
 }
 
 // Config returns the TLS configuration for one handshake with host. seen receives the server's
@@ -106,17 +108,9 @@ func (v Verification) Config(host string, seen func(Certificate)) *tls.Config {
 			if len(state.PeerCertificates) == 0 {
 				return errors.New("the server presented no certificate")
 			}
-			leaf := state.PeerCertificates[0]
-			if v.skip {
-				seen(Certificate{Leaf: leaf, Check: CertificateSkipped})
-				return nil
-			}
-			if err := v.judge(name, state.PeerCertificates); err != nil {
-				seen(Certificate{Leaf: leaf, Check: CertificateFailed})
-				return err
-			}
-			seen(Certificate{Leaf: leaf, Check: CertificateVerified})
-			return nil
+			certificate, err := v.verify(name, state.PeerCertificates)
+			seen(certificate)
+			return err
 		},
 	}
 	if v.legacy {
@@ -125,7 +119,12 @@ func (v Verification) Config(host string, seen func(Certificate)) *tls.Config {
 	return config
 }
 
-func (v Verification) judge(name string, chain []*x509.Certificate) error {
+func (v Verification) verify(name string, chain []*x509.Certificate) (Certificate, error) {
+	found := Certificate{Leaf: chain[0], Check: CertificateSkipped, FirstToExpire: firstToExpire(presentedChain(chain))}
+	if v.skip {
+		return found, nil
+	}
+
 	options := x509.VerifyOptions{Roots: v.roots, DNSName: name, Intermediates: x509.NewCertPool()}
 	for _, c := range chain[1:] {
 		options.Intermediates.AddCert(c)
@@ -133,8 +132,19 @@ func (v Verification) judge(name string, chain []*x509.Certificate) error {
 	if v.subject != "" {
 		options.DNSName = ""
 	}
-	leaf := chain[0]
-	_, err := leaf.Verify(options)
+	verified, err := found.Leaf.Verify(options)
+	if err = v.judge(name, found.Leaf, err); err != nil {
+		found.Check = CertificateFailed
+		return found, err
+	}
+
+	found.Check = CertificateVerified
+	found.FirstToExpire = firstToExpire(verified...)
+	return found, nil
+}
+
+// judge checks the subject of a verified certificate, or explains why its verification failed.
+func (v Verification) judge(name string, leaf *x509.Certificate, err error) error {
 	var unknown x509.UnknownAuthorityError
 	var other x509.HostnameError
 	switch now := time.Now(); {

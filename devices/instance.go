@@ -54,6 +54,8 @@ type instance struct {
 	resumed     chan struct{} // closed when the suspension ends; nil while not suspended
 	report      report
 	prompts     prompts
+	failedOnce  bool      // the last poll failed, and the one before it did not
+	retry       time.Time // when that poll is repeated; zero if it is not, or once any poll has begun
 }
 
 // polling is the scheduling state that all instances of a manager share.

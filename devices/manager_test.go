@@ -85,6 +85,7 @@ type fakeDevice struct {
 	onStream func(ctx context.Context, p devices.Publisher) error
 
 	subscribes bool
+	repeatable bool
 
 	live, opened, closed, polling atomic.Int32
 

@@ -109,16 +109,21 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// nextPoll returns the time of the next poll: the scheduled one, or a prompted one before it. A
-// suspended device drops its prompt.
+// nextPoll returns the time of the next poll: the scheduled one, or a prompted one or a retry before
+// it. A suspended device drops those two.
 func (l *instance) nextPoll(scheduled time.Time, suspended bool) time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if suspended {
 		l.prompts.take(time.Now())
+		l.retry = time.Time{}
 	}
-	if due := l.prompts.due; !due.IsZero() && due.Before(scheduled) {
-		return due
+
+	next := scheduled
+	for _, due := range []time.Time{l.prompts.due, l.retry} {
+		if !due.IsZero() && due.Before(next) {
+			next = due
+		}
 	}
-	return scheduled
+	return next
 }

@@ -54,7 +54,7 @@ func (l *instance) schedule(ctx context.Context) {
 		case <-timer.C:
 			switch {
 			case suspended:
-			case next.Before(due): // prompted
+			case next.Before(due): // prompted, or a retry
 				l.poll(ctx, true, late{})
 			default:
 				l.poll(ctx, true, late{due, current.interval})
@@ -169,6 +169,7 @@ func (l *instance) begin(regular bool) (*pollRequest, timing) {
 	}
 	if t != nil || regular {
 		l.prompts.take(time.Now())
+		l.retry = time.Time{}
 	}
 	return t, l.timing
 }
@@ -211,6 +212,7 @@ func (l *instance) ended(ctx context.Context, pollCtx *Pace, t *pollRequest, e *
 		l.log.Info("device answers again", "path", l.where())
 	}
 	l.report.halfway = !f.none() && pollCtx.wasHeard()
+	l.planRetry(f)
 	l.publishPoll(f, took)
 	l.answer(t, Poll{Began: model.TimeOf(began), Took: took, Polls: l.report.polls}, l.callError(err))
 	if l.stuck {

@@ -16,6 +16,9 @@ const (
 	sustained = 15 * time.Minute
 )
 
+// CheckCertificateChain names the check of the certificates besides a server's own.
+const CheckCertificateChain = "certificate-chain"
+
 // At returns a level that is reached at a threshold.
 func At(threshold float64) Level { return Level{Threshold: &threshold} }
 
@@ -179,6 +182,11 @@ var standardChecks = []DeviceCheck{
 	{
 		Name: "certificate", Unit: "d", Below: true, Warning: At(14), Critical: At(3), Delay: soon, Message: "the certificate of {device} expires at {vars.certificate_not_after}",
 		Description: "The server's certificate expires soon. Renew it.",
+	},
+	{
+		Name: CheckCertificateChain, Unit: "d", Below: true, Warning: At(14), Critical: At(3), Delay: soon, Added: true,
+		Message:     "{device} depends on the certificate {vars.certificate_first_subject}, which expires at {value}",
+		Description: "The certificate of a CA, or of a server that redirects, expires before the server's own. Renew it, or install the new chain.",
 	},
 	{
 		Name: "printer-supply", Unit: "%", Below: true, Warning: At(10), Critical: At(0), Hysteresis: 2, Delay: lasting, Message: "{device}: {part} has {measure} % left",

@@ -118,7 +118,7 @@ func (n *Node) list() []controller.Module {
 		n.devices.Module(),
 		n.brokers.Module(),
 		targets.Module(targets.Config{Env: n.env(), Router: n.router, CheckDevice: n.devices.Manager.Check}),
-		push.Module(push.Config{Router: n.router, Devices: n.devices, EnterStream: n.api.EnterStream}),
+		push.Module(push.Config{Tree: n.env().Tree, Router: n.router, Devices: n.devices, EnterStream: n.api.EnterStream}),
 		n.logs.Module(),
 		n.searcher.Module(),
 		n.correlation.Module(),
@@ -229,6 +229,7 @@ func (n *Node) compose(context.Context) error {
 	n.alerts = alerts.New(alerts.Config{
 		Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology,
 		API: func() alerts.API { return n.api }, Explainer: explanation.Service{Env: env, Router: n.router},
+		Unconfirmed: n.devices.Manager.Unconfirmed,
 	})
 	n.tenants = tenants.New(tenants.Config{
 		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history, IsDevice: n.devices.IsDevice,

@@ -76,6 +76,8 @@ var aboutNoPlace = map[string]string{
 	"GET /console/display":    "it answers only displays, which tenants cannot add",
 	"DELETE /console/session": "it ends the caller's session", "/banyan.api.v1.SessionService/Logout": "it ends the caller's session",
 	"POST /v1/tasks":         "a tenant has no tasks, and the route only calls a function through the router",
+	"GET /v1/job/{path...}":  "it ignores users, and takes only the key of one push device",
+	"POST /v1/job/{path...}": "it ignores users, and takes only the key of one push device",
 	"DELETE /api/v1/session": "it ends the caller's session", "PUT /api/v1/session/password": "it changes the caller's password",
 }
 

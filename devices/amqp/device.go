@@ -58,6 +58,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 func (d *device) report(publish devices.Publisher) {
 	now := model.TimeOf(time.Now())
 	why, _ := d.lastRefused.Load().(string)

@@ -46,6 +46,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return s.failure(err)
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 func (d *device) poll(ctx context.Context, out outlet, s *session, interval time.Duration) error {
 	began, pace := time.Now(), devices.PaceOf(ctx)
 	now, err := s.takePulse(ctx)

@@ -157,6 +157,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // Write sends a point's value to its resource, and reads the resource back.
 func (d *device) Write(ctx context.Context, variable int, value model.Value, publish devices.Publisher) error {
 	point := d.view.Points()[variable-variablesOwn]

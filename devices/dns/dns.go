@@ -35,11 +35,11 @@ func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &device{FixedChecks: devices.CertificateChecks, options: o}, nil
+	return &device{FixedChecks: devices.FirstExpiryChecks, options: o}, nil
 }
 
-// Checks lists the check of the server's certificate.
-func (Driver) Checks() []profiles.DeviceCheck { return devices.CertificateChecks }
+// Checks lists the checks of the server's certificates.
+func (Driver) Checks() []profiles.DeviceCheck { return devices.FirstExpiryChecks }
 
 type device struct {
 	devices.FixedChecks
@@ -56,6 +56,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	publish.Publish(q.updates(err == nil))
 	return err
 }
+
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
 
 // Call refuses: there are no functions but the common ones.
 func (d *device) Call(context.Context, int, []model.Argument, devices.Publisher) ([]model.Argument, error) {

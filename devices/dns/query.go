@@ -303,6 +303,7 @@ func (q *query) updates(all bool) []devices.Update {
 	add(variableServerAddress, q.server != "", model.String(q.server))
 	if all || q.certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, q.certificate, now)...)
+		batch = append(batch, devices.FirstExpiryUpdates(variableFirstExpiry, q.certificate.FirstToExpire, now)...)
 	}
 	return batch
 }

@@ -27,6 +27,8 @@ const (
 	firstCertificate
 )
 
+var variableFirstExpiry = firstCertificate + len(devices.CertificateVariables())
+
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A name server, monitored with a DNS query.",
@@ -53,7 +55,7 @@ var schema = &model.Schema{
 		variableTruncated:     {Name: "truncated", Type: model.TypeBool, Description: "Whether the UDP response was truncated, so that the query was repeated over TCP."},
 		variableAttemptsUsed:  {Name: "attempts_used", Type: model.TypeInt64, Description: "Number of attempts until the query was answered."},
 		variableServerAddress: {Name: "server_address", Type: model.TypeString, Description: "Address and port that were queried."},
-	}, devices.CertificateVariables()),
+	}, devices.CertificateVariables(), devices.FirstExpiryVariables()),
 }
 
 func configure(name string, standard model.Value, description string) model.Setting {

@@ -94,6 +94,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return d.pollFound(ctx, publish)
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 func (d *device) pollFound(ctx context.Context, publish devices.Publisher) error {
 	segments := make([]string, 0, len(d.found))
 	for _, f := range d.found {

@@ -47,7 +47,7 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{FixedChecks: devices.CertificateChecks, options: o, shape: schema}
+	made := &device{FixedChecks: devices.FirstExpiryChecks, options: o, shape: schema}
 	if name := settings[devices.SettingProfile].Text(); name != "" {
 		if err := made.useProfile(d.Profiles, name); err != nil {
 			return nil, err
@@ -56,8 +56,8 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	return made, nil
 }
 
-// Checks lists the check of the server's certificate.
-func (Driver) Checks() []profiles.DeviceCheck { return devices.CertificateChecks }
+// Checks lists the checks of the server's certificates.
+func (Driver) Checks() []profiles.DeviceCheck { return devices.FirstExpiryChecks }
 
 type device struct {
 	devices.FixedChecks
@@ -94,6 +94,12 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	}
 	publish.Publish(batch)
 	return err
+}
+
+// Repeatable holds for the safe methods of RFC 9110, 9.2.1.
+func (d *device) Repeatable() bool {
+	method := d.options.method
+	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
 }
 
 // Shape is the schema with the profile's points.
@@ -162,6 +168,7 @@ func (x *exchange) updates(all bool) []devices.Update {
 	add(variableServerAddress, p.server != "", model.String(p.server))
 	if all || certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, certificate, now)...)
+		batch = append(batch, devices.FirstExpiryUpdates(variableFirstExpiry, p.firstToExpire, now)...)
 	}
 	return batch
 }

@@ -2,6 +2,7 @@ package http
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"net/http/httptrace"
 	"sync"
 	"time"
@@ -27,7 +28,8 @@ type phases struct {
 	answered time.Time
 	server   string
 
-	certificate devices.Certificate // certificate of the last server that presented one
+	certificate   devices.Certificate // certificate of the last server that presented one
+	firstToExpire *x509.Certificate   // of the chains of all servers
 }
 
 // see notes a certificate.
@@ -35,6 +37,9 @@ func (p *phases) see(c devices.Certificate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.certificate = c
+	if first := c.FirstToExpire; first != nil && (p.firstToExpire == nil || first.NotAfter.Before(p.firstToExpire.NotAfter)) {
+		p.firstToExpire = first
+	}
 }
 
 // seen is the certificate that was noted last.

@@ -26,8 +26,11 @@ const (
 	firstCertificate
 )
 
-// variableUnreadable follows the variables of the certificate.
-var variableUnreadable = firstCertificate + len(devices.CertificateVariables())
+// These follow the variables of the certificate.
+var (
+	variableUnreadable  = firstCertificate + len(devices.CertificateVariables())
+	variableFirstExpiry = variableUnreadable + 1
+)
 
 // Limits of what is sent and read.
 const (
@@ -80,7 +83,7 @@ var schema = &model.Schema{
 		variableServerAddress: {Name: "server_address", Type: model.TypeString, Description: "The address and port that were connected to last; with a proxy, the proxy's."},
 	}, devices.CertificateVariables(), []model.Variable{
 		{Name: "unreadable", Type: model.TypeString, Description: "Points and tables of the profile that the last poll could not read, and why."},
-	}),
+	}, devices.FirstExpiryVariables()),
 }
 
 func configure(name string, standard model.Value, unit, description string) model.Setting {

@@ -127,6 +127,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return d.checkJoined()
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // checkJoined fails while the group keeps this node waiting.
 func (d *device) checkJoined() error {
 	d.reporting.Lock()

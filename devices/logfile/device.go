@@ -47,6 +47,9 @@ func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 	return d.readable()
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // readable checks that each file can be opened.
 func (d *device) readable() error {
 	o := &d.options

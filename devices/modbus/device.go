@@ -79,6 +79,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return d.publish(publish, found)
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // split replaces a span that the device refuses with one request per value. This lasts, because the
 // device would refuse the span again.
 func (d *device) split(at int) {

@@ -94,6 +94,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // Subscribes marks the device as one whose polls do not refresh its values.
 func (d *device) Subscribes() {}
 

@@ -115,3 +115,6 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return nil
 	})
 }
+
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }

@@ -111,6 +111,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return err
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // abandon drops whatever session there is without waiting for the server.
 func (d *device) abandon(ctx context.Context) {
 	d.mu.Lock()

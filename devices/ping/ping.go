@@ -110,6 +110,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return f.verdict(at, d.options.wait, err)
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 func (d *device) hold(six bool) error {
 	if d.held[slot(six)] {
 		return nil

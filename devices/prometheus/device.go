@@ -78,6 +78,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // take publishes the series as child contexts. It returns the device's own readings and the number of
 // series left out. Contexts that it cannot create before ctx ends are created by the next poll.
 func (d *device) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) (own []devices.Update, leftOut int, err error) {

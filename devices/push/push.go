@@ -42,6 +42,8 @@ var schema = &model.Schema{
 		{Name: "offline_after", Type: model.TypeDuration, Default: model.Duration(time.Hour), Right: model.RightConfigure,
 			Description: "After this time without a message the state is no-response; 0s for never."},
 		mapping.FormatSetting,
+		{Name: SettingKeyHash, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+			Description: "SHA-256 of the key in the URL at which a cron job reports, in hexadecimal. Empty for no such URL."},
 	},
 	Variables: []model.Variable{
 		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages received since the device was started."},
@@ -95,6 +97,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if offline != 0 && offline < stale {
 		return nil, devices.BadSetting("offline_after", "it must be 0s or at least stale_after, which is %s", stale)
 	}
+	if err := checkKeyHash(s[SettingKeyHash].Text()); err != nil {
+		return nil, err
+	}
 	view, err := mapping.OpenView(d.Profiles, schema, s, stale)
 	if err != nil {
 		return nil, err
@@ -140,6 +145,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	})
 	return nil
 }
+
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
 
 // Stream marks values stale on time, whatever the poll interval.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {

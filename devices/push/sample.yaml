@@ -3,3 +3,4 @@ profile: ""
 payload_format: auto
 stale_after: 5m
 offline_after: 1h
+key_sha256: ""

@@ -236,6 +236,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
+// Repeatable is true: a poll only reads.
+func (*device) Repeatable() bool { return true }
+
 // replan rebuilds the plan after a profile file has changed.
 func (d *device) replan(p *plan) error {
 	made, err := d.driver.planOf(names(p.chosen))

@@ -49,7 +49,12 @@ func (c *conversation) run(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { _ = plain.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	conn := plain
-	if c.options.tls {
+	if c.options.startTLS != "" {
+		if err := c.startTLS(conn); err != nil {
+			return err
+		}
+	}
+	if c.options.tls || c.options.startTLS != "" {
 		if conn, err = c.secure(ctx, conn); err != nil {
 			return err
 		}

@@ -12,3 +12,4 @@ ca: ""
 server_name: ""
 insecure_skip_verify: false
 legacy_tls: false
+starttls: ""

@@ -20,6 +20,8 @@ const (
 	firstCertificate
 )
 
+var variableFirstExpiry = firstCertificate + len(devices.CertificateVariables())
+
 // The values of the setting wanted.
 const (
 	wantedOpen   = "open"
@@ -43,7 +45,9 @@ var schema = &model.Schema{
 		configure("expect", model.String(""), "Text that the first 64 KiB of the response must contain."),
 		configure("expect_pattern", model.String(""), "RE2 regular expression that the response must match."),
 		configure("read_banner", model.Bool(false), "Require the server to send something, even if expect and expect_pattern are empty."),
-	}, devices.CertificateSettings()),
+	}, devices.CertificateSettings(), []model.Setting{
+		configure("starttls", model.String(""), "Protocol in which to ask for TLS after connecting: "+startTLSProtocols+". Empty for none."),
+	}),
 	Variables: slices.Concat([]model.Variable{
 		variableOpen: {Name: "open", Type: model.TypeBool,
 			Description: "Whether the connection was accepted. If not, state and last_error show whether it was refused or timed out."},
@@ -54,7 +58,7 @@ var schema = &model.Schema{
 			Description: "Time from connecting, after any TLS handshake, until the expected response arrived."},
 		variableBanner:  {Name: "banner", Type: model.TypeString, Description: "Start of the response, at most 1024 bytes."},
 		variableMatches: {Name: "matches", Type: model.TypeBool, Description: "Whether the response is as expected."},
-	}, devices.CertificateVariables()),
+	}, devices.CertificateVariables(), devices.FirstExpiryVariables()),
 }
 
 func configure(name string, standard model.Value, description string) model.Setting {
@@ -66,6 +70,7 @@ type options struct {
 	endpoint     devices.Endpoint
 	wanted       string
 	tls          bool
+	startTLS     string // a key of upgrades, or empty
 	verification devices.Verification
 	send         string
 	expect       string
@@ -76,6 +81,7 @@ type options struct {
 func parse(s devices.Settings) (options, error) {
 	o := options{
 		wanted: s["wanted"].Text(), tls: s["tls"].Bool(), send: s["send"].Text(), expect: s["expect"].Text(), listen: s["read_banner"].Bool(),
+		startTLS: s["starttls"].Text(),
 	}
 	var err error
 	if o.endpoint, err = devices.ParseEndpoint("address", s["address"].Text(), 0); err != nil {
@@ -96,6 +102,12 @@ func parse(s devices.Settings) (options, error) {
 	switch {
 	case o.wanted != wantedOpen && o.wanted != wantedClosed:
 		return o, devices.BadSetting("wanted", "%q is neither open nor closed", o.wanted)
+	case o.startTLS != "" && upgrades[o.startTLS] == nil:
+		return o, devices.BadSetting("starttls", "%.40q is not one of %s", o.startTLS, startTLSProtocols)
+	case o.startTLS != "" && (o.tls || o.wanted == wantedClosed):
+		return o, devices.BadSetting("starttls", "it cannot be combined with tls, which starts TLS at once, or with wanted=closed")
+	case o.startTLS != "" && o.listen && o.send == "":
+		return o, devices.BadSetting("starttls", "a server sends no greeting after STARTTLS: set send, or expect no response")
 	case len(o.send) > maxText:
 		return o, devices.BadSetting("send", "it has %d bytes, at most %d are allowed", len(o.send), maxText)
 	case len(o.expect) > maxText:

@@ -1,8 +1,8 @@
 // Package tcp is the driver that monitors TCP ports: whether a connection is accepted, how long
 // that takes, and optionally whether TLS works and the expected text is received.
 //
-// It owns one short connection per poll. It speaks no application protocol: http and dns have their
-// own drivers.
+// It owns one short connection per poll. It speaks no application protocol beyond STARTTLS: http and
+// dns have their own drivers.
 package tcp
 
 import (
@@ -38,11 +38,11 @@ func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &device{FixedChecks: devices.CertificateChecks, options: o}, nil
+	return &device{FixedChecks: devices.FirstExpiryChecks, options: o}, nil
 }
 
-// Checks lists the check of the server's certificate.
-func (Driver) Checks() []profiles.DeviceCheck { return devices.CertificateChecks }
+// Checks lists the checks of the server's certificates.
+func (Driver) Checks() []profiles.DeviceCheck { return devices.FirstExpiryChecks }
 
 type device struct {
 	devices.FixedChecks
@@ -59,6 +59,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	publish.Publish(c.updates(err == nil))
 	return err
 }
+
+// Repeatable holds unless the poll sends a text, which may be a command.
+func (d *device) Repeatable() bool { return d.options.send == "" }
 
 // Call refuses: there are no functions but the common ones.
 func (d *device) Call(context.Context, int, []model.Argument, devices.Publisher) ([]model.Argument, error) {
@@ -115,6 +118,7 @@ func (c *conversation) updates(all bool) []devices.Update {
 	add(variableMatches, c.judged, model.Bool(c.matches))
 	if all || c.certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, c.certificate, now)...)
+		batch = append(batch, devices.FirstExpiryUpdates(variableFirstExpiry, c.certificate.FirstToExpire, now)...)
 	}
 	return batch
 }

@@ -11,5 +11,5 @@ import (
 
 // Commands returns the top-level commands of this package.
 func Commands(c *cli.Invocation) []*cobra.Command {
-	return cli.InGroup(cli.GroupTree, newDiscover(c), newProfiles(c), newNeighbours(c), newPorts(c), newImport(c))
+	return cli.InGroup(cli.GroupTree, newDiscover(c), newProfiles(c), newNeighbours(c), newPorts(c), newImport(c), newJobURL(c))
 }

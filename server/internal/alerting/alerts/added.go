@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/profiles"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
@@ -23,6 +24,8 @@ const (
 	spaceAdded = "alerts-added"
 	// newFor is how long such a definition counts as new.
 	newFor = 24 * time.Hour
+	// addedSeconds stands in spaceAdded for comparisons of durations with numbers, which never held in release 0.4.0.
+	addedSeconds = "seconds"
 )
 
 // noteAdded loads until when the added definitions are new, which begins with the first start that has them.
@@ -32,7 +35,7 @@ func (s *Service) noteAdded(ctx context.Context) error {
 	}
 
 	s.newUntil = map[string]model.Time{}
-	for _, name := range slices.Concat(builtin.Added, slices.Sorted(maps.Keys(builtin.Extended))) {
+	for _, name := range slices.Concat(builtin.Added, []string{addedSeconds, profiles.CheckCertificateChain}, slices.Sorted(maps.Keys(builtin.Extended))) {
 		value, found, err := s.Store.Record(ctx, spaceAdded, name)
 		if err != nil {
 			return err
@@ -56,6 +59,20 @@ func (s *Service) noteAdded(ctx context.Context) error {
 func (c *Config) followsUpgrade(definition, value string) bool {
 	isNew := model.TimeOf(c.Now()) < c.newUntil[definition]
 	return isNew && strings.HasPrefix(value, builtin.Extended[definition])
+}
+
+// wokenByUpgrade reports whether a check, or a user's definition from before the start, raises an
+// alert that it could not raise before a recent upgrade.
+func (e *engine) wokenByUpgrade(in *instance) bool {
+	if in.check != nil {
+		return in.check.Name == profiles.CheckCertificateChain && e.followsUpgrade(in.check.Name, "")
+	}
+
+	when := in.def.when
+	if !in.def.loaded || when == nil || !e.followsUpgrade(addedSeconds, "") {
+		return false
+	}
+	return when.NeedsSeconds(e.inputOf(in, when.Vars, when.Settings))
 }
 
 // AddedAtThisStart reports whether this is the first start after the upgrade that brought a built-in definition.

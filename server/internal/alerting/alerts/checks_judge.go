@@ -64,11 +64,27 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 		}
 	}
 
+	if e.lacksByDesign(in) {
+		c.reading.Excluded = true
+		return inapplicable, "its check no longer applies to it"
+	}
 	if reason := e.unusable(in); reason != "" {
 		e.noteUnreadable(in)
 		return lifecycle.Unknown, reason
 	}
 	return e.readRow(in)
+}
+
+// lacksByDesign reports whether a device has no such value to measure and the check expects none, as
+// with the certificate of a server without TLS.
+func (e *engine) lacksByDesign(in *instance) bool {
+	c := in.check
+	notSet := in.quality == model.Quality{Level: model.Uncertain, Reason: model.ReasonNotSet}
+	if !notSet || c.memo.Expected || in.Active() {
+		return false
+	}
+	reading, _ := c.Read(e.inputOf(in, c.Vars, c.Settings)) // an error excludes nothing
+	return reading.Excluded
 }
 
 // readRow evaluates the expressions of a check on a usable sample.

@@ -57,11 +57,13 @@ func (e *engine) causeAt(device model.Path) (active *lifecycle.Record, coming bo
 	return nil, slices.ContainsFunc(e.byPath[device], func(in *instance) bool { return in.def.rootCause })
 }
 
-// Waits reports whether an alert that is due may yet turn out to be a consequence.
+// Waits reports whether an alert that is due may yet turn out to be a consequence, or a single
+// failed poll.
 func (h host) Waits() bool {
 	e, in := h.e, h.in
 	cause, doubt := e.explain(in, in.Timer.Since)
-	if _, coming := e.causeAt(cause); !coming && !doubt {
+	unconfirmed := e.awaitsSecondPoll(in)
+	if _, coming := e.causeAt(cause); !coming && !doubt && !unconfirmed {
 		return false
 	}
 	if e.waiting == nil {
@@ -75,7 +77,7 @@ func (h host) Waits() bool {
 	if doubt && in.device && in.def.rootCause {
 		from = e.latest(in.path, devices.VariableStateSince).Value.Time()
 	}
-	return e.within(from, parentTimeout)
+	return unconfirmed || e.within(from, parentTimeout)
 }
 
 // behindByCables returns the device whose outage explains an active alert. While that cannot be

@@ -39,6 +39,8 @@ func (e *engine) planAction(in *instance, trigger string) {
 		action.skipped = "the alert is shelved"
 	case !r.Maintenance.IsRoot():
 		action.skipped = "the alert is in maintenance"
+	case r.Labels[LabelAfterUpgrade] != "":
+		action.skipped = "the alert is new with the upgrade of the node"
 	case len(d.actedAt) >= d.actionLimit:
 		action.skipped = fmt.Sprintf("the limit of %d in %s is reached", d.actionLimit, d.actionWindow)
 	default:

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"maps"
 	"strings"
 
 	"banyan/access"
@@ -39,8 +40,10 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		r.Labels = map[string]string{labelCheck: k.Name}
 		r.Description = lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
-	if e.followsUpgrade(in.def.builtin, r.Value) {
-		r.Labels = map[string]string{LabelAfterUpgrade: "true"}
+	if e.followsUpgrade(in.def.builtin, r.Value) || e.wokenByUpgrade(in) {
+		labels := map[string]string{LabelAfterUpgrade: "true"}
+		maps.Copy(labels, r.Labels)
+		r.Labels = labels
 	}
 
 	quote := func(variable string) { // a summary can name any part of its device

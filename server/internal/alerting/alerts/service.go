@@ -37,6 +37,8 @@ type Config struct {
 	Records series.Records
 	// Topology explains outages by the cables between devices.
 	Topology Topology
+	// Unconfirmed reports whether a device is down by a single failed poll.
+	Unconfirmed func(model.ContextID) bool
 	// API returns the node's API, which is made after this module.
 	API func() API
 	// Explainer says who was notified of an alert.

@@ -29,6 +29,7 @@ const deliverWithin = 30 * time.Second
 
 // Config is what the module is made of.
 type Config struct {
+	Tree    *tree.Tree
 	Router  *router.Router
 	Devices *devicehub.Hub
 	// EnterStream counts a connection against the caller's limits. Its context ends with the token.
@@ -40,9 +41,12 @@ type routes struct{ Config }
 // Module registers the routes with a node.
 func Module(cfg Config) controller.Module {
 	r, need := routes{cfg}, access.Requirement{Who: access.Entitled, Right: model.RightOperate, Field: "path"}
+	byKey := access.Requirement{Who: access.Public}
 	return controller.Module{Name: "push", Routes: []controller.Route{
 		{Pattern: "POST /v1/push", Requirement: need, Handler: http.HandlerFunc(r.post)},
 		{Pattern: "GET /v1/push", Requirement: need, Handler: http.HandlerFunc(r.socket)},
+		{Pattern: "GET " + driver.JobRoute + "/{path...}", Requirement: byKey, Handler: http.HandlerFunc(r.job)},
+		{Pattern: "POST " + driver.JobRoute + "/{path...}", Requirement: byKey, Handler: http.HandlerFunc(r.job)},
 	}}
 }
 

@@ -23,6 +23,9 @@ const (
 	NotStored       = "alerts-not-stored" // holds the alerts about nodes below that cannot store their own
 )
 
+// DeviceDown is the definition for devices that do not work. Each tenant has one of that name too.
+const DeviceDown = "device-down"
+
 // Received reports whether a definition's alerts are handed to it, with their own texts.
 func Received(name string) bool {
 	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored}, name)
@@ -67,7 +70,7 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("error"), "message": model.String("the link to {name} is down"),
 		"delay": model.Duration(time.Minute), "local": model.Bool(true), "close_after": model.Duration(0),
 	},
-	"device-down": {
+	DeviceDown: {
 		"watch": model.String("/devices/**:state"), "when": model.String(`device && value in ["no-response", "failed", "misconfigured"]`),
 		"clear": model.String(`!device || value in ["ok", "disabled"]`), "severity": model.String("error"),
 		"message": model.String("{label} is down ({value}): {vars.last_error}"),

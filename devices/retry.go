@@ -1,0 +1,58 @@
+package devices
+
+import (
+	"time"
+
+	"banyan/model"
+)
+
+const (
+	// retryAfter is the pause before a failed poll is repeated. It outlasts the reload of a server, and
+	// with the default timeout the result is known within the 10 s that the alert device-down waits.
+	retryAfter = 5 * time.Second
+
+	// retryOverdue is how long a retry may wait for a slot before the failure counts without it.
+	// Slots run out when many devices fail together, and that must not put off their alerts.
+	retryOverdue = 5 * time.Second
+)
+
+// Repeatable is a device that may be polled once more, outside its schedule, after a first failure.
+type Repeatable interface {
+	Device
+
+	// Repeatable reports whether a poll is a harmless read. It may be called concurrently with every
+	// other method and must not block.
+	Repeatable() bool
+}
+
+// planRetry takes the result of a poll before it is published. The caller holds mu.
+func (l *instance) planRetry(f fault) {
+	l.failedOnce = !f.none() && l.report.poll.none()
+	if d, can := l.device.(Repeatable); can && l.failedOnce && d.Repeatable() {
+		l.retry = time.Now().Add(retryAfter)
+	}
+}
+
+// Unconfirmed reports whether a device is down by a single failed poll, which the next one will
+// confirm or end. Its state and the quality of its values show the failure all the same.
+func (m *Manager) Unconfirmed(id model.ContextID) bool {
+	l, err := m.instance(id)
+	if err != nil {
+		return false
+	}
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	// No further poll comes while one hangs.
+	case l.stuck:
+		return false
+
+	// A failed stream is evidence of its own.
+	case !l.report.stream.none():
+		return false
+	case !l.retry.IsZero() && time.Since(l.retry) > retryOverdue:
+		return false
+	}
+	return l.failedOnce
+}

@@ -1,0 +1,81 @@
+package push
+
+import (
+	"crypto/subtle"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	driver "banyan/devices/push"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+const (
+	parameterKey      = "key"
+	parameterExitCode = "exit_code"
+)
+
+// job takes the report of a cron job. Its key is no token and stands for no user, so no other route
+// accepts it. Nothing of the request is logged or quoted.
+func (r routes) job(w http.ResponseWriter, q *http.Request) {
+	w.Header().Set("Cache-Control", "no-store")
+	to, found := r.deviceOfKey("/"+q.PathValue("path"), q.URL.Query().Get(parameterKey))
+	if !found { // one answer for all causes, which does not reveal what devices there are
+		http.Error(w, "no push device of this node has that path and key", http.StatusNotFound)
+		return
+	}
+
+	code, err := exitCodeOf(q)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	message := fmt.Appendf(nil, `{%q:%d}`, parameterExitCode, code)
+	if err := r.deliver(q.Context(), &to, message)(q.Context()); err != nil {
+		refuse(w, err)
+		return
+	}
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// deviceOfKey finds only own devices: a link carries requests in the name of a user.
+func (r routes) deviceOfKey(text, key string) (tree.Context, bool) {
+	given := driver.HashKey(key)
+	path, err := model.ParsePath(text)
+	if err != nil || len(key) < driver.MinKeyLength {
+		return tree.Context{}, false
+	}
+	c, there := r.Tree.Lookup(path)
+	if !there || !controller.Own(&c) || c.Schema.Kind != driver.Kind {
+		return tree.Context{}, false
+	}
+
+	wanted := strings.ToLower(c.SettingNamed(driver.SettingKeyHash).Text())
+	return c, subtle.ConstantTimeCompare([]byte(given), []byte(wanted)) == 1
+}
+
+// exitCodeOf refuses whatever else a request has, so that a misspelt failure is not taken as a success.
+func exitCodeOf(q *http.Request) (int64, error) {
+	given, err := url.ParseQuery(q.URL.RawQuery)
+	codes := given[parameterExitCode]
+	given.Del(parameterKey)
+	given.Del(parameterExitCode)
+	switch {
+	case q.ContentLength != 0:
+		return 0, model.Errorf(model.KindInvalid, "a job URL takes no body; append &exit_code=N to it")
+	case err != nil || len(given) > 0 || len(codes) > 1:
+		return 0, model.Errorf(model.KindInvalid, "a job URL takes only the parameters key and exit_code, once each")
+	case len(codes) == 0:
+		return 0, nil
+	}
+
+	code, err := strconv.ParseInt(codes[0], 10, 64)
+	if err != nil {
+		return 0, model.Errorf(model.KindInvalid, "exit_code must be a whole number")
+	}
+	return code, nil
+}
