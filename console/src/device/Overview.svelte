@@ -12,11 +12,25 @@
   import Cell from './Cell.svelte';
   import type { Faults } from './faults.svelte';
   import HealthTile from './HealthTile.svelte';
-  import { ABOUT, isPlain, isUnsupported, overviewTables, supported, tilesOf, titleOf, type Variable } from './layout';
+  import JobUrl from './JobUrl.svelte';
+  import {
+    ABOUT,
+    hasProfile,
+    isPlain,
+    isUnsupported,
+    overviewTables,
+    supported,
+    tilesOf,
+    titleOf,
+    type Variable,
+  } from './layout';
   import PortSummary from './PortSummary.svelte';
   import Problems from './Problems.svelte';
+  import ResponseTime from './ResponseTime.svelte';
   import Rows from './Rows.svelte';
   import { loadTables } from './tables';
+  import { responseTimeOf } from './uptime';
+  import Uptime from './Uptime.svelte';
 
   interface Props {
     device: Context;
@@ -46,6 +60,7 @@
       .map(({ name, values = [] }) => ({ name, values: supported(device, values) }))
       .filter((group) => group.values.length),
   );
+  const responseTime = $derived(responseTimeOf(device));
   const about = $derived(supported(device, ABOUT).filter((v) => v.value));
   const problem = $derived(tables.problem ?? cells.problem);
 </script>
@@ -74,6 +89,7 @@
 <div class="scroll" role="region" aria-label="Overview" tabindex="0">
   <div class="stack pad page">
     <Problems {faults} />
+    {#if !hasProfile(device)}{@render service()}{/if}
     {#if tiles.length}
       <ul class="tiles" aria-label="Main values">
         {#each tiles as v (v.name)}
@@ -115,10 +131,21 @@
       </div>
     {/if}
     {#if ports && !device.variables.some((v) => v.name === 'bridge_ports')}{@render strip(ports)}{/if}
+    {#if hasProfile(device)}{@render service()}{/if}
     {#if about.length && !plain}{@render group('About', about, true)}{/if}
   </div>
   {#if plain}<Values context={device} embedded />{/if}
 </div>
+
+{#snippet service()}
+  {#if responseTime}
+    <Uptime path={device.path} status={String(own.get(device.path, 'state')?.value)}>
+      <ResponseTime {device} name={responseTime} />
+    </Uptime>
+  {:else if device.kind === 'push' && !hasProfile(device)}
+    <JobUrl {device} />
+  {/if}
+{/snippet}
 
 {#snippet strip(folder: string)}
   <section class="card">

@@ -74,7 +74,9 @@ export function tilesOf(context: Context): Variable[] {
   const more = context.variables.filter(
     (v) => v.type === 'float64' && v.unit && !v.writable && !isUnsupported(v) && !chosen.includes(v),
   );
-  return [...chosen, ...more].slice(0, Math.max(4, chosen.length));
+  // A server without TLS has no certificate to count the days of.
+  const applies = (v: Variable) => v.name !== 'certificate_days_left' || v.value !== null;
+  return [...chosen, ...more.filter(applies)].slice(0, Math.max(4, chosen.length));
 }
 
 /** Whether these are the rows of a table, which all have the same variables. */
