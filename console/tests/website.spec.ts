@@ -11,6 +11,7 @@ test('see the uptime and outages of a website, and limit its response time', asy
   try {
     await once(site.listen(0, '127.0.0.1'), 'listening');
     const url = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
+    await own.at('hq', 'set', '/alerts/checks:enabled', 'true');
     await own.at('hq', 'create', '/devices/shop', 'http', `url=${url}`, 'poll_interval=500ms');
     await go(page, 'tree?path=/devices/shop');
     const year = page.getByRole('listitem').filter({ hasText: '365 days' });
