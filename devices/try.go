@@ -13,13 +13,19 @@ import (
 // Try opens a device that has no context, polls it once within its timeout, and closes it. It returns
 // the number of good values, which it discards. The poll must end soon after ctx.
 func (m *Manager) Try(ctx context.Context, kind string, given Settings) (good int, err error) {
+	trial, err := m.Inspect(ctx, kind, given)
+	return trial.Good, err
+}
+
+// Inspect is Try, and returns what the poll has shown, even if it failed.
+func (m *Manager) Inspect(ctx context.Context, kind string, given Settings) (trial Trial, err error) {
 	k, known := m.kinds[kind]
 	if !known {
-		return 0, unknownKind(kind)
+		return Trial{}, unknownKind(kind)
 	}
 	settings, t, err := k.resolve(given)
 	if err != nil {
-		return 0, err
+		return Trial{}, err
 	}
 	defer func() {
 		if p := recover(); p != nil {
@@ -29,12 +35,14 @@ func (m *Manager) Try(ctx context.Context, kind string, given Settings) (good in
 	}()
 	device, err := k.driver.Open(settings)
 	if err != nil {
-		return 0, err
+		return Trial{}, err
 	}
 	defer func() { _ = device.Close() }() // the poll is the result
-	var values counter
+
+	values := inspector{own: map[int]Update{}, tables: map[string]*counter{}}
+	var shape *model.Schema
 	for range 2 { // the first may only find the device's shape
-		if _, err = k.shapeOf(device, settings); err != nil {
+		if shape, err = k.shapeOf(device, settings); err != nil {
 			break
 		}
 		poll, cancel := newPace(ctx, t, false)
@@ -43,7 +51,7 @@ func (m *Manager) Try(ctx context.Context, kind string, given Settings) (good in
 			break
 		}
 	}
-	return int(values.good.Load()), k.redact(err, settings)
+	return values.trial(device, shape), k.redact(err, settings)
 }
 
 // counter is a Publisher that counts good values and stores nothing.

@@ -74,6 +74,7 @@ var DevicesSchema = model.Schema{
 				{Name: "profiles", Type: model.TypeTable, Description: "One row per profile: name, device kind, title, origin (program or node), and any error in its file."},
 			}},
 		testFunction,
+		proposeFunction,
 	},
 }
 
@@ -96,6 +97,8 @@ func (k *folderController) Call(
 		return nil, nil
 	case FunctionTest:
 		return k.test(ctx, arguments, by)
+	case FunctionPropose:
+		return k.hub.propose(ctx, arguments, by)
 	case FunctionProfiles:
 		return []model.Argument{{Name: "profiles", Value: k.profiles()}}, nil
 	}
@@ -104,17 +107,8 @@ func (k *folderController) Call(
 
 // profiles lists the profiles by kind and name, followed by the files that failed to load.
 func (k *folderController) profiles() model.Value {
-	table := &model.Table{Columns: []model.Column{
-		{Name: "name", Type: model.TypeString}, {Name: "kind", Type: model.TypeString}, {Name: "title", Type: model.TypeString},
-		{Name: "origin", Type: model.TypeString}, {Name: "problem", Type: model.TypeString},
-	}}
-	add := func(texts ...string) {
-		row := make([]model.Value, len(texts))
-		for i, text := range texts {
-			row[i] = model.String(text)
-		}
-		table.Rows = append(table.Rows, row)
-	}
+	table := textTable("name", "kind", "title", "origin", "problem")
+	add := func(texts ...string) { table.Rows = append(table.Rows, textRow(texts...)) }
 	problems := k.hub.profiles.Problems()
 	for _, schema := range k.hub.Manager.Schemas() {
 		for _, p := range k.hub.profiles.All(schema.Kind) {

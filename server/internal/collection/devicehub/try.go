@@ -53,6 +53,27 @@ func (k *folderController) test(ctx context.Context, arguments []model.Argument,
 	if err != nil {
 		return nil, err
 	}
+	settings, err := h.mayTest(ctx, kind, texts, by)
+	if err != nil {
+		return nil, err
+	}
+	ctx, end, err := h.beginTest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+
+	began := time.Now()
+	good, err := h.Manager.Try(ctx, kind, settings)
+	if err != nil {
+		return nil, err
+	}
+	return []model.Argument{{Name: "values", Value: model.Int64(int64(good))}, {Name: "took", Value: model.Duration(time.Since(began))}}, nil
+}
+
+// mayTest parses the settings of a device, and fails unless the caller could create it.
+func (h *Hub) mayTest(ctx context.Context, kind string, texts map[string]string, by access.Principal) (devices.Settings, error) {
+	var err error
 	edit, settings := router.Edit{Op: controller.OpCreate, Kind: kind}, devices.Settings{}
 	schema := h.all[kind].Schema
 	for _, name := range sortedKeys(texts) {
@@ -78,16 +99,18 @@ func (k *folderController) test(ctx context.Context, arguments []model.Argument,
 	if _, err := h.router.Execute(ctx, by, router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}, DryRun: true}); err != nil {
 		return nil, err
 	}
-	defer h.tests.Add(-1)
+	return settings, nil
+}
+
+// beginTest applies the limits of tests. The caller calls end unless it fails.
+func (h *Hub) beginTest(ctx context.Context) (limited context.Context, end func(), err error) {
 	if h.tests.Add(1) > maxTests {
-		return nil, &model.Error{Kind: model.KindExhausted, Detail: "too many tests are running", Remedy: "try again in a moment"}
+		h.tests.Add(-1)
+		return nil, nil, &model.Error{Kind: model.KindExhausted, Detail: "too many tests are running", Remedy: "try again in a moment"}
 	}
-	ctx, cancel := context.WithTimeout(ctx, maxTestTime)
-	defer cancel()
-	began := time.Now()
-	good, err := h.Manager.Try(ctx, kind, settings)
-	if err != nil {
-		return nil, err
-	}
-	return []model.Argument{{Name: "values", Value: model.Int64(int64(good))}, {Name: "took", Value: model.Duration(time.Since(began))}}, nil
+	limited, cancel := context.WithTimeout(ctx, maxTestTime)
+	return limited, func() {
+		cancel()
+		h.tests.Add(-1)
+	}, nil
 }

@@ -1,0 +1,102 @@
+package devices
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"banyan/model"
+	"banyan/profiles"
+)
+
+// Trial is what one poll has shown of a device that has no context.
+type Trial struct {
+	Good     int                    // the number of good values, including those of its parts
+	Values   map[string]model.Value // its own variables that have a value
+	Profiles []string               // those that it has detected, the best fit first
+	Checks   []string               // the names of the checks that have something to watch, sorted
+}
+
+// Detector is a device that chooses its profile itself, and has no variable profiles_used that says so.
+type Detector interface {
+	Device
+
+	// DetectedProfile returns the profile's name, or "". It must not be called during a poll.
+	DetectedProfile() string
+}
+
+// inspector is a counter that also keeps a device's own readings, and counts each table apart.
+type inspector struct {
+	counter
+
+	mu     sync.Mutex // guards the rest
+	own    map[int]Update
+	tables map[string]*counter
+}
+
+func (p *inspector) Publish(batch []Update) {
+	p.counter.Publish(batch)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, u := range batch {
+		p.own[u.Variable] = u
+	}
+}
+
+func (p *inspector) Child(segment, _ string, _ *model.Schema) (Publisher, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.tables[segment] == nil {
+		p.tables[segment] = &counter{}
+	}
+	return p.tables[segment], nil
+}
+
+// trial sums up a poll. shape is nil if the device has not found its own.
+func (p *inspector) trial(device Device, shape *model.Schema) Trial {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t := Trial{Good: int(p.good.Load()), Values: map[string]model.Value{}}
+	for _, table := range p.tables {
+		t.Good += int(table.good.Load())
+	}
+	if shape == nil {
+		return t
+	}
+
+	for i := range shape.Variables {
+		if v := p.own[i].Value; !v.IsNone() {
+			t.Values[shape.Variables[i].Name] = v
+		}
+	}
+
+	used := t.Values["profiles_used"].Text()
+	if detector, is := device.(Detector); is {
+		used = detector.DetectedProfile()
+	}
+	t.Profiles = strings.Fields(strings.ReplaceAll(used, ",", " "))
+
+	if checked, is := device.(Checked); is {
+		checks, _ := checked.Checks()
+		for i := range checks {
+			if c := &checks[i]; p.watches(c, shape) && !slices.Contains(t.Checks, c.Name) {
+				t.Checks = append(t.Checks, c.Name)
+			}
+		}
+		slices.Sort(t.Checks)
+	}
+	return t
+}
+
+// watches reports whether the device has what a check looks at. A rate counts, although it has no
+// value before the second poll. The caller holds mu.
+func (p *inspector) watches(c *profiles.DeviceCheck, shape *model.Schema) bool {
+	if c.Disabled {
+		return false
+	}
+	if folder, _, _ := strings.Cut(c.Table, "/"); folder != "" {
+		return p.tables[folder] != nil && p.tables[folder].good.Load() > 0
+	}
+	u := p.own[shape.VariableIndex(c.Variable)]
+	return !u.Value.IsNone() || u.Quality == model.QualityNotRead
+}

@@ -1,0 +1,197 @@
+package devicehub
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// The ports that are tried, besides the default ones of SNMP and HTTP, for a host without a port.
+const (
+	portNodeExporter    = 9100
+	portWindowsExporter = 9182
+	portLinePrinter     = 515
+)
+
+// addressSettings names the setting that holds the address, for each kind that can be proposed.
+var addressSettings = map[string]string{"prometheus": "url", "http": "url", "snmp": "address", "tcp": "address", "ping": "host"}
+
+// typedAddress is an address as a user gives it. Its port is 0 if it has none, or is a URL.
+type typedAddress struct {
+	devices.Endpoint
+	url *url.URL // nil unless it is a URL
+}
+
+// parseAddress reads a URL, a host, or a host with a port.
+func parseAddress(text string) (typedAddress, error) {
+	text = strings.TrimSpace(text)
+	host, path, hasPath := strings.Cut(text, "/")
+	_, isIP := addressIn(model.String(host))
+	_, notNumber := strconv.Atoi(path)
+	switch {
+	case text == "":
+		return typedAddress{}, devices.BadSetting("address", "give a URL, a host name or an IP address")
+	case isIP && notNumber == nil:
+		return typedAddress{}, devices.BadSetting("address", "it is a subnet: give one address, or scan it with %s", FunctionDiscover)
+	case hasPath || strings.Contains(host, "@"):
+		return parseURL(text)
+	}
+
+	e, err := devices.ParseEndpoint("address", text, 0)
+	if err != nil {
+		e, err = devices.ParseEndpoint("address", text, 1) // any default makes the port optional
+		e.Port = 0
+	}
+	return typedAddress{Endpoint: e}, err
+}
+
+// parseURL takes a URL without a scheme for HTTPS, as browsers do.
+func parseURL(text string) (typedAddress, error) {
+	if before, _, _ := strings.Cut(text, "/"); !strings.HasSuffix(before, ":") {
+		text = "https://" + text
+	}
+
+	u, err := url.Parse(text)
+	switch {
+	case err != nil:
+		return typedAddress{}, devices.BadSetting("address", "it is not a valid URL")
+	case u.Scheme != "http" && u.Scheme != "https":
+		return typedAddress{}, devices.BadSetting("address", "only http and https URLs are tried: give a host and a port, or create the device with its kind")
+	case u.User != nil:
+		return typedAddress{}, devices.BadSetting("address", "a user name and a password have settings of their own")
+	}
+	return typedAddress{Endpoint: devices.Endpoint{Host: u.Hostname()}, url: u}, devices.CheckHost("address", u.Hostname())
+}
+
+func (a typedAddress) withPort(port uint16) string {
+	return devices.Endpoint{Host: a.Host, Port: port}.String()
+}
+
+func (a typedAddress) asURL(scheme string, port uint16, path string) string {
+	u := url.URL{Scheme: scheme, Host: strings.TrimSuffix(a.withPort(port), ":0"), Path: path}
+	return u.String()
+}
+
+// candidate is a device that may be at an address, and the outcome of polling it.
+type candidate struct {
+	kind, address string
+	version       string // of SNMP, unless it is the default
+	mayPrint      bool   // its port is a guess, and a printer would print what is sent there
+
+	trial devices.Trial
+	err   error
+}
+
+// candidates returns what may be at the address, the most informative first.
+func (a typedAddress) candidates() []*candidate {
+	var all []*candidate
+	add := func(kind string, addresses ...string) {
+		for _, address := range addresses {
+			all = append(all, &candidate{kind: kind, address: address})
+			if kind == "snmp" {
+				all = append(all, &candidate{kind: kind, address: address, version: "1"})
+			}
+		}
+	}
+
+	switch {
+	case a.url != nil:
+		add("prometheus", a.url.String())
+		if a.url.Port() != "" && strings.Trim(a.url.Path, "/") == "" {
+			add("prometheus", a.url.JoinPath("metrics").String())
+		}
+		add("http", a.url.String())
+	case a.Port != 0:
+		add("prometheus", a.asURL("http", a.Port, "/metrics"), a.asURL("https", a.Port, "/metrics"))
+		add("snmp", a.withPort(a.Port))
+		add("http", a.asURL("https", a.Port, "/"), a.asURL("http", a.Port, "/"))
+		add("tcp", a.withPort(a.Port))
+	default:
+		add("prometheus", a.asURL("http", portNodeExporter, "/metrics"), a.asURL("http", portWindowsExporter, "/metrics"))
+		all[0].mayPrint = true
+		add("snmp", a.Host)
+		add("http", a.asURL("https", 0, "/"), a.asURL("http", 0, "/"))
+		add("ping", a.Host)
+	}
+	return all
+}
+
+// answered reports whether a device of the kind is there, even if its poll has failed.
+func (c *candidate) answered() bool {
+	has := func(variable string) bool { return !c.trial.Values[variable].IsNone() }
+	switch c.kind {
+	case "prometheus": // an empty page is a valid scrape
+		return has("series") && c.trial.Values["series"].Int64() > 0
+	case "http":
+		return has("status") || has("certificate_not_after")
+	case "snmp":
+		return c.trial.Good > 0
+	}
+	return c.err == nil && c.trial.Good > 0
+}
+
+func (c *candidate) works() bool { return c.answered() && c.err == nil }
+
+// pollCandidates polls the kinds in parallel, and the candidates of one kind in turn until one works.
+func pollCandidates(ctx context.Context, at typedAddress, all []*candidate, poll func(context.Context, *candidate)) {
+	byKind := map[string][]*candidate{}
+	var risky *candidate
+	spooler := &candidate{kind: "tcp", address: at.withPort(portLinePrinter)}
+	for _, c := range all {
+		if c.mayPrint {
+			risky = c
+			c = spooler
+		}
+		byKind[c.kind] = append(byKind[c.kind], c)
+	}
+
+	var polls sync.WaitGroup
+	for _, alternatives := range byKind {
+		polls.Go(func() {
+			for _, c := range alternatives {
+				if poll(ctx, c); c.works() {
+					return
+				}
+			}
+		})
+	}
+	polls.Wait()
+
+	isPrinter := func(c *candidate) bool { return slices.Contains(c.trial.Profiles, "printer") }
+	switch {
+	case risky == nil:
+	case spooler.answered() || slices.ContainsFunc(all, isPrinter):
+		risky.err = model.Errorf(model.KindUnsupported, "not tried, because the host seems to be a printer")
+	default:
+		poll(ctx, risky)
+	}
+}
+
+// bestCandidates returns one candidate for each kind that has answered, the best first.
+func bestCandidates(at typedAddress, all []*candidate) (best []*candidate) {
+	for _, c := range all {
+		same := slices.IndexFunc(best, func(other *candidate) bool { return other.kind == c.kind })
+		switch {
+		case !c.answered():
+		case same < 0:
+			best = append(best, c)
+		case c.works() && !best[same].works():
+			best[same] = c
+		}
+	}
+
+	// The URL of a working website means the website, even if that has metrics too.
+	if at.url != nil && len(best) == 2 {
+		incidental := best[0].address != at.url.String() && len(best[0].trial.Profiles) == 0
+		if incidental && best[1].works() {
+			slices.Reverse(best)
+		}
+	}
+	return best
+}
