@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"banyan/devices"
@@ -24,6 +25,9 @@ type device struct {
 	series                     *everything // nil if only the profile applies
 	last                       *scraped    // the last published scrape, without values; nil if the next must be parsed
 	known                      []uint64    // the identities of the last scrape that was parsed
+
+	detection      *detection // nil if the settings name a profile
+	detectedChecks atomic.Pointer[devices.FixedChecks]
 }
 
 var (
@@ -39,20 +43,24 @@ func (*device) Scrapes() {}
 // the node minutes, in which they would all be down.
 func (*device) Paces() {}
 
-// Shape is the schema with the profile's points.
+// Shape is the schema with the profile's points. It is nil until a scrape has shown whether the target
+// is a known exporter, so that a restart does not take that profile's variables away.
 func (d *device) Shape() *model.Schema { return d.shape }
 
 // Poll scrapes once. The source time of what is read is its timestamp, or that of the scrape.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
-	b := bufferPool.Get().(*buffers)
-	defer b.release()
-
-	began := time.Now()
 	scrape := devices.ScrapeOf(ctx)
 	now := scrape.Time
 	d.target.defaultJob(scrape.Device)
 
-	all, size, err := d.scrape(ctx, b)
+	f, err := d.fetch(ctx, now)
+	if err == nil && d.detect(f) {
+		return devices.ErrReshaped
+	}
+	defer f.buffers.release()
+
+	all := f.all
+	began := time.Now().Add(-f.took)
 	if errors.Is(ctx.Err(), context.Canceled) { // the device is being stopped, which says nothing of the target
 		return cmp.Or(err, ctx.Err())
 	}
@@ -73,7 +81,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	publish.Publish(append(own,
 		devices.Update{Variable: variableSeries, Value: model.Int64(int64(all.series)), Source: now},
 		devices.Update{Variable: variableLeftOut, Value: model.Int64(int64(leftOut + all.dropped)), Source: now},
-		devices.Update{Variable: variableBytes, Value: model.Int64(size), Source: now},
+		devices.Update{Variable: variableBytes, Value: model.Int64(f.size), Source: now},
 		devices.Update{Variable: variableDuration, Value: model.Duration(time.Since(began)), Source: now}))
 	return nil
 }

@@ -124,6 +124,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		if err := d.profiled(made, name); err != nil || !s["keep_series"].Bool() && !made.points.plan.keepSeries {
 			return made, err
 		}
+	} else if made.detection = newDetection(d.Profiles); made.detection != nil {
+		made.shape = nil
 	}
 	return made, made.unprofiled(s)
 }

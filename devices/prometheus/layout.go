@@ -190,7 +190,7 @@ func (d *device) group(e *exposition) (*scraped, error) {
 		return nil, err
 	}
 	all := relabeled.group()
-	if d.points != nil {
+	if d.points != nil || d.mayDetect(all) {
 		all.sent = e.group()
 	}
 	return all, nil

@@ -21,6 +21,8 @@ const LabelAfterUpgrade = "after_upgrade"
 const (
 	// spaceAdded says when an upgrade brought each of builtin.Added and builtin.Extended, by its name.
 	spaceAdded = "alerts-added"
+	// addedDetected stands there for the checks that are marked as Detected.
+	addedDetected = "detected-checks"
 	// newFor is how long such a definition counts as new.
 	newFor = 24 * time.Hour
 )
@@ -32,7 +34,7 @@ func (s *Service) noteAdded(ctx context.Context) error {
 	}
 
 	s.newUntil = map[string]model.Time{}
-	for _, name := range slices.Concat(builtin.Added, slices.Sorted(maps.Keys(builtin.Extended))) {
+	for _, name := range slices.Concat(builtin.Added, []string{addedDetected}, slices.Sorted(maps.Keys(builtin.Extended))) {
 		value, found, err := s.Store.Record(ctx, spaceAdded, name)
 		if err != nil {
 			return err
