@@ -92,7 +92,9 @@ func ExitCode(err error) int {
 
 // Report prints an error and returns the exit code. The text may come from other nodes, so it is
 // escaped.
-func Report(to io.Writer, err error) int {
+func Report(to io.Writer, err error) int { return reportWithHint(to, err, "") }
+
+func reportWithHint(to io.Writer, err error, hint string) int {
 	var problems yamlfile.Problems
 	if errors.As(err, &problems) {
 		for _, problem := range problems { // one per line, in the compiler format that editors can jump to
@@ -117,6 +119,9 @@ func Report(to io.Writer, err error) int {
 		err = model.Errorf(refused.Kind, "nothing was done: %d refused", len(refused.Lines))
 	}
 	_, _ = fmt.Fprintf(to, "banyan: %s\n", Clean(ErrorText(err)))
+	if hint != "" {
+		_, _ = fmt.Fprintln(to, Clean(hint))
+	}
 	if usage, is := err.(UsageError); is { //nolint:errorlint // Execute and Usagef never wrap it
 		_, _ = fmt.Fprintf(to, "Run '%s --help' for usage.\n", usage.Command)
 	}

@@ -81,7 +81,7 @@ func (c *Invocation) Execute(ctx context.Context, root *cobra.Command) int {
 		}
 		return ended.Code
 	}
-	return Report(c.Errs, err)
+	return reportWithHint(c.Errs, err, hintFor(cmd, err))
 }
 
 // RestartTimeout restarts --timeout after the user has typed something.

@@ -1,4 +1,4 @@
-// Package collection has the commands that discover devices, list their profiles, neighbours and
+// Package collection has the commands that add and discover devices, list their profiles, neighbours and
 // ports, and import the configuration of other products. It does not run drivers, and leaves each
 // conversion to a package of its own, such as zabbixtemplate.
 package collection
@@ -11,5 +11,5 @@ import (
 
 // Commands returns the top-level commands of this package.
 func Commands(c *cli.Invocation) []*cobra.Command {
-	return cli.InGroup(cli.GroupTree, newDiscover(c), newProfiles(c), newNeighbours(c), newPorts(c), newImport(c))
+	return cli.InGroup(cli.GroupTree, newAdd(c), newDiscover(c), newProfiles(c), newNeighbours(c), newPorts(c), newImport(c))
 }

@@ -100,13 +100,18 @@ func (d *discoverFlags) arguments(c *cli.Invocation, cmd *cobra.Command, subnet 
 	if len(hints.Texts) == 0 {
 		return given, nil
 	}
+	given.Values["hints"], err = hintsTable(hints.Texts)
+	return given, err
+}
+
+// hintsTable returns settings as the table that the functions of /devices take.
+func hintsTable(texts map[string]string) (*structpb.Value, error) {
 	var rows []any
-	for name, text := range hints.Texts {
+	for name, text := range texts {
 		rows = append(rows, []any{name, text})
 	}
 	column := func(name string) any { return map[string]any{"name": name, "type": "string"} }
-	given.Values["hints"], err = structpb.NewValue(map[string]any{"columns": []any{column("name"), column("value")}, "rows": rows})
-	return given, err
+	return structpb.NewValue(map[string]any{"columns": []any{column("name"), column("value")}, "rows": rows})
 }
 
 func discover(interrupted context.Context, c *cli.Invocation, at model.Path, given cli.Named) error {

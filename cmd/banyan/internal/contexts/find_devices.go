@@ -16,6 +16,25 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// newDevices is find --devices under a name of its own.
+func newDevices(c *cli.Invocation) *cobra.Command {
+	cmd := newFind(c)
+	cmd.Use = "devices [WORD...]"
+	cmd.Short = "List devices"
+	cmd.Long = `List the devices of this node and of all sites below it, with their status, address, model and
+key values. A WORD can be part of a name, an IP address, a subnet, a MAC address, a serial number,
+a model or a version. "banyan add" adds a device.`
+	cmd.Example = `  banyan devices
+  banyan devices --status down,critical
+  banyan devices 10.2.0.0/24 --csv > devices.csv`
+
+	flags := cmd.Flags()
+	_ = flags.Set("devices", "true") // newFind declares these flags
+	_ = flags.MarkHidden("devices")
+	flags.Lookup("csv").Usage = "print CSV, of all matches unless --limit is given"
+	return cmd
+}
+
 // printDevices prints the result of find --devices, and names the sites that did not answer: what
 // was added or changed there since is not in the result.
 func printDevices(ctx context.Context, c *cli.Invocation, cmd *cobra.Command, at *cli.Client, found *apiv1.FindResponse, path model.Path, asCSV bool) error {
@@ -33,7 +52,7 @@ func printDevices(ctx context.Context, c *cli.Invocation, cmd *cobra.Command, at
 			err = cli.WriteSheet(c.Out, t.Rows)
 		}
 	case len(entries) == 0:
-		c.Note("No device matches.")
+		c.Note("No device matches. `banyan devices` lists all, and `banyan add ADDRESS` adds one.")
 	default:
 		err = c.PrintListing(cmd, deviceTable(entries, status.GetNode(), now))
 	}
