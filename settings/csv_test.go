@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"banyan/model"
 )
 
 // TestDeviceListsFromSpreadsheets: each form gives the same device, and a refusal points at its cell.
@@ -40,6 +42,37 @@ instances:
 		}
 		if at, _ := e.Place("step"); at.File != "list.csv" || at.Line != c.line || at.Column == 1 {
 			t.Errorf("%q: step stands at %+v", c.list, at)
+		}
+	}
+}
+
+// TestEmptyListIsNotPruned: a list with only a header is refused only where it would remove something.
+func TestEmptyListIsNotPruned(t *testing.T) {
+	const file = `
+templates:
+  t: {kind: simulator}
+instances:
+  - {template: t, path: "/devices/${name}", from: list.csv}
+`
+	full := empty()
+	full.put(&Context{Path: model.MustPath("/devices/old"), Kind: full.Kinds["simulator"]})
+	for _, c := range []struct {
+		list           string
+		state          *State
+		prune, refused bool
+	}{
+		{"name\n", full, true, true},
+		{"name\n", full, false, false},
+		{"name\n", empty(), true, false},
+		{"name\nnew\n", full, true, false},
+	} {
+		f, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte(c.list), nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = f.Plan(c.state, Options{Prune: c.prune})
+		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "list.csv has no rows") {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }

@@ -26,6 +26,8 @@ type File struct {
 	byPath   map[model.Path]*wanted
 	problems *problems
 	reader   *yamlfile.Reader
+
+	emptyLists []text // the spreadsheets that give no instance
 }
 
 // wanted is the desired state of one context.

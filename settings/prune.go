@@ -7,20 +7,30 @@ import (
 )
 
 // prune removes the contexts that a file could define but this one does not, unless a descendant
-// stays.
+// stays. It refuses if a spreadsheet has no rows, which is what a failed export looks like.
 func (p *planner) prune() {
 	stays := map[model.Path]bool{} // contexts that stay, and their ancestors
+	removes := false
 	for _, path := range slices.Backward(p.state.paths()) {
 		c := p.state.Contexts[path]
 		switch {
 		case p.leaving[path], c.Found:
 		case p.byPath[path] == nil && !stays[path] && p.goes(c):
 			p.remove(c)
+			removes = true
 		default:
 			for at := path; !at.IsRoot() && !stays[at]; at = at.Parent() {
 				stays[at] = true
 			}
 		}
+	}
+
+	if !removes {
+		return
+	}
+	for _, list := range p.emptyLists {
+		p.problems.add(list.at, "check the list; if it is meant to be empty, take its entry out of instances",
+			"%s has no rows, so --prune would remove all that it once listed", list.value)
 	}
 }
 

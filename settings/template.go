@@ -164,6 +164,9 @@ func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 			}
 			if values = f.csv(from, options, open); values != nil {
 				f.netbox(t, values)
+				if len(values.instances) == 0 {
+					f.emptyLists = append(f.emptyLists, from)
+				}
 			}
 		} else {
 			values = f.list(with)
