@@ -98,6 +98,7 @@ var topics = map[string]string{
 	"form/password":            "reference/security#users-and-sessions",
 	"form/probe":               "guides/remote-site",
 	"form/quiet-checks":        "reference/checks#switching-notifications-on",
+	"form/remove-devices":      "reference/device-list#copying-and-removing",
 	"form/rename":              "reference/contexts#renaming-and-moving",
 	"form/retire":              "reference/when-things-change#retire-a-site",
 	"form/rota-feed":           "reference/on-call#calendar-feed",

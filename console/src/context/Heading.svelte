@@ -29,6 +29,7 @@
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
   import { mayAccept } from '../views/checks/accept';
+  import { copyDevice } from '../views/devices/copy';
 
   interface Props {
     path: string;
@@ -145,6 +146,8 @@
     const rename = context.kind === 'node' ? 'Rename site…' : 'Rename or move…';
     list.push({ label: rename, icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
     if (context.kind === 'node' && context.via?.length) return list;
+    if (isDevice(context))
+      list.push({ label: 'Copy device…', icon: 'copy', run: () => copyDevice(context, site?.path ?? '/') });
     if (isDevice(context) && sites.remote.length > 0)
       list.push({
         label: 'Hand over to another site…',

@@ -28,11 +28,13 @@
     /** Whether the user may choose another node. */
     anywhere?: boolean;
     preset?: Record<string, Draft>;
+    /** What an earlier step has chosen, and a remark about it. */
+    start?: { kind?: string; label?: string; name?: string; note?: string };
     /** The link to follow afterwards. By default the context opens in the side panel. */
     opens?: (path: string) => string;
     close: () => void;
   }
-  let { noun, site, folder, accepts, anywhere = false, preset = {}, opens, close }: Props = $props();
+  let { noun, site, folder, accepts, anywhere = false, preset = {}, start = {}, opens, close }: Props = $props();
 
   const sites = useSites();
   const action = new Action();
@@ -40,9 +42,9 @@
     (await kinds(join(site, folder), signal).catch(() => kinds('', signal))).filter((k) => k.creatable && accepts(k)),
   );
 
-  let chosen = $state('');
-  let label = $state('');
-  let typedName = $state<string>();
+  let chosen = $state(untrack(() => start.kind ?? ''));
+  let label = $state(untrack(() => start.label ?? ''));
+  let typedName = $state(untrack(() => start.name));
   let drafts = $state(untrack(() => ({ ...preset })));
 
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
@@ -95,6 +97,7 @@
   {close}
 >
   {#if anywhere && sites.remote.length}<SitePicker bind:site label="At node" />{/if}
+  {#if start.note}<p class="notice wrap" data-tone="normal">{start.note}</p>{/if}
   <Loaded from={offered}>
     {#snippet children(all)}
       {#if !kind}

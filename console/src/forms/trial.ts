@@ -10,12 +10,15 @@ import { session } from '../state/session.svelte';
 /** Returns what the node found, or throws. */
 type Trial = (site: string, kind: Kind, input: Input) => Promise<string>;
 
+/** Settings as the table that the functions of /devices take. */
+export const hintsOf = (settings: Record<string, unknown>) => ({
+  columns: ['name', 'value'].map((name) => ({ name, type: 'string' })),
+  rows: Object.entries(settings).map(([name, value]) => [name, String(value ?? '')]),
+});
+
 /** The node polls it once without creating it, so it can raise no alert. */
 const device: Trial = async (site, kind, { values, texts }) => {
-  const hints = {
-    columns: ['name', 'value'].map((name) => ({ name, type: 'string' })),
-    rows: Object.entries({ ...values, ...texts }).map(([name, value]) => [name, String(value ?? '')]),
-  };
+  const hints = hintsOf({ ...values, ...texts });
   const answer = await call(`${join(site, 'devices')}:test`, { values: { kind: kind.name, hints } });
   const { values: good, took } = byName(answer.results);
   return `It answered in ${duration(parseDuration(String(took)))}, with ${plural(Number(good), 'good value')}.`;

@@ -1,8 +1,8 @@
-<!-- Imports devices from a spreadsheet in one commit: all rows, or none. Those that exist are updated. -->
+<!-- Imports devices from a spreadsheet in one commit for each node. Those that exist are updated. -->
 <script lang="ts">
   import { asProblem } from '../../api/http';
   import { Action, Resource } from '../../api/resource.svelte';
-  import { apply, children, kinds } from '../../api/tree';
+  import { apply, kinds } from '../../api/tree';
   import { join } from '../../format/paths';
   import { caption, plural } from '../../format/words';
   import { readStored } from '../../forms/changes';
@@ -12,7 +12,9 @@
   import Dialog from '../../ui/Dialog.svelte';
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { guess, OWN, readSheet, toDevices, toStep, type Sheet } from './spreadsheet';
+  import { loadDevices } from '../devices/devices';
+  import { guess, OWN, settingTargets } from './columns';
+  import { followMoves, readSheet, toDevices, toStep, type Sheet, type Step } from './spreadsheet';
 
   let { site, close }: { site: string; close: () => void } = $props();
 
@@ -26,10 +28,11 @@
   let kind = $state('');
   let chosen = $state<Record<number, string>>({});
 
+  const folder = $derived(join(site, 'devices'));
   const specs = $derived((drivers.value ?? []).filter((k) => !kind || k.name === kind).flatMap((k) => k.settings));
-  const settings = $derived([...new Set(specs.map((s) => s.name))].sort());
+  const settings = $derived(settingTargets(specs.map((s) => s.name)));
   const needsKind = $derived(!kind && !sheet?.columns.some((header) => header.trim().toLowerCase() === 'kind'));
-  const targets = $derived(sheet?.columns.map((header, i) => chosen[i] ?? guess(header, settings, needsKind)) ?? []);
+  const targets = $derived(guess(sheet?.columns ?? [], settings, needsKind).map((target, i) => chosen[i] ?? target));
   const skipped = $derived(sheet?.columns.filter((_, i) => !targets[i]) ?? []);
   const isSecret = (target?: string) => specs.some((s) => s.name === target && s.secret);
 
@@ -41,45 +44,41 @@
   /** The comparison of the rows with the devices that exist. */
   const plan = new Resource(async (signal) => {
     if (!sheet || !drivers.value) return undefined;
-    const folder = join(site, 'devices');
-    const listed = toDevices(sheet, targets, folder, kind, drivers.value);
-    const present = new Set(
-      await pathsIn(folder, signal).catch((error) =>
-        asProblem(error).kind === 'not-found' ? [] : Promise.reject(error),
-      ),
-    );
+    const rows = toDevices(sheet, targets, folder, kind, drivers.value);
+    const present = new Map((await loadDevices('', signal)).map((device) => [device.path, device]));
+    const listed = followMoves(rows, present);
     const stored = await readStored(
       listed.map(({ path }) => path).filter((path) => present.has(path)),
       signal,
     );
-    return listed.map((device) => toStep(device, stored.get(device.path)));
+    return listed.map((device) => toStep(device, stored.get(device.path), present.get(device.path)));
   });
   const steps = $derived(plan.problem ? [] : (plan.value ?? []));
   const added = $derived(steps.filter((step) => step.edit?.create).length);
   const updates = $derived(steps.filter((step) => step.edit?.change));
   const unchanged = $derived(steps.length - added - updates.length);
 
-  async function pathsIn(folder: string, signal: AbortSignal): Promise<string[]> {
-    const paths: string[] = [];
-    let after: string | undefined;
-    do {
-      const page = await children(folder, { after }, signal);
-      paths.push(...page.children.map((child) => child.path));
-      after = page.next;
-    } while (after);
-    return paths;
-  }
-
-  async function submit() {
-    const sent = steps.filter((step) => step.edit);
-    const summary = `Imported ${plural(added, 'device')}${updates.length ? ` and updated ${updates.length}` : ''}`;
-    await apply(sent.flatMap((step) => step.edit ?? [])).catch((error) => {
+  /** `outcome` says what a refusal leaves behind. */
+  async function send(batch: Step[], dryRun: boolean, outcome: string) {
+    const edits = batch.flatMap((step) => step.edit ?? []);
+    await apply(edits, dryRun).catch((error) => {
       const problem = asProblem(error);
-      const refused = [...problem.refusals].map(([i, text]) => `Row ${sent[i]?.line}: ${text}`);
+      const refused = [...problem.refusals].map(([i, text]) => `Row ${batch[i]?.line}: ${text}`);
       const more = refused.length > REFUSALS ? ' More rows were refused.' : '';
-      if (refused.length) problem.message = `${refused.slice(0, REFUSALS).join('. ')}.${more} Nothing was imported.`;
+      if (refused.length) problem.message = `${refused.slice(0, REFUSALS).join('. ')}.${more} ${outcome}`;
       throw problem;
     });
+  }
+
+  /** If the rows belong to several nodes, all check theirs before any is changed. */
+  async function submit() {
+    const summary = `Imported ${plural(added, 'device')}${updates.length ? ` and updated ${updates.length}` : ''}`;
+    const sent = steps.filter((step) => step.edit);
+    const batches = [...Map.groupBy(sent, (step) => sites.of(step.path)?.path).values()];
+    const nothing = 'Nothing was imported.';
+    if (batches.length > 1) for (const batch of batches) await send(batch, true, nothing);
+    for (const [i, batch] of batches.entries())
+      await send(batch, false, i ? `The rows of ${plural(i, 'other node')} were imported.` : nothing);
     toast(summary);
     close();
   }
@@ -119,7 +118,7 @@
       }}
     />
     <span class="row"><Icon name="upload" /><strong>{file?.name ?? 'Choose or drop a CSV or Excel file'}</strong></span>
-    <span class="hint">One device a row. The first row names the columns, such as name, label and address.</span>
+    <span class="hint">One device a row. The first row names the columns, such as name, address, folder and tags.</span>
   </label>
   {#if sheet}
     <div class="boxed">
@@ -156,6 +155,7 @@
     <p class="hint">
       {sheet.rows.length > PREVIEW ? `The first ${PREVIEW} of ${sheet.rows.length} rows.` : ''}
       {skipped.length ? `Left out: ${skipped.join(', ')}.` : ''} If any row is refused, none is imported.
+      {targets.includes('@path') ? 'A whole path also decides the node.' : ''}
     </p>
     <Failure problem={plan.problem} />
     {#if steps.length}
@@ -177,7 +177,7 @@
             {#each updates as { line, path, changes } (line)}
               <tr>
                 <td class="number">{line}</td>
-                <th scope="row">{path.slice(path.lastIndexOf('/') + 1)}</th>
+                <th scope="row">{path.startsWith(`${folder}/`) ? path.slice(folder.length + 1) : path}</th>
                 <td class="changes">{changes.join(', ')}</td>
               </tr>
             {/each}

@@ -5,6 +5,7 @@ import { within } from '../../format/paths';
 import { openDialog, toastFailure } from '../../state/overlays.svelte';
 import { session } from '../../state/session.svelte';
 import type { IconName } from '../../ui/icons';
+import { deviceForm } from '../devices/devices';
 
 export interface CollectionSpec {
   folder: string;
@@ -314,14 +315,12 @@ export function add(spec: CollectionSpec, site = '/', preset = spec.preset): voi
   openDialog(CreateDialog, { noun: spec.noun, site, folder: spec.folder, anywhere, preset, accepts });
 }
 
+/** A node tries no address for a tenant, so a tenant's device begins with its kind. */
 export function addDevice(site = '/'): void {
-  openDialog(CreateDialog, {
-    noun: 'device',
-    site: session.tenant && !within(site, session.tenant.home) ? session.tenant.home : site,
-    folder: '/devices',
-    anywhere: !session.tenant,
-    accepts: (kind) => Boolean(kind.device) || kind.name === 'prometheus-targets',
-  });
+  const home = session.tenant?.home;
+  if (home) openDialog(CreateDialog, { ...deviceForm, site: within(site, home) ? site : home });
+  else if (/\/tenants\/[^/]+$/.test(site)) openDialog(CreateDialog, { ...deviceForm, site, anywhere: true });
+  else import('../devices/AddDialog.svelte').then((dialog) => openDialog(dialog.default, { site }), toastFailure);
 }
 
 export function defineAlert(site = '/', watch?: string): void {

@@ -1,25 +1,14 @@
 // Turns the rows of a spreadsheet into edits that create or update devices.
 import { api } from '../../api/http';
-import type { Edit, Kind } from '../../api/types';
-import { join, slug } from '../../format/paths';
+import type { Child, Edit, Kind } from '../../api/types';
+import { base, join, segments, slug } from '../../format/paths';
 import { differences, type Stored } from '../../forms/changes';
+import { addressSetting } from '../devices/devices';
 
 export interface Sheet {
   columns: string[];
   rows: { line: number; cells: string[] }[];
 }
-
-/** What a column can fill besides a setting. The @ keeps these apart from names of settings. */
-export const OWN = { '@name': 'Name', '@label': 'Label', '@kind': 'Kind' };
-
-const SYNONYMS = new Map([
-  ['description', '@label'],
-  ['title', '@label'],
-  ['ip', 'address'],
-  ['ip_address', 'address'],
-  ['host', 'address'],
-  ['interval', 'poll_interval'],
-]);
 
 /** Has the node read a CSV or Excel file. It knows the dialects that spreadsheets save. */
 export async function readSheet(file: File): Promise<Sheet> {
@@ -32,23 +21,50 @@ export async function readSheet(file: File): Promise<Sheet> {
   return api('POST', 'spreadsheets', { body: { name: file.name, content: url.slice(url.lastIndexOf(',') + 1) } });
 }
 
-/** What a column probably means, by its header. Empty means that it is left out. */
-export function guess(header: string, settings: string[], needsKind: boolean): string {
-  const name = slug(header).replaceAll('-', '_');
-  if (needsKind && ['type', 'driver'].includes(name)) return '@kind';
-  const candidates = [`@${name}`, name, SYNONYMS.get(name) ?? ''];
-  return candidates.find((target) => Object.hasOwn(OWN, target) || settings.includes(target)) ?? '';
-}
-
 /** The device that a row describes. Empty cells are left out. */
 export interface Listed {
   line: number;
   path: string;
+  /** What the row says of its place, besides its name. */
+  place?: 'path' | 'folder';
   kind: Kind;
   name?: string;
   label?: string;
+  tags: Record<string, string>;
   texts: Record<string, string>;
 }
+
+const toSegment = (text: string) => (/^[\w.-]+$/.test(text) ? text : slug(text));
+
+/** Takes away the quotes that an export puts before what would be run as a formula. */
+const unguarded = (text: string) => text.replace(/(^|[;\n])'(?=\s*[=+@-])/g, '$1');
+
+/** Reads "env=prod, floor=2". A value may have a comma, unless another KEY= follows it. */
+function toTags(text: string, line: number): Record<string, string> {
+  const pairs = text.split(/[,;\n]\s*(?=[^\s,;=]+\s*=)/).filter(Boolean);
+  return Object.fromEntries(
+    pairs.map((pair) => {
+      const [, key, value] = /^([^=\s,;]+)\s*=\s*(\S.*?)\s*$/.exec(pair) ?? [];
+      if (!key || !value)
+        throw new Error(`Row ${line}: “${pair}” is not a tag like env=prod. Correct it, or leave the column out`);
+      return [key, value];
+    }),
+  );
+}
+
+/** The settings among the cells of a row, with the address under the name that the kind has for it. */
+function toSettings(cells: Record<string, string>, kind: Kind, line: number): Record<string, string> {
+  const texts: Record<string, string> = {};
+  for (const [target, text] of Object.entries(cells).filter(([target]) => !target.startsWith('@'))) {
+    const own = addressSetting(kind);
+    if (kind.settings.some((s) => s.name === target)) texts[target] = text;
+    else if (own && ['address', 'host'].includes(target)) texts[own] ??= text;
+    else throw new Error(`Row ${line}: the kind ${kind.name} has no setting ${target}`);
+  }
+  return texts;
+}
+
+const addressOf = ({ kind, texts }: Pick<Listed, 'kind' | 'texts'>) => texts[addressSetting(kind) ?? ''];
 
 /** One device for each row. It throws, naming the row, where one cannot become a device. */
 export function toDevices(
@@ -60,22 +76,53 @@ export function toDevices(
 ): Listed[] {
   const lines = new Map<string, number>();
   return sheet.rows.map(({ line, cells }) => {
-    const filled = targets
-      .map((target, i) => [target, cells[i]?.trim() ?? ''] as const)
-      .filter(([target, text]) => target && text);
-    const { '@name': name, '@label': label, '@kind': given = defaultKind, ...texts } = Object.fromEntries(filled);
-    const segment = name && /^[\w.-]+$/.test(name) ? name : slug(name ?? label ?? '');
-    if (!segment) throw new Error(`Row ${line} has no name`);
-    if (lines.has(segment)) throw new Error(`Rows ${lines.get(segment)} and ${line} are both named ${segment}`);
+    const filled = Object.fromEntries(
+      targets.map((target, i) => [target, cells[i]?.trim() ?? ''] as const).filter(([target, text]) => target && text),
+    );
+    const { '@name': name, '@kind': given = defaultKind, '@path': whole, '@folder': below = '' } = filled;
+    const label = filled['@label'] && unguarded(filled['@label']);
     const kind = kinds.find((k) => k.name === given.toLowerCase());
     if (!kind)
       throw new Error(
         given ? `Row ${line}: “${given}” is not a kind of device` : `Row ${line} has no kind: choose one`,
       );
-    const unknown = Object.keys(texts).find((setting) => !kind.settings.some((s) => s.name === setting));
-    if (unknown) throw new Error(`Row ${line}: the kind ${kind.name} has no setting ${unknown}`);
-    lines.set(segment, line);
-    return { line, path: join(folder, segment), kind, name: name === segment ? undefined : name, label, texts };
+    const texts = toSettings(filled, kind, line);
+
+    const host = addressOf({ kind, texts })?.replace(/^\w+:\/\/|\?.*/g, '');
+    const segment = name ? toSegment(name) : slug(label ?? host ?? '');
+    const folders = segments(below.replace(/^\/devices(\/|$)/, '')).map(toSegment);
+    if (!whole && !segment) throw new Error(`Row ${line} has no name`);
+    if (folders.includes('')) throw new Error(`Row ${line}: the folder “${below}” needs Latin letters or digits`);
+    const path = whole ? join(whole) : join(folder, ...folders, segment);
+    if (lines.has(path)) throw new Error(`Rows ${lines.get(path)} and ${line} are both named ${base(path)}`);
+    lines.set(path, line);
+
+    const place = whole ? 'path' : below ? 'folder' : undefined;
+    const tags = toTags(unguarded(filled['@tags'] ?? ''), line);
+    return { line, path, place, kind, name: name === segment ? undefined : name, label, tags, texts };
+  });
+}
+
+/**
+ * Points the rows of devices that were moved to another folder of their node at where they are now.
+ * Names can repeat between folders, so a row that names its folder must also have the address.
+ */
+export function followMoves(listed: Listed[], present: Map<string, Child>): Listed[] {
+  const claimed = new Set(listed.map(({ path }) => path));
+  const key = (path: string, kind = '') => [path.split('/devices/', 1)[0], base(path), kind].join(' ');
+  const namesakes = Map.groupBy(present.values(), (device) => key(device.path, device.kind));
+
+  return listed.map((row) => {
+    if (present.has(row.path)) return row;
+    const named = namesakes.get(key(row.path, row.kind.name))?.filter(({ path }) => !claimed.has(path)) ?? [];
+    const host = addressOf(row)?.replace(/^\w+:\/\/([^/?#]*).*/, '$1');
+    if (!host && row.place === 'folder') return row;
+    const sameAddress = named.filter(({ device }) => device?.address === host);
+    const [moved, other] = row.place || sameAddress.length ? sameAddress : named;
+    if (!moved) return row;
+    if (other) throw new Error(`Row ${row.line} could be ${moved.path} or ${other.path}: give its folder`);
+    claimed.add(moved.path);
+    return { ...row, path: moved.path };
   });
 }
 
@@ -87,20 +134,31 @@ export interface Step {
   changes: string[];
 }
 
-/** An existing device gets only the cells that differ, and keeps its other settings. */
-export function toStep({ line, path, kind, name, label, texts }: Listed, stored: Stored | undefined): Step {
+/** An existing device gets only the cells that differ, and keeps its other settings and tags. */
+export function toStep(row: Listed, stored: Stored | undefined, shown: Child | undefined): Step {
+  const { line, path, kind, name, label, tags, texts } = row;
+  if (!stored && texts.url && !texts.url.includes('://'))
+    throw new Error(`Row ${line}: a new device needs its whole URL, not only ${texts.url}`);
   if (!stored)
-    return { line, path, changes: [], edit: { path, create: { kind: kind.name, label: label ?? name, texts } } };
+    return { line, path, changes: [], edit: { path, create: { kind: kind.name, label: label ?? name, tags, texts } } };
   if (stored.kind !== kind.name)
     throw new Error(
       `Row ${line}: ${path} is of the kind ${stored.kind}, which cannot change. Remove or rename it first`,
     );
 
   const differing = differences(kind.settings, { values: {}, texts }, stored);
-  const relabelled = label !== undefined && label !== stored.label;
-  const changes = [...(relabelled ? [`Label: ${stored.label || '–'} → ${label}`] : []), ...differing.values()];
+  // An export has the address as the list shows it, which can be less than the setting.
+  if (addressOf(row) === shown?.device?.address) differing.delete(addressSetting(kind) ?? '');
+  const relabelled = label !== undefined && label !== (stored.label || base(path));
+  const retagged = Object.entries(tags).filter(([key, value]) => shown?.tags?.[key] !== value);
+  const changes = [
+    ...(relabelled ? [`Label: ${stored.label || '–'} → ${label}`] : []),
+    ...differing.values(),
+    ...retagged.map(([key, value]) => `Tag ${key}=${value}`),
+  ];
   const change = {
     label: relabelled ? label : undefined,
+    tags: Object.fromEntries(retagged),
     texts: Object.fromEntries(Object.entries(texts).filter(([setting]) => differing.has(setting))),
   };
   return { line, path, changes, edit: changes.length ? { path, change } : undefined };

@@ -21,6 +21,7 @@
   import LeftOut from '../alerts/LeftOut.svelte';
   import DeviceList, { columnsOf } from './DeviceList.svelte';
   import { atSite, hasTags, loadDevices, sheet, STATUSES, tagsOf } from './devices';
+  import RemoveDialog from './RemoveDialog.svelte';
   import SettingsDialog from './SettingsDialog.svelte';
   import TagsDialog from './TagsDialog.svelte';
   import Unreachable from './Unreachable.svelte';
@@ -130,6 +131,9 @@
         <bdi class="clip">{one}</bdi><Icon name="close" />
       </button>
     {/each}
+    {#if session.canAnywhere('configure')}
+      <button class="button primary add" onclick={() => addDevice(site || '/')}><Icon name="add" />Add device</button>
+    {/if}
   </div>
   <Unreachable {site} />
   <LeftOut path={site || '/'} />
@@ -158,6 +162,9 @@
         </button>
         <button class="button" onclick={() => openDialog(TagsDialog, { devices: selection, siteOf })}>
           <Icon name="tag" />Tags…
+        </button>
+        <button class="button" onclick={() => openDialog(RemoveDialog, { devices: selection, siteOf })}>
+          <Icon name="remove" />Remove…
         </button>
       {/if}
       <button class="button quiet" onclick={() => (checked = new Set())}>Clear selection</button>
@@ -192,6 +199,9 @@
     flex: 1;
     min-width: 0;
     text-overflow: ellipsis;
+  }
+  .add {
+    margin-left: auto;
   }
   .chip {
     max-width: 240px;

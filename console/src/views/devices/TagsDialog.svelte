@@ -1,11 +1,10 @@
 <!-- Sets and removes tags on several devices. Their other tags stay. -->
 <script lang="ts">
-  import { asProblem } from '../../api/http';
-  import { apply } from '../../api/tree';
   import type { Child } from '../../api/types';
   import { plural } from '../../format/words';
   import { toast } from '../../state/overlays.svelte';
   import Dialog from '../../ui/Dialog.svelte';
+  import { editAll } from './bulk';
 
   interface Props {
     devices: Child[];
@@ -14,8 +13,6 @@
   }
   let { devices, siteOf, close }: Props = $props();
 
-  /** Devices in one request, which keeps it small. */
-  const BATCH = 1000;
   let added = $state('');
   let removed = $state('');
 
@@ -30,25 +27,9 @@
     return Object.fromEntries(tags);
   }
 
-  /** A batch goes to one owner, so a site that fails does not hold back the others. */
   async function save() {
-    const tags = changes();
-    const failures: string[] = [];
-    let done = 0;
-    for (const owned of Map.groupBy(devices, (device) => device.via?.join()).values()) {
-      try {
-        for (let first = 0; first < owned.length; first += BATCH) {
-          const edits = owned.slice(first, first + BATCH).map(({ path }) => ({ path, change: { tags } }));
-          await apply(edits);
-          done += edits.length;
-        }
-      } catch (error) {
-        failures.push(`${owned[0] && siteOf(owned[0])}: ${asProblem(error).message}`);
-      }
-    }
-    if (failures.length)
-      throw new Error(`Confirmed for ${done} of ${plural(devices.length, 'device')}. ${failures.join('. ')}`);
-    toast(`Changed the tags of ${plural(done, 'device')}`);
+    await editAll(devices, { change: { tags: changes() } }, siteOf);
+    toast(`Changed the tags of ${plural(devices.length, 'device')}`);
     close();
   }
 </script>

@@ -1,7 +1,8 @@
-// Gives many devices the same settings, whichever nodes own them.
+// Makes the same change to many devices, whichever nodes own them.
 import { api, asProblem, type Problem } from '../../api/http';
-import type { Input } from '../../api/tree';
-import type { Child, Kind } from '../../api/types';
+import { apply, type Input } from '../../api/tree';
+import type { Child, Edit, Kind } from '../../api/types';
+import { plural } from '../../format/words';
 import { differences, inParallel, readStored, type Stored } from '../../forms/changes';
 
 export type Result = 'changed' | 'unchanged' | 'skipped' | 'denied' | 'unreachable' | 'unknown' | 'failed';
@@ -70,4 +71,31 @@ export async function changeAll(devices: Child[], kinds: Kind[], input: Input, d
     }
   });
   return outcomes;
+}
+
+/**
+ * Makes one edit to each device that is not in `done`, and adds it there. A batch goes to one owner,
+ * so a site that fails does not hold back the others.
+ */
+export async function editAll(
+  devices: Child[],
+  edit: Omit<Edit, 'path'>,
+  siteOf: (device: Child) => string,
+  done = new Set<string>(),
+): Promise<void> {
+  const failures: string[] = [];
+  const open = devices.filter(({ path }) => !done.has(path));
+  for (const owned of Map.groupBy(open, (device) => device.via?.join()).values()) {
+    try {
+      for (let first = 0; first < owned.length; first += BATCH) {
+        const edits = owned.slice(first, first + BATCH).map(({ path }) => ({ path, ...edit }));
+        await apply(edits);
+        for (const { path } of edits) done.add(path);
+      }
+    } catch (error) {
+      failures.push(`${owned[0] && siteOf(owned[0])}: ${asProblem(error).message}`);
+    }
+  }
+  if (failures.length)
+    throw new Error(`Confirmed for ${done.size} of ${plural(devices.length, 'device')}. ${failures.join('. ')}`);
 }

@@ -1,11 +1,24 @@
 // The rows of the Devices view: loading, filtering and export.
 import { find } from '../../api/tree';
-import type { Child } from '../../api/types';
+import type { Child, Kind } from '../../api/types';
 import { title, within } from '../../format/paths';
 import { quantity } from '../../format/values';
 import { caption } from '../../format/words';
 
 export type KeyValue = NonNullable<NonNullable<Child['device']>['values']>[number];
+
+/** What the form for a new device offers. */
+export const deviceForm = {
+  noun: 'device',
+  folder: '/devices',
+  accepts: (kind: Kind) => Boolean(kind.device) || kind.name === 'prometheus-targets',
+};
+
+export const ADDRESS_SETTINGS = ['address', 'host', 'url', 'server'];
+
+/** The setting that holds the address of a kind's devices. */
+export const addressSetting = (kind: Kind | undefined) =>
+  ADDRESS_SETTINGS.find((name) => kind?.settings.some((s) => s.name === name));
 
 /** The worst first. */
 export const STATUSES = ['down', 'critical', 'error', 'unknown', 'warning', 'ok'];

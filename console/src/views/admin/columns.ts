@@ -1,0 +1,58 @@
+// What the columns of a list of devices probably mean, by their headers.
+import { slug } from '../../format/paths';
+import { ADDRESS_SETTINGS } from '../devices/devices';
+
+/** What a column can fill besides a setting. The @ keeps these apart from names of settings. */
+export const OWN = {
+  '@name': 'Name',
+  '@label': 'Label',
+  '@kind': 'Kind',
+  '@folder': 'Folder',
+  '@path': 'Whole path',
+  '@tags': 'Tags',
+};
+
+/** Other headers, with what they fill unless a column or an earlier entry does. */
+const SYNONYMS: [headers: string[], target: string][] = [
+  [['ip', 'ip_address', 'hostname', 'host_name', 'fqdn', 'host'], 'address'],
+  [['device', 'device_name', 'hostname', 'host_name'], '@name'],
+  [['title', 'description'], '@label'],
+  [['interval'], 'poll_interval'],
+  [['tag'], '@tags'],
+];
+
+/** The columns of an exported list that can be imported. The others are what the devices report. */
+const EXPORTED = new Map([
+  ['device', '@label'],
+  ['label', '@label'],
+  ['kind', '@kind'],
+  ['path', '@path'],
+  ['tags', '@tags'],
+]);
+const REPORTED = ['status', 'stale_since', 'site', 'model', 'serial_number', 'description', 'values', 'key_values'];
+
+/** The target of each column. Empty means that it is left out. */
+export function guess(headers: string[], settings: string[], needsKind: boolean): string[] {
+  const names = headers.map((header) => slug(header).replaceAll('-', '_'));
+  const exported = ['path', 'site', 'kind'].every((name) => names.includes(name));
+  const targets = names.map((name) => {
+    if (exported && (EXPORTED.has(name) || REPORTED.includes(name))) return EXPORTED.get(name) ?? '';
+    if (needsKind && ['type', 'driver'].includes(name)) return '@kind';
+    if (['name', 'label', 'kind'].includes(name)) return `@${name}`;
+    if (settings.includes(name)) return name;
+    return Object.hasOwn(OWN, `@${name}`) ? `@${name}` : '';
+  });
+
+  for (const [synonyms, target] of SYNONYMS) {
+    const column = synonyms.map((name) => names.indexOf(name)).find((i) => i >= 0 && !targets[i]);
+    const offered = Object.hasOwn(OWN, target) || settings.includes(target);
+    if (column !== undefined && offered && !targets.includes(target)) targets[column] = target;
+  }
+  return targets;
+}
+
+/** The settings that a column can fill. "address" stands for whichever holds a kind's address. */
+export function settingTargets(names: string[]): string[] {
+  const addressed = names.some((name) => ADDRESS_SETTINGS.includes(name));
+  return [...new Set(addressed ? ['address', ...names] : names)].sort();
+}
