@@ -11,10 +11,12 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/collection/devicehub"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
+	"banyan/store"
 )
 
 const fullLinuxHost = `node_exporter_build_info{version="1.8.0"} 1
@@ -103,6 +105,29 @@ func TestDevicesAreProposed(t *testing.T) {
 			if got := cells(found.Table(), column)[0]; !strings.Contains(got, text) {
 				t.Errorf("%s: %s is %q, want %q", address, column, got, text)
 			}
+		}
+	}
+}
+
+// TestDetectedChecksAfterAnUpgrade: only what a profile finds without being named is marked as new.
+func TestDetectedChecksAfterAnUpgrade(t *testing.T) {
+	t.Parallel()
+	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, fullLinuxHost) }))
+	defer exporter.Close()
+	n := makeNode(t, "site")
+	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{controller.Origin040.Record()}}); err != nil {
+		t.Fatal(err)
+	}
+	n.stop()
+	n.start("site")
+
+	createFromText(t, n.Node, "/checks/at-once", "check-override", "check=filesystem", "delay=0s")
+	createFromText(t, n.Node, "/devices/plain", "prometheus", "url="+exporter.URL, "poll_interval=1s")
+	createFromText(t, n.Node, "/devices/named", "prometheus", "url="+exporter.URL, "poll_interval=1s", "profile=node-exporter")
+	for name, want := range map[string]string{"plain": "true", "named": ""} {
+		a := n.alertOf("checks", "the disk of "+name+" is full", func(a *alerts.Alert) bool { return strings.HasPrefix(a.Message, name) })
+		if a.Labels["check"] != "filesystem" || a.Labels[alerts.LabelAfterUpgrade] != want {
+			t.Errorf("%s has the labels %v", name, a.Labels)
 		}
 	}
 }

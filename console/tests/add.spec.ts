@@ -115,5 +115,4 @@ test('import with folders and tags, copy, import the export, and remove', async 
   await page.screenshot({ path: join(outputDir, 'remove.png') });
   await submit(page, 'Remove 4 devices');
   await expect(page.getByText('No devices match')).toBeVisible();
-  await net.at('berlin', 'remove', '/devices/hall-1');
 });

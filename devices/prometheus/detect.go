@@ -120,6 +120,7 @@ func (d *device) detect(f *fetched) bool {
 	if p != nil {
 		d.shape = p.Schema(schema)
 		d.points = newProfiled(p.Driver.(*plan))
+		d.points.optional = true
 		for _, c := range p.Checks {
 			c.Detected = true
 			checks = append(checks, c)

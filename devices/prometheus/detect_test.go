@@ -67,6 +67,9 @@ func TestKnownExporterIsDetected(t *testing.T) {
 					t.Errorf("%s was %v, and is %v", address, was.Value, is.Value)
 				}
 			}
+			if q := after["swap_total"].Quality; c.want && q != devices.QualityAbsent {
+				t.Errorf("a metric that the exporter lacks is %v", q)
+			}
 			watched := slices.ContainsFunc(checks, func(c profiles.DeviceCheck) bool { return c.Name == "filesystem" && c.Detected })
 			if load := after["load1"].Value; watched != c.want || load.IsNone() == c.want {
 				t.Errorf("file systems are watched: %v, and load1 is %v", watched, load)

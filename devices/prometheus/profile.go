@@ -130,6 +130,8 @@ type profiled struct {
 	plan   *plan
 	rows   []*shownRows
 	before counterReadings
+
+	optional bool // every point is, because nobody has asked for the profile
 }
 
 func newProfiled(p *plan) *profiled {
@@ -141,7 +143,7 @@ func newProfiled(p *plan) *profiled {
 }
 
 func (v *profiled) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) ([]devices.Update, int, error) {
-	r := round{all: all, before: v.before, after: counterReadings{}, now: now}
+	r := round{all: all, before: v.before, after: counterReadings{}, now: now, optional: v.optional}
 	var own []devices.Update
 	for i, p := range v.plan.points {
 		own = append(own, r.reading(p, p.fitting(all), variablesOwn+i, p.Name, own))
@@ -164,6 +166,7 @@ type round struct {
 	before, after counterReadings
 	now           model.Time
 	leftOut       int
+	optional      bool
 }
 
 // match is a series that fits a point.
@@ -201,7 +204,7 @@ var qualityMissing = model.Quality{Level: model.Bad, Reason: model.ReasonNotRead
 // series fit, has none. A sum is as old as its oldest part.
 func (r *round) reading(p *point, found []match, variable int, name string, earlier []devices.Update) devices.Update {
 	u := devices.Update{Variable: variable, Source: r.now, Quality: qualityMissing}
-	if len(found) == 0 && p.keys.Optional {
+	if len(found) == 0 && (p.keys.Optional || r.optional) {
 		u.Quality = devices.QualityAbsent
 	}
 	if len(found) == 0 || len(found) > 1 && !p.keys.Sum && !p.keys.Highest {
