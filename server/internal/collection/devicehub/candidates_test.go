@@ -3,6 +3,7 @@ package devicehub
 import (
 	"context"
 	"errors"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -74,4 +75,25 @@ func TestBadAddresses(t *testing.T) {
 			t.Errorf("%q: got %v, want %q", address, err, want)
 		}
 	}
+}
+
+// FuzzAddress: every URL that would be tried has the host that was given, and no credentials.
+func FuzzAddress(f *testing.F) {
+	for _, seed := range []string{"h", "h:8", "[2001:db8::1]:8", "fe80::1%eth0", "http://h:9100", "h/a?b#c", "u:p@h"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		at, err := parseAddress(text)
+		if err != nil {
+			return
+		}
+		for _, c := range at.candidates() {
+			if addressSettings[c.kind] != "url" {
+				continue
+			}
+			if u, err := url.Parse(c.address); err == nil && (u.Hostname() != at.Host || u.User != nil) {
+				t.Errorf("%q leads to %s", text, c.address)
+			}
+		}
+	})
 }
