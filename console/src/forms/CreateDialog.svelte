@@ -29,13 +29,15 @@
     /** Whether the user may choose another node. */
     anywhere?: boolean;
     preset?: Record<string, Draft>;
+    /** What an earlier step has chosen, and a remark about it. */
+    start?: { kind?: string; label?: string; name?: string; note?: string };
     /** The link to follow afterwards. By default the context opens in the side panel. */
     opens?: (path: string) => string;
     /** Gets the new path instead, for a form that has opened this one. */
     done?: (path: string) => void;
     close: () => void;
   }
-  let { noun, site, folder: place = '', accepts, anywhere = false, preset = {}, opens, done, close }: Props = $props();
+  let { noun, site, folder: place = '', accepts, anywhere = false, preset = {}, start = {}, opens, done, close }: Props = $props();
 
   const sites = useSites();
   const action = new Action();
@@ -43,9 +45,9 @@
     (await kinds(join(site, place), signal).catch(() => kinds('', signal))).filter((k) => k.creatable && accepts(k)),
   );
 
-  let chosen = $state('');
-  let label = $state('');
-  let typedName = $state<string>();
+  let chosen = $state(untrack(() => start.kind ?? ''));
+  let label = $state(untrack(() => start.label ?? ''));
+  let typedName = $state(untrack(() => start.name));
   let drafts = $state(untrack(() => ({ ...preset })));
 
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
@@ -117,6 +119,7 @@
   {close}
 >
   {#if anywhere && sites.remote.length}<SitePicker bind:site label="At node" />{/if}
+  {#if start.note}<p class="notice wrap" data-tone="normal">{start.note}</p>{/if}
   <Loaded from={offered}>
     {#snippet children(all)}
       {#if !kind}

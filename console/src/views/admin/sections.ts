@@ -7,6 +7,7 @@ import { route } from '../../state/route.svelte';
 import { session } from '../../state/session.svelte';
 import { zone } from '../../state/zone.svelte';
 import type { IconName } from '../../ui/icons';
+import { deviceForm } from '../devices/devices';
 
 export interface CollectionSpec {
   folder: string;
@@ -325,14 +326,12 @@ export function add(spec: CollectionSpec, site = '/', preset = spec.preset): voi
   openDialog(CreateDialog, { noun: spec.noun, site, folder: spec.folder, anywhere, preset, accepts });
 }
 
+/** A node tries no address for a tenant, so a tenant's device begins with its kind. */
 export function addDevice(site = '/'): void {
-  openDialog(CreateDialog, {
-    noun: 'device',
-    site: session.tenant && !within(site, session.tenant.home) ? session.tenant.home : site,
-    folder: '/devices',
-    anywhere: !session.tenant,
-    accepts: (kind) => Boolean(kind.device) || kind.name === 'prometheus-targets',
-  });
+  const home = session.tenant?.home;
+  if (home) openDialog(CreateDialog, { ...deviceForm, site: within(site, home) ? site : home });
+  else if (/\/tenants\/[^/]+$/.test(site)) openDialog(CreateDialog, { ...deviceForm, site, anywhere: true });
+  else import('../devices/AddDialog.svelte').then((dialog) => openDialog(dialog.default, { site }), toastFailure);
 }
 
 /** Adds a mail channel, which the form offers to route alerts to unless `done` takes it. */
