@@ -83,6 +83,7 @@ var withSecrets = map[string][]model.Argument{
 
 	"remote-write": {textArgument("url", "http://127.0.0.1:1"), textArgument("username", "u")},
 	"desk":         {textArgument("url", "http://127.0.0.1:1"), textArgument("preset", "servicenow"), {Name: "enabled", Value: model.Bool(false)}},
+	"ldap":         {textArgument("url", "ldaps://127.0.0.1:1"), textArgument("base_dn", "dc=test"), {Name: "enabled", Value: model.Bool(false)}},
 	"oidc":         {textArgument("issuer", "http://127.0.0.1:1"), textArgument("client_id", "c"), textArgument("redirect_url", "http://127.0.0.1:1/")},
 
 	"fleet-assignment": {textArgument("sites", "/sites/*"), textArgument("file", "contexts: {/a: {kind: folder}}")},
@@ -202,6 +203,8 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 			path = model.MustPath("/desks/canary")
 		case strings.HasSuffix(kind, "-sink"):
 			path = model.MustPath("/sinks/" + kind)
+		case kind == "ldap":
+			path = model.MustPath("/system/sso/directory")
 		case kind == "oidc":
 			path = model.MustPath("/system/sso/canary")
 		case withSecrets[kind] == nil:

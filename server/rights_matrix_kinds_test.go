@@ -96,6 +96,7 @@ var matrixKinds = map[string]matrixEntry{
 	"zabbix": idleDevice("address={closed}"), "bacnet": idleDevice("address={closed}", "instance=1"),
 
 	"node": notOverALink, "links": notOverALink, "link": notOverALink, "export": notOverALink, "mount": notOverALink, "oidc": notOverALink,
+	"ldap":    notOverALink,
 	"display": notOverALink, "user": aboutUsers, "role": aboutUsers, "token": aboutUsers, "foreign-user": aboutUsers, "tenant-users": aboutUsers,
 	"tenant-probe": {only: "TestTenantManagesItsOwnProbes has it"},
 	"tenant":       {only: "TestTenantReachesNoOtherThroughItsContexts has it"},

@@ -178,6 +178,7 @@ var topics = map[string]string{
 	"kind/mount":               "reference/federation#linking-nodes",
 	"kind/nats-sink":           "reference/sinks#nats-jetstream",
 	"kind/node":                "reference/operations",
+	"kind/ldap":                "reference/ldap",
 	"kind/oidc":                "reference/sign-in#single-sign-on",
 	"kind/open-alert":          "reference/alerts#life-cycle",
 	"kind/parquet-sink":        "reference/sinks#parquet-files",

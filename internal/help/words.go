@@ -100,7 +100,7 @@ var synonyms = sync.OnceValue(func() map[string][]string {
 		"ram":                       "memory sizing",
 		"requirement":               "sizing",
 		"roster oncall":             "rota",
-		"ldap saml sso":             "oidc",
+		"saml sso":                  "oidc",
 		"scan":                      "discover",
 		"sms":                       "twilio",
 		"ssl":                       "tls certificate",

@@ -25,7 +25,8 @@ func newLogin(c *cli.Invocation) *cobra.Command {
 		Long: `Log in to a node and save the session in a profile, a file that only you can read. The
 password is prompted for, or read from standard input. With --token, an API token from
 "banyan tokens add" is read instead. A user with TOTP is also asked for a one-time code;
-without a terminal, give it with --code.
+without a terminal, give it with --code. Users of LDAP or Active Directory give the name and
+password that they have there.
 
 With --sso you sign in at the node's identity provider, in a browser on any machine, and
 paste its response.

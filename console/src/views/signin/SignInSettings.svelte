@@ -14,9 +14,9 @@
     folder: PROVIDERS,
     noun: 'provider',
     icon: 'lock',
-    columns: ['enabled', 'issuer', 'client_id', 'groups'],
+    columns: ['enabled', 'issuer', 'url', 'groups'],
     empty:
-      'Add an OpenID Connect provider to let people sign in with their company account. Their groups decide their roles.',
+      'Add Active Directory, LDAP or an OpenID Connect provider to let people sign in with their company account. Their groups decide their roles.',
   };
   const methods = new Resource((signal) => ask('/system:sign_in_methods', {}, signal));
 

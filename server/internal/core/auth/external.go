@@ -27,6 +27,7 @@ type Identity struct {
 	Name, Label     string        // preferred values for a new user; the user may control them
 	Roles           []string      // empty means no access
 	Lifetime        time.Duration // of the session
+	TOTPExempt      bool          // lets a user of a directory sign in despite require_totp
 }
 
 // binding ties a user to an identity. It is a record under the user's ID, so no setting can make one.
@@ -39,8 +40,9 @@ type binding struct {
 // External keeps the users of identity providers. An identity only ever signs in as the user that
 // was created for it: names and mail addresses never select a user.
 type External struct {
-	env      controller.Env
-	sessions *sessions
+	env         controller.Env
+	sessions    *sessions
+	directories Directories
 
 	mu sync.Mutex // one sign-in at a time finds or creates its user
 }

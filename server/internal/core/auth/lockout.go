@@ -1,6 +1,9 @@
 package auth
 
 import (
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -61,6 +64,41 @@ func triedName(name string) string {
 	return name
 }
 
+// typedSalt keeps a password that was typed as a name from being guessed from the list of locks.
+var typedSalt = rand.Text()
+
+// typedKey gives a name that only a directory can have, such as ann@example.org, a count of its own.
+func typedKey(name string) string {
+	if triedName(name) != "" {
+		return name
+	}
+	return fmt.Sprintf("name-%.8x", sha256.Sum256([]byte(typedSalt+name)))
+}
+
+// identityKey has slashes, so that it is not the key of any name.
+func identityKey(id *Identity) string {
+	return id.Provider.Path.Base() + "/" + id.Subject + "/" + strings.ToLower(id.Name)
+}
+
+// beginIdentity counts an attempt at an entry of a directory, and reports whether it is allowed. The
+// count by name is not enough, because many spellings and aliases find one entry. It follows Begin.
+func (l *lockout) beginIdentity(id *Identity) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	key, now := identityKey(id), l.now()
+	if !l.names.locked(key, now, MostTries).IsZero() {
+		return false
+	}
+	l.names.add(key, now)
+	return true
+}
+
+func (l *lockout) identitySucceeded(id *Identity) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.names, identityKey(id))
+}
+
 func locked(wait time.Duration) error {
 	return &model.Error{
 		Kind: model.KindExhausted, Op: "login", Detail: "too many attempts with a wrong password", Remedy: "try again in " + wait.Round(time.Second).String(),
@@ -119,14 +157,22 @@ func (l *lockout) Locks() []lock {
 	return append(collect(l.names, MostTries, true), collect(l.sources, MostTriesOfSource, false)...)
 }
 
-// unlock clears the attempts of a name or source, and reports whether it was locked.
+// unlock clears the attempts of a name or source, and reports whether it was locked. A name also
+// stands for the entries of directories that have it as their account name.
 func (l *lockout) unlock(what string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
-	was := !l.names.locked(what, now, MostTries).IsZero() || !l.sources.locked(what, now, MostTriesOfSource).IsZero()
-	delete(l.names, what)
+	was := !l.sources.locked(what, now, MostTriesOfSource).IsZero()
 	delete(l.sources, what)
+
+	typed, account := typedKey(what), "/"+strings.ToLower(what)
+	for key := range l.names {
+		if key == what || key == typed || strings.HasSuffix(key, account) {
+			was = was || !l.names.locked(key, now, MostTries).IsZero()
+			delete(l.names, key)
+		}
+	}
 	return was
 }
 

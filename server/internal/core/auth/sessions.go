@@ -85,6 +85,7 @@ type sessions struct {
 	passwords *passwords
 	Lockout   lockout
 	factors   *factors
+	external  *External // nil without UseDirectories
 
 	mu     sync.Mutex // guards ByHash and the mutable fields of sessions
 	ByHash map[TokenHash]*Session
@@ -101,9 +102,13 @@ func NewSessions(node string, now func() time.Time, t *tree.Tree, s *store.Store
 
 // Login verifies credentials and opens a session. Neither the error nor the timing reveals whether
 // the name or the password was wrong, or the user is disabled. The login is in the audit log on
-// disk before the token is returned.
+// disk before the token is returned. Local users come first, so they never wait for a directory.
 func (s *sessions) Login(ctx context.Context, name, password, code, address string) (token string, expires model.Time, err error) {
-	if err := s.Lockout.Begin(name, address); err != nil {
+	key, hasDirectory := name, s.hasDirectory()
+	if hasDirectory {
+		key = typedKey(name)
+	}
+	if err := s.Lockout.Begin(key, address); err != nil {
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": locked after too many tries"))
 		return "", 0, err
 	}
@@ -115,11 +120,12 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 	if err != nil {
 		return "", 0, err
 	}
+	if !good && hasDirectory {
+		return s.external.login(ctx, name, password, address, hash != "")
+	}
 	if !good {
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": name or password is wrong"))
-		return "", 0, &model.Error{
-			Kind: model.KindUnauthenticated, Op: "login", Detail: "name or password is wrong", Remedy: "five failed attempts lock a name for 15 minutes",
-		}
+		return "", 0, wrongPassword()
 	}
 	how, err := s.secondFactor(ctx, user, name, code, address)
 	if err != nil {
@@ -127,6 +133,12 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 	}
 	s.Lockout.succeeded(name, address)
 	return s.begin(ctx, proof{user: user, name: name, hash: hash, how: how, lifetime: SessionLifetime}, address)
+}
+
+func wrongPassword() *model.Error {
+	return &model.Error{
+		Kind: model.KindUnauthenticated, Op: "login", Detail: "name or password is wrong", Remedy: "five failed attempts lock a name for 15 minutes",
+	}
 }
 
 // proof is a user who has been authenticated.

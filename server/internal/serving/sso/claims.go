@@ -112,8 +112,8 @@ func (c claims) groups(name string) (groups []string, grounds string) {
 	return groups, fmt.Sprintf("groups %q", groups)
 }
 
-// label is the person's full name, as far as it fits a context's label.
-func (c claims) label() string {
-	printable := slices.DeleteFunc([]rune(c.text("name")), func(r rune) bool { return !unicode.IsPrint(r) })
+// labelOf returns a person's full name, as far as it fits a context's label.
+func labelOf(name string) string {
+	printable := slices.DeleteFunc([]rune(name), func(r rune) bool { return !unicode.IsPrint(r) })
 	return strings.TrimSpace(string(printable[:min(len(printable), 60)]))
 }

@@ -2,6 +2,7 @@ package sso
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"net/url"
 	"slices"
@@ -55,9 +56,9 @@ var schema = model.Schema{
 		setting(settingGroupsClaim, model.String("groups"), "The claim that lists the groups. Dots select a nested one, as in realm_access.roles."),
 		setting(settingNameClaim, model.String("preferred_username"), "The claim that names a new user. Without it, email or sub is used."),
 		setting(settingScopes, model.String("profile email"), "Scopes to request besides openid. Some providers send groups only with the scope groups."),
-		setting(settingLifetime, model.Duration(12*time.Hour), "How long a session lasts, 1m to 168h. Groups are read again at the next sign-in."),
+		lifetimeSetting,
 		setting(settingCA, model.String(""), "PEM certificates to trust for the provider. If empty, the system's are used."),
-		setting(settingEnabled, model.Bool(true), "False refuses sign-ins and ends the sessions of the provider's users."),
+		enabledSetting,
 	},
 	Functions: []model.Function{{
 		Name: "test", Right: model.RightAdminister, Local: true, Idempotent: true,
@@ -65,6 +66,12 @@ var schema = model.Schema{
 		Results:     []model.Field{{Name: "authorization_endpoint", Type: model.TypeString, Description: "Where users are sent to sign in."}},
 	}},
 }
+
+// Settings that both kinds of provider have.
+var (
+	lifetimeSetting = setting(settingLifetime, model.Duration(12*time.Hour), "How long a session lasts, 1m to 168h. Groups are read again at the next sign-in.")
+	enabledSetting  = setting(settingEnabled, model.Bool(true), "False refuses sign-ins and ends the sessions of the provider's users.")
+)
 
 var everything = []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightAdminister}}
 
@@ -88,19 +95,33 @@ func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	return checkSettings(p)
+
+	checkKind := checkOIDC
+	if p.Schema.Kind == kindLDAP {
+		checkKind = checkLDAP
+	}
+	if err := checkKind(p); err != nil {
+		return err
+	}
+	return checkShared(p)
+}
+
+// decisive lists the settings of each kind that decide who may sign in, besides groups and enabled.
+var decisive = map[string][]string{
+	kindOIDC: {settingIssuer, settingClientID, settingGroupsClaim},
+	kindLDAP: {settingURL, settingBaseDN, settingUserFilter, settingGroupFilter, settingTOTPExempt},
 }
 
 // revokes reports whether a change may take access away from someone who is signed in.
 func revokes(p *controller.Proposal) bool {
-	changed := func(name string) bool { return p.After(name).Text() != p.At.SettingNamed(name).Text() }
+	changed := func(name string) bool { return !p.After(name).Equal(p.At.SettingNamed(name)) }
 	before, _ := mappingsOf(p.At.SettingNamed(settingGroups))
 	after, _ := mappingsOf(p.After(settingGroups))
-	return !p.After(settingEnabled).Bool() || changed(settingIssuer) || changed(settingClientID) || changed(settingGroupsClaim) ||
+	return !p.After(settingEnabled).Bool() || slices.ContainsFunc(decisive[p.At.Schema.Kind], changed) ||
 		slices.ContainsFunc(before, func(m mapping) bool { return !slices.Contains(after, m) })
 }
 
-func checkSettings(p *controller.Proposal) error {
+func checkOIDC(p *controller.Proposal) error {
 	for _, name := range []string{settingIssuer, settingRedirect} {
 		u, err := url.Parse(p.After(name).Text())
 		if err != nil || !protected(u) || u.User != nil || strings.ContainsAny(p.After(name).Text(), "?# ") {
@@ -120,6 +141,10 @@ func checkSettings(p *controller.Proposal) error {
 			return invalid.Setting(name, "", "it begins or ends with a space or a line break")
 		}
 	}
+	return nil
+}
+
+func checkShared(p *controller.Proposal) error {
 	if d := p.After(settingLifetime).Duration(); d < time.Minute || d > auth.SessionLifetime {
 		return invalid.Setting(settingLifetime, "", "a session lasts 1m to 168h, not %s", d)
 	}
@@ -185,7 +210,18 @@ func rolesFor(view controller.View, provider *tree.Context, groups []string) (ro
 }
 
 // Call runs test, the only function.
-func (s *SSO) Call(ctx context.Context, at *tree.Context, _ string, _ []model.Argument, _ access.Principal) ([]model.Argument, error) {
+func (s *SSO) Call(ctx context.Context, at *tree.Context, _ string, arguments []model.Argument, _ access.Principal) ([]model.Argument, error) {
+	if at.Schema.Kind == kindLDAP {
+		results, err := s.testDirectory(ctx, at, controller.ArgumentsOf(arguments).Text("user", ""))
+		if errors.Is(err, errNoUser) {
+			return nil, model.Errorf(model.KindInvalid, "%w", err)
+		}
+		if err != nil {
+			return nil, model.Errorf(model.KindUnavailable, "the directory cannot be read: %.1000s", err.Error())
+		}
+		return results, nil
+	}
+
 	c, err := s.discover(ctx, at)
 	if err != nil {
 		return nil, model.Errorf(model.KindUnavailable, "the provider's configuration cannot be read: %.300s", err.Error())

@@ -1,6 +1,6 @@
 // Package sso signs users in through OpenID Connect providers, with the authorization code flow and
-// PKCE. It verifies who someone is and maps their groups to roles; package auth owns the users and
-// sessions that result.
+// PKCE, and through LDAP directories. It verifies who someone is and maps their groups to roles;
+// package auth owns the lockout, and the users and sessions that result.
 //
 // The node stores nothing for a sign-in that is under way. The client that began it holds its state,
 // nonce and PKCE verifier in encrypted form. So unauthenticated clients cannot fill the node's
@@ -64,15 +64,20 @@ type SSO struct {
 
 var _ apiv1connect.SsoServiceHandler = (*SSO)(nil)
 
-// New makes the module.
-func New(cfg Config) *SSO { return &SSO{cfg: cfg, log: cfg.Log.Named("sso")} }
+// New makes the module, and has logins checked by its directories.
+func New(cfg Config) *SSO {
+	s := &SSO{cfg: cfg, log: cfg.Log.Named("sso")}
+	cfg.Auth.External.UseDirectories(s)
+	return s
+}
 
-// Module registers the kind and the service with a node.
+// Module registers the kinds and the service with a node.
 func (s *SSO) Module() controller.Module {
 	public := access.Requirement{Who: access.Public}
+	kind := controller.Kind{Controller: s, Folder: folder, Whole: true}
 	return controller.Module{
 		Name:  "sso",
-		Kinds: []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: s, Folder: folder, Whole: true}}},
+		Kinds: []controller.Declaration{{Schema: schema, Kind: kind}, {Schema: ldapSchema, Kind: kind}},
 		Services: []controller.Service{{
 			Name: apiv1connect.SsoServiceName,
 			Methods: access.Methods{
@@ -93,9 +98,9 @@ type flow struct {
 	Expires                time.Time
 }
 
-func (s *SSO) enabled() (providers []tree.Context) {
+func (s *SSO) enabled(kind string) (providers []tree.Context) {
 	for _, c := range controller.DirectlyBelow(s.cfg.Tree, folder) {
-		if c.Schema.Kind == kindOIDC && c.SettingNamed(settingEnabled).Bool() {
+		if c.Schema.Kind == kind && c.SettingNamed(settingEnabled).Bool() {
 			providers = append(providers, c)
 		}
 	}
@@ -103,7 +108,7 @@ func (s *SSO) enabled() (providers []tree.Context) {
 }
 
 func (s *SSO) provider(name string) (*tree.Context, error) {
-	for _, c := range s.enabled() {
+	for _, c := range s.enabled(kindOIDC) {
 		if c.Path.Base() == name {
 			return &c, nil
 		}
@@ -114,7 +119,7 @@ func (s *SSO) provider(name string) (*tree.Context, error) {
 // ListSsoProviders returns what the sign-in page offers.
 func (s *SSO) ListSsoProviders(context.Context, *apiv1.ListSsoProvidersRequest) (*apiv1.ListSsoProvidersResponse, error) {
 	out := &apiv1.ListSsoProvidersResponse{}
-	for _, c := range s.enabled() {
+	for _, c := range s.enabled(kindOIDC) {
 		out.Providers = append(out.Providers, &apiv1.SsoProvider{
 			Name: c.Path.Base(), Label: cmp.Or(c.Label, c.Path.Base()), RedirectUrl: c.SettingNamed(settingRedirect).Text(),
 		})
@@ -213,7 +218,7 @@ func (s *SSO) identify(ctx context.Context, at *tree.Context, f *flow, code stri
 	subject := said.token.text("sub")
 	name := cmp.Or(said.source(nameClaim).userName(nameClaim), said.source("email").userName("email"), subject)
 	return &auth.Identity{
-		Provider: at, Issuer: f.Issuer, Subject: subject, Name: name, Label: said.source("name").label(),
+		Provider: at, Issuer: f.Issuer, Subject: subject, Name: name, Label: labelOf(said.source("name").text("name")),
 		Roles: rolesFor(s.cfg.Tree, at, groups), Lifetime: at.SettingNamed(settingLifetime).Duration(),
 	}, grounds, nil
 }
