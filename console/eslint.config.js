@@ -26,4 +26,18 @@ export default ts.config(
       'no-restricted-properties': ['error', { property: 'innerHTML' }, { property: 'outerHTML' }],
     },
   },
+  {
+    files: ['tests/*.ts'],
+    ignores: ['tests/story.ts'],
+    rules: {
+      'no-restricted-imports': [
+        'error',
+        {
+          name: '@playwright/test',
+          importNames: ['test', 'default'],
+          message: "Use the test of './story', which fails on script errors.",
+        },
+      ],
+    },
+  },
 );

@@ -1,5 +1,6 @@
-import { expect, test, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import axe from 'axe-core';
+import { test } from './story';
 
 /** Runs axe-core and takes a picture, in both themes and at the width of a phone. */
 export async function inspect(page: Page, name: string): Promise<void> {

@@ -1,8 +1,9 @@
 // Groups of alerts, maintenance, closed alerts and the shift summary, on a network of their own.
-import { test, expect, request, type Page } from '@playwright/test';
+import { expect, request, type Page } from '@playwright/test';
 import axe from 'axe-core';
 import { button, go } from './fixtures';
 import { Network } from './network';
+import { test } from './story';
 
 const NOISY = '東京第二データセンター 北棟 地下機械室';
 const QUIET = 'محطة ضخ المياه الشمالية';
@@ -67,8 +68,6 @@ test('a noisy site hides no other, and the shift is handed over', async ({ brows
     const heat = (value: number) => expect(() => net.at('quiet', 'set', '/devices/oven:setpoint', `${value}`)).toPass();
     await heat(85);
     const page = await net.signIn(browser, 'hq', 'alice');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(String(error.stack)));
     const rows = page.getByRole('grid', { name: 'Alerts' }).getByRole('row');
     const panel = page.getByRole('complementary', { name: 'Alert' });
 
@@ -168,7 +167,6 @@ test('a noisy site hides no other, and the shift is handed over', async ({ brows
       await expect(marked).toHaveText([new RegExp(`${NOISY}.*unreachable for`, 's')], { timeout: 60_000 });
       await expect(marked).not.toHaveClass(/abnormal/);
     });
-    expect(errors).toEqual([]);
     await page.context().close();
   } finally {
     await net.down();

@@ -1,10 +1,11 @@
 // BACnet controllers behind one router, seen and commanded from the tier above their node.
-import { test as base, expect, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { spawn } from 'node:child_process';
 import { inspect } from './accessible';
 import { button, fill, go, submit } from './fixtures';
 import { Network } from './network';
 import { Running } from './office';
+import { test as base } from './story';
 
 const TOPOLOGY = `
 network: buildings
@@ -33,7 +34,6 @@ const test = base.extend<{ site: Site }>({
   site: async ({ browser }, use) => {
     const net = await Network.up(TOPOLOGY);
     const controllers = new Running(spawn('go', ['run', 'testdata/controllers.go'], { cwd: import.meta.dirname }));
-    const errors: string[] = [];
     try {
       await patiently.poll(() => controllers.output).toMatch(/^127\.0\.0\.1:\d+\n$/);
       const address = controllers.output.trim();
@@ -44,7 +44,6 @@ const test = base.extend<{ site: Site }>({
       };
       const visit: Site['visit'] = async (view, user) => {
         const page = await net.signIn(browser, 'hq', user);
-        page.on('pageerror', (error) => errors.push(String(error.stack)));
         await go(page, view);
         return page;
       };
@@ -54,7 +53,6 @@ const test = base.extend<{ site: Site }>({
       for (const context of browser.contexts()) await context.close();
       await net.down();
     }
-    expect(errors).toEqual([]);
   },
 });
 test.describe.configure({ timeout: 400_000 });

@@ -1,11 +1,12 @@
 // The demo's office, with faults that the story chooses, seen from the tier above.
-import { expect, test, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import axe from 'axe-core';
 import { spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { button, fill, go, submit } from './fixtures';
 import { Network, program } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: office
@@ -60,8 +61,6 @@ test('review the checks of a site, override and accept them, and switch notifica
     await net.at('paris', 'set', '/devices/access-001:poll_interval', '5s');
 
     const page = await net.signIn(browser, 'hq');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(String(error.stack)));
     const rows = page.getByRole('region', { name: 'Checks', exact: true }).locator('tbody tr');
     const filter = page.getByLabel('Filter checks');
     const port = rows.filter({ hasText: 'Port down' }).filter({ has: page.getByText('Gi1/0/1', { exact: true }) });
@@ -209,7 +208,6 @@ test('review the checks of a site, override and accept them, and switch notifica
       await expect(rows).toHaveCount(0);
       await inspect(page, 'unreachable');
     });
-    expect(errors).toEqual([]);
   } finally {
     agents.kill();
     await net.down();

@@ -1,6 +1,7 @@
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { join } from 'node:path';
 import { Network } from './network';
+import { test } from './story';
 
 test('see a cluster, change its leader, and lose the member that serves the page', async ({ browser }, {
   outputDir,
@@ -8,8 +9,6 @@ test('see a cluster, change its leader, and lose the member that serves the page
   const network = await Network.up('network: cluster\nnodes:\n  hq: {members: 3}\n');
   try {
     const page = await network.signIn(browser, 'hq');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(error.message));
     await page.evaluate(() => (location.hash = '#/admin?section=cluster'));
     await expect(page.getByText('1 of the voters may fail')).toBeVisible();
     const dialog = page.getByRole('dialog');
@@ -35,7 +34,6 @@ test('see a cluster, change its leader, and lose the member that serves the page
     await expect(row('m1')).toContainText('Down');
     await expect(page.getByText('No fault tolerance')).toBeVisible();
     await page.screenshot({ path: join(outputDir, 'cluster.png') });
-    expect(errors).toEqual([]);
   } finally {
     await network.down();
   }

@@ -1,7 +1,7 @@
-import { test } from '@playwright/test';
 import { inspect } from './accessible';
 import { button, expect, fill, go, submit } from './fixtures';
 import { Network } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: coverage

@@ -1,5 +1,5 @@
 // The pages of the demo office's equipment, a meter and a switch with 500 ports, seen from the tier above.
-import { expect, test, type Page, type Request } from '@playwright/test';
+import { expect, type Page, type Request } from '@playwright/test';
 import axe from 'axe-core';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,6 +8,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { button, go } from './fixtures';
 import { Network, program } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: equipment
@@ -96,8 +97,6 @@ test('read the pages of a switch, a UPS, a server, a printer and a meter', async
     for (const name of ['access-001', 'ups-01']) await net.at('paris', 'set', `/devices/${name}:poll_interval`, '2s');
 
     const page = await net.signIn(browser, 'hq');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(String(error.stack)));
     const detail = page.getByRole('region', { name: 'Selected context' });
     const tab = (name: string) => detail.getByLabel('Parts of the context').getByRole('link', { name }).click();
     const tiles = page.getByRole('list', { name: 'Main values' }).getByRole('listitem');
@@ -267,7 +266,6 @@ test('read the pages of a switch, a UPS, a server, a printer and a meter', async
       await patiently(tile('Energy imported')).toContainText('Stale');
       await expect(detail.locator('section', { hasText: 'Between phases' }).getByLabel('Stale')).toHaveCount(3);
     });
-    expect(errors).toEqual([]);
   } finally {
     agents.kill();
     meter.close();

@@ -1,11 +1,12 @@
 // The Devices view at hq, over an office with a recorded switch, and a depot that stops answering.
-import { expect, test, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import axe from 'axe-core';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { button, submit } from './fixtures';
 import { Network, program } from './network';
+import { test } from './story';
 
 const LONG = 'Насосная станция северного водозабора, резервный насос';
 const TOPOLOGY = `
@@ -80,8 +81,6 @@ test('find a device by its IP address, tag and export devices, and lose a site',
     await patiently.poll(() => existsSync(settings)).toBe(true);
     await net.at('paris', 'apply', settings);
     const page = await net.signIn(browser, 'hq');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(String(error.stack)));
     const rows = page.getByRole('grid', { name: 'Devices' }).getByRole('row');
     const search = page.getByLabel('Search devices');
     const choose = (name: string, value: string) => page.getByRole('combobox', { name }).selectOption(value);
@@ -179,7 +178,6 @@ test('find a device by its IP address, tag and export devices, and lose a site',
       expect(stdout).toMatch(/depot\/devices\/c +unknown/);
       expect(stderr).toContain('depot has not answered for');
     });
-    expect(errors).toEqual([]);
     await page.context().close();
   } finally {
     agents.kill();

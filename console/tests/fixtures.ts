@@ -1,7 +1,8 @@
 // One network for all stories: hq above north above berlin, hamburg directly below hq, and bremen
 // and plant not linked yet. Each story makes what it needs under names of its own.
-import { test as base, expect, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { Network } from './network';
+import { test as base } from './story';
 
 export const BERLIN = '/regions/north/sites/berlin';
 
@@ -31,7 +32,7 @@ users:
 `;
 
 interface Fixtures {
-  /** Signs in at hq and opens a view. A script error or a policy violation fails the story. */
+  /** Signs in at hq and opens a view. */
   visit: (view: string, user?: string) => Promise<Page>;
 }
 
@@ -46,14 +47,8 @@ export const test = base.extend<Fixtures, { net: Network }>({
     { scope: 'worker', timeout: 180_000 },
   ],
   visit: async ({ browser, net }, use) => {
-    const errors: string[] = [];
     await use(async (view, user) => {
       const page = await net.signIn(browser, 'hq', user);
-      page.on('pageerror', (error) => errors.push(String(error.stack)));
-      page.on(
-        'console',
-        (message) => /Content Security Policy|Trusted/.test(message.text()) && errors.push(message.text()),
-      );
       // The page only learns that a request failed. The reason helps when a story fails with it.
       page.on('requestfailed', (request) => {
         const reason = request.failure()?.errorText;
@@ -63,7 +58,6 @@ export const test = base.extend<Fixtures, { net: Network }>({
       return page;
     });
     for (const context of browser.contexts()) await context.close();
-    expect(errors).toEqual([]);
   },
 });
 

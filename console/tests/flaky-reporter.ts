@@ -5,14 +5,18 @@ const MAX_FLAKY = 3;
 /** What the Go runtime prints when a node crashes. */
 export const CRASH = /\bpanic: |\bfatal error: /;
 
-/** A second run excuses a failure only if it passed, and no node had crashed. */
+/** The message of a story that fails because a page has thrown. */
+export const SCRIPT_ERROR = 'a page had a script error';
+
+/** A second run excuses a failure only if it passed, no node had crashed and no page had thrown. */
 function verdict(story: TestCase): string | undefined {
   const outcome = story.outcome();
   if (outcome === 'expected') return undefined;
   if (outcome === 'skipped') return 'SKIPPED';
 
   const output = story.results.flatMap((run) => [...run.errors.map((error) => error.message), ...run.stderr]);
-  const excused = outcome === 'flaky' && story.results.at(-1)?.status === 'passed' && !CRASH.test(output.join('\n'));
+  const broken = CRASH.test(output.join('\n')) || output.join('\n').includes(SCRIPT_ERROR);
+  const excused = outcome === 'flaky' && story.results.at(-1)?.status === 'passed' && !broken;
   return excused ? 'FLAKY' : 'FAILED';
 }
 

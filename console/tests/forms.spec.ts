@@ -1,11 +1,12 @@
 // Short forms for common tasks, by clicking, at the tier above the site that they concern.
-import { expect, test, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import axe from 'axe-core';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { button, fill, go, submit } from './fixtures';
 import { Network, program } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: forms
@@ -27,7 +28,6 @@ const patiently = expect.configure({ timeout: 90_000 });
 let net: Network;
 let agents: ChildProcess;
 let page: Page;
-const errors: string[] = [];
 
 test.describe.configure({ mode: 'default', timeout: 300_000 });
 
@@ -41,11 +41,8 @@ test.beforeAll(async ({ browser }) => {
   await net.at('paris', 'apply', settings);
   await net.at('hq', 'set', '/alerts/link-down:delay', '0s');
   page = await net.signIn(browser, 'hq');
-  page.on('pageerror', (error) => errors.push(String(error.stack)));
   page.setDefaultTimeout(90_000);
 });
-
-test.afterEach(() => expect(errors).toEqual([]));
 
 test.afterAll(async () => {
   await page?.context().close();

@@ -1,5 +1,5 @@
 // Incidents: from being paged on a phone to the review, at a desk, and while a site is cut off.
-import { test as base, type BrowserContextOptions, type Page } from '@playwright/test';
+import { type BrowserContextOptions, type Page } from '@playwright/test';
 import axe from 'axe-core';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,6 +9,7 @@ import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { button, expect, fill, go, submit } from './fixtures';
 import { Network } from './network';
+import { test as base } from './story';
 
 const PHONE = { viewport: { width: 375, height: 740 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
 const SMTPD = resolve(import.meta.dirname, '../../server/internal/alerting/notify/testdata/smtpd.py');
@@ -70,13 +71,8 @@ const test = base.extend<Fixtures>({
     }
   },
   signIn: async ({ net, browser }, use) => {
-    const errors: string[] = [];
-    await use(async (user, options) => {
-      const page = await net.signIn(browser, 'hq', user, options);
-      return page.on('pageerror', (error) => errors.push(String(error.stack)));
-    });
+    await use((user, options) => net.signIn(browser, 'hq', user, options));
     for (const context of browser.contexts()) await context.close();
-    expect(errors).toEqual([]);
   },
 });
 

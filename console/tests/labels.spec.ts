@@ -1,6 +1,7 @@
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { go } from './fixtures';
 import { Network } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: labelled

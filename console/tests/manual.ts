@@ -1,6 +1,6 @@
 // `npx playwright test --project manual`: follows the browser steps of the guides, and saves their pictures in docs/images.
 // Forms that name example.com are never tested or saved, so nothing leaves the machine.
-import { expect, test, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
@@ -9,6 +9,7 @@ import { setTimeout } from 'node:timers/promises';
 import { office } from './crowd';
 import { button, fill, go, submit } from './fixtures';
 import { banyan, Network } from './network';
+import { test } from './story';
 
 const root = resolve(import.meta.dirname, '../..');
 const viewport = { width: 1280, height: 800 };

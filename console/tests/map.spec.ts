@@ -1,5 +1,5 @@
 // The map of a site's network and its busiest ports, seen from the tier above.
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +8,7 @@ import { arrange, type Cable } from '../src/views/network/map/model';
 import { inspect } from './accessible';
 import { button } from './fixtures';
 import { Network, program } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: cabled
@@ -47,8 +48,6 @@ test('find the busiest port of a site, and follow its cables', async ({ browser 
     await patiently.poll(() => listed('ports', '--limit', '1')).toMatchObject([{ device: DIST, port: 'Gi1/0/3' }]);
 
     const page = await net.signIn(browser, 'hq', 'viewer');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(String(error.stack)));
     const map = page.getByRole('region', { name: 'Map', exact: true });
     const device = (name: string) => map.getByRole('link', { name: new RegExp(`^${name} `) });
     const ports = page.getByRole('region', { name: 'Busiest ports' });
@@ -128,7 +127,6 @@ test('find the busiest port of a site, and follow its cables', async ({ browser 
         out_percent: cable.a_to_b_percent,
       });
     });
-    expect(errors).toEqual([]);
     await page.context().close();
   } finally {
     agents.kill();

@@ -1,10 +1,11 @@
 // "Add a probe" in a browser that reaches the node by a name, as one on another machine does.
-import { expect, test, type Browser } from '@playwright/test';
+import { expect, type Browser } from '@playwright/test';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { button, fill, go, submit } from './fixtures';
 import { launchOptions, Network } from './network';
+import { test } from './story';
 
 const HOST = 'hq.example.org';
 

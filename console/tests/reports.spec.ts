@@ -1,7 +1,8 @@
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Network } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `network: reports
 nodes:

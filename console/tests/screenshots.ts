@@ -1,10 +1,11 @@
 // `make screenshots`: every view of the demo's city, in both themes, into bin/screenshots. They are taken
 // again with 1,500 more devices and 300 more alerts, also on a phone, and checked with axe-core.
-import { expect, test, type APIRequestContext, type Page } from '@playwright/test';
+import { expect, type APIRequestContext, type Page } from '@playwright/test';
 import axe from 'axe-core';
 import { resolve } from 'node:path';
 import { crowd, office } from './crowd';
 import { banyan, Network } from './network';
+import { test } from './story';
 
 const root = resolve(import.meta.dirname, '../..');
 const BERLIN = '/regions/north/sites/berlin';

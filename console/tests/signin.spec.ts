@@ -1,5 +1,5 @@
 // Signing in behind company infrastructure. Everything here goes through nginx.
-import { test as base, type Browser, type Page } from '@playwright/test';
+import { type Browser, type Page } from '@playwright/test';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { button, expect, fill, submit } from './fixtures';
 import { program } from './network';
 import { Office } from './office';
+import { test as base } from './story';
 
 const test = base.extend<object, { office: Office }>({
   office: [
@@ -55,6 +56,7 @@ test('an administrator adds a provider, and its users sign in to the console and
   const admin = await open(browser, `${office.url}#/admin?section=sign-in`);
   await signIn(admin, 'admin', office.password);
   await button(admin, 'Add provider').click();
+  await button(admin, /OpenID Connect/).click();
   await fill(admin, {
     Label: 'Corp',
     Issuer: office.issuer,

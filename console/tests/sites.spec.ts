@@ -1,9 +1,10 @@
 // A site's life, seen from headquarters: it is added below a region, named, maintained, and goes dark.
-import { expect, test, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { inspect } from './accessible';
 import { button, fill, go, submit } from './fixtures';
 import { Network } from './network';
 import { runProbeCommand } from './probe-command';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: sites
@@ -32,16 +33,13 @@ const KIEL = '/regions/north/sites/kiel';
 
 let net: Network;
 let page: Page;
-const errors: string[] = [];
 const dialog = () => page.getByRole('dialog');
 
 test.describe.configure({ mode: 'serial' });
 test.beforeAll(async ({ browser }) => {
   net = await Network.up(TOPOLOGY);
   page = await net.signIn(browser, 'hq');
-  page.on('pageerror', (error) => errors.push(String(error.stack)));
 });
-test.afterEach(() => expect(errors).toEqual([]));
 test.afterAll(async () => {
   await page.context().close();
   await net.down();

@@ -1,6 +1,7 @@
 // A node for one story alone, for stories that any other open alert would disturb.
-import { test as base, expect, type Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { Network } from './network';
+import { test as base } from './story';
 
 const TOPOLOGY = `
 network: solo
@@ -34,11 +35,8 @@ export const test = base.extend<{ own: Network; alice: Page }>({
   },
   alice: async ({ own, browser }, use) => {
     const page = await own.signIn(browser, 'hq', 'alice');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(String(error.stack)));
     await use(page);
     await page.context().close();
-    expect(errors).toEqual([]);
   },
 });
 

@@ -1,7 +1,8 @@
 // A site narrows its export and purges it, while headquarters keeps its stored report.
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { button, go, submit } from './fixtures';
 import { Network } from './network';
+import { test } from './story';
 
 const TOPOLOGY = `
 network: withdrawal
