@@ -1,5 +1,5 @@
 const ACRONYMS =
-  /\b(amqp|api|bbmd|bgp|ca|cov|cpu|dn|dns|http|id|ip|json|ldap|mac|mqtt|nats|oid|ospf|psk|qos|raid|rtt|smtp|snmp|tcp|tls|totp|udp|ups|url|wss?|xmpp)\b/g;
+  /\b(amqp|api|bbmd|bgp|ca|cov|cpu|dn|dns|http|id|ip|json|ldap|mac|mqtt|nats|oidc?|ospf|psk|qos|raid|rtt|smtp|snmp|tcp|tls|totp|udp|ups|url|wss?|xmpp)\b/g;
 
 export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 

@@ -17,6 +17,7 @@
   import { namesOf } from './names';
   import { gridOf, iso, rangeOf, refreshOf, type Period, type Range } from './period';
   import { loadQuery, loadVariables, merged } from './series';
+  import { shownLimits, shownSeries } from './traffic';
   import Warnings from './Warnings.svelte';
 
   interface Props {
@@ -98,7 +99,7 @@
     const names = JSON.parse(nameText) as string[];
     const keys = series.map((one) => JSON.stringify(one.labels));
     return series.map((one, i) => ({
-      ...one,
+      ...(query ? one : shownSeries(one)),
       style: keys.indexOf(keys[i] ?? ''),
       name: `${names[i]}${one.shift ? `, ${duration(one.shift)} earlier` : ''}`,
     }));
@@ -107,7 +108,10 @@
   const picture = $derived.by(() => {
     void limitText;
     const visible = lines.filter((line) => !hidden.has(line.name));
-    return past.value && { grid: past.value.grid, lines: visible, marks, limits: untrack(() => limits) };
+    const first = query ? undefined : series[lines.findIndex((line) => line === visible[0])];
+    return (
+      past.value && { grid: past.value.grid, lines: visible, marks, limits: untrack(() => shownLimits(limits, first)) }
+    );
   });
 
   /** Hands the user what is drawn, one row per step. */

@@ -8,6 +8,7 @@
   import type { Period } from '../../history/period';
   import Plot from '../../history/Plot.svelte';
   import { isCharted } from '../../history/series';
+  import { shownAs } from '../../history/traffic';
   import States from '../../history/States.svelte';
   import { clock } from '../../state/clock.svelte';
   import Mark from '../../ui/Mark.svelte';
@@ -42,9 +43,10 @@
     <figcaption class="row wrapping small">
       {#each ['warning', 'critical'] as const as tone (tone)}
         {#if limits[tone] !== undefined}
+          {const limit = $derived(shownAs(alert.variable, limits[tone], reading.unit))}
           <span class="row toned" data-tone={tone}>
             <Mark {tone} size={10} />{graded ? { warning: 'Warning at', critical: 'Critical at' }[tone] : 'Limit'}
-            {formatted(limits[tone], reading.unit ?? '')}
+            {formatted(limit.value, limit.unit ?? '')}
           </span>
         {/if}
       {/each}

@@ -122,7 +122,7 @@
     {/if}
   </div>
   <div class="body" inert={Boolean(editing)}>
-    <svelte:boundary>
+    <svelte:boundary onerror={(error) => reportError(error)}>
       {#if Body}<Body {widget} {period} />
       {:else}<Empty icon="info" title="This widget needs a newer version of banyan" />{/if}
       {#snippet failed(error)}<Empty

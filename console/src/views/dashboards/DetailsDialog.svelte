@@ -1,19 +1,21 @@
-<!-- Creates a dashboard, or changes its name, description and range. -->
+<!-- Creates a dashboard from ticked values, or changes its name, description and range. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import { Resource } from '../../api/resource.svelte';
-  import { change, create, find } from '../../api/tree';
+  import { change, create, describe, find } from '../../api/tree';
   import { base, join, parent, slug, title } from '../../format/paths';
   import { DAY, duration, HOUR, MINUTE } from '../../format/time';
   import { durationText } from '../../history/period';
+  import VariableBrowser from '../../history/VariableBrowser.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
   import Dialog from '../../ui/Dialog.svelte';
-  import type { Dashboard } from './model';
+  import { rootOf, widgetFor, widgetText, type Dashboard } from './model';
 
   let { dashboard, close }: { dashboard?: Dashboard; close: () => void } = $props();
 
+  const MAX_TICKED = 24;
   const sites = useSites();
   let label = $state(untrack(() => (dashboard ? title(dashboard.context) : '')));
   let description = $state(untrack(() => dashboard?.description ?? ''));
@@ -31,13 +33,30 @@
   let chosen = $state<string>();
   const folder = $derived(chosen ?? folders.find((path) => path === '/dashboards') ?? folders[0]);
 
+  let picked = $state<string[]>([]);
+  const siteRoot = $derived(sites.of(folder ?? '/')?.path ?? '/');
+
+  const namesakes = new Resource((signal) => find({ kind: 'dashboard', text: 'overview', limit: 1000 }, signal));
+  const freeLabel = $derived.by(() => {
+    const taken = namesakes.value?.children.map((child) => child.path) ?? [];
+    let free = 'Overview';
+    for (let n = 2; taken.includes(join(folder ?? '', slug(free))); n++) free = `Overview ${n}`;
+    return free;
+  });
+
+  async function tickedWidgets(): Promise<string> {
+    const root = siteRoot === '/' ? '/' : rootOf(await describe(folder ?? '/'));
+    return widgetText(await Promise.all(picked.map((address) => widgetFor(root, address))));
+  }
+
   async function save() {
     const [values, texts] = [{ description }, { range: durationText(range) }];
     if (dashboard) {
       await change(dashboard.context.path, dashboard.context.revision, { label, settings: values, texts });
     } else {
-      const path = join(folder ?? '', slug(label) || `dashboard-${crypto.randomUUID().slice(0, 8)}`);
-      await create(path, 'dashboard', label, { values, texts });
+      const name = label.trim() || freeLabel;
+      const path = join(folder ?? '', slug(name) || `dashboard-${crypto.randomUUID().slice(0, 8)}`);
+      await create(path, 'dashboard', name, { values: { ...values, widgets: await tickedWidgets() }, texts });
       route.go(route.to('dashboards', { path }));
     }
     close();
@@ -50,16 +69,26 @@
   submit={dashboard ? 'Save' : 'Create'}
   onsubmit={save}
   disabled={!dashboard && !folder}
+  wide={!dashboard}
   {close}
 >
-  <label class="field"><span>Name</span><input class="input" required bind:value={label} /></label>
-  <label class="field"><span>Description</span><input class="input" bind:value={description} /></label>
-  <label class="field">
-    <span>Charts show the last</span>
-    <select class="input" bind:value={range}>
-      {#each ranges as one (one)}<option value={one}>{duration(one)}</option>{/each}
-    </select>
-  </label>
+  <div class={dashboard ? 'stack' : 'columns'}>
+    <label class="field">
+      <span>Name</span><input
+        class="input"
+        required={Boolean(dashboard)}
+        placeholder={dashboard ? '' : freeLabel}
+        bind:value={label}
+      />
+    </label>
+    <label class="field"><span>Description</span><input class="input" bind:value={description} /></label>
+    <label class="field">
+      <span>Charts show the last</span>
+      <select class="input" bind:value={range}>
+        {#each ranges as one (one)}<option value={one}>{duration(one)}</option>{/each}
+      </select>
+    </label>
+  </div>
   {#if !dashboard && folders.length > 1}
     <label class="field">
       <span>Store it at</span>
@@ -73,5 +102,9 @@
     <p class="hint">A site's dashboard shows what that site sees, and works there even while its link is down.</p>
   {:else if !dashboard && found.value && !folder}
     <p class="notice" data-tone="warning">There is no folder that you may configure.</p>
+  {/if}
+  {#if !dashboard && folder}
+    <p class="soft">Tick up to {MAX_TICKED} values. Each becomes a widget, which you can change later.</p>
+    {#key siteRoot}<VariableBrowser bind:picked limit={MAX_TICKED} offer="values" root={siteRoot} />{/key}
   {/if}
 </Dialog>

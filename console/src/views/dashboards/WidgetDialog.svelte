@@ -8,16 +8,17 @@
   import { SEVERITIES } from '../../format/tones';
   import { capital } from '../../format/words';
   import QueryInput from '../../history/QueryInput.svelte';
+  import { BITS_PER_BYTE, isTraffic } from '../../history/traffic';
   import { useSites } from '../../state/overview.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Addresses from './Addresses.svelte';
-  import { COLUMNS, MAX_HEIGHT, stored, TYPES, widgetText } from './model';
+  import { COLUMNS, describeVariable, MAX_HEIGHT, resolve, stored, TYPES, widgetText } from './model';
   import type { Dashboard, Widget, WidgetType } from './model';
   import PlanEditor from './PlanEditor.svelte';
   import { upload } from './plans';
   import { tidy } from './symbols';
-  import type { Scope } from './variables';
+  import { filled, type Scope } from './variables';
 
   interface Props {
     dashboard: Dashboard;
@@ -58,6 +59,14 @@
     ...(folders.value?.children.filter((child) => /\/devices(\/|$)/.test(child.path)) ?? []),
   ]);
 
+  /** Limits apply to the first variable. Those of a port are stored in B/s, and entered in Mbit/s. */
+  const limited = $derived(byQuery ? undefined : filled({ type: 'value', variables }, scope).variables?.[0]);
+  const described = new Resource(async (signal) => (limited ? describeVariable(resolve(root, limited), signal) : null));
+  const traffic = $derived(isTraffic(described.value?.name, described.value?.unit));
+  const scale = $derived(traffic ? 1e6 / BITS_PER_BYTE : 1);
+  const scaled = (limit: number | undefined, by: number) =>
+    limit && by !== 1 ? Number((limit * by).toPrecision(14)) : limit;
+
   async function apply() {
     if (draft.type === 'plan' && image) [draft.path, image] = [stored(root, await upload(dashboard, image)), undefined];
     const source: (keyof Widget)[] = !type.variables ? [] : byQuery ? ['query', 'unit'] : ['variables'];
@@ -82,13 +91,13 @@
 
 {#snippet number(key: 'min' | 'max' | 'warning' | 'critical', label: string)}
   <label class="field">
-    <span>{label}</span>
+    <span>{label}{traffic ? ' (Mbit/s)' : ''}</span>
     <input
       class="input"
       type="number"
       step="any"
       required={key === 'max' && draft.type === 'gauge'}
-      bind:value={draft[key]}
+      bind:value={() => scaled(draft[key], 1 / scale), (limit) => (draft[key] = scaled(limit, scale))}
     />
   </label>
 {/snippet}

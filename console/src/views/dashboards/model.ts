@@ -1,9 +1,10 @@
 // What a dashboard stores. The node validates the same form.
-import { change } from '../../api/tree';
+import { change, describe } from '../../api/tree';
 import type { Context } from '../../api/types';
 import { join, within } from '../../format/paths';
 import { HOUR, parseDuration } from '../../format/time';
 import type { Tone } from '../../format/tones';
+import { isNumeric } from '../../format/values';
 import { splitAddress } from '../../history/series';
 import type { IconName } from '../../ui/icons';
 import type { SymbolName } from './symbols';
@@ -99,11 +100,17 @@ export function sizeOf(widget: Widget): [width: number, height: number] {
 
 export const clamp = (n: number, low: number, high: number) => Math.min(Math.max(n, low), high);
 
+/** Where the node that owns a context is mounted. */
+export function rootOf(context: Context): string {
+  const root = context.via?.length ? context.freshness?.hops.at(-1)?.path : '/';
+  if (!root) throw new Error('It is not known where the node of this dashboard is mounted');
+  return root;
+}
+
 export function dashboardOf(context: Context): Dashboard {
   if (context.kind !== 'dashboard') throw new Error(`${context.path} is not a dashboard`);
   const setting = (name: string) => String(context.settings.find((s) => s.name === name)?.value ?? '');
-  const root = context.via?.length ? context.freshness?.hops.at(-1)?.path : '/';
-  if (!root) throw new Error('It is not known where the node of this dashboard is mounted');
+  const root = rootOf(context);
   const widgets: unknown = JSON.parse(setting('widgets') || '[]');
   if (!Array.isArray(widgets)) throw new Error('The widgets of this dashboard are not a list');
   const range = parseDuration(setting('range')) || 6 * HOUR;
@@ -133,6 +140,17 @@ export function stored(root: string, address: string): string {
   const [path, name] = splitAddress(address);
   if (!within(path, root)) throw new Error(`${path} is not visible from the node that stores this dashboard`);
   return join(root === '/' ? path : path.slice(root.length)) + (name ? `:${name}` : '');
+}
+
+export async function describeVariable(address: string, signal?: AbortSignal) {
+  const [path, name] = splitAddress(address);
+  return (await describe(path, signal)).variables.find((variable) => variable.name === name);
+}
+
+/** The widget that suits a variable: a chart for a number, and otherwise its value. */
+export async function widgetFor(root: string, address: string): Promise<Widget> {
+  const variable = await describeVariable(address);
+  return { type: isNumeric(variable?.type ?? '') ? 'chart' : 'value', variables: [stored(root, address)] };
 }
 
 /** The variables whose live values a widget shows, and the targets of its commands. */

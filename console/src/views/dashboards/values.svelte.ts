@@ -16,6 +16,7 @@ import { capital, caption } from '../../format/words';
 import { instant, leftOut, type Labels } from '../../history/prometheus';
 import { confined } from '../../history/promql';
 import { splitAddress } from '../../history/series';
+import { shownAs } from '../../history/traffic';
 import { alerts } from '../../state/alerts.svelte';
 import { clock } from '../../state/clock.svelte';
 import { labelOf } from '../../state/labels.svelte';
@@ -182,9 +183,10 @@ export class Board {
     const numeric = value !== null && ['int64', 'float64', 'bool'].includes(type) ? Number(value) : undefined;
     const number = value !== null && type === 'duration' ? parseDuration(String(value)) / SECOND : numeric;
     const override = this.#override(address);
+    const scaled = shownAs(name, value, reading.unit);
     const shown = {
       labels,
-      text: display(value, type, reading.unit),
+      text: display(scaled.value, type, scaled.unit),
       number,
       unit,
       type,

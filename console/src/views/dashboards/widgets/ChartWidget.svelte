@@ -12,15 +12,17 @@
   const board = useBoard();
   /** A chart is reloaded seldom, so the present state of its inputs is checked separately. */
   const values = new Values(() => (typeof period === 'number' ? widget : { type: 'chart' }));
+  /** Readings change between paints, so a getter could give a condition and its body different answers. */
+  const missing = $derived(values.missing);
 </script>
 
-<Doubt doubt={values.missing} />
+<Doubt doubt={missing} />
 <Plot
   variables={widget.variables?.map((address) => resolve(board.root, address))}
   query={widget.query && confined(widget.query, board.root)}
   unit={widget.unit}
   limits={widget}
-  said={values.missing?.detail}
+  said={missing?.detail}
   {period}
   onzoom={(range) => route.go(route.with(paramsOf(range)))}
 />

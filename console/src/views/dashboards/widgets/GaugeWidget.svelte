@@ -1,5 +1,6 @@
 <script lang="ts">
   import { quantity } from '../../../format/values';
+  import { BITS_PER_BYTE, isTraffic } from '../../../history/traffic';
   import { clamp, type Widget } from '../model';
   import { Values } from '../values.svelte';
   import Figure from './Figure.svelte';
@@ -10,6 +11,8 @@
   const values = new Values(() => widget);
   const shown = $derived(values.one);
   const [min, max] = $derived([widget.min ?? 0, widget.max ?? 100]);
+  const traffic = $derived(!widget.query && isTraffic(shown.labels.__name__, shown.unit));
+  const endText = (value: number) => (traffic && value ? quantity(value * BITS_PER_BYTE, 'bit/s') : quantity(value));
   const part = (value: number) => clamp((value - min) / (max - min), 0, 1);
 
   /** A piece of the half circle, between two fractions of it. */
@@ -38,7 +41,7 @@
     <div class="reading">
       <Verdict of={shown.doubt ? { doubt: shown.doubt } : shown} /><Figure {shown} query={values.query} />
     </div>
-    <span class="end min hint number">{quantity(min)}</span><span class="end max hint number">{quantity(max)}</span>
+    <span class="end min hint number">{endText(min)}</span><span class="end max hint number">{endText(max)}</span>
   </div>
 </div>
 
