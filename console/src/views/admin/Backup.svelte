@@ -1,6 +1,6 @@
 <script lang="ts">
+  import { withQuery } from '../../api/http';
   import { Resource } from '../../api/resource.svelte';
-  import { describe } from '../../api/tree';
   import type { Context } from '../../api/types';
   import CallDialog from '../../forms/CallDialog.svelte';
   import SettingsForm from '../../forms/SettingsForm.svelte';
@@ -9,6 +9,8 @@
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import Value from '../../ui/Value.svelte';
+  import BackupDialog from './BackupDialog.svelte';
+  import { loadPlan, SAME_DISK } from './backups';
 
   const FACTS = {
     backup_state: 'Last attempt',
@@ -16,7 +18,8 @@
     backup_size: 'Size',
     backup_detail: 'Details',
   };
-  const system = new Resource((signal) => describe('/system', signal), 3000);
+  const loaded = new Resource(loadPlan, 3000);
+  const included = (is: boolean) => (is ? 'Included' : 'Not included');
 
   function backUp(context: Context) {
     const fn = context.functions.find((f) => f.name === 'backup');
@@ -24,22 +27,43 @@
   }
 </script>
 
-<Loaded from={system}>
-  {#snippet children(context)}
+<Loaded from={loaded}>
+  {#snippet children(plan)}
+    {const context = $derived(plan.system)}
+    {const ready = $derived(plan.hasKey && Boolean(plan.folder))}
     <div class="scroll">
       <div class="stack pad state">
+        {#if !ready}
+          <p class="notice" data-tone="warning"><Icon name="warning" />This node keeps no backups of itself yet.</p>
+        {:else}
+          <p>{plan.schedule}</p>
+          {#if plan.sameDisk}<p class="notice" data-tone="warning">
+              <Icon name="warning" />The backups are on the node's disk. {SAME_DISK}
+            </p>
+          {:else}<p class="hint">{SAME_DISK}</p>{/if}
+        {/if}
         <dl class="facts">
           {#each Object.entries(FACTS) as [name, label] (name)}
             {const reading = $derived(context.variables.find((v) => v.name === name))}
             {#if reading}<dt>{label}</dt>
               <dd><Value {...reading} /></dd>{/if}
           {/each}
+          <dt>History of values</dt>
+          <dd>{included(plan.history)}</dd>
+          <dt>Events and past alerts</dt>
+          <dd>{included(plan.events)}</dd>
         </dl>
-        <div class="row">
-          <button class="button" onclick={() => backUp(context)}><Icon name="backup" />Back up now</button>
-          <a class="button" href="backup" download="{session.nodeName}.backup">
-            <Icon name="download" />Download a backup
-          </a>
+        <div class="row wrapping">
+          <button class={['button', { primary: !ready }]} onclick={() => openDialog(BackupDialog, { plan })}>
+            {ready ? 'Change backups' : 'Set up backups'}
+          </button>
+          {#if ready}
+            <button class="button" onclick={() => backUp(context)}><Icon name="backup" />Back up now</button>{/if}
+          {#if plan.hasKey}
+            {const parts = $derived({ events: plan.events || undefined, history: plan.history || undefined })}
+            <a class="button" href={withQuery('backup', parts)} download="{session.nodeName}.backup">
+              <Icon name="download" />Download a backup
+            </a>{/if}
         </div>
       </div>
       <SettingsForm {context} help="admin/backup" only={(name) => name.startsWith('backup_')} />

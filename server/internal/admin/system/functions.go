@@ -23,7 +23,7 @@ func (n *System) SystemCalls() map[string]controller.SystemCall {
 	calls := map[string]controller.SystemCall{
 		audit.FunctionAudit: n.Audit.Read, audit.FunctionVerifyAudit: n.Audit.Verify, router.FunctionExplainRight: n.Router.ExplainRight,
 		backups.FunctionBackup: n.Backups.Now, backups.FunctionSetRecovery: n.Backups.SetRecovery, FunctionDoctor: n.doctor,
-		functionIdentity: n.identity, FunctionRotateRoot: n.rotateRoot,
+		functionIdentity: n.identity, FunctionRotateRoot: n.rotateRoot, backups.FunctionPlan: n.Backups.Plan,
 	}
 	maps.Copy(calls, n.Auth.SessionCalls())
 	maps.Copy(calls, n.Calls)
@@ -32,7 +32,7 @@ func (n *System) SystemCalls() map[string]controller.SystemCall {
 
 // systemShows lists the functions that are read-only.
 var systemShows = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true,
-	cluster.FunctionStatus: true, cluster.FunctionDifference: true, auth.FunctionSignInMethods: true}
+	cluster.FunctionStatus: true, cluster.FunctionDifference: true, auth.FunctionSignInMethods: true, backups.FunctionPlan: true}
 
 // Call runs a function of /system.
 func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
@@ -46,11 +46,12 @@ func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, argu
 // nodes is the controller of the node's own context.
 type nodes struct {
 	controller.Passive
-	calls map[string]controller.SystemCall
+	calls   map[string]controller.SystemCall
+	backups *backups.Backups
 }
 
 // Check validates changes to the settings of /system.
-func (*nodes) Check(_ context.Context, p *controller.Proposal) error {
+func (c *nodes) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpSet {
 		if err := audit.CheckAudit(p); err != nil {
 			return err
@@ -59,7 +60,7 @@ func (*nodes) Check(_ context.Context, p *controller.Proposal) error {
 			return err
 		}
 	}
-	if err := backups.CheckBackupSettings(p); err != nil {
+	if err := c.backups.CheckSettings(p); err != nil {
 		return err
 	}
 	if err := cabling.CheckSettings(p); err != nil {

@@ -69,7 +69,7 @@ var BackupFunctions = []model.Function{{
 	Name: FunctionSetRecovery, Right: model.RightAdminister, Local: true, Idempotent: true,
 	Description: "Encrypts future backups to a different recovery key. `banyan recovery renew` generates a key and calls this function.",
 	Parameters:  []model.Field{{Name: "recipient", Type: model.TypeString, Description: "The new public recovery key, which begins with age1."}},
-}}
+}, planFunction}
 
 // Backups makes scheduled and requested backups of the node, one at a time.
 type Backups struct {
@@ -193,6 +193,9 @@ func (b *Backups) produce(ctx context.Context, file string, why purpose) (backup
 	if err != nil {
 		return backup.Manifest{}, 0, err
 	}
+	if err := b.prepare(filepath.Dir(file)); err != nil {
+		return backup.Manifest{}, 0, err
+	}
 	said := b.Config.Now()
 	m, err := backup.Make(ctx, b.source(recipient, why), file, func(p backup.Progress) {
 		if now := b.Config.Now(); why != ForConsumers && now.Sub(said) >= progressEvery {
@@ -261,16 +264,16 @@ func (b *Backups) observe(changed []tree.Context, _ []tree.Tombstone) {
 	}
 }
 
-// CheckBackupSettings validates the backup settings of /system.
-func CheckBackupSettings(p *controller.Proposal) error {
+// CheckSettings validates the backup settings of /system.
+func (b *Backups) CheckSettings(p *controller.Proposal) error {
 	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" && !filepath.IsAbs(v.Text()) {
 		return model.Errorf(model.KindInvalid, "%s must be an absolute path", SettingBackupDir)
 	}
-	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" {
+	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" && !b.isOwnDir(v.Text()) {
 		if at, err := os.Stat(v.Text()); err != nil || !at.IsDir() {
 			return &model.Error{
 				Kind: model.KindInvalid, Detail: SettingBackupDir + ": there is no directory " + v.Text() + " on this node's host, or the node may not see it",
-				Remedy: "create it as the user that the node runs as, and set it again",
+				Remedy: "create it as the user that the node runs as, and set it again; or use " + b.ownDir() + ", which the node creates",
 			}
 		}
 	}
