@@ -179,6 +179,10 @@ console-stories: console/tests/provider/node_modules/.package-lock.json
 console-stories: peers-long build $(CONSOLE_TOOLS) ## run the console's stories in Chromium; ONLY=pattern chooses some
 	cd console && npx playwright test --project stories $(if $(ONLY),--grep '$(ONLY)') $(if $(SHARD),--shard $(SHARD))
 
+.PHONY: console-firefox
+console-firefox: peers-long build $(CONSOLE_TOOLS) ## run an operator's main tasks in Firefox
+	cd console && npx playwright test --project firefox
+
 .PHONY: console-gate
 console-gate: peers-browser build $(CONSOLE_TOOLS)
 	cd console && npx playwright test --project stories --grep @gate

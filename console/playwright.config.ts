@@ -11,6 +11,7 @@ export default defineConfig({
   use: { launchOptions: launchOptions(), actionTimeout: 30_000 },
   projects: [
     { name: 'stories', testMatch: '*.spec.ts', retries: 1 },
+    { name: 'firefox', testMatch: 'firefox.ts', retries: 1 },
     { name: 'bench', testMatch: 'bench.ts' },
     { name: 'screenshots', testMatch: 'screenshots.ts' },
     { name: 'manual', testMatch: 'manual.ts' },

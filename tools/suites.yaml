@@ -59,6 +59,9 @@ suites:
   - name: console-2
     command: make console-stories SHARD=2/2
 
+  - name: firefox
+    command: make console-firefox
+
   - name: cluster
     tests:
       - topologies TestHeavyCluster.*|TestHeavySingleNode.*|TestHeavy.*(Failovers?|KilledLeaders)
