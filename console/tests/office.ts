@@ -100,6 +100,32 @@ export class Office {
       .toContain('logged in');
   }
 
+  /** Starts OpenLDAP, in which erin is in the group noc, and returns its address. */
+  async startDirectory(password: string): Promise<string> {
+    const config = join(this.home, 'slapd.conf');
+    const lines = [
+      'include /etc/ldap/schema/core.schema',
+      'modulepath /usr/lib/ldap',
+      'moduleload back_mdb',
+      `TLSCertificateFile ${this.certificate}`,
+      `TLSCertificateKeyFile ${join(this.home, 'privkey.pem')}`,
+      'database mdb',
+      `directory ${this.home}`,
+      'suffix o=office',
+    ];
+    writeFileSync(config, `${lines.join('\n')}\n`);
+    const entries = [
+      'dn: o=office\nobjectClass: organization',
+      `dn: cn=erin,o=office\nobjectClass: person\nobjectClass: uidObject\nsn: erin\nuid: erin\nuserPassword: ${password}`,
+      'dn: cn=noc,o=office\nobjectClass: groupOfNames\nmember: cn=erin,o=office',
+    ];
+    execFileSync('/usr/sbin/slapadd', ['-f', config], { input: `${entries.join('\n\n')}\n` });
+
+    const url = `ldaps://127.0.0.1:${(await freePorts())[0]}`;
+    await this.start('slapd', '-d', 'none', '-f', config, '-h', url).prints(/slapd starting/);
+    return url;
+  }
+
   async down(): Promise<void> {
     for (const { process } of this.started) process.kill();
     await Promise.allSettled(this.started.map(({ ended }) => ended));

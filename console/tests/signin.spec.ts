@@ -166,6 +166,30 @@ test('streams, backups, gRPC and the address of the client pass nginx', async ({
   expect(await office.cli(['audit', '--who', 'x', '--decisions'])).toContain('127.0.0.7');
 });
 
+test('add a directory, and sign in through it in the browser and the terminal', async ({ browser, office }) => {
+  const password = 'in the directory';
+  const url = await office.startDirectory(password);
+  await office.cli(['create', '/roles/shift', 'role']);
+  const admin = await open(browser, `${office.url}#/admin?section=sign-in`);
+  await signIn(admin, 'admin', office.password);
+  await button(admin, 'Add provider').click();
+  await button(admin, /Active Directory/).click();
+  await admin.getByText(/more settings/).click();
+  await fill(admin, { Label: 'Plant', URL: url, 'Base DN': 'o=office', CA: readFileSync(office.certificate, 'utf8') });
+  await button(admin, 'Add row').click();
+  await fill(admin, { 'Group, row 1': 'cn=noc,o=office', 'Role, row 1': 'shift' });
+  await submit(admin, 'Add provider');
+  await expect(admin.getByRole('region', { name: 'Providers' })).toContainText(url);
+  expect(await office.cli(['call', '/system/sso/plant:test', 'user=erin'])).toMatch(/roles +shift/);
+
+  const erin = await open(browser, `${office.url}#/admin?section=account`);
+  await signIn(erin, 'erin', 'a wrong password');
+  await expect(erin.getByRole('alert')).toContainText('password is wrong');
+  await signIn(erin, 'erin', password);
+  await expect(erin.getByText('Through plant')).toBeVisible();
+  expect(await office.cli([...office.login('erin'), '--name', 'Erin'], password)).toContain('logged in as erin');
+});
+
 // Keep it last: it locks the command line's session out too.
 test('a node that requires TOTP asks for it before anything else', async ({ browser, office }) => {
   await office.cli(['set', '/system:require_totp', 'true']);
