@@ -27,6 +27,7 @@ var listens = map[string]string{
 	"devices/ping/socket_linux.go":                    "hears the answers to its own pings on a raw socket, which nobody can connect to",
 	"devices/snmp/wire.go":                            "hears the answers to its own requests; from another address only with their ID and community",
 	"topologies/ports.go":                             "looks for free ports, and closes them at once",
+	"topologies/demo_oncall.go":                       "simulates a pager on loopback, and is no part of a node",
 	"topologies/internal/refsite/agent.go":            "simulates a device on loopback, and is no part of a node",
 	"topologies/internal/refbuilding/*.go":            "simulates controllers on loopback, and is no part of a node",
 	"topologies/bench/*.go":                           "measures, and is no part of a node",

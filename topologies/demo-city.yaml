@@ -1,12 +1,43 @@
 # The city that `make demo` shows: a control centre, two districts and five buildings. Each node dials
 # the one above it. `banyan topology up` starts it too, without the demo's incidents, syslog traffic,
-# SNMP devices and BACnet controllers.
+# rota, SNMP devices and BACnet controllers.
 network: city
 nodes:
   hq:
     listeners: {http: auto}
+    devices:
+      /devices/local: {kind: host, label: Control centre server}
     contexts:
       /system: {label: Control centre, position: [48.2082, 16.3738]}
+      /reports/availability: {kind: availability-report, label: Availability today, period: today, target: 99.9}
+      /reports/pumps: {kind: table, label: Pump readings, paths: "/regions/**", variables: "flow,bearing_temperature"}
+      /maintenance/pump-service:
+        kind: maintenance
+        label: Weekly pump service
+        paths: /regions/south/sites/oslo/devices/pump-1
+        days: sun
+        at: "06:00"
+        duration: 2h
+      /models/city:
+        kind: model
+        label: City totals
+        formulas: total_flow [m³/h] = sum(values("/regions/*/sites/*/devices/*:flow"))
+      /queues/work-orders: {kind: queue, label: Work orders}
+      /tasks/order-repair:
+        kind: task
+        label: Order a repair
+        on_alert: /**/alerts/bearing-hot
+        script: |
+          put("/queues/work-orders", {"inspect": input["path"], "severity": input["severity"]})
+      /fleet/buildings:
+        kind: fleet-assignment
+        label: Alerts for every building
+        sites: /regions/*/sites/*
+        file: |
+          contexts:
+            /alerts/overvoltage:
+              kind: alert
+              settings: {watch: "/devices/*:voltage", when: value > 253, severity: warning, message: "{label} measures {value} {unit}"}
   region-north:
     contexts:
       /system: {label: North district, position: [48.2570, 16.4000]}
@@ -24,7 +55,7 @@ nodes:
       /devices/meter: {kind: plant, type: meter, label: Main meter, seed: 14, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Pump hall door, seed: 15, poll_interval: 1s}
     contexts:
-      /system: {label: Berlin Street waterworks, position: [48.2700, 16.3700]}
+      /system: {label: Berlin Street waterworks, position: [48.2700, 16.3700], accept_fleet: true}
       /alerts/bearing-hot: &bearing
         kind: alert
         label: Pump bearing too hot
@@ -40,7 +71,7 @@ nodes:
           Read the pump again => call {path}:poll_now
           Check the oil level and the cooling water
           Switch to the standby pump if it stays above 85 °C
-      /incident-policies/pumps: {kind: incident-policy, definitions: /alerts/bearing-hot, procedure: hot-bearing, resolve_after: 2m}
+      /incident-policies/pumps: {kind: incident-policy, definitions: /alerts/bearing-hot, procedure: hot-bearing, resolve_after: 5m}
       /alerts/door-forced: &door
         kind: alert
         label: Door forced open
@@ -57,7 +88,7 @@ nodes:
       /devices/feeder-b: {kind: plant, type: meter, label: Feeder B, seed: 22, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Switch room door, seed: 23, poll_interval: 1s}
     contexts:
-      /system: {label: Hamburg Road substation, position: [48.2480, 16.4450]}
+      /system: {label: Hamburg Road substation, position: [48.2480, 16.4450], accept_fleet: true}
       /alerts/overload:
         kind: alert
         label: Feeder overloaded
@@ -76,7 +107,7 @@ nodes:
       /devices/meter: {kind: plant, type: meter, label: Main meter, seed: 33, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Pharmacy door, seed: 34, poll_interval: 1s}
     contexts:
-      /system: {label: Lisbon Square hospital, position: [48.1720, 16.3500]}
+      /system: {label: Lisbon Square hospital, position: [48.1720, 16.3500], accept_fleet: true}
       /alerts/water-warm:
         kind: alert
         label: Chilled water too warm
@@ -94,14 +125,14 @@ nodes:
       /devices/meter: {kind: plant, type: meter, label: Traction meter, seed: 42, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Depot gate, seed: 43, poll_interval: 1s}
     contexts:
-      /system: {label: Oslo Lane tram depot, position: [48.1500, 16.4300]}
+      /system: {label: Oslo Lane tram depot, position: [48.1500, 16.4300], accept_fleet: true}
       /alerts/bearing-hot: *bearing
       /alerts/door-forced: *door
   paris:
     devices:
       /devices/local: *server
     contexts:
-      /system: {label: Paris Avenue offices, position: [48.1850, 16.4150]}
+      /system: {label: Paris Avenue offices, position: [48.1850, 16.4150], accept_fleet: true}
 links:
   - {provider: region-north, consumer: hq, dials: provider, export: &all {paths: ["/**"], right: configure, secrets: true}, mount: /regions/north, events: info}
   - {provider: region-south, consumer: hq, dials: provider, export: *all, mount: /regions/south, events: info}

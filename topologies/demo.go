@@ -162,6 +162,11 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		if err := furnish(ctx, n); err != nil {
 			return err
 		}
+		dismiss, err := staffControlRoom(ctx, n)
+		if err != nil {
+			return err
+		}
+		defer dismiss()
 		draw = overview{client: client, screen: screen}.draw
 		stop, err := direct(ctx, n)
 		if err != nil {

@@ -17,6 +17,7 @@
   import AddDialog from '../dashboards/AddDialog.svelte';
   import { MAX_CHARTED } from '../dashboards/model';
   import Builder from './Builder.svelte';
+  import Starters from './Starters.svelte';
 
   const TABS = [
     { id: 'variables', label: 'Variables' },
@@ -73,7 +74,9 @@
       icon="explore"
       title="Compare any variables over time"
       text="Choose “Add variables” and pick them from any site. Their history is read from the nodes that own them."
-    />
+    >
+      <Starters />
+    </Empty>
   {:else if mode === 'builder'}
     <Empty
       icon="explore"
