@@ -26,6 +26,8 @@ const (
 	addedDetected = "detected-checks"
 	// newFor is how long such a definition counts as new.
 	newFor = 24 * time.Hour
+	// summarizedFor outlasts the longest delay of a built-in check.
+	summarizedFor = 20 * time.Minute
 	// addedSeconds stands in spaceAdded for comparisons of durations with numbers, which never held in release 0.4.0.
 	addedSeconds = "seconds"
 )
@@ -63,18 +65,32 @@ func (c *Config) followsUpgrade(definition, value string) bool {
 	return isNew && strings.HasPrefix(value, builtin.Extended[definition])
 }
 
-// wokenByUpgrade reports whether a check, or a user's definition from before the start, raises an
-// alert that it could not raise before a recent upgrade.
-func (e *engine) wokenByUpgrade(in *instance) bool {
-	if in.check != nil {
-		return in.check.Name == profiles.CheckCertificateChain && e.followsUpgrade(in.check.Name, "")
+// upgradeMark returns the value of an alert's LabelAfterUpgrade, or "" for none. Routes collect those
+// with the value "summary".
+func (e *engine) upgradeMark(in *instance, value string) string {
+	novelty := e.noveltyOf(in)
+	switch summaryEnd := e.newUntil[novelty].Std().Add(summarizedFor - newFor); {
+	case e.Now().Before(summaryEnd):
+		return "summary"
+	case e.followsUpgrade(novelty, ""), e.followsUpgrade(in.def.builtin, value):
+		return "true"
 	}
+	return ""
+}
 
-	when := in.def.when
-	if !in.def.loaded || when == nil || !e.followsUpgrade(addedSeconds, "") {
-		return false
+// noveltyOf returns the record in spaceAdded for a check, or a user's definition from before the start,
+// that could not raise its alert in release 0.4.0. It is empty for all others.
+func (e *engine) noveltyOf(in *instance) string {
+	switch when := in.def.when; {
+	case in.check != nil && in.check.Detected:
+		return addedDetected
+	case in.check != nil && in.check.Name == profiles.CheckCertificateChain:
+		return profiles.CheckCertificateChain
+	case in.check != nil, !in.def.loaded, when == nil:
+	case e.followsUpgrade(addedSeconds, "") && when.NeedsSeconds(e.inputOf(in, when.Vars, when.Settings)):
+		return addedSeconds
 	}
-	return when.NeedsSeconds(e.inputOf(in, when.Vars, when.Settings))
+	return ""
 }
 
 // AddedAtThisStart reports whether this is the first start after the upgrade that brought a built-in definition.

@@ -38,13 +38,10 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 			r.Value = "" // the state of the device says nothing about them
 		}
 		r.Labels = map[string]string{labelCheck: k.Name}
-		if k.Detected && e.followsUpgrade(addedDetected, "") {
-			r.Labels[LabelAfterUpgrade] = "true"
-		}
 		r.Description = lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
-	if e.followsUpgrade(in.def.builtin, r.Value) || e.wokenByUpgrade(in) {
-		labels := map[string]string{LabelAfterUpgrade: "true"}
+	if mark := e.upgradeMark(in, r.Value); mark != "" {
+		labels := map[string]string{LabelAfterUpgrade: mark}
 		maps.Copy(labels, r.Labels)
 		r.Labels = labels
 	}

@@ -34,7 +34,7 @@ type group struct {
 
 // await puts an entry into its group.
 func (t *Tracker) await(e *Entry, now time.Time) {
-	key := t.policy.groupKey(&e.Alert)
+	key := t.groupOf(e)
 	g := t.groups[key]
 	if g == nil {
 		g = &group{key: key, waiting: map[string]*Entry{}}
@@ -42,7 +42,7 @@ func (t *Tracker) await(e *Entry, now time.Time) {
 	}
 
 	if len(g.waiting) == 0 {
-		g.due = now.Add(t.policy.GroupWait)
+		g.due = now.Add(t.waitOf(g))
 		if earliest := g.last.Add(t.policy.GroupInterval); earliest.After(g.due) {
 			g.due = earliest
 		}
@@ -54,7 +54,7 @@ func (t *Tracker) await(e *Entry, now time.Time) {
 func (t *Tracker) Flush(now time.Time) (out []Message, next time.Time) {
 	var due []*group
 	for key, g := range t.groups {
-		if setBack := g.due.Sub(now) > t.policy.GroupWait+t.policy.GroupInterval+store.ClockStep; setBack {
+		if setBack := g.due.Sub(now) > t.waitOf(g)+t.policy.GroupInterval+store.ClockStep; setBack {
 			g.due = now
 			g.last = time.Time{}
 		}

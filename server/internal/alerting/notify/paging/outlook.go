@@ -106,7 +106,7 @@ func (t *Tracker) Outlook(e *Entry, now time.Time) (next []Upcoming) {
 
 // groupDue is when the group is due in which an entry waits, or zero.
 func (t *Tracker) groupDue(e *Entry) time.Time {
-	if g := t.groups[t.policy.groupKey(&e.Alert)]; g != nil && g.waiting[e.Alert.ID] != nil {
+	if g := t.groups[t.groupOf(e)]; g != nil && g.waiting[e.Alert.ID] != nil {
 		return g.due
 	}
 	return time.Time{}

@@ -49,9 +49,6 @@ func (p *Policy) groupKey(a *message.Alert) string {
 	if a.Drill() { // or a real alert would wait for the group's interval
 		return a.ID
 	}
-	if a.Labels["check"] != "" && a.Labels["after_upgrade"] != "" { // what new checks find is one summary
-		return "after_upgrade"
-	}
 
 	var key strings.Builder
 	for _, field := range p.GroupBy {

@@ -2,19 +2,18 @@ package paging
 
 import (
 	"testing"
-
-	"banyan/server/internal/alerting/notify/message"
+	"time"
 )
 
-func TestFindingsOfNewChecksShareAGroup(t *testing.T) {
-	policy := Policy{GroupBy: []string{"alert"}}
-	key := func(id, afterUpgrade string) string {
-		return policy.groupKey(&message.Alert{ID: id, Labels: map[string]string{"check": "filesystem", "after_upgrade": afterUpgrade}})
-	}
-	if key("a", "true") != key("b", "true") {
-		t.Error("two findings after an upgrade are sent apart")
-	}
-	if key("a", "") == key("b", "") || key("a", "") == key("b", "true") {
-		t.Error("another alert is not grouped as the route says")
-	}
+func TestFirstFindingsOfNewChecksAreOneMessage(t *testing.T) {
+	t.Parallel()
+	first := func(o *Observation) { o.Alert.Labels = map[string]string{"after_upgrade": "summary"} }
+	s := newStory(t, "group_by=alert")
+	s.set("a", first)
+	s.set("other")
+	s.expect(15*time.Minute, "1 ops raised other")
+	s.set("b", first)
+	s.expect(10*time.Minute, "300 ops raised a,b")
+	s.set("a", cleared)
+	s.expect(time.Minute, "1 ops resolved a")
 }
