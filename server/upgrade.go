@@ -52,6 +52,7 @@ func (n *Node) missingPlaces() []store.Change {
 func (n *Node) upgrade(ctx context.Context) error {
 	secretsSet := sync.OnceValues(func() (map[model.ContextID][]string, error) { return n.store.SecretsSet(context.WithoutCancel(ctx)) })
 	changes := n.missingPlaces()
+	var restores []func()
 	put := map[model.SchemaHash]bool{}
 	for _, c := range controller.OwnWhere(n.tree, n.hasOtherSchema) {
 		schema := n.schemaNow(&c)
@@ -65,6 +66,8 @@ func (n *Node) upgrade(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		schema = n.devices.KeepShape(&c, schema)
+		restores = append(restores, n.devices.KeepValues(&c))
 		if !put[schema.Hash] {
 			changes = append(changes, store.PutSchema{Schema: schema})
 			put[schema.Hash] = true
@@ -83,6 +86,10 @@ func (n *Node) upgrade(ctx context.Context) error {
 			return err
 		}
 		changes = changes[len(some):]
+	}
+
+	for _, restore := range restores {
+		restore()
 	}
 	return nil
 }
