@@ -47,8 +47,8 @@ var numberRanges = []struct {
 	setting  string
 	min, max int64
 }{
-	{"instance", 0, wire.AnyInstance - 1}, {"network", 0, wire.AllNetworks - 1}, {"local_network", 0, wire.AllNetworks - 1},
-	{"network_rate", 1, 10_000}, {"write_priority", automaticLifeSafety + 1, lowestPriority},
+	{"network", 0, wire.AllNetworks - 1}, {"local_network", 0, wire.AllNetworks - 1},
+	{"write_priority", automaticLifeSafety + 1, lowestPriority},
 }
 
 func optionsOf(s devices.Settings) (o options, err error) {

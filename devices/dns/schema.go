@@ -103,8 +103,6 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("transport", "%q is not a transport: use udp, tcp or tls", o.transport)
 	case !slices.Contains(types, s["type"].Text()):
 		return o, devices.BadSetting("type", "%q is not a type that can be asked for: use one of %s", s["type"].Text(), strings.Join(types, ", "))
-	case o.attempts < 1 || o.attempts > 10:
-		return o, devices.BadSetting("attempts", "%d is outside of 1 to 10", s["attempts"].Int64())
 	case !known && o.rcode != noData:
 		return o, devices.BadSetting("expected_rcode", "%q is not a code: use NOERROR, NODATA, NXDOMAIN, REFUSED, SERVFAIL or another one of DNS", o.rcode)
 	case len(s["expected_answers"].Text()) > maxExpected:

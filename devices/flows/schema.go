@@ -22,9 +22,7 @@ const (
 
 // Bounds of the settings.
 const (
-	minWindow = time.Second
-	maxWindow = time.Hour
-	maxTop    = 10_000
+	maxTop = 10_000
 )
 
 // The driver's variables, by their index in the schema.
@@ -126,12 +124,6 @@ func parse(s devices.Settings) (options, error) {
 		if err := devices.CheckHost("listen", host); err != nil {
 			return o, err
 		}
-	}
-	if o.window < minWindow || o.window > maxWindow {
-		return o, devices.BadSetting("window", "%s is outside of %s to %s", o.window, minWindow, maxWindow)
-	}
-	if n := s["top"].Int64(); n < 1 || n > maxTop {
-		return o, devices.BadSetting("top", "%d is outside of 1 to %d", n, maxTop)
 	}
 	o.by, err = parseParts(s["group_by"].Text())
 	return o, err

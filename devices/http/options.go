@@ -48,12 +48,8 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("method", "%q is not a method: use one of %s", o.method, strings.Join(methods, ", "))
 	case len(o.body) > maxText:
 		return o, devices.BadSetting("body", "it has %d bytes, at most %d are allowed", len(o.body), maxText)
-	case o.maxBody < 0 || o.maxBody > maxBody:
-		return o, devices.BadSetting("max_body", "%d is outside of 0 to %d", o.maxBody, maxBody)
 	case int64(len(o.contains)) > o.maxBody:
 		return o, devices.BadSetting("body_contains", "it has %d bytes, and max_body is %d", len(o.contains), o.maxBody)
-	case redirects < 0 || redirects > maxRedirects:
-		return o, devices.BadSetting("max_redirects", "%d is outside of 0 to %d", redirects, maxRedirects)
 	case o.username == "" && o.password != "":
 		return o, devices.BadSetting("username", "it is missing, and password is set")
 	}

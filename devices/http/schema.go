@@ -36,8 +36,6 @@ var (
 const (
 	maxURL       = 8 << 10
 	maxText      = 64 << 10 // limit for the headers, the request body and the expected text
-	maxBody      = 4 << 20
-	maxRedirects = 20
 	maxErrorText = 300
 	maxRows      = 1000 // of one table
 )

@@ -74,9 +74,6 @@ func (driver Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err = cmp.Or(err, connection.CheckTopic(d.topic)); err != nil {
 		return nil, err
 	}
-	if d.session < time.Second || d.session > 30*time.Minute {
-		return nil, devices.BadSetting("session_timeout", "use 1s to 30m")
-	}
 	if d.Device, err = consumer.Open(s, driver.Formats); err != nil {
 		return nil, err
 	}

@@ -48,8 +48,6 @@ func parseOptions(s devices.Settings) (options, error) {
 	}
 	unit := s["unit"].Int64()
 	switch {
-	case unit < 0 || unit > 255:
-		return o, devices.BadSetting("unit", "%d is outside of 0 to 255", unit)
 	case unit == 0 && o.rtu:
 		return o, devices.BadSetting("unit", "in RTU 0 is the broadcast address, which every device obeys and none answers")
 	case o.ownConnection && o.isSerial():

@@ -16,7 +16,6 @@ const Kind = "mqtt"
 
 // Limits of one device.
 const (
-	maxTopics           = 20_000
 	maxFilters          = 100
 	maxPayload          = 1 << 20
 	maxSparkplugPayload = 16 << 20
@@ -115,9 +114,6 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	}
 	made := &device{broker: b, shape: schema}
 	most := s["max_topics"].Int64()
-	if most < 1 || most > maxTopics {
-		return nil, devices.BadSetting("max_topics", "%d is outside of 1 to %d", most, maxTopics)
-	}
 	made.view, made.shape, err = d.viewOf(s, int(most))
 	if _, ok := made.view.(*sparkplug); ok {
 		b.hostID, b.maxPayload = s["host_id"].Text(), maxSparkplugPayload

@@ -81,9 +81,6 @@ func (driver Driver) Open(s devices.Settings) (_ devices.Device, err error) {
 	if d.subject != "" && !validSubject.MatchString(d.subject) {
 		return nil, devices.BadSetting("subject", "write it like logs.berlin, logs.*.errors or logs.>")
 	}
-	if d.ackWait < minAckWait || d.ackWait > 30*time.Minute {
-		return nil, devices.BadSetting("ack_wait", "use 1s to 30m")
-	}
 	if d.Device, err = consumer.Open(s, driver.Formats); err != nil {
 		return nil, err
 	}

@@ -153,12 +153,6 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		layout: layout{schemas: map[string]*model.Schema{}},
 	}
 	made.connect = made.server.connect
-	switch {
-	case made.interval < 10*time.Millisecond || made.interval > 10*time.Second:
-		return nil, devices.BadSetting("interval", "%s is outside of 10ms to 10s", made.interval)
-	case made.maxNodes < 1 || made.maxNodes > maxNodes:
-		return nil, devices.BadSetting("max_nodes", "%d is outside of 1 to %d", made.maxNodes, maxNodes)
-	}
 	if err := made.server.configure(s, d); err != nil {
 		return nil, err
 	}

@@ -27,9 +27,7 @@ const (
 
 // Bounds of the settings.
 const (
-	maxProbes  = 100
 	minSpacing = 5 * time.Millisecond
-	maxSize    = 8972 // the largest payload that fits in a 9000-byte jumbo frame
 )
 
 var schema = &model.Schema{
@@ -95,14 +93,10 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("host", "it is missing: give an address or a name")
 	case o.network == "":
 		return o, devices.BadSetting("family", "%q is not a family: use any, ipv4 or ipv6", s["family"].Text())
-	case probes < 1 || probes > maxProbes:
-		return o, devices.BadSetting("probes", "%d is outside of 1 to %d", probes, maxProbes)
 	case o.spacing < minSpacing:
 		return o, devices.BadSetting("spacing", "%s is shorter than %s", o.spacing, minSpacing)
 	case o.wait < time.Millisecond:
 		return o, devices.BadSetting("reply_wait", "%s is shorter than 1ms", o.wait)
-	case size < tokenSize || size > maxSize:
-		return o, devices.BadSetting("size", "%d is outside of %d to %d", size, tokenSize, maxSize)
 	}
 	if err := devices.CheckHost("host", o.host); err != nil {
 		return o, err

@@ -9,5 +9,6 @@ var form = model.Form{
 	{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
 	{Setting: "stale_after", Basic: true},
 	{Setting: "offline_after", Basic: true},
+	{Setting: SettingKeyHash, Internal: true},
 	mapping.FormatControl,
 }

@@ -56,10 +56,6 @@ func parse(s devices.Settings) (options, error) {
 	}
 	points, size := s["points"].Int64(), s["group_size"].Int64()
 	switch {
-	case points < 0 || points > MaxPoints:
-		return o, devices.BadSetting("points", "%d is outside of 0 to %d", points, MaxPoints)
-	case size < 1 || size > maxGroup:
-		return o, devices.BadSetting("group_size", "%d is outside of 1 to %d", size, maxGroup)
 	case o.mode != modeCounter && o.mode != modeSine && o.mode != modeRandom:
 		return o, devices.BadSetting("mode", "%q is not a mode: use counter, sine or random", o.mode)
 	case o.step != o.step || o.step-o.step != 0:
@@ -68,8 +64,6 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("period", "%s is shorter than 1ms", o.period)
 	case o.rate < -1 || o.rate > maxRate:
 		return o, devices.BadSetting("rate", "%d is outside of 0 to %d, and not -1 for as fast as possible", o.rate, int64(maxRate))
-	case !(o.failRatio >= 0 && o.failRatio <= 1):
-		return o, devices.BadSetting("fail_ratio", "%v is outside of 0 to 1", o.failRatio)
 	}
 	o.points, o.groupSize = int(points), int(size)
 	return o, nil

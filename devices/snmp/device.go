@@ -64,14 +64,6 @@ func (dr Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if d.services, err = devices.WatchedNames(settings, "watch_services"); err != nil {
 		return nil, err
 	}
-	for _, n := range []struct {
-		name        string
-		least, most int64
-	}{{"max_rows", 1, maxRowsLimit}, {"max_oids", 1, maxOIDs}, {"max_repetitions", 0, maxRepetitions}} {
-		if v := settings[n.name].Int64(); v < n.least || v > n.most {
-			return nil, devices.BadSetting(n.name, "it is %d, and can be %d to %d", v, n.least, n.most)
-		}
-	}
 	d.maxRows = int(settings["max_rows"].Int64())
 	d.session = newSession(to, int(settings["max_oids"].Int64()), int(settings["max_repetitions"].Int64()))
 	name := settings["profile"].Text()

@@ -36,7 +36,6 @@ const (
 	maxName      = 32  // maximum length of user and context names: RFC 3411
 	minPassword  = 8   // RFC 3414, 11.2
 	maxPassword  = 255
-	maxRetries   = 10
 	portOfSNMP   = "161"
 )
 
@@ -62,9 +61,6 @@ func targetOf(s devices.Settings) (target, error) {
 	}
 	if t.version, err = oneOf("version", s["version"].Text(), versions); err != nil {
 		return t, err
-	}
-	if n := s["retries"].Int64(); n < 0 || n > maxRetries {
-		return t, devices.BadSetting("retries", "it is %d, and can be 0 to %d", n, maxRetries)
 	}
 	if t.version == gosnmp.Version3 {
 		return t, t.identify(s)

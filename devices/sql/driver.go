@@ -125,11 +125,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	made := &device{target: to, timeout: s["query_timeout"].Duration(), maxRows: int(s["max_rows"].Int64())}
-	switch {
-	case made.timeout < time.Millisecond:
+	if made.timeout < time.Millisecond {
 		return nil, devices.BadSetting("query_timeout", "it must be at least 1ms")
-	case made.maxRows < 1 || made.maxRows > maxRows:
-		return nil, devices.BadSetting("max_rows", "%d is outside of 1 to %d", made.maxRows, maxRows)
 	}
 	p, err := d.profileOf(s, to.engine)
 	if err != nil {

@@ -16,7 +16,6 @@ const Kind = "syslog"
 
 // Bounds of the setting max_message. RFC 5424, section 6.1, requires receivers to accept 480 bytes.
 const (
-	minMessage = 480
 	maxMessage = 64 << 10
 )
 
@@ -101,9 +100,6 @@ type options struct {
 // Open makes a device.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	o := options{most: int(s["max_message"].Int64()), listen: d.Listen}
-	if o.most < minMessage || o.most > maxMessage {
-		return nil, devices.BadSetting("max_message", "%d is outside of %d to %d", o.most, minMessage, maxMessage)
-	}
 	given := false
 	for _, l := range []struct {
 		name string

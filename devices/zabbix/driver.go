@@ -119,9 +119,6 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	made := &device{agent: agent{address: endpoint.String()}, host: endpoint.Host, maxRows: int(s["max_rows"].Int64()), processRows: devices.ProcessRows()}
-	if made.maxRows < 1 || made.maxRows > maxRows {
-		return nil, devices.BadSetting("max_rows", "%d is outside of 1 to %d", made.maxRows, maxRows)
-	}
 	if made.agent.commands, err = allowedCommands(s[settingCommands].Text(), endpoint); err != nil {
 		return nil, err
 	}

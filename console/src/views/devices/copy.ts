@@ -8,7 +8,7 @@ import { openDialog } from '../../state/overlays.svelte';
 
 /** `site` is the path of the device's node. The copy goes into the same folder. */
 export function copyDevice(device: Context, site: string): void {
-  const plain = device.settings.filter((s) => !s.secret);
+  const plain = device.settings.filter((s) => !s.secret && s.name !== 'key_sha256');
   const secrets = device.settings.filter((s) => s.secret).map((s) => caption(s.name));
   openDialog(CreateDialog, {
     noun: 'device',

@@ -136,23 +136,13 @@ type options struct {
 // Open checks the settings. Nothing listens before Stream.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	o := options{expire: s["expire"].Duration(), hostID: s["host_id"].Text(), anonymous: s[settingAnonymous].Text(), sessionExpiry: s["session_expiry"].Duration()}
-	for _, limit := range []struct {
-		name     string
-		to       *int
-		from, up int64
-	}{
-		{"max_clients", &o.maxClients, 1, 100_000}, {"max_devices", &o.maxDevices, 1, 100_000}, {"max_packet", &o.maxPacket, 1 << 10, 16 << 20},
-		{settingMaxQueued, &o.maxQueued, 1, 1_000_000}, {"max_queued_bytes", &o.maxQueuedBytes, 1 << 20, 1 << 30},
-	} {
-		n := s[limit.name].Int64()
-		if n < limit.from || n > limit.up {
-			return nil, devices.BadSetting(limit.name, "%d is outside of %d to %d", n, limit.from, limit.up)
-		}
-		*limit.to = int(n)
-	}
+	o.maxClients = int(s["max_clients"].Int64())
+	o.maxDevices = int(s["max_devices"].Int64())
+	o.maxPacket = int(s["max_packet"].Int64())
+	o.maxQueued = int(s[settingMaxQueued].Int64())
+	o.maxQueuedBytes = int(s["max_queued_bytes"].Int64())
+
 	switch {
-	case o.sessionExpiry < time.Second || o.sessionExpiry > 365*24*time.Hour:
-		return nil, devices.BadSetting("session_expiry", "%s is outside of 1 second to 365 days", o.sessionExpiry)
 	case o.expire < 0:
 		return nil, devices.BadSetting("expire", "it is negative")
 	case strings.ContainsAny(o.hostID, "/+#\x00"):

@@ -11,3 +11,15 @@ var oidcForm = model.Form{
 	{Setting: "session_lifetime", Min: "1m", Max: "168h"},
 	{Setting: "ca", Syntax: model.SyntaxLines},
 }
+
+var ldapForm = model.Form{
+	{Setting: settingURL, Basic: true, Example: "ldaps://dc1.example.org"},
+	{Setting: settingBaseDN, Basic: true, Example: "dc=example,dc=org"},
+	{Setting: settingBindDN, Basic: true},
+	{Setting: settingBindPassword, Basic: true},
+	{Setting: settingGroups, Basic: true},
+	{Setting: settingCA, Basic: true, Syntax: model.SyntaxLines},
+	{Setting: settingUserFilter, Syntax: model.SyntaxCode},
+	{Setting: settingGroupFilter, Syntax: model.SyntaxCode},
+	{Setting: settingLifetime, Min: "1m", Max: "168h"},
+}

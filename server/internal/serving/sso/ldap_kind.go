@@ -32,6 +32,7 @@ const (
 
 var ldapSchema = model.Schema{
 	Kind: kindLDAP, Description: "An LDAP directory or Active Directory, whose users sign in with their name and password.",
+	Form: ldapForm,
 	Settings: []model.Setting{
 		setting(settingURL, model.String(""), "The server, such as ldaps://dc1.example.org. ldap:// uses StartTLS. Separate up to 4 replicas by spaces."),
 		setting(settingBaseDN, model.String(""), "Where users are searched, such as dc=example,dc=org."),
