@@ -18,7 +18,7 @@ import (
 // TestDocs does what the documentation says: each page from top to bottom, in a shell of its own, on a network of its own where every port is free.
 //
 //   - Of a block called `console` each line that begins with "$ " is done, up to the next one; the lines behind it are what it prints, where "..."
-//     stands for any text, and alone on a line for any lines. It succeeds, unless the last line begins with "banyan:".
+//     stands for any text, and alone on a line for any lines. It succeeds, unless a line begins with "banyan:".
 //   - A block called by a language and a file's name (`yaml meter.yaml`) is that file.
 //   - A comment that begins with "test" holds commands that readers need not see.
 func TestDocs(t *testing.T) {
@@ -82,6 +82,11 @@ type step struct {
 	checked bool   // what it prints is compared
 	file    string // to be written instead
 	content string
+}
+
+// showsError reports whether the command is expected to fail. A hint can follow the error.
+func (s step) showsError() bool {
+	return slices.ContainsFunc(s.prints, func(line string) bool { return strings.HasPrefix(line, "banyan:") })
 }
 
 // stepsOf reads a page.
@@ -196,7 +201,7 @@ func (s *shell) do(t *testing.T, step step) bool {
 		t.Fatal(err)
 	}
 	printed, code := s.read(t, step)
-	fails := step.checked && len(step.prints) > 0 && strings.HasPrefix(step.prints[len(step.prints)-1], "banyan:")
+	fails := step.checked && step.showsError()
 	if (code != "0") != fails {
 		t.Errorf("line %d: %s\nended with %s and printed\n%s", step.line, step.command, code, printed)
 		return false

@@ -47,7 +47,7 @@ func fakeKafka() {
 
 func (s *shell) eventually(t *testing.T, step step) {
 	t.Helper()
-	fails := len(step.prints) > 0 && strings.HasPrefix(step.prints[len(step.prints)-1], "banyan:")
+	fails := step.showsError()
 	waittest.Eventually(t, func() error {
 		if _, err := fmt.Fprintf(s.in, "{ %s\n} </dev/null; code=$?; echo; echo '%s' $code\n", step.command, endMark); err != nil {
 			t.Fatal(err)
