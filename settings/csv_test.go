@@ -46,7 +46,7 @@ instances:
 	}
 }
 
-// TestEmptyListIsNotPruned: a list with only a header is refused only where it would remove something.
+// TestEmptyListIsNotPruned: a list with only a header is reported, or refused on request, only where it would remove something.
 func TestEmptyListIsNotPruned(t *testing.T) {
 	const file = `
 templates:
@@ -70,7 +70,10 @@ instances:
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = f.Plan(c.state, Options{Prune: c.prune})
+		if plan, err := f.Plan(c.state, Options{Prune: c.prune}); err != nil || (len(plan.EmptyLists) > 0) != c.refused {
+			t.Errorf("%+v, by default: %+v, %v", c, plan, err)
+		}
+		_, err = f.Plan(c.state, Options{Prune: c.prune, RequireRows: true})
 		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "list.csv has no rows") {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -21,6 +21,8 @@ type Options struct {
 	// Prune removes the contexts below the file's path that a file could define but this one does
 	// not.
 	Prune bool
+	// RequireRows refuses a plan that would have EmptyLists.
+	RequireRows bool
 }
 
 // Op is the type of an edit.
@@ -82,6 +84,8 @@ type Plan struct {
 	// Unpruned are the other owners of the file's contexts, if it is pruned. Pruning covers only the
 	// owner of Scope.
 	Unpruned []string
+	// EmptyLists are the spreadsheets without rows, if pruning removes anything. A failed export looks like that.
+	EmptyLists []string
 	// Secrets has the names of the secrets that the file refers to, and whether an edit sets each.
 	Secrets map[string]bool
 	// WithoutSecrets are the contexts that have optional secrets, and are created without any secret.

@@ -7,7 +7,7 @@ import (
 )
 
 // prune removes the contexts that a file could define but this one does not, unless a descendant
-// stays. It refuses if a spreadsheet has no rows, which is what a failed export looks like.
+// stays.
 func (p *planner) prune() {
 	stays := map[model.Path]bool{} // contexts that stay, and their ancestors
 	removes := false
@@ -29,8 +29,11 @@ func (p *planner) prune() {
 		return
 	}
 	for _, list := range p.emptyLists {
-		p.problems.add(list.at, "check the list; if it is meant to be empty, take its entry out of instances",
-			"%s has no rows, so --prune would remove all that it once listed", list.value)
+		p.plan.EmptyLists = append(p.plan.EmptyLists, list.value)
+		if p.options.RequireRows {
+			p.problems.add(list.at, "check the list; if it is meant to be empty, take its entry out of instances",
+				"%s has no rows, so --prune would remove all that it once listed", list.value)
+		}
 	}
 }
 

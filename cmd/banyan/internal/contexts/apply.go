@@ -24,17 +24,19 @@ const (
 
 // ApplyFlags are what diff and apply have in common.
 type ApplyFlags struct {
-	secrets string
-	renew   bool
-	prune   bool
-	dryRun  bool
-	keep    cli.QueueFlags
+	secrets     string
+	renew       bool
+	prune       bool
+	requireRows bool
+	dryRun      bool
+	keep        cli.QueueFlags
 }
 
 func (f *ApplyFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.secrets, "secrets", "", "a YAML `FILE` of secrets by name")
 	cmd.Flags().BoolVar(&f.renew, "renew-secrets", false, "also replace secrets that are already set")
 	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove contexts below the file's path that the file does not list")
+	cmd.Flags().BoolVar(&f.requireRows, "require-rows", false, "with --prune, fail instead of removing anything if a spreadsheet has no rows")
 }
 
 const filesHelp = `FILE has the format that "banyan export" writes; - reads standard input. Settings that a
@@ -140,7 +142,7 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 	}
 	var plan *settings.Plan
 	if err == nil {
-		plan, err = compareFile(ctx, c, at, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune})
+		plan, err = compareFile(ctx, c, at, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, RequireRows: f.requireRows})
 	}
 	if err != nil {
 		stop()
