@@ -7431,6 +7431,13 @@ paths:
           schema:
             description: "availability: patterns of maintenance windows whose time is left out, like /maintenance/**."
             type: string
+        - description: "availability: true adds a table of the outages, and the time that each device was up."
+          explode: false
+          in: query
+          name: outages
+          schema:
+            description: "availability: true adds a table of the outages, and the time that each device was up."
+            type: string
         - description: "consumption: the reading at which the counters wrap to 0."
           explode: false
           in: query

@@ -124,7 +124,7 @@ func TestDetectedChecksAfterAnUpgrade(t *testing.T) {
 	createFromText(t, n.Node, "/checks/at-once", "check-override", "check=filesystem", "delay=0s")
 	createFromText(t, n.Node, "/devices/plain", "prometheus", "url="+exporter.URL, "poll_interval=1s")
 	createFromText(t, n.Node, "/devices/named", "prometheus", "url="+exporter.URL, "poll_interval=1s", "profile=node-exporter")
-	for name, want := range map[string]string{"plain": "true", "named": ""} {
+	for name, want := range map[string]string{"plain": "summary", "named": ""} {
 		a := n.alertOf("checks", "the disk of "+name+" is full", func(a *alerts.Alert) bool { return strings.HasPrefix(a.Message, name) })
 		if a.Labels["check"] != "filesystem" || a.Labels[alerts.LabelAfterUpgrade] != want {
 			t.Errorf("%s has the labels %v", name, a.Labels)

@@ -1268,6 +1268,9 @@ type ContextKind struct {
 	// Examples: /devices
 	Folder *string `json:"folder,omitempty"`
 
+	// Form How users enter them. A setting that is not listed is advanced.
+	Form *[]SettingControl `json:"form,omitempty"`
+
 	// Movable They can be renamed and moved.
 	Movable bool `json:"movable"`
 
@@ -3477,6 +3480,58 @@ type Setting struct {
 	Via *[]string `json:"via,omitempty"`
 }
 
+// SettingControl defines model for SettingControl.
+type SettingControl struct {
+	// Basic It is shown without unfolding anything.
+	Basic *bool `json:"basic,omitempty"`
+
+	// Choices The values to offer.
+	Choices *[]string `json:"choices,omitempty"`
+
+	// Example A typical value.
+	Example *string `json:"example,omitempty"`
+
+	// Internal The node writes it, so forms leave it out.
+	Internal *bool `json:"internal,omitempty"`
+
+	// Kinds It refers to contexts of these kinds; device stands for those of all drivers.
+	Kinds *[]string `json:"kinds,omitempty"`
+
+	// List It takes several values, separated by commas.
+	List *bool `json:"list,omitempty"`
+
+	// Max The highest value.
+	//
+	// Examples: 24h
+	Max *string `json:"max,omitempty"`
+
+	// Min The lowest value.
+	//
+	// Examples: 1s
+	Min *string `json:"min,omitempty"`
+
+	// Open The choices are only suggestions.
+	Open *bool `json:"open,omitempty"`
+
+	// Setting The name of the setting.
+	//
+	// Examples: version
+	Setting string `json:"setting"`
+
+	// Syntax How it is written: code, lines, path, patterns, variables, name, owner, steps, profile, check, kind, cron, hours, clock or timezone. More may be added.
+	//
+	// Examples: cron
+	Syntax *string `json:"syntax,omitempty"`
+
+	// Unit The unit, if the setting itself names none.
+	Unit *string `json:"unit,omitempty"`
+
+	// When It is basic only while another setting has one of these values.
+	//
+	// Examples: version=1,2c
+	When *string `json:"when,omitempty"`
+}
+
 // SettingsChange defines model for SettingsChange.
 type SettingsChange struct {
 	// Label The new label; what is left out stays.
@@ -4186,6 +4241,9 @@ type RunReportParams struct {
 
 	// Maintenance availability: patterns of maintenance windows whose time is left out, like /maintenance/**.
 	Maintenance *string `form:"maintenance,omitempty" json:"maintenance,omitempty"`
+
+	// Outages availability: true adds a table of the outages, and the time that each device was up.
+	Outages *string `form:"outages,omitempty" json:"outages,omitempty"`
 
 	// Rollover consumption: the reading at which the counters wrap to 0.
 	Rollover *string `form:"rollover,omitempty" json:"rollover,omitempty"`
@@ -8748,6 +8806,18 @@ func NewRunReportRequest(server string, params *RunReportParams) (*http.Request,
 		if params.Maintenance != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "maintenance", *params.Maintenance, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Outages != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "outages", *params.Outages, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -6741,6 +6741,8 @@ export interface operations {
                 up?: string;
                 /** @description availability: patterns of maintenance windows whose time is left out, like /maintenance/**. */
                 maintenance?: string;
+                /** @description availability: true adds a table of the outages, and the time that each device was up. */
+                outages?: string;
                 /** @description consumption: the reading at which the counters wrap to 0. */
                 rollover?: string;
                 /** @description consumption, for meters that no meter-type context declares: auto (the default), rising, daily, session, net, interval-end, interval-start or power. */

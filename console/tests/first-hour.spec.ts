@@ -39,6 +39,7 @@ const confirm = (name: string) => async () => {
 const enter = (fields: Record<string, string>) =>
   Object.entries(fields).map(([caption, text]) => async () => {
     expect(text).not.toMatch(/^\/|[*<>={\n]|: /);
+    await expect(page.getByRole('dialog').getByLabel(caption, { exact: true })).toBeVisible();
     await fill(page, { [caption]: text });
   });
 

@@ -65,10 +65,15 @@ export const go = (page: Page, view: string) => page.goto(`${page.url().split('#
 
 export const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true });
 
-/** Fills the open dialog's fields by their captions. */
+/** Fills the open dialog's fields by their captions, and unfolds them if necessary. */
 export async function fill(page: Page, fields: Record<string, string>): Promise<void> {
   for (const [caption, value] of Object.entries(fields)) {
     const control = page.getByRole('dialog').getByLabel(caption, { exact: true });
+    if (await control.evaluate((element) => Boolean(element.closest('details:not([open])'))))
+      await page
+        .getByRole('dialog')
+        .getByText(/more settings$/)
+        .click();
     if (await control.evaluate((element) => element.tagName === 'SELECT')) await control.selectOption(value);
     else await control.fill(value);
   }

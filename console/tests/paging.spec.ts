@@ -136,7 +136,8 @@ test('see who was notified of an alert, and why the others were not', async ({ n
     const page = await visit(`alerts?alert=${(await atOwner(net, 'Glaze runs'))?.id}`);
     const section = page.getByRole('region', { name: 'Notifications' });
     await expect(section).toContainText(/Raised to sms: failed.*the channel is disabled/is);
-    await expect(section).toContainText(/Next: escalation to sms.*in 1\d min/is);
+    await expect(section).toContainText(/Escalated to sms: failed/is); // at once, since the first step reaches nobody
+    await expect(section).toContainText(/Next: reminder to sms.*in [34] h/is);
     await expect(section).toContainText('The route is off duty');
     await section.getByText(/not take it/).click();
     await expect(section.getByText('It takes only critical and above')).toBeVisible();

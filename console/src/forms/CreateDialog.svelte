@@ -37,7 +37,18 @@
     done?: (path: string) => void;
     close: () => void;
   }
-  let { noun, site, folder: place = '', accepts, anywhere = false, preset = {}, start = {}, opens, done, close }: Props = $props();
+  let {
+    noun,
+    site,
+    folder: place = '',
+    accepts,
+    anywhere = false,
+    preset = {},
+    start = {},
+    opens,
+    done,
+    close,
+  }: Props = $props();
 
   const sites = useSites();
   const action = new Action();
