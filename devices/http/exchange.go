@@ -201,7 +201,7 @@ func (x *exchange) finish(answer *http.Response) error {
 	if needed {
 		text, whole := unpacked(answer, body.Bytes(), o.maxBody)
 		x.judged, x.body, x.complete = o.judges(), text, x.complete && whole
-		x.matches = bytes.Contains(text, []byte(o.contains)) && (o.pattern == nil || o.pattern.Match(text))
+		x.matches = o.matches(text, answer.Header.Get("Content-Type"))
 	}
 	switch {
 	case !o.isExpected(x.status):
