@@ -23,9 +23,17 @@ func TestJobURL(t *testing.T) {
 	}
 	n.pushed(url, "", "exit_code=1", "400")
 
-	for _, wrong := range []string{"boiler", "boiler?key=" + push.HashKey(key), "other?key=" + key, "other?key=", "gone?key=" + key, "weak?key=short"} {
+	for _, wrong := range []string{"boiler", "boiler?key=" + push.HashKey(key), "other?key=", "weak?key=short"} {
 		n.pushed("/v1/job/devices/"+wrong, n.token, "", unknown)
 	}
 	n.pushed(pushToBoiler, key, "exit_code=0", "401")
 	n.boilerHas("exit_code", "3")
+
+	// The URL from before a move still reports for the key's own device, and never for another.
+	n.pushed("/v1/job/devices/gone?exit_code=4&key="+key, "", "", "204")
+	n.boilerHas("exit_code", "4")
+	n.pushed("/v1/job/devices/other?exit_code=5&key="+key, "", "", "204")
+	n.boilerHas("exit_code", "5")
+	createFromText(t, n.Node, "/devices/twin", "push", "key_sha256="+push.HashKey(key))
+	n.pushed("/v1/job/devices/gone?key="+key, "", "", unknown)
 }

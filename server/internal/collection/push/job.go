@@ -6,11 +6,9 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 
 	driver "banyan/devices/push"
 	"banyan/model"
-	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
 
@@ -49,13 +47,17 @@ func (r routes) deviceOfKey(text, key string) (tree.Context, bool) {
 	if err != nil || len(key) < driver.MinKeyLength {
 		return tree.Context{}, false
 	}
-	c, there := r.Tree.Lookup(path)
-	if !there || !controller.Own(&c) || c.Schema.Kind != driver.Kind {
-		return tree.Context{}, false
-	}
 
-	wanted := strings.ToLower(c.SettingNamed(driver.SettingKeyHash).Text())
-	return c, subtle.ConstantTimeCompare([]byte(given), []byte(wanted)) == 1
+	places := []model.Path{path}
+	if id, found := r.keys.only(given); found {
+		places = append(places, r.Tree.ByID(id)...)
+	}
+	for _, at := range places {
+		if c, there := r.Tree.Lookup(at); there && subtle.ConstantTimeCompare([]byte(given), []byte(keyHashOf(&c))) == 1 {
+			return c, true
+		}
+	}
+	return tree.Context{}, false
 }
 
 // exitCodeOf refuses whatever else a request has, so that a misspelt failure is not taken as a success.
