@@ -94,7 +94,7 @@ func TestDevicesAreProposed(t *testing.T) {
 		site.URL:                            {"kind": "prometheus", "profile": "node-exporter", "checks": "filesystem", "label": "Web1", "name": "web1-2", "device": "/devices/web1"},
 		site.URL + "/empty":                 {"kind": "http", "settings": `{"url":"` + site.URL + `/empty"}`},
 		site.URL + "/broken":                {"kind": "http", "problem": "503"},
-		site.URL + "/away?" + elsewhere.URL: {"kind": "http"},
+		site.URL + "/away?" + elsewhere.URL: {"kind": "http", "description": "It redirects"},
 		secure.URL:                          {"kind": "http", "checks": "certificate", "problem": "untrusted CA"},
 	} {
 		found, err := propose("builder", address, "")

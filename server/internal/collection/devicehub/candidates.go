@@ -25,7 +25,8 @@ var addressSettings = map[string]string{"prometheus": "url", "http": "url", "snm
 // typedAddress is an address as a user gives it. Its port is 0 if it has none, or is a URL.
 type typedAddress struct {
 	devices.Endpoint
-	url *url.URL // nil unless it is a URL
+	url        *url.URL // nil unless it is a URL
+	schemeless bool     // the URL was typed without a scheme
 }
 
 // parseAddress reads a URL, a host, or a host with a port.
@@ -51,9 +52,11 @@ func parseAddress(text string) (typedAddress, error) {
 	return typedAddress{Endpoint: e}, err
 }
 
-// parseURL takes a URL without a scheme for HTTPS, as browsers do.
+// parseURL takes a URL without a scheme for HTTPS. As in browsers, HTTP is then tried second.
 func parseURL(text string) (typedAddress, error) {
-	if before, _, _ := strings.Cut(text, "/"); !strings.HasSuffix(before, ":") {
+	before, _, _ := strings.Cut(text, "/")
+	schemeless := !strings.HasSuffix(before, ":")
+	if schemeless {
 		text = "https://" + text
 	}
 
@@ -66,7 +69,7 @@ func parseURL(text string) (typedAddress, error) {
 	case u.User != nil:
 		return typedAddress{}, devices.BadSetting("address", "a user name and a password have settings of their own")
 	}
-	return typedAddress{Endpoint: devices.Endpoint{Host: u.Hostname()}, url: u}, devices.CheckHost("address", u.Hostname())
+	return typedAddress{Endpoint: devices.Endpoint{Host: u.Hostname()}, url: u, schemeless: schemeless}, devices.CheckHost("address", u.Hostname())
 }
 
 func (a typedAddress) withPort(port uint16) string {
@@ -107,6 +110,11 @@ func (a typedAddress) candidates() []*candidate {
 			add("prometheus", a.url.JoinPath("metrics").String())
 		}
 		add("http", a.url.String())
+		if a.schemeless {
+			plain := *a.url
+			plain.Scheme = "http"
+			all = append(all, typedAddress{Endpoint: a.Endpoint, url: &plain}.candidates()...)
+		}
 	case a.Port != 0:
 		add("prometheus", a.asURL("http", a.Port, "/metrics"), a.asURL("https", a.Port, "/metrics"))
 		add("snmp", a.withPort(a.Port))

@@ -29,6 +29,7 @@ func TestCandidates(t *testing.T) {
 		{"h", map[string]string{"http https://h/": "fails", "http http://h/": "ok"}, "http http://h/"},
 		{"h:8", map[string]string{"http https://h:8/": "fails", "http http://h:8/": "fails", "tcp h:8": "ok"}, "http https://h:8/, tcp h:8"},
 		{"h:8", map[string]string{"snmp h:8": "ok", "ping h": "untouched", exporter: "untouched"}, "snmp h:8"},
+		{"h:8/up", map[string]string{"http http://h:8/up": "ok"}, "http http://h:8/up"},
 		{"2001:db8::", map[string]string{"http https://[2001:db8::]/": "ok"}, "http https://[2001:db8::]/"},
 		{"h/shop?a=http://b", map[string]string{"http https://h/shop?a=http://b": "ok", "snmp h": "untouched"}, "http https://h/shop?a=http://b"},
 		{"http://h:9100", map[string]string{exporter: "node-exporter", "http http://h:9100": "ok"}, exporter + ", http http://h:9100"},

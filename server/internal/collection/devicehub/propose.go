@@ -76,6 +76,7 @@ func (h *Hub) propose(ctx context.Context, arguments []model.Argument, by access
 		var settings devices.Settings
 		if settings, c.err = h.mayTest(ctx, c.kind, texts, by); c.err == nil {
 			c.trial, c.err = h.Manager.Inspect(ctx, c.kind, settings)
+			c.noteRedirect()
 		} else if index >= 0 {
 			refusals[index] = c.err
 		}
@@ -104,12 +105,12 @@ func (h *Hub) candidatesFor(at typedAddress, kind string, hints map[string]strin
 
 		for _, c := range all {
 			schema := h.all[c.kind].Schema
-			guessesScheme := at.url == nil && addressSettings[c.kind] == "url"
+			guessesScheme := (at.url == nil || at.schemeless) && addressSettings[c.kind] == "url"
 			switch {
 			case name == addressSettings[c.kind]:
 				return nil, devices.BadSetting(name, "it follows from the address")
 			case guessesScheme && schema.Settings[schema.SettingIndex(name)].Secret:
-				return nil, devices.BadSetting("address", "with %s it must be a URL, so that the secret is not sent unencrypted by a guess", name)
+				return nil, devices.BadSetting("address", "with %s it must be a URL with its scheme, so that the secret is not sent unencrypted by a guess", name)
 			}
 		}
 	}
@@ -135,6 +136,14 @@ func (c *candidate) trialSettings(at typedAddress) map[string]string {
 		texts[devices.SettingTimeout] = guessTimeout.String()
 	}
 	return texts
+}
+
+// noteRedirect withholds the verdict on a website whose real page the trial has not requested.
+func (c *candidate) noteRedirect() {
+	if status := c.trial.Values["status"].Int64(); c.kind == "http" && status/100 == 3 {
+		c.err = nil
+		c.trial.Values["description"] = model.String("It redirects. The page behind that is checked once you have added it.")
+	}
 }
 
 func (c *candidate) problem() string {
