@@ -41,6 +41,7 @@ node_memory_MemAvailable_bytes 6e9
 node_filesystem_size_bytes${ROOT_DISK} 100e9
 node_filesystem_avail_bytes${ROOT_DISK} ${this.freeBytes}
 node_filesystem_free_bytes${ROOT_DISK} ${this.freeBytes}
+node_filesystem_device_error${ROOT_DISK} 0
 node_filesystem_readonly${ROOT_DISK} 0
 `),
   );
@@ -58,13 +59,13 @@ node_filesystem_readonly${ROOT_DISK} 0
     this.addresses.host = await listen(this.#exporter);
 
     const site = join(this.home, 'site.yaml');
-    const office = ['topology', 'site', site, '--switches', '1', '--port', '0', '--faults', this.#faults];
+    const office = ['topology', 'site', site, '--switches', '3', '--port', '0', '--faults', this.#faults];
     const smtpd = spawn('/usr/bin/python3', [SMTPD, 'none', '', '']);
     this.#processes.push(smtpd, spawn(program, office, { stdio: 'ignore' }));
     createInterface(smtpd.stdout).on('line', (line) => this.mails.push(line));
     await expect.poll(() => existsSync(site) && this.mails.length).toBe(1);
     this.addresses.mail = `127.0.0.1:${this.mails.shift()}`;
-    this.addresses.switch = /access-001:[^]*?(127\.[\d.]+:\d+)/.exec(readFileSync(site, 'utf8'))?.[1] ?? '';
+    this.addresses.switch = /access-001:.*?(127\.[\d.]+:\d+)/.exec(readFileSync(site, 'utf8'))?.[1] ?? '';
   }
 
   ageCertificate() {

@@ -51,6 +51,8 @@ test('give a cron job its URL, and revoke it', async ({ own, alice: page }) => {
   expect(await report()).toBe(204);
   expect(await own.at('hq', 'get', '/devices/backup/values:exit_code')).toMatch(/^0/);
 
+  await expect(page.getByRole('region', { name: 'Cron job' })).toContainText('with exit code 0');
+
   await button(page, 'Revoke URL').click();
   await submit(page, 'Revoke');
   await expect(button(page, 'Create job URL')).toBeVisible();

@@ -176,7 +176,7 @@
 </script>
 
 <header>
-  <div class="row">
+  <div class="row wrapping">
     <h2 class="clip" title={name}><bdi>{name}</bdi></h2>
     {#if context}<span class="badge wide-only" title={context.description}>{context.kind}</span>{/if}
     {#if stale}

@@ -1,7 +1,7 @@
 <!-- The secret URL at which a cron job reports to a push device. The node gets only the hash of its key. -->
 <script lang="ts">
-  import { Action } from '../api/resource.svelte';
-  import { write } from '../api/tree';
+  import { Action, Resource } from '../api/resource.svelte';
+  import { readExisting, write } from '../api/tree';
   import type { Context } from '../api/types';
   import { duration, parseDuration } from '../format/time';
   import { relativeTo } from '../forms/paths';
@@ -11,6 +11,7 @@
   import Confirm from '../ui/Confirm.svelte';
   import Copy from '../ui/Copy.svelte';
   import Failure from '../ui/Failure.svelte';
+  import Time from '../ui/Time.svelte';
 
   let { device }: { device: Context } = $props();
 
@@ -20,6 +21,9 @@
   const stored = $derived(setting('key_sha256'));
   const silence = $derived(parseDuration(String(setting('offline_after')?.value)));
   const mounted = $derived(Boolean(device.via?.length));
+
+  const values = $derived(`${device.path}/values`);
+  const report = new Resource(async (signal) => (await readExisting([values], 'exit_code', signal)).get(values), 5000);
 
   let made = $state<{ key: string; hash: string }>();
   const url = $derived.by(() => {
@@ -67,6 +71,9 @@
           If the node's certificate is from its own CA, add <code>--cacert ca.pem</code>, with that file from its data
           directory.
         </p>
+      {/if}
+      {#if report.value?.time && report.value.quality !== 'bad' && !report.problem}
+        <p>The last known report came <Time at={report.value.time} />, with exit code {report.value.value}.</p>
       {/if}
       <p class="soft">
         A job reports by requesting a secret URL, which can do nothing else.

@@ -74,6 +74,10 @@ export function tilesOf(context: Context): Variable[] {
   const more = context.variables.filter(
     (v) => v.type === 'float64' && v.unit && !v.writable && !isUnsupported(v) && !chosen.includes(v),
   );
+  // The days of the last server's certificate would reassure wrongly if a CA or a redirect expires sooner.
+  const [own, first] = supported(context, ['certificate_not_after', 'certificate_first_expiry']);
+  if (first?.value && first.value !== own?.value) return [first, ...chosen];
+
   // A server without TLS has no certificate to count the days of.
   const applies = (v: Variable) => v.name !== 'certificate_days_left' || v.value !== null;
   return [...chosen, ...more.filter(applies)].slice(0, Math.max(4, chosen.length));

@@ -15,7 +15,7 @@
     value: string;
     /** Whether the setting may be left empty. */
     optional: boolean;
-    attributes: { id: string; disabled?: boolean; required?: boolean };
+    attributes: { id?: string; 'aria-label'?: string; disabled?: boolean; required?: boolean };
     onchange: (value: string) => void;
   }
   let { control, kind, site, value, optional, attributes, onchange }: Props = $props();

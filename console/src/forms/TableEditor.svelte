@@ -2,6 +2,7 @@
   import type { Table } from '../api/types';
   import { caption } from '../format/words';
   import Icon from '../ui/Icon.svelte';
+  import Choice from './Choice.svelte';
   import { controlOf } from './controls';
   import { edited, stored } from './draft';
 
@@ -40,6 +41,18 @@
               onchange={(e) => edit(r, c, String(e.currentTarget.checked))}
             />Related
           </label>
+        {:else if column.name === 'role'}
+          <div style:flex="0 0 40%">
+            <Choice
+              control={{ setting: 'role', kinds: ['role'], syntax: 'name' }}
+              kind=""
+              site="/"
+              value={String(row[c] ?? '')}
+              optional={false}
+              attributes={{ 'aria-label': label, disabled }}
+              onchange={(role) => edit(r, c, role)}
+            />
+          </div>
         {:else if options}
           <select
             class="input fit"

@@ -42,7 +42,7 @@ class Handler:
         html = mail.get_body(("html",))
         print(json.dumps({
             "to": envelope.rcpt_tos, "headers": {name: str(value) for name, value in mail.items()},
-            "files": {part.get_filename(): part.get_payload(decode=True).decode() for part in mail.iter_attachments()},
+            "files": {part.get_filename(): part.get_payload(decode=True).decode(errors="replace") for part in mail.iter_attachments()},
             "text": mail.get_body(("plain",)).get_content(), "html": html and html.get_content(),
             "authenticated": bool(session.authenticated),
             "encrypted": server.transport.get_extra_info("ssl_object") is not None,
