@@ -17,11 +17,13 @@ func TestJobURL(t *testing.T) {
 
 	n.pushed(url, "", "", "204")
 	n.boilerHas("exit_code", "0")
+	n.pushed(url, "", "exit_code=1", "204")
+	n.boilerHas("exit_code", "1")
 	n.pushed(url+"&exit_code=3", "", "", "204")
 	for _, mistake := range []string{"&exit_code=", "&exit_code=$?", "&exitcode=1", "&exit_code=0&exit_code=1"} {
 		n.pushed(url+mistake, "", "", "400")
 	}
-	n.pushed(url, "", "exit_code=1", "400")
+	n.pushed(url, "", "backup failed", "400")
 
 	for _, wrong := range []string{"boiler", "boiler?key=" + push.HashKey(key), "other?key=", "weak?key=short"} {
 		n.pushed("/v1/job/devices/"+wrong, n.token, "", unknown)

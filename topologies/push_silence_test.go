@@ -14,5 +14,9 @@ func TestRestartHidesNoMissedPush(t *testing.T) {
 		n.restart("hq")
 		n.expect(11*time.Minute, "hq")
 		n.expect(3*time.Minute, "hq", down)
+
+		// The time to report after a start is not for a device that was down already.
+		n.restart("hq")
+		n.expect(5*time.Minute, "hq", down)
 	})
 }

@@ -3,6 +3,7 @@ package push
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"banyan/devices"
@@ -12,30 +13,40 @@ import (
 // down. It is also the shortest time between two writes of the last contact.
 const startGrace = 10 * time.Minute
 
-// silence decides when a device is offline. It stores the last contact as the mark of the device's
-// events, so that a restart does not reset the time. Only Poll uses it.
+// offlineSuffix follows the time in the mark of a device that is offline.
+const offlineSuffix = " offline"
+
+// silence decides when a device is offline. It stores that and the last contact as the mark of the
+// device's events, so that a restart neither resets the time nor ends an outage. Only Poll uses it.
 type silence struct {
 	limit   time.Duration // offline_after
 	started time.Time
 
-	loaded  bool
-	saved   time.Time // the last message, or the first start
-	savedAt time.Time
+	loaded     bool
+	saved      time.Time // the last message, or the first start
+	wasOffline bool
+	savedAt    time.Time
 }
 
 // isTooLong reports whether the device is offline. heard is its last message since the start, or zero.
 func (s *silence) isTooLong(ctx context.Context, publish devices.Publisher, heard time.Time) bool {
-	last := cmp.Or(heard, s.started)
-	if s.limit <= startGrace {
-		return s.limit > 0 && time.Since(last) > s.limit
-	}
-
 	s.load(ctx, publish)
+	last := cmp.Or(heard, s.started)
 	if heard.IsZero() && !s.saved.IsZero() && s.saved.Before(last) {
 		last = s.saved
 	}
-	s.save(ctx, publish, last)
-	return time.Since(s.started) > startGrace && time.Since(last) > s.limit
+
+	hadTime := s.wasOffline || time.Since(s.started) > min(s.limit, startGrace)
+	offline := s.limit > 0 && hadTime && time.Since(last) > s.limit
+	if offline != s.wasOffline || s.isContactDue(last) {
+		s.save(ctx, publish, last, offline)
+	}
+	return offline
+}
+
+// isContactDue reports whether to store a contact. A short limit needs none: the grace covers it.
+func (s *silence) isContactDue(last time.Time) bool {
+	return s.limit > startGrace && !last.Equal(s.saved) && time.Since(s.savedAt) >= startGrace
 }
 
 func (s *silence) load(ctx context.Context, publish devices.Publisher) {
@@ -44,16 +55,21 @@ func (s *silence) load(ctx context.Context, publish devices.Publisher) {
 	}
 	mark, err := publish.Mark(ctx)
 	s.loaded = err == nil
-	s.saved, _ = time.Parse(time.RFC3339Nano, string(mark)) // without a mark, the time counts from the start
+
+	contact, offline := strings.CutSuffix(string(mark), offlineSuffix)
+	s.wasOffline = offline
+	s.saved, _ = time.Parse(time.RFC3339Nano, contact) // without a mark, the time counts from the start
 }
 
-// save stores a new contact. If that fails, as on a full disk, the next poll tries again.
-func (s *silence) save(ctx context.Context, publish devices.Publisher, last time.Time) {
-	if !s.loaded || last.Equal(s.saved) || time.Since(s.savedAt) < startGrace {
-		return
+// save stores the mark. If that fails, as on a full disk, the next poll tries again.
+func (s *silence) save(ctx context.Context, publish devices.Publisher, last time.Time, offline bool) {
+	mark := last.Format(time.RFC3339Nano)
+	if offline {
+		mark += offlineSuffix
 	}
-	if publish.Record(ctx, nil, []byte(last.Format(time.RFC3339Nano))) == nil {
+	if s.loaded && publish.Record(ctx, nil, []byte(mark)) == nil {
 		s.saved = last
+		s.wasOffline = offline
 		s.savedAt = time.Now()
 	}
 }

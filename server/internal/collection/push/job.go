@@ -3,9 +3,11 @@ package push
 import (
 	"crypto/subtle"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	driver "banyan/devices/push"
 	"banyan/model"
@@ -15,6 +17,8 @@ import (
 const (
 	parameterKey      = "key"
 	parameterExitCode = "exit_code"
+
+	maxJobBody = 64 // bytes
 )
 
 // job takes the report of a cron job. Its key is no token and stands for no user, so no other route
@@ -62,13 +66,16 @@ func (r routes) deviceOfKey(text, key string) (tree.Context, bool) {
 
 // exitCodeOf refuses whatever else a request has, so that a misspelt failure is not taken as a success.
 func exitCodeOf(q *http.Request) (int64, error) {
-	given, err := url.ParseQuery(q.URL.RawQuery)
+	body, err := io.ReadAll(io.LimitReader(q.Body, maxJobBody+1))
+	if err != nil || len(body) > maxJobBody {
+		return 0, model.Errorf(model.KindInvalid, "a job URL takes no body other than exit_code=N")
+	}
+
+	given, err := url.ParseQuery(q.URL.RawQuery + "&" + strings.TrimSpace(string(body)))
 	codes := given[parameterExitCode]
 	given.Del(parameterKey)
 	given.Del(parameterExitCode)
 	switch {
-	case q.ContentLength != 0:
-		return 0, model.Errorf(model.KindInvalid, "a job URL takes no body; append &exit_code=N to it")
 	case err != nil || len(given) > 0 || len(codes) > 1:
 		return 0, model.Errorf(model.KindInvalid, "a job URL takes only the parameters key and exit_code, once each")
 	case len(codes) == 0:
