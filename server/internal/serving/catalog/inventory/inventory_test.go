@@ -51,6 +51,10 @@ func office(t testing.TB, hidden ...string) *Reader {
 	add("/devices/core/modules/c", "row", "", good, values{"class": text("chassis"), "model": text("WS-C3750"), "serial_number": text("FOC9999")})
 	add("/devices/core/member", "device", "", good, values{"serial_number": text("OTHER1")})
 	add("/devices/core/member/modules/a", "row", "", good, values{"serial_number": text("OTHER2")})
+	inDays := func(days time.Duration) model.Value { return model.Instant(model.Time(days * 24 * time.Hour)) }
+	add("/devices/shop", "device", "", good, values{
+		"certificate_days_left": model.Float64(90), "certificate_not_after": inDays(90), "certificate_first_expiry": inDays(3),
+	})
 
 	var rules []access.Rule
 	for _, pattern := range hidden {
@@ -114,6 +118,12 @@ func FuzzSearch(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestSummaryCountsDaysToTheFirstExpiry(t *testing.T) {
+	if got := office(t).Summary(model.MustPath("/devices/shop")).GetValues(); len(got) != 1 || got[0].GetValue() != 3 {
+		t.Errorf("got %v, want 3 days", got)
+	}
 }
 
 func TestSummary(t *testing.T) {

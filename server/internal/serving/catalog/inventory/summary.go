@@ -91,7 +91,21 @@ func (r *Reader) keyValue(device model.Path, name string) *apiv1.KeyValue {
 	if math.IsNaN(out.GetValue()) || math.IsInf(out.GetValue(), 0) || quality.Reason == model.ReasonUnsupported {
 		return nil
 	}
+	if name == "certificate_days_left" {
+		out.Value -= r.daysCutShort(device)
+	}
 	return out
+}
+
+// daysCutShort returns how much sooner than the server's own certificate another one expires that
+// the device depends on. A list has room for one number, which must not reassure wrongly.
+func (r *Reader) daysCutShort(device model.Path) float64 {
+	own, _ := r.tree.Read(model.Address{Path: device, Name: "certificate_not_after"})
+	first, _ := r.tree.Read(model.Address{Path: device, Name: "certificate_first_expiry"})
+	if own.Sample.Value.Type() != model.TypeTime || first.Sample.Value.Type() != model.TypeTime {
+		return 0
+	}
+	return own.Sample.Value.Time().Std().Sub(first.Sample.Value.Time().Std()).Hours() / 24
 }
 
 func firstLine(text string) string {
