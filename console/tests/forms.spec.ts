@@ -140,7 +140,7 @@ test('pick paths and times, see what a pattern matches, and test a device before
   await dialog().getByLabel('access-001').check();
   await inspect('picker');
   await submit(page, 'Choose');
-  await expect(page.getByLabel('Paths', { exact: true })).toHaveValue('/*/oven, /devices/access-001');
+  await expect(page.getByLabel('Paths', { exact: true })).toHaveValue('/*/oven, /devices/access-001/**');
   await dialog().getByLabel('Calendar').last().fill('2099-01-15T12:00');
   await expect(page.getByLabel('Until', { exact: true })).toHaveValue(/^2099-01-1\dT\d\d:\d\d:00Z$/);
   await submit(page, 'Cancel');

@@ -36,6 +36,18 @@ test('see the uptime and outages of a website, and limit its response time', asy
     await expect(page.getByRole('dialog')).toContainText(/Would have raised 1 alert .*0 critical/);
     await submit(page, 'Add limit');
     await expect.poll(() => own.at('hq', 'alerts')).toMatch(/warning.*latency/);
+
+    await button(page, 'Alert when slow').click();
+    await expect(page.getByLabel('Warn above')).toHaveValue('0.03s');
+    await page.getByLabel('Warn above').fill('500');
+    await submit(page, 'Change limit');
+    await expect(page.getByRole('dialog').getByRole('alert')).toContainText('Give 500 a unit');
+    await page.getByLabel('Warn above').fill('');
+    await submit(page, 'Change limit');
+    await expect(page.getByRole('dialog')).toBeHidden();
+    await button(page, 'Alert when slow').click();
+    await expect(page.getByLabel('Critical above')).toHaveValue('60s');
+    await expect(page.getByLabel('Warn above')).toHaveValue('');
   } finally {
     site.close();
   }

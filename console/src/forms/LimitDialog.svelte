@@ -1,8 +1,9 @@
 <!-- Defines an alert on one variable by its limit. -->
 <script lang="ts">
   import { untrack } from 'svelte';
+  import { Problem } from '../api/http';
   import { Resource } from '../api/resource.svelte';
-  import { create, describe } from '../api/tree';
+  import { change, create, describe } from '../api/tree';
   import { join, slug, title } from '../format/paths';
   import { caption } from '../format/words';
   import { splitAddress } from '../history/series';
@@ -11,7 +12,7 @@
   import { session } from '../state/session.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Loaded from '../ui/Loaded.svelte';
-  import { inUnit, settingsOf, type Limit } from './limit';
+  import { inUnit, savedLimits, settingsOf, type Limit } from './limit';
   import LimitFields from './LimitFields.svelte';
   import LimitPreview from './LimitPreview.svelte';
   import { treeOf } from './paths';
@@ -40,6 +41,24 @@
   const unit = $derived(variable?.type === 'duration' ? 's' : (variable?.unit ?? ''));
   const plain = $derived(inUnit(limit, unit));
 
+  /** The console shows durations in many units, so it does not guess which one a bare number has. */
+  const bare = $derived(variable?.type === 'duration' && [limit.warning, limit.critical].find((text) => Number(text)));
+
+  const stem = $derived(slug(`${own.replace(/^.*?\/devices\//, '')}-${name}`).slice(0, 80));
+  const earlier = new Resource((signal) => savedLimits(site, stem, watch, signal));
+  /** A limit that this dialog has made before is changed, since a second one would page twice. */
+  const saved = $derived(earlier.value?.find((one) => one.limit.below === limit.below));
+  const editing = $derived(variable && saved?.path);
+  $effect(() => {
+    if (editing) untrack(showSaved);
+  });
+
+  function showSaved() {
+    Object.assign(limit, saved?.limit);
+    if (variable?.type !== 'duration') return;
+    for (const level of ['warning', 'critical'] as const) if (limit[level]) limit[level] += 's';
+  }
+
   function showAll() {
     advanced({ watch, ...settingsOf(plain) });
     close();
@@ -51,7 +70,20 @@
   });
 
   async function save() {
-    const stem = slug(`${own.replace(/^.*?\/devices\//, '')}-${name}`).slice(0, 80);
+    if (bare) throw new Problem({ kind: 'invalid', detail: `Give ${bare} a unit, such as ${bare} ms or ${bare} s` });
+    if (!saved) return add();
+
+    const texts = settingsOf(plain);
+    const emptied = ['warning_at', 'critical_at', 'delay'].filter((setting) => !texts[setting]);
+    await change(saved.path, saved.revision, {
+      texts,
+      settings: Object.fromEntries(emptied.map((name) => [name, null])),
+    });
+    toast(`Changed the alert definition at ${node}`);
+    close();
+  }
+
+  async function add() {
     const definition = join(site, 'alerts', `${stem}-${crypto.randomUUID().slice(0, 4)}`);
     const label = [...`${subject} is ${limit.below ? 'low' : 'high'}`].slice(0, 60).join('');
     await create(definition, 'alert', label, { values: { watch }, texts: settingsOf(plain) });
@@ -63,7 +95,7 @@
 <Dialog
   help="form/limit"
   title="Alert on {subject}"
-  submit="Add limit"
+  submit={saved ? 'Change limit' : 'Add limit'}
   onsubmit={save}
   disabled={!variable || !`${limit.warning}${limit.critical}`.trim()}
   wide

@@ -9,7 +9,7 @@
 
   const [SHOWN, PATTERNS] = [5, 10];
   let results = $state.raw<(Matched & { problem?: string })[]>([]);
-  const patterns = $derived(items(text));
+  const patterns = $derived(items(text).filter((pattern) => pattern !== '/**'));
   const asked = $derived(JSON.stringify([root, naming.kind, patterns.slice(0, PATTERNS)]));
 
   $effect(() => {

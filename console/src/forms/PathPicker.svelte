@@ -1,4 +1,4 @@
-<!-- Chooses contexts by searching. Without `kind`, it offers sites and devices until the user types. -->
+<!-- Chooses contexts by searching. Without `kind`, it offers sites, folders and devices until the user types. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import { Resource } from '../api/resource.svelte';
@@ -8,6 +8,7 @@
   import Dialog from '../ui/Dialog.svelte';
   import SearchField from '../ui/SearchField.svelte';
   import Loaded from '../ui/Loaded.svelte';
+  import { deviceFolders } from './paths';
 
   interface Props {
     title: string;
@@ -30,12 +31,16 @@
   const found = new Resource((signal) =>
     find({ text: text.trim(), path: root, kind: kind ?? (text.trim() ? '' : 'device'), limit: 100 }, signal),
   );
-  const offeredSites = $derived(
-    (kind ? [] : sites.remote)
-      .filter((site) => site.path !== root && within(site.path, root))
-      .map((site) => ({ path: site.path, label: sites.title(site), kind: 'site' }))
-      .filter((site) => `${site.label} ${site.path}`.toLowerCase().includes(text.trim().toLowerCase())),
+  const folders = new Resource(async (signal) => (kind ? [] : deviceFolders(root, signal)));
+  const places = $derived(
+    [
+      ...(kind ? [] : sites.remote)
+        .filter((site) => site.path !== root && within(site.path, root))
+        .map((site) => ({ path: site.path, label: sites.title(site), kind: 'site' })),
+      ...(folders.value ?? []).map((path) => ({ path, label: '', kind: 'folder' })),
+    ].filter((place) => `${place.label} ${place.path}`.toLowerCase().includes(text.trim().toLowerCase())),
   );
+  const isPlace = (path: string) => places.some((place) => place.path === path);
 
   function toggle(path: string) {
     picked = single ? [path] : picked.includes(path) ? picked.filter((one) => one !== path) : [...picked, path];
@@ -53,7 +58,7 @@
   <Loaded from={found}>
     {#snippet children(page)}
       <div class="stack tight">
-        {#each [...offeredSites, ...page.children.filter(isListed)] as one, i (i)}
+        {#each [...places, ...page.children.filter((c) => isListed(c) && !isPlace(c.path))] as one, i (i)}
           <label class="choice">
             <input
               type={single ? 'radio' : 'checkbox'}

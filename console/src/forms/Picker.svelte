@@ -20,14 +20,19 @@
   }
   let { naming, value, root, of, onchange }: Props = $props();
 
-  function open({ noun, kind, single, variables }: Naming) {
-    // Patterns stay as they were typed.
-    const { typed = [], plain = [] } = Object.groupBy(items(value), (item) =>
+  function open({ noun, kind, single, variables, below }: Naming) {
+    // A chosen place includes all below it, and replaces "everything". Other patterns stay as they were typed.
+    const given = items(value);
+    const places = below ? given.map((item) => item.replace(/^([^*]*)\/\*\*$/, '$1')).filter(Boolean) : given;
+    const written = (path: string) => (below && !given.includes(path) ? join(path, '**') : path);
+    const { typed = [], plain = [] } = Object.groupBy(places, (item) =>
       item.includes('*') || !item.startsWith('/') ? 'typed' : 'plain',
     );
     const chosen = plain.map(splitAddress).map(([path, name]) => join(root, path) + (name && `:${name}`));
-    const onchoose = (all: string[]) =>
-      onchange([...(single ? [] : typed), ...all.map((one) => relativeTo(root, one))].join(', '));
+    const onchoose = (all: string[]) => {
+      if (all.length + chosen.length === 0) return;
+      onchange([...(single ? [] : typed), ...all.map((one) => written(relativeTo(root, one)))].join(', '));
+    };
     if (variables) openDialog(VariablePicker, { root, chosen, limit: single ? 1 : 100, offer: 'values', onchoose });
     else
       openDialog(PathPicker, {

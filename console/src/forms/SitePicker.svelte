@@ -2,13 +2,16 @@
   import { useSites } from '../state/overview.svelte';
   import { session } from '../state/session.svelte';
 
-  let {
-    site = $bindable(),
-    label,
-    inline = false,
-    root,
-    offers = () => true,
-  }: { site: string; label: string; inline?: boolean; root?: string; offers?: (path: string) => boolean } = $props();
+  interface Props {
+    site: string;
+    label: string;
+    inline?: boolean;
+    root?: string;
+    offers?: (path: string) => boolean;
+    /** Folders of devices that can be chosen too. */
+    folders?: string[];
+  }
+  let { site = $bindable(), label, inline = false, root, offers = () => true, folders = [] }: Props = $props();
 
   const sites = useSites();
   const id = $props.id();
@@ -23,5 +26,12 @@
         {sites.title(one)}{sites.title(one) === one.name ? '' : ` (${one.name})`}{one.stale ? ', unreachable' : ''}
       </option>
     {/each}
+    {#if folders.length}
+      <optgroup label="Folders">
+        {#each folders as folder (folder)}
+          <option value={folder}>{sites.title(sites.of(folder))} › {folder.replace(/^.*?\/devices\//, '')}</option>
+        {/each}
+      </optgroup>
+    {/if}
   </select>
 </div>

@@ -1,6 +1,6 @@
 // A limit on one variable, and what it would have raised according to its node's own replay.
 import { Problem } from '../api/http';
-import { ask, records } from '../api/tree';
+import { ask, describe, find, records } from '../api/tree';
 import { join } from '../format/paths';
 import type { AlertMark } from '../history/marks';
 import { iso, type Range } from '../history/period';
@@ -95,4 +95,22 @@ export async function replay(site: string, address: string, limit: Limit, range:
   const alerts = await run(limit);
   const critical = !limit.critical.trim() ? [] : limit.warning.trim() ? await run({ ...limit, warning: '' }) : alerts;
   return { alerts, critical, notes: [...notes] } satisfies Replay;
+}
+
+/** The plain limits on `watch` among the definitions that have `stem` in their names. */
+export async function savedLimits(site: string, stem: string, watch: string, signal: AbortSignal) {
+  const { children } = await find({ path: join(site, 'alerts'), kind: 'alert', text: stem, limit: 20 }, signal);
+  const definitions = await Promise.all(children.map(({ path }) => describe(path, signal)));
+  return definitions.flatMap(({ path, revision, settings }) => {
+    const text = (name: string) => String(settings.find((s) => s.name === name)?.value ?? '');
+    const limit: Limit = {
+      warning: text('warning_at'),
+      critical: text('critical_at'),
+      hysteresis: text('hysteresis'),
+      delay: text('delay'),
+      below: text('direction') === 'below',
+    };
+    const isPlain = text('watch') === watch && !text('when') && text('enabled') !== 'false';
+    return isPlain ? [{ path, revision, limit }] : [];
+  });
 }

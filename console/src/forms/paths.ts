@@ -1,7 +1,8 @@
 // Which settings name contexts, and what their patterns match.
 import { describe, find, isListed } from '../api/tree';
 import type { Control } from '../api/types';
-import { join, lineage, segments } from '../format/paths';
+import { natural } from '../format/order';
+import { join, lineage, parent, segments } from '../format/paths';
 import { splitAddress } from '../history/series';
 import { eachNode } from '../state/checks.svelte';
 import { matches } from '../state/rights';
@@ -14,14 +15,22 @@ export interface Naming {
   /** Whether it names variables, as PATH:NAME. */
   variables?: boolean;
   patterns?: boolean;
+  /** Whether a chosen context includes all below it. A list of sites names each one. */
+  below?: boolean;
 }
 
 /** How a setting names contexts that are searched for, or undefined if it does not. */
-export function namingOf({ syntax, kinds, list }: Control): Naming | undefined {
+export function namingOf({ setting, syntax, kinds, list }: Control): Naming | undefined {
   const [kind, single] = [kinds?.join(','), !list];
   if (syntax === 'variables')
     return { noun: list ? 'variables' : 'a variable', variables: true, patterns: list, single };
-  if (syntax === 'patterns') return { noun: kind === 'alert' ? 'alert definitions' : 'paths', kind, patterns: true };
+  if (syntax === 'patterns')
+    return {
+      noun: kind === 'alert' ? 'alert definitions' : 'paths',
+      kind,
+      patterns: true,
+      below: !kind && setting !== 'sites',
+    };
   if (syntax === 'path') return { noun: 'a path', single };
   if (kind === 'device') return { noun: list ? 'devices' : 'a device', kind, single };
 }
@@ -77,4 +86,16 @@ export async function match(root: string, pattern: string, kind: string | undefi
     found.push(...variables.filter((v) => named.test(v.name)).map((v) => `${one}:${v.name}`));
   });
   return { pattern, found: found.sort(), complete: !after && contexts.size <= MAX_CONTEXTS };
+}
+
+/** The folders into which devices have been sorted, at and below `root`. They need not be contexts. */
+export async function deviceFolders(root: string, signal: AbortSignal): Promise<string[]> {
+  const folders = new Set<string>();
+  let after: string | undefined;
+  do {
+    const page = await find({ path: root, kind: 'device', after, limit: 1000 }, signal);
+    for (const { path } of page.children) for (const folder of lineage(parent(path))) folders.add(folder);
+    after = page.next;
+  } while (after);
+  return [...folders].filter((folder) => folder.includes('/devices/')).sort(natural);
 }

@@ -1,8 +1,10 @@
 <script lang="ts">
+  import { Resource } from '../../api/resource.svelte';
   import { create } from '../../api/tree';
   import { slug } from '../../format/paths';
   import { RULE_COLUMNS, stored } from '../../forms/draft';
   import Choice from '../../forms/Choice.svelte';
+  import { deviceFolders } from '../../forms/paths';
   import SitePicker from '../../forms/SitePicker.svelte';
   import Copy from '../../ui/Copy.svelte';
   import Dialog from '../../ui/Dialog.svelte';
@@ -23,6 +25,8 @@
     .map((byte) => ALPHABET[byte % 32])
     .join('')
     .replace(/(.{5})(?!$)/g, '$1-');
+
+  const folders = new Resource((signal) => deviceFolders('/', signal));
 
   let label = $state('');
   let typedName = $state<string>();
@@ -97,7 +101,7 @@
         </label>
       {/each}
     </div>
-    {#if right}<SitePicker bind:site label="Where" root="Everywhere" />
+    {#if right}<SitePicker bind:site label="Where" root="Everywhere" folders={folders.value} />
       {#if relatedAdds}<label class="choice">
           <input type="checkbox" bind:checked={related} /><span>Include related alerts, checks and maintenance</span>
         </label>{/if}

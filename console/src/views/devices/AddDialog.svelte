@@ -9,6 +9,7 @@
   import { openDialog, toast } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import { addressSetting, deviceForm } from './devices';
@@ -18,6 +19,12 @@
 
   const id = $props.id();
   const sites = useSites();
+  const mayAdd = (at: string) => session.can(join(at, 'devices', 'new'), 'configure');
+  const offers = (at: string) => at === site || mayAdd(at);
+  // The engineer of one site starts there.
+  $effect(() => {
+    if (!mayAdd(site)) site = sites.remote.find(({ path }) => mayAdd(path))?.path ?? site;
+  });
   const action = new Action();
   const offered = new Resource(async (signal) => {
     const all = await kinds(join(site, 'devices'), signal).catch(() => kinds('', signal));
@@ -89,7 +96,7 @@
       />
       <span class="hint" id="{id}-hint">A URL, host name or IP address, for the node to try.</span>
     </div>
-    {#if sites.remote.length}<SitePicker bind:site label="At node" />{/if}
+    {#if sites.remote.length}<SitePicker bind:site label="At node" {offers} />{/if}
   </div>
   {#if address.trim() && !isURL}
     <label class="field">

@@ -114,7 +114,10 @@
   {#if path && (reading('schedule')?.value || Number(reading('stored_runs')?.value))}<Stored {path} />{/if}
   <form class="pad" onsubmit={submit}>
     {#each fields as spec (spec.name)}
-      <div class={{ wide: spec.name === 'query' || spec.name === 'paths' }} title={spec.description}>
+      <div
+        class={{ wide: spec.name === 'query' || spec.name === 'paths', double: spec.name === 'maintenance' }}
+        title={spec.description}
+      >
         <Field
           {spec}
           kind={kind.name}
@@ -157,6 +160,9 @@
   /* The descriptions are tooltips here, so that the result is on the first screen. */
   form :global([id$='-hint']) {
     display: none;
+  }
+  .double {
+    grid-column: span 2;
   }
   .wide {
     grid-column: 1 / -1;

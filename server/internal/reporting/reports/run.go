@@ -171,7 +171,7 @@ func (r *run) subjects(entries func(*model.Schema) []string) ([]subject, error) 
 		return nil, model.Errorf(model.KindExhausted, "paths selects more than %d contexts: narrow it", maxContexts)
 	}
 	if len(found) == 0 {
-		r.doc.Warn("Nothing that you may see matches paths and variables.")
+		r.doc.Warn("Nothing that you may see matches paths and variables. To include what is in a folder, write /** after its path.")
 	}
 	slices.SortFunc(found, func(a, b subject) int { return a.Path.Compare(b.Path) })
 	for i := range found {
