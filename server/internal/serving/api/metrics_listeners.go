@@ -13,11 +13,11 @@ type listenerMetrics struct{ api *API }
 var _ prometheus.Collector = (*listenerMetrics)(nil)
 
 var (
-	metricConnections = controller.Describe("door_connections", "Open connections that were accepted, by listener, and by whether the other end has proved who it is.", "listener", "proved")
+	metricConnections = controller.Describe("door_connections", "Open incoming connections, by listener, and by whether the client has authenticated.", "listener", "proved")
 	metricRefused     = controller.Describe("door_refused_total",
-		"Connections that were closed before the other end had proved who it is: crowded (another one of many from its address came), late (its time was over), full (as many are open as may be).",
+		"Refused connections, by reason: crowded (too many were unauthenticated, in total or from one source), late (it did not authenticate in time) or full (the connection limit was reached).",
 		"listener", "reason")
-	metricPaced = controller.Describe("frames_paced_total", "How often a connection was read later, since its source sent too many frames of HTTP/2.")
+	metricPaced = controller.Describe("frames_paced_total", "How often a connection was throttled because its source sent too many HTTP/2 frames.")
 )
 
 // Describe implements prometheus.Collector.

@@ -32,10 +32,10 @@ func newCounts() *counts {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "banyan", Name: name, Help: help}, labels)
 	}
 	return &counts{
-		requests: counter("http_requests_total", "Requests over HTTP that were answered, streams when they ended, by route and status.", "route", "code"),
-		calls:    counter("rpc_requests_total", "Calls of methods of the API that were answered, streams when they ended, by code.", "method", "code"),
+		requests: counter("http_requests_total", "Completed HTTP requests, by route and status. A stream counts when it ends.", "route", "code"),
+		calls:    counter("rpc_requests_total", "Completed API calls, by method and status. A stream counts when it ends.", "method", "code"),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Namespace: "banyan", Name: "rpc_duration_seconds", Help: "How long methods of the API took that answer once, without reading the request and writing the answer.", Buckets: callBuckets,
+			Namespace: "banyan", Name: "rpc_duration_seconds", Help: "Duration of unary API calls, without reading the request and writing the response.", Buckets: callBuckets,
 		}, []string{"method"}),
 	}
 }
