@@ -1,16 +1,13 @@
 package server
 
 import (
-	"cmp"
 	"flag"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/core/runas"
 )
 
 var writeReference = flag.Bool("write-reference", false, "replace the generated pages of the manual")
@@ -20,8 +17,11 @@ func TestGeneratedReference(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "hq").Node
 	for name, text := range map[string]string{
-		"device-settings.md": settingsPage(n, "Settings of devices", true),
-		"settings.md":        settingsPage(n, "Settings of other kinds", false),
+		"device-settings.md": deviceSettingsPage(n),
+		"settings.md":        otherSettingsPage(n),
+		"kinds.md":           kindsPage(n),
+		"built-in-alerts.md": builtInAlertsPage(t, n),
+		"node-metrics.md":    nodeMetricsPage(t, n),
 	} {
 		file := "../docs/reference/" + name
 		text = "<!-- Generated from the declarations by `make gen`. Do not edit. -->\n\n" + text
@@ -38,76 +38,45 @@ func TestGeneratedReference(t *testing.T) {
 
 var markdownText = strings.NewReplacer(`\`, `\\`, "|", `\|`, "*", `\*`, "<", `\<`, "[", `\[`, "__", `\_\_`)
 
-func settingsPage(n *Node, title string, ofDevices bool) string {
-	var page strings.Builder
-	fmt.Fprintf(&page, "# %s\n\nThe settings in bold are those that [forms](forms.md) show first. Changing a setting needs the right\n", title)
-	page.WriteString("`configure`, unless its row names another. `banyan kinds KIND` prints the same list.\n")
-	for _, s := range declaredKinds(n) {
-		if n.devices.IsDevice(s.Kind) != ofDevices || len(s.Settings) == 0 {
-			continue
-		}
+func markdownRow(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
-		fmt.Fprintf(&page, "\n## %s\n\n%s", s.Kind, markdownText.Replace(s.Description))
-		if folder := n.kinds[s.Kind].Folder; !folder.IsRoot() && !ofDevices {
-			fmt.Fprintf(&page, " Its folder is `%s`.", folder)
-		}
-		page.WriteString("\n\n| Setting | Values | Default | Meaning |\n| --- | --- | --- | --- |\n")
-		for i := range s.Settings {
-			page.WriteString(settingRow(s, &s.Settings[i]))
-		}
-	}
-	return page.String()
-}
-
-func settingRow(of *model.Schema, s *model.Setting) string {
-	c := &model.Control{}
-	if i := of.Form.Index(s.Name); i >= 0 {
-		c = &of.Form[i]
-	}
-	if c.Internal || slices.ContainsFunc(runas.Settings, func(a model.Setting) bool { return a.Name == s.Name }) {
+// markdownTable returns a blank line and a table, or nothing if there are no rows.
+func markdownTable(columns string, rows []string) string {
+	if len(rows) == 0 {
 		return ""
 	}
-
-	name, meaning := "`"+s.Name+"`", markdownText.Replace(s.Description)
-	if c.Basic {
-		name = "**" + name + "**"
-	}
-	if s.Right != model.RightConfigure {
-		meaning += " It needs `" + s.Right.String() + "`."
-	}
-	if s.Local {
-		meaning += " It cannot be set over a link."
-	}
-	return fmt.Sprintf("| %s | %s | %s | %s |\n", name, valuesInWords(s, c), defaultInWords(s.Default), meaning)
+	rule := slices.Repeat([]string{"---"}, strings.Count(columns, "|")+1)
+	return "\n" + markdownRow(columns) + markdownRow(rule...) + strings.Join(rows, "")
 }
 
-func valuesInWords(s *model.Setting, c *model.Control) string {
-	words := s.Type.String()
-	switch {
-	case s.Secret:
-		words = "secret"
-	case c.Max != "":
-		words = c.Min + " to " + c.Max
-	case len(c.Choices) > 0 && !c.Open:
-		words = "`" + strings.Join(c.Choices, "`, `") + "`"
-	case c.Syntax != "":
-		words = string(c.Syntax)
-	case len(c.Kinds) > 0:
-		words = "path of " + strings.Join(c.Kinds, ", ")
-	}
-	if unit := cmp.Or(s.Unit, c.Unit); unit != "" {
-		words += " (" + unit + ")"
-	}
-	return words
+func deviceKinds(n *Node) []*model.Schema {
+	return slices.DeleteFunc(declaredKinds(n), func(s *model.Schema) bool { return !n.devices.IsDevice(s.Kind) })
 }
 
-func defaultInWords(v model.Value) string {
-	text := v.String()
-	if v.IsNone() || v.Type() == model.TypeTable || text == "" {
-		return ""
+// sharedRows returns the rows whose name every kind of device has, in the wording that most have.
+func sharedRows(n *Node, rowsOf func(*model.Schema) []string) (shared []string) {
+	kinds := deviceKinds(n)
+	var all []string
+	byName, byText := map[string]int{}, map[string]int{}
+	nameOf := func(row string) string { return strings.Split(row, "`")[1] }
+	for _, s := range kinds {
+		for _, row := range rowsOf(s) {
+			if byText[row] == 0 {
+				all = append(all, row)
+			}
+			byText[row]++
+			byName[nameOf(row)]++
+		}
 	}
-	if v.Type() == model.TypeDuration {
-		text = strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(text)
+
+	for _, row := range all {
+		if byName[nameOf(row)] == len(kinds) && byText[row] > len(kinds)/2 {
+			shared = append(shared, row)
+		}
 	}
-	return "`" + text + "`"
+	return shared
+}
+
+func withoutRows(rows, shared []string) []string {
+	return slices.DeleteFunc(rows, func(row string) bool { return slices.Contains(shared, row) })
 }

@@ -217,7 +217,7 @@ var topics = map[string]string{
 	"alert/clock-skew":              "reference/clocks",
 	"alert/cluster-degraded":        "reference/failover#when-something-is-wrong",
 	"alert/cluster-diverged":        "reference/failover#members-that-differ",
-	"alert/definition-failing":      "reference/alerts#built-in-definitions",
+	"alert/definition-failing":      "reference/built-in-alerts",
 	"alert/desk-failing":            "reference/service-desks#when-it-fails",
 	"alert/device-alarm":            "reference/alerts#device-alarms",
 	"alert/device-down":             "reference/devices#device-states",

@@ -15,6 +15,9 @@ var (
 	toleranceMetric = prometheus.NewDesc("banyan_cluster_fault_tolerance", "How many more voters may fail before the cluster stops.", nil, nil)
 )
 
+// Metrics returns the collector of a cluster's metrics. It can describe them without a term.
+func Metrics(term *failover.Term) prometheus.Collector { return metrics{term} }
+
 type metrics struct{ term *failover.Term }
 
 // Describe is as in prometheus.Collector.

@@ -64,7 +64,7 @@ func (c *Cluster) Module() controller.Module {
 		Name:    "cluster",
 		Start:   c.loadVersion,
 		Tasks:   []controller.Task{{Name: "cluster", Run: c.watch}, {Name: "cluster version", Run: c.raiseVersion}},
-		Metrics: []prometheus.Collector{metrics{c.cfg.Term}},
+		Metrics: []prometheus.Collector{Metrics(c.cfg.Term)},
 		Checks:  c.checks,
 	}
 }

@@ -58,7 +58,7 @@ var Extended = map[string]string{"cluster-degraded": cluster.OnlyPaths}
 // Definitions are the definitions that every node has. They apply to own contexts only, since a
 // mounted node raises these alerts itself. Their delays outlast a restart of the other end.
 // They use only settings that release 0.2.0 has: one of its members may lead a cluster that is being
-// upgraded, and would stop at a setting that it does not know.
+// upgraded, and would stop at a setting that it does not know. Each needs an entry in RaisedWhen.
 var Definitions = map[string]map[string]model.Value{
 	"link-down": {
 		"watch": model.String("/links/*:state"), "when": model.String(`settings.role == "consumer" && ` + linkDown),

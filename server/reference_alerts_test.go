@@ -1,0 +1,47 @@
+package server
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"testing"
+
+	"banyan/server/internal/alerting/alerts/builtin"
+)
+
+const builtInAlertsIntroduction = "# Built-in alerts\n\n" +
+	"Every node raises these [alerts](alerts.md) for its own contexts. Their definitions are below `/alerts`, where\n" +
+	"you can change, reset and disable them. The delay is how long the condition must hold before the alert is raised.\n" +
+	"For a device, [its check](checks.md#alerts) usually decides the levels of `host-disk-full` and `certificate-expiring`.\n"
+
+// severitySources are for the definitions whose alerts bring their own severity.
+var severitySources = map[string]string{
+	"alert-log":             "That of the entry",
+	builtin.Checks:          "That of the check",
+	builtin.DeviceAlarm:     "That of the alarm",
+	builtin.External:        "As reported",
+	builtin.IncidentWaiting: "That of the incident",
+}
+
+func builtInAlertsPage(t *testing.T, n *Node) string {
+	t.Helper()
+	names := slices.Sorted(maps.Keys(builtin.Definitions))
+	if described := slices.Sorted(maps.Keys(builtin.RaisedWhen)); !slices.Equal(names, described) {
+		t.Errorf("builtin.Definitions has %v, but builtin.RaisedWhen has %v", names, described)
+	}
+
+	schema := n.kinds["alert"].Schema
+	defaultSeverity := defaultInWords(schema.Settings[schema.SettingIndex("severity")].Default)
+
+	var rows []string
+	for _, name := range names {
+		settings := builtin.Definitions[name]
+		severity := cmp.Or(severitySources[name], defaultInWords(settings["severity"]), defaultSeverity)
+		delay := cmp.Or(defaultInWords(settings["delay"]), "None")
+		if name == builtin.Checks {
+			delay = "That of the check"
+		}
+		rows = append(rows, markdownRow("`"+name+"`", builtin.RaisedWhen[name], severity, delay))
+	}
+	return builtInAlertsIntroduction + markdownTable("Name | Raised when | Severity | Delay", rows)
+}
