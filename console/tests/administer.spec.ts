@@ -136,6 +136,7 @@ test('two users edit one setting', async ({ net, visit }) => {
   await net.at('hq', 'create', '/devices/shared', 'simulator');
   const view = 'tree?path=/devices/shared&tab=settings';
   const [first, second] = [await visit(view), await visit(view, 'alice')];
+  for (const page of [first, second]) await page.getByText(/more settings$/).click();
   await first.getByLabel('Step', { exact: true }).fill('2');
   await second.getByLabel('Step', { exact: true }).fill('3');
   await button(first, 'Save').click();

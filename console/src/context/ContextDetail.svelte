@@ -6,22 +6,19 @@
   import { Faults } from '../device/faults.svelte';
   import { areRows, hasProfile, isBacnet, isDevice, isPlain, PORT_KIND, PORTS } from '../device/layout';
   import { base, segments, within } from '../format/paths';
-  import SettingsForm from '../forms/SettingsForm.svelte';
   import { alerts } from '../state/alerts.svelte';
   import { useCheckNodes } from '../state/checks.svelte';
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
   import Empty from '../ui/Empty.svelte';
+  import Lazy from '../ui/Lazy.svelte';
   import Loaded from '../ui/Loaded.svelte';
   import Tabs from '../ui/Tabs.svelte';
-  import Audit from '../views/admin/Audit.svelte';
   import AlertList from '../views/alerts/AlertList.svelte';
-  import Checks from '../views/checks/Checks.svelte';
   import RecentEvents from '../views/events/RecentEvents.svelte';
   import Contents from './Contents.svelte';
   import Functions from './Functions.svelte';
   import Heading from './Heading.svelte';
-  import Neighbours from './Neighbours.svelte';
   import Origin from './Origin.svelte';
   import Values from './Values.svelte';
   import LeftOut from '../views/alerts/LeftOut.svelte';
@@ -108,25 +105,19 @@
     {#if tab !== 'alerts' && segments(path).includes('devices')}<LeftOut {path} />{/if}
     <Tabs label="Parts of the context{covered ? ' behind the panel' : ''}" {tabs} current={tab} link={tabLink} />
     {#if context && (['overview', 'ports', 'tables'].includes(tab) || (tab === 'contents' && table))}
-      {#await import('../device/DeviceTab.svelte')}
-        <div role="status" aria-busy="true" aria-label="Loading"></div>
-      {:then { default: DeviceTab }}
-        <DeviceTab {tab} {context} {folders} {ports} {faults} {link} />
-      {:catch}
-        <Empty
-          icon="offline"
-          title="This page could not be loaded"
-          text="The node did not answer, or has been upgraded."
-        >
-          <button class="button" onclick={() => location.reload()}>Reload</button>
-        </Empty>
-      {/await}
+      <Lazy from={import('../device/DeviceTab.svelte')}>
+        {#snippet children(DeviceTab)}<DeviceTab {tab} {context} {folders} {ports} {faults} {link} />{/snippet}
+      </Lazy>
     {:else if tab === 'contents'}
       <Contents {path} page={below} {link} />
     {:else if tab === 'checks'}
-      <Checks {path} />
+      <Lazy from={import('../views/checks/Checks.svelte')}>
+        {#snippet children(Checks)}<Checks {path} />{/snippet}
+      </Lazy>
     {:else if tab === 'neighbours'}
-      <Neighbours {path} {link} stale={Boolean(context?.stale)} />
+      <Lazy from={import('./Neighbours.svelte')}>
+        {#snippet children(Neighbours)}<Neighbours {path} {link} stale={Boolean(context?.stale)} />{/snippet}
+      </Lazy>
     {:else if tab === 'alerts'}
       {#if open.length}
         <LeftOut {path} /><AlertList items={open} />
@@ -143,11 +134,17 @@
       <RecentEvents {path} />
       <a class="link more" href={route.to('events', { q: `path:${path}` })}>Search these events</a>
     {:else if tab === 'audit'}
-      <Audit {path} />
+      <Lazy from={import('../views/admin/Audit.svelte')}>
+        {#snippet children(Audit)}<Audit {path} />{/snippet}
+      </Lazy>
     {:else if context && tab === 'values'}
       <Values {context} />
     {:else if context && tab === 'settings'}
-      <div class="scroll"><SettingsForm {context} /></div>
+      <div class="scroll">
+        <Lazy from={import('../forms/SettingsForm.svelte')}>
+          {#snippet children(SettingsForm)}<SettingsForm {context} />{/snippet}
+        </Lazy>
+      </div>
     {:else if context && tab === 'functions'}
       <Functions {context} />
     {:else if context}

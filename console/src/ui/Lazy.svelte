@@ -1,16 +1,17 @@
-<script lang="ts">
-  import type { Component } from 'svelte';
+<!-- Shows a component whose code is loaded on first use, which keeps the first view small. -->
+<script lang="ts" generics="T">
+  import type { Snippet } from 'svelte';
   import Empty from './Empty.svelte';
 
-  let { load }: { load: () => Promise<{ default: Component }> } = $props();
+  let { from, children }: { from: Promise<{ default: T }>; children: Snippet<[T]> } = $props();
 </script>
 
-{#await load()}
-  <div class="view" role="status" aria-busy="true" aria-label="Loading"></div>
-{:then { default: View }}
-  <View />
+{#await from}
+  <div role="status" aria-busy="true" aria-label="Loading"></div>
+{:then loaded}
+  {@render children(loaded.default)}
 {:catch}
-  <Empty icon="offline" title="This view could not be loaded" text="The node did not answer, or has been upgraded.">
+  <Empty icon="offline" title="This page could not be loaded" text="The node did not answer, or has been upgraded.">
     <button class="button" onclick={() => location.reload()}>Reload</button>
   </Empty>
 {/await}
