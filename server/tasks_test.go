@@ -168,7 +168,7 @@ func TestTaskSettingsAreChecked(t *testing.T) {
 	admin := taskUser{t, n.Node, n.admin()}
 	for setting, want := range map[string]string{
 		"script=x = 1\nif x\n  y": "line 3, column 1", "schedule=61 * * * *": "not a schedule", "schedule=@every 1ms": "from 1s to 24h", "timezone=Mars": "no time zone",
-		"on_event=severity >": "on_event", "on_alert=hot": "on_alert", "memory=1": "from 16 to 1024", "timeout=2h": "timeout", "author=root": "written by the node",
+		"on_event=severity >": "on_event", "on_alert=hot": "on_alert", "memory=1": "1 is outside of 16 to 1024", "timeout=2h": "timeout", "author=root": "written by the node",
 	} {
 		if _, err := admin.try(controller.OpCreate, "/tasks/bad", "task", setting); model.KindOf(err) != model.KindInvalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", setting, err, want)

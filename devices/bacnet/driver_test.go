@@ -46,8 +46,11 @@ func TestSettings(t *testing.T) {
 		"objects=analog-input":        "matches no supported object",
 		"objects=analog-[":            "matches no supported object",
 	} {
-		settings, _ := devices.Resolve(devices.Complete(schema), settingsOf(t, strings.Fields("instance=1 "+pairs)...))
-		if _, err := optionsOf(settings); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		settings, err := devices.Resolve(devices.Complete(schema), settingsOf(t, strings.Fields("instance=1 "+pairs)...))
+		if err == nil {
+			_, err = optionsOf(settings)
+		}
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", pairs, err, want)
 		}
 	}

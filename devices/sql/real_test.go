@@ -45,7 +45,7 @@ func open(t testing.TB, pairs ...string) (*device, error) {
 	}
 	settings, err := devices.Resolve(whole, given)
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	opened, err := shipped(t).Open(settings)
 	d, _ := opened.(*device)

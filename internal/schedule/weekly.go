@@ -31,6 +31,9 @@ var (
 	timesPattern = regexp.MustCompile(`^(\d\d?):([0-5]\d)\s*-\s*(\d\d?):([0-5]\d)$`)
 )
 
+// DayChoices are what a form offers for ParseDays.
+var DayChoices = []string{"mon-fri", "mon", "tue", "wed", "thu", "fri", "sat", "sun"}
+
 // ParseDays reads days and ranges like "mon-fri" or "Saturday, sun". A name may be cut to three
 // letters or more, and a range may wrap around the weekend. Empty means every day.
 func ParseDays(text string) (Days, error) {

@@ -1,6 +1,9 @@
 package alerts
 
-import "banyan/model"
+import (
+	"banyan/internal/schedule"
+	"banyan/model"
+)
 
 var definitionForm = model.Form{
 	{Setting: "watch", Basic: true, Syntax: model.SyntaxVariables, List: true, Example: "/devices/*:temperature"},
@@ -26,6 +29,6 @@ var maintenanceForm = model.Form{
 	{Setting: "until", Basic: true, Example: "2030-01-31T18:00:00Z"},
 	{Setting: "comment", Basic: true},
 	{Setting: "at", Syntax: model.SyntaxClock},
-	{Setting: "days", Choices: []string{"mon-fri", "mon", "tue", "wed", "thu", "fri", "sat", "sun"}, Open: true, List: true},
+	{Setting: "days", Choices: schedule.DayChoices, Open: true, List: true},
 	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
 }

@@ -12,14 +12,16 @@ func TestWhichDefinitionsAnUpgradeWakes(t *testing.T) {
 	t.Parallel()
 	upgraded := time.Unix(1e9, 0)
 	for _, c := range []struct {
-		when         string
-		after        time.Duration
-		loaded, want bool
+		when   string
+		after  time.Duration
+		loaded bool
+		want   string
 	}{
-		{"value > 2", time.Hour, true, true},
-		{"value > 2", time.Hour, false, false},
-		{"value > 2", 25 * time.Hour, true, false},
-		{`value > duration("2s")`, time.Hour, true, false},
+		{"value > 2", time.Hour, true, "true"},
+		{"value > 2", time.Minute, true, "summary"},
+		{"value > 2", time.Hour, false, ""},
+		{"value > 2", 25 * time.Hour, true, ""},
+		{`value > duration("2s")`, time.Hour, true, ""},
 	} {
 		when, err := condition.ParseOnValue(c.when)
 		if err != nil {
@@ -29,7 +31,7 @@ func TestWhichDefinitionsAnUpgradeWakes(t *testing.T) {
 		cfg.Now = func() time.Time { return upgraded.Add(c.after) }
 		in := &instance{def: &definition{spec: &spec{when: when}, loaded: c.loaded}}
 		in.value = model.Duration(3 * time.Second)
-		if got := (&engine{Config: cfg}).wokenByUpgrade(in); got != c.want {
+		if got := (&engine{Config: cfg}).upgradeMark(in, ""); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
