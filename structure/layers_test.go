@@ -64,9 +64,6 @@ var folders = []folder{
 
 	{name: "internal/bacnet/simulated", layer: 2, shared: true,
 		above: "the wire format is shared with the driver, and knows no simulated device"},
-	{name: "internal/help", layer: 2,
-		above:  "domain types do not depend on the pages that describe them",
-		beside: "the manual is the same for every caller, and nothing that a node decides depends on it"},
 	{name: "internal/invalid", layer: 2, shared: true,
 		above: "model defines the errors that this package makes"},
 	{name: "internal/schedule", layer: 2, shared: true,
@@ -111,6 +108,9 @@ var folders = []folder{
 		above:  "domain types do not depend on how events are compressed",
 		beside: "it turns rows into bytes and back; what a row means, and who may read it, is decided above"},
 
+	{name: "internal/help", layer: 3,
+		above:  "domain types do not depend on the pages that describe them",
+		beside: "the manual is the same for every caller, and nothing that a node decides depends on it"},
 	{name: "internal/capool", layer: 3, shared: true,
 		above: "the identity of nodes does not depend on the CAs that users name in settings"},
 	{name: "internal/httpclient", layer: 3,

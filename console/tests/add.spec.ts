@@ -116,3 +116,33 @@ test('import with folders and tags, copy, import the export, and remove', async 
   await submit(page, 'Remove 4 devices');
   await expect(page.getByText('No devices match')).toBeVisible();
 });
+
+test('folders can be chosen, and the engineer of a site adds devices there', async ({ net, visit }) => {
+  await net.at('hq', 'create', '/devices/annex/pump', 'simulator');
+  const page = await visit('reports?type=availability');
+  const dialog = page.getByRole('dialog');
+  await button(page, 'Choose…').first().click();
+  await dialog.getByLabel(/annex\s+folder/).check();
+  await submit(page, 'Choose');
+  await expect(page.getByLabel('Paths', { exact: true })).toHaveValue('/devices/annex/**');
+
+  await go(page, 'admin?section=users');
+  await button(page, 'Add user').click();
+  await fill(page, { 'User name': 'site-engineer', Where: '/devices/annex' });
+  await fill(page, { Where: BERLIN });
+  await dialog.getByRole('radio', { name: /^Engineer/ }).check();
+  await submit(page, 'Add user');
+  const password = await page.getByTestId('password').innerText();
+  await submit(page, 'Done');
+  await net.at('hq', 'remove', '/devices/annex/pump', '--below');
+
+  await button(page, /^Account of/).click();
+  await button(page, 'Sign out').click();
+  await page.getByLabel('User name').fill('site-engineer');
+  await page.getByLabel('Password').fill(password);
+  await button(page, 'Sign in').click();
+  await expect(button(page, 'Account of site-engineer')).toBeVisible();
+  await go(page, 'devices');
+  await button(page, 'Add device').click();
+  await expect(dialog.getByLabel('At node')).toHaveValue(BERLIN);
+});

@@ -203,6 +203,7 @@ test('put a site into maintenance for two hours', async () => {
 
   await test.step('so is a change of its settings', async () => {
     await go(page, 'tree?path=/sites/paris/devices/oven&tab=settings');
+    await page.getByText(/more settings$/).click();
     await page.getByLabel('Step', { exact: true }).fill('7');
     await button(page, 'Queue change').click();
     await patiently(page.getByText('Queued until paris is back')).toBeVisible();

@@ -90,9 +90,8 @@ test('a first node', async ({ browser }) => {
     await picture(page, 'add-cron-job');
     await save(page, 'Add device');
 
-    await open(page, 'admin?section=channels');
-    await button(page, 'Add channel').first().click();
-    await button(page, /^Email /).click();
+    await open(page, 'situation');
+    await button(page, 'Get alerts by mail').click();
     await fill(page, {
       Label: 'Mail',
       Server: 'mail.example.com:587',
@@ -122,7 +121,9 @@ test('a first node', async ({ browser }) => {
       await net.at('hq', 'oncall', 'contact', '--of', user, `email=${user}@example.com`);
     await open(page, 'oncall');
     await button(page, 'Add rota').click();
-    await fill(page, { Label: 'Ops', 'Users, in turn': 'alice, bob' });
+    await fill(page, { Label: 'Ops', 'Add a user': 'alice' });
+    await fill(page, { 'Add a user': 'bob' });
+    await page.getByRole('dialog').getByLabel(/warnings and worse/).uncheck();
     await save(page, 'Save');
     await open(page, 'oncall');
     await picture(page, 'on-call');
@@ -133,7 +134,6 @@ test('a first node', async ({ browser }) => {
     await fill(page, {
       Label: 'On call',
       Channel: '/rotas/ops',
-      Escalate: '15m /channels/mail',
       Fallback: '/channels/mail',
     });
     await page.getByRole('dialog').getByLabel('Enabled').uncheck();
@@ -154,7 +154,7 @@ test('a first node', async ({ browser }) => {
     await button(page, 'Run').click();
     await picture(page, 'uptime-report');
     await button(page, 'Save or schedule').click();
-    await fill(page, { Label: 'Monthly SLA', Channel: '/channels/mail', Schedule: '0 6 1 * *' });
+    await fill(page, { Label: 'Monthly SLA', Channel: '/channels/mail' });
     await save(page, 'Add report');
 
     await open(page, 'admin?section=backup');

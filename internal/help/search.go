@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"banyan/yamlfile"
 )
 
 const (
@@ -16,6 +18,8 @@ const (
 	// A word of at least minCompleted letters stands for up to maxCompletions longer ones.
 	minCompleted   = 3
 	maxCompletions = 16
+	// An unknown word of at least minCorrected letters may be a typo.
+	minCorrected = 6
 
 	// namedBoost raises a section whose heading of several words is all in the query.
 	namedBoost = 1.6
@@ -97,7 +101,19 @@ func (x *index) variantsOf(term string) map[string]float64 {
 			variants[longer] = completionShare
 		}
 	}
+	if len(variants) == 1 && len(term) >= minCorrected {
+		if meant, found := yamlfile.Nearest(term, x.beginningLike(term), 1); found {
+			variants[meant] = completionShare
+		}
+	}
 	return variants
+}
+
+// beginningLike returns the terms that have the same first byte as a term.
+func (x *index) beginningLike(term string) []string {
+	first, _ := slices.BinarySearch(x.terms, term[:1])
+	end, _ := slices.BinarySearch(x.terms, term[:1]+"\xff")
+	return x.terms[first:end]
 }
 
 // score adds one word of a query to the matches. Only its best variant counts in a section, and the
@@ -135,6 +151,8 @@ func (s section) part() (name string, boost float64) {
 		return "Driver", 1
 	case s.address == "reference/cli":
 		return "Command", 0.8
+	case slices.Contains([]string{"upgrading", "promises", "reference/kinds"}, s.address) && s.heading.Level > 0:
+		return "Reference", 0.6 // these mention every subject, and explain none
 	default:
 		return "Reference", 1
 	}

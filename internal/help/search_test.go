@@ -56,6 +56,13 @@ func TestBeginnersFindTheirAnswers(t *testing.T) {
 		"update to a new version":               "upgrading",
 		"hardware requirements":                 "reference/operations",
 		"installation":                          "guides/install",
+		"lost pasword":                          "reference/security#a-lost-password",
+		"dashbaord":                             "guides/dashboard",
+		"notifications through proxy":           "guides/common-questions#can-notifications",
+		"retry failed notification":             "guides/common-questions#is-a-notification-lost",
+		"config in git":                         "guides/common-questions#can-i-keep",
+		"status page":                           "guides/common-questions#is-there-a-public",
+		"delete old data":                       "guides/common-questions#how-long",
 		"dashb":                                 "guides/dashboard",
 	} {
 		urls := found(t, question)
