@@ -123,7 +123,10 @@ test('a first node', async ({ browser }) => {
     await button(page, 'Add rota').click();
     await fill(page, { Label: 'Ops', 'Add a user': 'alice' });
     await fill(page, { 'Add a user': 'bob' });
-    await page.getByRole('dialog').getByLabel(/warnings and worse/).uncheck();
+    await page
+      .getByRole('dialog')
+      .getByLabel(/warnings and worse/)
+      .uncheck();
     await save(page, 'Save');
     await open(page, 'oncall');
     await picture(page, 'on-call');

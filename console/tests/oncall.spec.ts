@@ -26,6 +26,8 @@ test('set up a rota, stand in from a phone, subscribe, and route to it', async (
     'Add a user': 'admin',
     'Each turn lasts': '3d',
   });
+  await expect(page.getByRole('dialog')).toContainText('Nothing reaches alice');
+  await page.getByLabel(/warnings and worse/).uncheck();
   await submit(page, 'Save');
   await expect(card).toContainText('alice has no address');
 
@@ -72,15 +74,7 @@ test('set up a rota, stand in from a phone, subscribe, and route to it', async (
 
   await own.at('hq', 'create', '/routes/ops', 'route', 'channel=/users/alice', 'enabled=false');
   await go(page, 'oncall?context=/routes/ops&tab=settings');
-  await page
-    .locator('.field')
-    .filter({ has: page.getByLabel('Escalate', { exact: true }) })
-    .getByRole('button')
-    .click();
-  await page.getByRole('dialog').getByText('Control room').click();
-  await page
-    .getByRole('dialog')
-    .getByRole('button', { name: /^Choose/ })
-    .click();
-  await expect(page.getByLabel('Escalate', { exact: true })).toHaveValue('15m /rotas/control-room');
+  await page.getByLabel('Escalate', { exact: true }).selectOption('/rotas/control-room');
+  await button(page, 'Save').click();
+  await expect.poll(() => own.at('hq', 'get', '/routes/ops:escalate')).toContain('15m /rotas/control-room');
 });

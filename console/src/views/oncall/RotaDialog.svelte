@@ -19,7 +19,7 @@
   import { addMail } from '../admin/sections';
   import LayerFields from './LayerFields.svelte';
   import { layerOf, layersTable, shortShift } from './layers';
-  import { loadReach, makeReachable, needsPersonalChannel } from './reach';
+  import { loadReach, makeReachable, needsPersonalChannel, pagesWithoutMail } from './reach';
   import ZoneInput from './ZoneInput.svelte';
 
   interface Props {
@@ -128,7 +128,12 @@
       <span>Holidays</span><input class="input" placeholder="e.g. 12-25, 2030-04-19" bind:value={holidays} />
     </label>
   {/if}
-  {#if reach.value?.unreachable.length}
+  {#if reach.value && pagesWithoutMail(reach.value)}
+    <p class="notice" data-tone="warning">
+      Nothing reaches {reach.value.unreachable.map(({ user }) => user).join(', ')} until they enter an address under On-call
+      › Your addresses.
+    </p>
+  {:else if reach.value?.unreachable.length}
     {const { unreachable, channel } = $derived(reach.value)}
     {#each unreachable.filter(({ settings }) => !settings.email) as { user } (user)}
       <label class="field">

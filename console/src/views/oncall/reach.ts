@@ -32,8 +32,14 @@ export async function loadReach(users: string[], signal?: AbortSignal): Promise<
 
 export const needsPersonalChannel = ({ unreachable }: Reach) => unreachable.some((c) => !c.served.includes('email'));
 
+/** A team that is paged without mail enters its addresses afterwards. */
+export const pagesWithoutMail = ({ channel, unreachable }: Reach) =>
+  !channel && unreachable.some((c) => c.served.length);
+
 export async function makeReachable(users: string[], addresses: Record<string, string>) {
   const reach = await loadReach(users);
+  if (pagesWithoutMail(reach)) return;
+
   for (const { user, settings } of reach.unreachable) {
     if (!reach.channel) throw new Problem({ kind: 'invalid', detail: `Nothing can reach ${user}. Set up mail first` });
     if (settings.email) continue;
