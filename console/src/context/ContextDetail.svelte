@@ -105,17 +105,17 @@
     {#if tab !== 'alerts' && segments(path).includes('devices')}<LeftOut {path} />{/if}
     <Tabs label="Parts of the context{covered ? ' behind the panel' : ''}" {tabs} current={tab} link={tabLink} />
     {#if context && (['overview', 'ports', 'tables'].includes(tab) || (tab === 'contents' && table))}
-      <Lazy from={import('../device/DeviceTab.svelte')}>
+      <Lazy load={() => import('../device/DeviceTab.svelte')}>
         {#snippet children(DeviceTab)}<DeviceTab {tab} {context} {folders} {ports} {faults} {link} />{/snippet}
       </Lazy>
     {:else if tab === 'contents'}
       <Contents {path} page={below} {link} />
     {:else if tab === 'checks'}
-      <Lazy from={import('../views/checks/Checks.svelte')}>
+      <Lazy load={() => import('../views/checks/Checks.svelte')}>
         {#snippet children(Checks)}<Checks {path} />{/snippet}
       </Lazy>
     {:else if tab === 'neighbours'}
-      <Lazy from={import('./Neighbours.svelte')}>
+      <Lazy load={() => import('./Neighbours.svelte')}>
         {#snippet children(Neighbours)}<Neighbours {path} {link} stale={Boolean(context?.stale)} />{/snippet}
       </Lazy>
     {:else if tab === 'alerts'}
@@ -134,14 +134,14 @@
       <RecentEvents {path} />
       <a class="link more" href={route.to('events', { q: `path:${path}` })}>Search these events</a>
     {:else if tab === 'audit'}
-      <Lazy from={import('../views/admin/Audit.svelte')}>
+      <Lazy load={() => import('../views/admin/Audit.svelte')}>
         {#snippet children(Audit)}<Audit {path} />{/snippet}
       </Lazy>
     {:else if context && tab === 'values'}
       <Values {context} />
     {:else if context && tab === 'settings'}
       <div class="scroll">
-        <Lazy from={import('../forms/SettingsForm.svelte')}>
+        <Lazy load={() => import('../forms/SettingsForm.svelte')}>
           {#snippet children(SettingsForm)}<SettingsForm {context} />{/snippet}
         </Lazy>
       </div>

@@ -1,17 +1,18 @@
-<!-- Shows a component whose code is loaded on first use, which keeps the first view small. -->
+<!-- Shows a component whose code is loaded on first use. One that needs props is handed to `children`. -->
 <script lang="ts" generics="T">
-  import type { Snippet } from 'svelte';
+  import type { Component, Snippet } from 'svelte';
   import Empty from './Empty.svelte';
 
-  let { from, children }: { from: Promise<{ default: T }>; children: Snippet<[T]> } = $props();
+  let { load, children }: { load: () => Promise<{ default: T }>; children?: Snippet<[T]> } = $props();
 </script>
 
-{#await from}
-  <div role="status" aria-busy="true" aria-label="Loading"></div>
+{#await load()}
+  <div class="view" role="status" aria-busy="true" aria-label="Loading"></div>
 {:then loaded}
-  {@render children(loaded.default)}
+  {const View = $derived(loaded.default as Component)}
+  {#if children}{@render children(loaded.default)}{:else}<View />{/if}
 {:catch}
-  <Empty icon="offline" title="This page could not be loaded" text="The node did not answer, or has been upgraded.">
+  <Empty icon="offline" title="This view could not be loaded" text="The node did not answer, or has been upgraded.">
     <button class="button" onclick={() => location.reload()}>Reload</button>
   </Empty>
 {/await}
