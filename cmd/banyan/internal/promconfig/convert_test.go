@@ -101,6 +101,13 @@ func TestIncludedJobWithCredentials(t *testing.T) {
 	}
 }
 
+// A reader hands over only the beginning of such a file, which must not pass for an empty one.
+func TestOversizedFileIsRefused(t *testing.T) {
+	if _, err := parseFile("big.yml", []byte(strings.Repeat("#", 4<<20+1))); err == nil {
+		t.Error("it was read as an empty file")
+	}
+}
+
 func FuzzConvert(f *testing.F) {
 	f.Add(oneJob + "  params: {a: [b]}\n  bearer_token: c\n  relabel_configs: [&r {action: keep}, *r]")
 	f.Fuzz(func(t *testing.T, source string) {

@@ -39,7 +39,7 @@ func parseFile(name string, source []byte) (*section, error) {
 	}
 
 	f := &file{folder: folder, Reader: &yamlfile.Reader{File: name, What: "configuration", Begin: "begin with `scrape_configs:`", MaxBytes: promrules.MaxFileBytes}}
-	if onlyComments.Match(source) {
+	if len(source) <= promrules.MaxFileBytes && onlyComments.Match(source) {
 		return f.sectionOf(nil, "the file"), nil
 	}
 	if root := f.Document(source); root != nil {
