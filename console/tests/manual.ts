@@ -91,7 +91,10 @@ test('a first node', async ({ browser }) => {
     await save(page, 'Add device');
 
     await open(page, 'situation');
-    await button(page, 'Get alerts by mail').click();
+    await page.getByRole('navigation', { name: 'Views' }).waitFor();
+    await page.keyboard.press('Control+k');
+    await page.keyboard.type('mail');
+    await page.getByRole('dialog').getByRole('option').first().click();
     await fill(page, {
       Label: 'Mail',
       Server: 'mail.example.com:587',

@@ -157,7 +157,7 @@
   {/if}
   {#snippet footer()}
     {#if chosen}
-      <button type="button" class="button" onclick={() => openForm(chosen.kind)}>More settings…</button>
+      <button type="button" class="button" onclick={() => openForm(chosen.kind)}>Advanced…</button>
     {/if}
   {/snippet}
 </Dialog>
