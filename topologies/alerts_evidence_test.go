@@ -22,8 +22,13 @@ func TestRestartIsNoSignOfLife(t *testing.T) {
 		n.set("berlin", "/alerts/device-down:message", "{name} is down")
 		n.expect(80*time.Second, "berlin", "tank is down")
 		n.restart("berlin")
+		n.expect(30*time.Second, "berlin", "tank is down")
+
+		// More time to report is no sign of life either.
+		n.set("berlin", "/devices/tank:offline_after", "10m")
 		n.expect(30*time.Second, "berlin", "tank is down [unknown]")
-		n.expect(time.Minute, "berlin", "tank is down")
+		n.set("berlin", "/devices/tank:offline_after", "1m")
+		n.expect(70*time.Second, "berlin", "tank is down")
 		n.push("/devices/tank", `{"level": 1}`)
 		n.expect(5*time.Second, "berlin", "tank is down [cleared]")
 		id := n.expect(80*time.Second, "berlin", "tank is down")[0].GetId()
