@@ -63,6 +63,8 @@ func TestBeginnersFindTheirAnswers(t *testing.T) {
 		"config in git":                         "guides/common-questions#can-i-keep",
 		"status page":                           "guides/common-questions#is-there-a-public",
 		"delete old data":                       "guides/common-questions#how-long",
+		"not getting emails":                    "guides/mail-alerts#if-no-mail-arrives",
+		"remote site offline":                   "guides/remote-site#when-the",
 		"dashb":                                 "guides/dashboard",
 	} {
 		urls := found(t, question)
