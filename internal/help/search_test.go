@@ -57,7 +57,7 @@ func TestBeginnersFindTheirAnswers(t *testing.T) {
 		"hardware requirements":                 "reference/operations",
 		"installation":                          "guides/install",
 		"lost pasword":                          "reference/security#a-lost-password",
-		"dashbaord":                             "guides/dashboard",
+		"dasbhoard":                             "guides/dashboard",
 		"notifications through proxy":           "guides/common-questions#can-notifications",
 		"retry failed notification":             "guides/common-questions#is-a-notification-lost",
 		"config in git":                         "guides/common-questions#can-i-keep",
