@@ -106,7 +106,7 @@ var matrixKinds = map[string]matrixEntry{
 var matrixArguments = map[string][]string{
 	"alert:test": {"from={hour ago}"}, "route:explain": {"alert={id}"}, "route:test": {"path={root}/devices/pump"}, "devices:test": {"kind=simulator",
 		`hints={"columns":[{"name":"name","type":"string"},{"name":"value","type":"string"}],"rows":[]}`},
-	"devices:propose": {"address=127.0.0.1", "kind=simulator"},
+	"devices:propose": {"address=127.0.0.1", "kind=simulator"}, "checks:drill": {"path={root}/devices/pump", "for=10s"},
 
 	"checks:set": {"check=certificate", "delay=2s"}, "checks:unset": {"check=certificate"}, "checks:accept": {"path={root}/devices"},
 	"discover": {"subnet=no subnet"}, "download": {"id={run}"}, "log": {"run=1"}, "cancel": {"run=1"}, "behind": {"position=1"},

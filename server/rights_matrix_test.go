@@ -177,7 +177,7 @@ func (p *placement) fillAll(texts []string) (filled []string) {
 }
 
 // ofThePlace is what may differ between places: the way to the site, the user's name, numbers and IDs.
-var ofThePlace = regexp.MustCompile(`/north/sites/a|@hq, as told by north|@hq|@site|[0-9a-f]{8,}|[A-Z2-7]{20,}|[0-9][0-9.]*([mµn]?s\b)?`)
+var ofThePlace = regexp.MustCompile(`/north/sites/a|@hq, as told by north|@hq|@site|drill-[0-9a-z]+|[0-9a-f]{8,}|[A-Z2-7]{20,}|[0-9][0-9.]*([mµn]?s\b)?`)
 
 // try runs a command as the user, and notes the answer.
 func (p *placement) try(line string, arguments ...string) (results map[string]string, done bool) {
