@@ -56,7 +56,7 @@ func DecodeOTLP(body []byte, isJSON bool) (*Batch, error) {
 		shared := resourceLabels(resource.GetResource().GetAttributes())
 		for _, scope := range resource.GetScopeMetrics() {
 			for _, m := range scope.GetMetrics() {
-				b.metric(m, shared)
+				b.metric(m, &origin{labels: shared})
 			}
 		}
 	}
@@ -105,6 +105,11 @@ func resourceLabels(attributes []*common.KeyValue) []Label {
 	return append(labels, Label{"job", job}, Label{"instance", cmp.Or(get("service.instance.id"), get("host.name"))})
 }
 
+// origin is what the metrics of one scope of a resource have in common.
+type origin struct {
+	labels []Label
+}
+
 type dataPoint interface {
 	GetAttributes() []*common.KeyValue
 	GetTimeUnixNano() uint64
@@ -112,7 +117,7 @@ type dataPoint interface {
 }
 
 // point returns a function that adds a series of a data point, with a suffix to the metric's name.
-func (b *Batch) point(m *metrics.Metric, p dataPoint, shared []Label) func(suffix string, v float64, extra ...Label) {
+func (b *Batch) point(m *metrics.Metric, p dataPoint, shared *origin) func(suffix string, v float64, extra ...Label) {
 	own := labelsOf(p.GetAttributes())
 	return func(suffix string, v float64, extra ...Label) {
 		if b.full() {
@@ -128,45 +133,6 @@ func (b *Batch) point(m *metrics.Metric, p dataPoint, shared []Label) func(suffi
 		if suffix == "_count" || suffix == "_bucket" || unit == "1" || len(unit) > 32 {
 			unit = ""
 		}
-		b.add(name, unit, slices.Concat(extra, own, shared), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}})
-	}
-}
-
-func (b *Batch) metric(m *metrics.Metric, shared []Label) {
-	const delta = metrics.AggregationTemporality_AGGREGATION_TEMPORALITY_DELTA
-	if m.GetSum().GetAggregationTemporality() == delta || m.GetHistogram().GetAggregationTemporality() == delta {
-		b.Reject(len(m.GetSum().GetDataPoints())+len(m.GetHistogram().GetDataPoints()), "delta temporality is not supported: send cumulative values")
-		return
-	}
-	b.Reject(len(m.GetExponentialHistogram().GetDataPoints()), "exponential histograms are not supported: use explicit buckets")
-	for _, p := range slices.Concat(m.GetGauge().GetDataPoints(), m.GetSum().GetDataPoints()) {
-		v, suffix := p.GetAsDouble(), ""
-		if whole, is := p.GetValue().(*metrics.NumberDataPoint_AsInt); is {
-			v = float64(whole.AsInt)
-		}
-		if m.GetSum().GetIsMonotonic() {
-			suffix = "_total"
-		}
-		b.point(m, p, shared)(suffix, v)
-	}
-	for _, p := range m.GetHistogram().GetDataPoints() {
-		add, below := b.point(m, p, shared), 0.0
-		for i, bound := range p.GetExplicitBounds()[:min(len(p.GetExplicitBounds()), len(p.GetBucketCounts()))] {
-			below += float64(p.GetBucketCounts()[i])
-			add("_bucket", below, Label{"le", formatFloat(bound)})
-		}
-		add("_bucket", float64(p.GetCount()), Label{"le", "+Inf"})
-		add("_count", float64(p.GetCount()))
-		if p.Sum != nil {
-			add("_sum", p.GetSum())
-		}
-	}
-	for _, p := range m.GetSummary().GetDataPoints() {
-		add := b.point(m, p, shared)
-		for _, q := range p.GetQuantileValues() {
-			add("", q.GetValue(), Label{"quantile", formatFloat(q.GetQuantile())})
-		}
-		add("_count", float64(p.GetCount()))
-		add("_sum", p.GetSum())
+		b.add(name, unit, slices.Concat(extra, own, shared.labels), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}})
 	}
 }
