@@ -1,0 +1,112 @@
+package senders
+
+import (
+	"time"
+
+	"banyan/model"
+)
+
+const (
+	// A sender keeps losing data after minLosses losses that span at least minSpan.
+	minLosses = 3
+	minSpan   = time.Minute
+	// Losses with successes between them belong together if they are within mixedGap, which includes
+	// hourly readings. Losses in a row may be as far apart as a weekly job.
+	mixedGap  = 70 * time.Minute
+	inARowGap = 8 * 24 * time.Hour
+
+	// RecoveryTime is how long a sender that lost everything must succeed.
+	RecoveryTime = time.Minute
+	// Otherwise losses have ended after minQuiet, or after missedTurns of their intervals if that is longer.
+	minQuiet    = 15 * time.Minute
+	missedTurns = 3
+)
+
+// History sums up what a sender has sent since the node started.
+type History struct {
+	First, Last time.Time
+	To          model.Path // its last destination
+	Losses      Losses
+
+	pause time.Duration // the longest between two requests
+}
+
+// Losses is the latest run of requests that were not stored in full.
+type Losses struct {
+	Outcome     // of the last one
+	First, Last time.Time
+
+	count     int
+	gap       time.Duration // the longest recent one between two of them
+	storedAt  time.Time     // when data was last stored during the run, before Last
+	recovered time.Time     // the first success since Last
+}
+
+func (h *History) note(now time.Time, o Outcome) {
+	if h.First.IsZero() {
+		h.First = now
+	} else {
+		h.pause = max(h.pause, now.Sub(h.Last))
+	}
+	h.Last = now
+	if !o.To.IsRoot() {
+		h.To = o.To
+	}
+
+	if o.Cause != "" {
+		h.Losses.add(now, o)
+	} else if h.Losses.recovered.IsZero() {
+		h.Losses.recovered = now
+	}
+}
+
+// InUse reports whether the sender is expected to send again: it has been silent for less than idle, or
+// than a few of its longest pauses.
+func (h *History) InUse(now time.Time, idle time.Duration) bool {
+	return now.Sub(h.Last) < max(idle, missedTurns*h.pause)
+}
+
+func (l *Losses) add(now time.Time, o Outcome) {
+	if !l.continuesAt(now) {
+		*l = Losses{First: now, Last: now}
+	}
+	if o.Partial || !l.recovered.IsZero() {
+		l.storedAt = now
+	}
+
+	// One long gap fades with the time that passes, but not with the requests of a burst.
+	since := now.Sub(l.Last)
+	l.gap = max(l.gap-since, since)
+	l.count++
+	l.Outcome = o
+	l.Last = now
+	l.recovered = time.Time{}
+}
+
+func (l *Losses) continuesAt(now time.Time) bool {
+	switch gap := now.Sub(l.Last); {
+	case l.count == 0:
+		return false
+	case l.Partial, !l.recovered.IsZero():
+		return gap <= mixedGap
+	default:
+		return gap <= inARowGap
+	}
+}
+
+// Total reports whether nothing was stored between the recent losses.
+func (l *Losses) Total() bool { return l.Last.Sub(l.storedAt) >= max(minSpan, missedTurns*l.gap) }
+
+// Ongoing reports whether the sender keeps losing data.
+func (l *Losses) Ongoing(now time.Time) bool {
+	switch {
+	case l.count < minLosses, l.Last.Sub(l.First) < minSpan:
+		return false
+	case l.Total() && !l.recovered.IsZero():
+		return now.Sub(l.recovered) < RecoveryTime && l.recent(now)
+	default:
+		return l.recent(now)
+	}
+}
+
+func (l *Losses) recent(now time.Time) bool { return now.Sub(l.Last) < max(minQuiet, missedTurns*l.gap) }

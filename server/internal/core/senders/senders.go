@@ -1,0 +1,65 @@
+// Package senders records what becomes of the data of known senders, and decides when one keeps
+// losing it. It raises no alert: package senderalerts does.
+package senders
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"banyan/internal/clip"
+	"banyan/model"
+)
+
+// maxCauseBytes leaves room for the sender's name in an alert's message.
+const maxCauseBytes = 400
+
+// Outcome is what became of one request or message. It has no Cause if all of it was stored.
+type Outcome struct {
+	To      model.Path // the root if the sender may not operate the destination
+	Cause   string
+	Hint    string
+	Partial bool         // some of the data was stored
+	Named   []model.Path // further contexts that Cause is about
+}
+
+// Tracker has the history of each sender, by the context that identifies it: a token, a user or a
+// device. Only authenticated senders may be noted, so the tree bounds its size.
+type Tracker struct {
+	now func() time.Time
+
+	mu  sync.Mutex // guards all
+	all map[model.ContextID]History
+}
+
+// New returns an empty Tracker.
+func New(now func() time.Time) *Tracker {
+	return &Tracker{now: now, all: map[model.ContextID]History{}}
+}
+
+// Note records an outcome.
+func (t *Tracker) Note(sender model.ContextID, o Outcome) {
+	if len(o.Cause) > maxCauseBytes {
+		o.Cause = clip.Prefix(o.Cause, maxCauseBytes) + "…"
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	h := t.all[sender]
+	h.note(t.now(), o)
+	t.all[sender] = h
+}
+
+// All returns a copy of the histories.
+func (t *Tracker) All() map[model.ContextID]History {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.all)
+}
+
+// Forget drops the history of a sender.
+func (t *Tracker) Forget(sender model.ContextID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.all, sender)
+}
