@@ -112,6 +112,11 @@ suites:
       - cmd/banyan TestApplyThatFailsChangesNothing|TestExportedAndAppliedNodesAreEqual
       - topologies TestDemo.*|TestEverythingArrives|TestHeavyIoTCloud
 
+  # The recipes of the manual, with real log shippers, agents and SDKs.
+  - name: senders
+    tests:
+      - topologies TestHeavySender.*
+
   - name: paging
     tests:
       - topologies TestHeavyNeverSilent
