@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/lineprotocol"
 	"banyan/model"
 )
 
@@ -86,8 +87,8 @@ func (p *Point) CheckSeries(text string, f Format) {
 	case !f.hasMetrics():
 		p.series = &Series{name: text}
 	default:
-		s := lineScanner{rest: text}
-		if p.series = s.series(); p.series == nil || s.rest != "" {
+		name, tags, ok := lineprotocol.Series(text)
+		if p.series = (&Series{name, tags}); !ok {
 			p.Source.Fault("series", "write it as in line protocol, like 'cpu,cpu=cpu-total'", "%.80q is not a series", text)
 		}
 	}
