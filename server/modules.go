@@ -24,6 +24,7 @@ import (
 	"banyan/server/internal/alerting/notify/pagerduty"
 	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/alerting/ruleapi"
+	"banyan/server/internal/alerting/senderalerts"
 	"banyan/server/internal/alerting/status"
 	"banyan/server/internal/collection/cabling"
 	"banyan/server/internal/collection/devicehub"
@@ -118,7 +119,7 @@ func (n *Node) list() []controller.Module {
 		n.devices.Module(),
 		n.brokers.Module(),
 		targets.Module(targets.Config{Env: n.env(), Router: n.router, CheckDevice: n.devices.Manager.Check}),
-		push.Module(push.Config{Tree: n.env().Tree, Router: n.router, Devices: n.devices, Keys: n.jobKeys, EnterStream: n.api.EnterStream}),
+		push.Module(push.Config{Tree: n.env().Tree, Router: n.router, Devices: n.devices, Keys: n.jobKeys, Senders: n.auth.Senders, EnterStream: n.api.EnterStream}),
 		n.logs.Module(),
 		n.searcher.Module(),
 		n.correlation.Module(),
@@ -130,8 +131,9 @@ func (n *Node) list() []controller.Module {
 		n.alerts.Module(),
 		deviceAlarms.Module(),
 		n.mute.Module(),
+		senderalerts.Module(senderalerts.Config{Env: n.env(), Alerts: n.alerts, Senders: n.auth.Senders}),
 		n.models.Module(),
-		ruleapi.Module(n.alerts.Rules, n.models.Rules),
+		ruleapi.Module(ruleapi.Config{Env: n.env(), Sources: []ruleapi.Source{n.alerts.Rules, n.models.Rules}, Open: n.alerts.Open, Decider: n.router.Decider}),
 		n.cluster.Module(),
 		failovergaps.Module(n.env(), n.logs.All[model.LogEvent]),
 		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),

@@ -32,7 +32,7 @@ var _ devices.Streamer = (*device)(nil)
 // counts are the counters since the device was opened.
 type counts struct {
 	received, kept, unparsed, split, lost, refused atomic.Int64
-	unknownTime, unknownEncoding                   atomic.Int64
+	unknownTime, unknownEncoding, expired          atomic.Int64
 
 	listenErr atomic.Pointer[error] // why it cannot listen; nil, or a pointer to nil, if it can
 	refusal   atomic.Pointer[error] // why the last events were not stored; nil, or a pointer to nil, if they were
@@ -63,6 +63,7 @@ func (d *device) report(publish devices.Publisher) {
 		variableRefused:         d.counts.refused.Load(),
 		variableUnknownTime:     d.counts.unknownTime.Load(),
 		variableUnknownEncoding: d.counts.unknownEncoding.Load(),
+		variableExpired:         d.counts.expired.Load(),
 	}
 	var updates [len(values)]devices.Update
 	for i, v := range values {

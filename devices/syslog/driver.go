@@ -47,6 +47,7 @@ const (
 	variableRefused
 	variableUnknownTime
 	variableUnknownEncoding
+	variableExpired
 )
 
 var schema = &model.Schema{
@@ -76,6 +77,7 @@ var schema = &model.Schema{
 
 		variableUnknownTime:     counter("unknown_time", "Messages whose time zone or date could not be interpreted for certain."),
 		variableUnknownEncoding: counter("unknown_encoding", "Messages that are not valid in the expected encoding; their raw bytes are stored as well."),
+		variableExpired:         counter("expired_certificates", "Connections refused because a client certificate from the trusted CA has expired."),
 	},
 }
 

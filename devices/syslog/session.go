@@ -58,7 +58,11 @@ func (d *device) serve(ctx context.Context, conn net.Conn, secure *tls.Config, t
 	source := doorstep.Source(conn.RemoteAddr())
 	if step, stands := conn.(*doorstep.Conn); stands {
 		safe := tls.Server(conn, secure)
-		if safe.HandshakeContext(ctx) != nil || !step.LetIn() {
+		err := safe.HandshakeContext(ctx)
+		if hasExpired(err, secure.ClientCAs) {
+			d.counts.expired.Add(1)
+		}
+		if err != nil || !step.LetIn() {
 			return ctx.Err() != nil
 		}
 		conn = safe

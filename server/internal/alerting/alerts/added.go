@@ -70,13 +70,30 @@ func (c *Config) followsUpgrade(definition, value string) bool {
 // with the value "summary".
 func (e *engine) upgradeMark(in *instance, value string) string {
 	novelty := e.noveltyOf(in)
-	switch summaryEnd := e.newUntil[novelty].Std().Add(summarizedFor - newFor); {
-	case e.Now().Before(summaryEnd) && !e.isFreshOutage(in):
+	switch {
+	case e.isSummarized(novelty) && !e.isFreshOutage(in):
 		return "summary"
 	case e.followsUpgrade(novelty, ""), e.followsUpgrade(in.def.builtin, value):
 		return "true"
 	}
 	return ""
+}
+
+// externalMark is upgradeMark for an alert that is handed to a built-in definition, and has had a mark or "".
+func (e *engine) externalMark(definition, had string) string {
+	switch {
+	case !e.followsUpgrade(definition, ""):
+		return ""
+	case had != "":
+		return had
+	case definition == builtin.SenderProblem && e.isSummarized(definition):
+		return "summary"
+	}
+	return "true"
+}
+
+func (e *engine) isSummarized(novelty string) bool {
+	return e.Now().Before(e.newUntil[novelty].Std().Add(summarizedFor - newFor))
 }
 
 // isFreshOutage reports whether an MQTT device has failed since the upgrade, which cannot wait for a summary.

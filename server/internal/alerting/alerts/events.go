@@ -333,12 +333,13 @@ func (e *engine) applyExternal(in *instance, a *External) {
 		r.Named = a.Named
 		r.Label = cmp.Or(a.Label, r.Label)
 		r.Expires = a.Expires
+		mark := e.externalMark(in.def.builtin, r.Labels[LabelAfterUpgrade])
 		r.Labels = make(map[string]string, len(a.Labels))
 		for name, value := range a.Labels {
 			r.Labels[lifecycle.Shorten(name, maxLabelBytes)] = lifecycle.Shorten(value, maxLabelBytes)
 		}
-		if e.followsUpgrade(in.def.builtin, "") {
-			r.Labels[LabelAfterUpgrade] = "true"
+		if mark != "" {
+			r.Labels[LabelAfterUpgrade] = mark
 		}
 		r.Description = cmp.Or(lifecycle.Shorten(strings.ToValidUTF8(a.Description, "?"), lifecycle.MaxMessageBytes), in.def.description)
 		r.Runbook = cmp.Or(lifecycle.Shorten(strings.ToValidUTF8(a.Runbook, "?"), lifecycle.MaxMessageBytes), in.def.runbook)

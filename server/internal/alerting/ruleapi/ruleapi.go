@@ -15,6 +15,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -25,15 +26,25 @@ import (
 // Source returns the rules that somebody may see.
 type Source func(access.Principal) []series.Status
 
+// Config is what the module needs.
+type Config struct {
+	controller.Env
+	Sources []Source // of the rules that this node evaluates
+	Open    func() []*alerts.Alert
+	Decider func() *access.Decider
+}
+
 // Module registers the routes with a node.
-func Module(sources ...Source) controller.Module {
+func Module(cfg Config) controller.Module {
 	m := controller.Module{Name: "rules"}
 	for name, answer := range map[string]func([]series.Status, url.Values) (any, error){"rules": groupsOf, "alerts": alertsOf} {
 		handler := func(w http.ResponseWriter, r *http.Request) {
 			var rules []series.Status
-			for _, source := range sources {
-				rules = append(rules, source(auth.CallerOf(r.Context()).Principal)...)
+			who := auth.CallerOf(r.Context()).Principal
+			for _, source := range cfg.Sources {
+				rules = append(rules, source(who)...)
 			}
+			rules = cfg.withOthers(who, rules)
 			slices.SortStableFunc(rules, func(a, b series.Status) int { return a.Path.Compare(b.Path) })
 			data, err := answer(rules, r.URL.Query())
 			write(w, data, err)
@@ -41,6 +52,7 @@ func Module(sources ...Source) controller.Module {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			m.Routes = append(m.Routes, controller.Route{
 				Pattern: method + " /prometheus/api/v1/" + name, Handler: http.HandlerFunc(handler), Requirement: access.Requirement{Who: access.Filtered, Right: model.RightView},
+				BasicAuth: true, Compressed: true,
 			})
 		}
 	}

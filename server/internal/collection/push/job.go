@@ -32,12 +32,12 @@ func (r routes) job(w http.ResponseWriter, q *http.Request) {
 	}
 
 	code, err := exitCodeOf(q)
-	if err != nil {
-		refuse(w, err)
-		return
+	if err == nil {
+		message := fmt.Appendf(nil, `{%q:%d}`, parameterExitCode, code)
+		err = r.deliver(q.Context(), &to, message)(q.Context())
 	}
-	message := fmt.Appendf(nil, `{%q:%d}`, parameterExitCode, code)
-	if err := r.deliver(q.Context(), &to, message)(q.Context()); err != nil {
+	r.Senders.NoteResult(to.ID, to.Path, err)
+	if err != nil {
 		refuse(w, err)
 		return
 	}

@@ -21,6 +21,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/senders"
 	"banyan/tree"
 )
 
@@ -33,6 +34,7 @@ type Config struct {
 	Router  *router.Router
 	Devices *devicehub.Hub
 	Keys    *JobKeys
+	Senders *senders.Tracker
 	// EnterStream counts a connection against the caller's limits. Its context ends with the token.
 	EnterStream func(context.Context) (within context.Context, leave func(), err error)
 }
@@ -46,8 +48,8 @@ func Module(cfg Config) controller.Module {
 	r, need := routes{cfg}, access.Requirement{Who: access.Entitled, Right: model.RightOperate, Field: "path"}
 	byKey := access.Requirement{Who: access.Public}
 	return controller.Module{Name: "push", Observe: r.Keys.observe, Routes: []controller.Route{
-		{Pattern: "POST /v1/push", Requirement: need, Handler: http.HandlerFunc(r.post)},
-		{Pattern: "GET /v1/push", Requirement: need, Handler: http.HandlerFunc(r.socket)},
+		{Pattern: "POST /v1/push", Requirement: need, Handler: http.HandlerFunc(r.post), Intake: "/"},
+		{Pattern: "GET /v1/push", Requirement: need, Handler: http.HandlerFunc(r.socket), Intake: "/"},
 		{Pattern: "GET " + driver.JobRoute + "/{path...}", Requirement: byKey, Handler: http.HandlerFunc(r.job)},
 		{Pattern: "POST " + driver.JobRoute + "/{path...}", Requirement: byKey, Handler: http.HandlerFunc(r.job)},
 	}}

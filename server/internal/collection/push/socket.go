@@ -8,6 +8,7 @@ import (
 
 	driver "banyan/devices/push"
 	"banyan/model"
+	"banyan/server/internal/core/auth"
 
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
@@ -98,7 +99,7 @@ func (r routes) receive(ctx context.Context, conn *websocket.Conn, q *http.Reque
 		to, denied := r.target(q)
 		m := delivered{func(context.Context) error { return denied }, denied != nil}
 		if !m.denied {
-			m.outcome = r.deliver(ctx, &to, body)
+			m.outcome = r.noted(to.Path, r.deliver(ctx, &to, body))
 		}
 		select {
 		case due <- m:
@@ -108,6 +109,17 @@ func (r routes) receive(ctx context.Context, conn *websocket.Conn, q *http.Reque
 		if m.denied {
 			return
 		}
+	}
+}
+
+// noted records the outcome of a sender's message once it is known.
+func (r routes) noted(to model.Path, outcome func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		err := outcome(ctx)
+		if token := auth.CallerOf(ctx).Token; token != nil {
+			r.Senders.NoteResult(token.ID, to, err)
+		}
+		return err
 	}
 }
 

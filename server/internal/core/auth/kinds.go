@@ -93,6 +93,7 @@ var tokenSchema = model.Schema{
 		{Name: settingLogin, Type: model.TypeString, Description: "Of a device login: the user name that MQTT devices send."},
 		{Name: settingBroker, Type: model.TypeString, Description: "Of a device login: the ID of the only broker that accepts it."},
 		{Name: SettingPassword, Type: model.TypeString, Secret: true, Description: "Of a device login: the argon2id hash of its password."},
+		{Name: settingLifetime, Type: model.TypeDuration, Description: "How long the token was issued for."},
 	},
 	Variables: []model.Variable{
 		{Name: variableUsed, Type: model.TypeTime, Description: "When the token was last used, updated every few seconds."},

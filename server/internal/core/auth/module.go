@@ -7,6 +7,7 @@ import (
 	"banyan/pki"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/senders"
 	"banyan/tree"
 )
 
@@ -18,6 +19,7 @@ type Auth struct {
 	Limits   *limits
 	Account  *Account
 	External *External
+	Senders  *senders.Tracker
 	// Displays returns the caller for a display's credential. It is set before the node serves.
 	Displays func(hash TokenHash, address string) (Caller, bool)
 }
@@ -47,7 +49,8 @@ func New(cfg Config) *Auth {
 			node: cfg.Name, now: cfg.Now, reached: cfg.Reached, tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, kinds: cfg.Kinds, audit: cfg.Audit,
 			log: cfg.Log.Named("tokens"), wake: make(chan struct{}, 1), storable: cfg.Storable,
 		},
-		Limits: newLimits(cfg.Tree, cfg.Now),
+		Senders: senders.New(cfg.Now),
+		Limits:  newLimits(cfg.Tree, cfg.Now),
 	}
 	a.Sessions.Lockout.now = cfg.Now // which is monotonic
 	a.Tokens.passwords = a.Sessions.passwords

@@ -164,6 +164,9 @@ func (t *Tokens) create(ctx context.Context, user *tree.Context, terms tokenTerm
 	expires := model.TimeOf(t.reached().Add(terms.lifetime))
 	settings := []store.Setting{{Name: settingHash, Value: model.Bytes(hash[:])}, {Name: settingExpires, Value: model.Instant(expires)}}
 	settings = append(settings, terms.loginSettings()...)
+	if t.storable(controller.KindToken, settingLifetime) {
+		settings = append(settings, store.Setting{Name: settingLifetime, Value: model.Duration(terms.lifetime)})
+	}
 	if terms.scoped {
 		settings = append(settings, store.Setting{Name: settingScoped, Value: model.Bool(true)}, store.Setting{Name: settingScope, Value: RulesValue(terms.scope)})
 	}

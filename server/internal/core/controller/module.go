@@ -137,6 +137,13 @@ type Route struct {
 	Pattern     string // with its method, such as "GET /metrics"
 	Requirement access.Requirement
 	Handler     http.Handler
+	// BasicAuth also accepts an API token as a password, for programs that cannot send it otherwise.
+	BasicAuth bool
+	// Intake marks a route that takes data from senders, whose refusals raise an alert. It is the
+	// destination of a request that names none, or "/". It implies BasicAuth.
+	Intake string
+	// Compressed answers with gzip if the client accepts that.
+	Compressed bool
 }
 
 // Service is a gRPC service on the API listener. A method that Methods does not list is refused.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
+	"banyan/internal/limitedgzip"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
@@ -66,7 +67,7 @@ func (a *API) handler() http.Handler {
 	options := []connect.HandlerOption{
 		connect.WithRequestGate(a.Gate), connect.WithReadMaxBytes(MaxBodyBytes), connect.WithSendMaxBytes(2 * proto.MaxFrameBytes),
 		connect.WithRecover(a.recovered), connect.WithInterceptors(countCalls{a.counts}, errorsOut{a.log}),
-		connect.WithCompressMinBytes(1 << 10), withLimitedGzip(), connect.WithConditionalHandlerOptions(uncompressed),
+		connect.WithCompressMinBytes(1 << 10), limitedgzip.Option(MaxBodyBytes), connect.WithConditionalHandlerOptions(uncompressed),
 	}
 	mux := http.NewServeMux()
 	mount := func(path string, h http.Handler) { mux.Handle(path, h) }

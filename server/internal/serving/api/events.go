@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/senders"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/serving/api/dedup"
@@ -21,6 +22,9 @@ func (a *API) Append(ctx context.Context, q *apiv1.AppendRequest) (*apiv1.Append
 	log, err := a.node.Logs.LogNamed(q.GetLog())
 	if err != nil {
 		return nil, err
+	}
+	if to, err := model.ParsePath(q.GetPath()); err == nil {
+		senders.SentTo(ctx, to)
 	}
 	c, err := a.eventTarget(auth.CallerOf(ctx).Principal, q.GetPath())
 	if err != nil {

@@ -107,7 +107,7 @@ func (a *API) Routes() *routes {
 	for _, m := range a.modules {
 		for _, route := range m.Routes {
 			all.Table[route.Pattern] = route.Requirement
-			all.Handle(route.Pattern, route.Handler)
+			all.add(route)
 		}
 	}
 	return all

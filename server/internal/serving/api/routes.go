@@ -9,9 +9,11 @@ import (
 	"banyan/events/ingest"
 	"banyan/model"
 	"banyan/peering"
+	"banyan/proto/apiv1/apiv1connect"
 	"banyan/rest"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 )
 
@@ -50,13 +52,37 @@ func NewRoutes(a *API, table access.Methods) *routes {
 
 // Handle serves a route.
 func (r *routes) Handle(pattern string, h http.Handler) {
-	r.Served = append(r.Served, pattern)
+	r.add(controller.Route{Pattern: pattern, Handler: h, Intake: eventIntake[pattern]})
+}
+
+// eventIntake has Route.Intake for the API's own routes.
+var eventIntake = map[string]string{"POST /v1/logs": "/events", "POST /v1/events": "/events", "POST " + ingest.GRPCPath: "/events"}
+
+func (r *routes) add(route controller.Route) {
+	h := route.Handler
+	if route.Compressed {
+		h = compressed(h)
+	}
+	h = r.guarded(route.Pattern, h)
+	if route.Intake != "" {
+		h = r.api.tracked(route.Intake, h)
+	}
+	if route.Intake != "" || route.BasicAuth {
+		h = withOtherSchemes(h)
+	}
+
+	r.Served = append(r.Served, route.Pattern)
+	r.mux.Handle(route.Pattern, h)
+}
+
+// guarded enforces the requirement that the table has for a pattern.
+func (r *routes) guarded(pattern string, h http.Handler) http.Handler {
 	requirement, err := r.Table.Of(pattern)
 	if err != nil {
 		r.api.node.Log.Error("a route has no declared access rule, so it denies all callers", "route", pattern)
 		requirement = access.Requirement{}
 	}
-	r.mux.Handle(pattern, http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		ctx, err := r.gate(q.Context(), requirement, q.Header, q.RemoteAddr)
 		if err == nil || model.KindOf(err) == model.KindDenied {
 			err = r.recorded(ctx, requirement, pattern, err)
@@ -66,7 +92,7 @@ func (r *routes) Handle(pattern string, h http.Handler) {
 			return
 		}
 		h.ServeHTTP(w, q.WithContext(ctx))
-	}))
+	})
 }
 
 // operationFetch is the operation in a route's audit rows.
@@ -96,7 +122,10 @@ func (r *routes) HandleFunc(pattern string, f func(http.ResponseWriter, *http.Re
 }
 
 // methods serves the RPCs, which check their own table, at every path without a route.
-func (r *routes) methods(h http.Handler) { r.mux.Handle("/", h) }
+func (r *routes) methods(h http.Handler) {
+	r.mux.Handle("/", h)
+	r.mux.Handle(apiv1connect.EventServiceAppendProcedure, r.api.tracked("/events", h))
+}
 
 // resources serves the REST API, which checks its own table.
 func (r *routes) resources(h http.Handler) { r.mux.Handle("/api/", h) }

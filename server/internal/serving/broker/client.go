@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"banyan/access"
 	"banyan/devices"
@@ -42,6 +43,7 @@ type client struct {
 	sender   mqtt.Sender
 	routes   map[string]*mqtt.Route // of topics that it may publish to
 	routedBy *access.Decider
+	noted    time.Time // see noteEvery
 
 	mu        sync.Mutex // guards the rest
 	visible   map[string]bool
@@ -90,11 +92,16 @@ func (b *broker) signIn(ctx context.Context, given engine.Credentials) (engine.C
 
 // passwordCaller takes a password as an API token, or else as that of a device login.
 func (b *broker) passwordCaller(ctx context.Context, given engine.Credentials) (auth.Caller, error) {
-	if caller, valid := b.Auth.Tokens.Caller(ctx, sha256.Sum256([]byte(given.Password)), given.Address); valid {
+	hash := sha256.Sum256([]byte(given.Password))
+	if caller, valid := b.Auth.Tokens.Caller(ctx, hash, given.Address); valid {
 		return caller, nil
 	}
 	own, _ := b.Tree.Lookup(b.path)
-	return b.Auth.Tokens.LoginCaller(ctx, own.ID, given.User, given.Password, given.Address)
+	caller, err := b.Auth.Tokens.LoginCaller(ctx, own.ID, given.User, given.Password, given.Address)
+	if model.KindOf(err) == model.KindUnauthenticated {
+		b.noteLockedOut(ctx, hash, given.Address, err)
+	}
+	return caller, err
 }
 
 // absent returns the rights of a session whose client is away. They are not valid if its owner is gone.
@@ -217,8 +224,20 @@ func (c *client) MayReceive(topic string) bool {
 // Publish implements engine.Client.
 func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged bool) engine.Result {
 	if isReserved(m.Topic) {
-		return c.request(ctx, m)
+		result := c.request(ctx, m)
+		if result.Reply == nil { // events, and not a command
+			c.note(result.Err)
+		}
+		return result
 	}
+
+	result := c.take(m, acknowledged)
+	c.note(result.Err)
+	return result
+}
+
+// take hands a device's message to the gateway.
+func (c *client) take(m engine.Message, acknowledged bool) engine.Result {
 	r, err := c.route(m.Topic)
 	if err != nil {
 		return engine.Result{Err: err}

@@ -37,7 +37,9 @@ func (e *Engine) routes() (routes []controller.Route) {
 		"query_exemplars": e.exemplars, "format_query": e.format, "targets": e.targets,
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			routes = append(routes, controller.Route{Pattern: method + " /prometheus/api/v1/" + name, Requirement: requirement, Handler: answer})
+			routes = append(routes, controller.Route{
+				Pattern: method + " /prometheus/api/v1/" + name, Requirement: requirement, Handler: answer, BasicAuth: true, Compressed: true,
+			})
 		}
 	}
 	return routes

@@ -21,6 +21,7 @@ const (
 	IncidentWaiting = "incident-waiting"  // holds the alerts that call someone to an incident
 	DeviceAlarm     = "device-alarm"      // holds the alarms that devices detect themselves
 	NotStored       = "alerts-not-stored" // holds the alerts about nodes below that cannot store their own
+	SenderProblem   = "sender-problem"    // holds the alerts about senders that lose data, or soon will
 )
 
 // DeviceDown is the definition for devices that do not work. Each tenant has one of that name too.
@@ -28,7 +29,7 @@ const DeviceDown = "device-down"
 
 // Received reports whether a definition's alerts are handed to it, with their own texts.
 func Received(name string) bool {
-	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored}, name)
+	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem}, name)
 }
 
 // linkDown holds for a link that should be up and is not. States such as invited and disabled are
@@ -48,8 +49,9 @@ var ReportKinds = []string{"table", "availability-report", "alert-report", "cons
 // state of every other context need not be watched.
 var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
 
-// Added are the definitions that release 0.4.0 lacks. Each has at most one alert for a node, which sums it up.
-var Added = []string{"history-overwritten", NotStored}
+// Added are the definitions that release 0.4.0 lacks. Each but SenderProblem has at most one alert for a
+// node, which sums it up.
+var Added = []string{"history-overwritten", NotStored, SenderProblem}
 
 // Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
 // watched value that holds only such findings. They too have at most one alert.
@@ -178,9 +180,10 @@ var Definitions = map[string]map[string]model.Value{
 		"when":     model.String(`!(name in ["incident_end", "incident_revoked", "gap"]) && !(name == "state" && path == "/events")`),
 		"severity": model.String("event"), "by": model.String("path,source,message"), "clear_after": model.Duration(time.Hour),
 	},
-	// The log and the condition of these three are not used. They make them valid for older releases.
+	// The log and the condition of these four are not used. They make them valid for older releases.
 	DeviceAlarm:     {"log": model.String("alert"), "when": model.String("false")},
 	NotStored:       {"log": model.String("alert"), "when": model.String("false"), "severity": model.String("critical")},
+	SenderProblem:   {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	IncidentWaiting: {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	"incident-policy-failing": {
 		"watch": model.String("/incident-policies/**:problem"), "when": model.String(`kind == "incident-policy" && value != ""`),

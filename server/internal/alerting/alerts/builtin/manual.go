@@ -21,6 +21,7 @@ var RaisedWhen = map[string]string{
 	"history-retention":   "The disk budget of history is too small for a policy's retention, or soon will be.",
 	"history-left-out":    "A copy, remote write, sink or metrics receiver leaves out variables. The alert clears 2 minutes after that ends.",
 	"broker-blocked":      "An MQTT client [keeps sending a refused message](broker.md#bridge-another-broker), or `max_devices` keeps a device out.",
+	SenderProblem:         "A known sender [keeps losing data](senders.md#the-alert), or its token is about to expire.",
 	"sink-set-aside":      "A sink holds [records that its destination refuses](sinks.md#refused-records).",
 	"clock-skew":          "A provider's [clock](clocks.md) differs by more than 30 s.",
 	"events-lost":         "A provider dropped events before they were copied.",

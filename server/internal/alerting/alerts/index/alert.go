@@ -131,6 +131,9 @@ func (a *Alert) IsCall() bool {
 // IDAtOwner is the ID that actions must name. It differs from ID only if two nodes claim the same.
 func (a *Alert) IDAtOwner() string { return a.record.ID }
 
+// Annotations returns those of a Prometheus alerting rule. They are read-only.
+func (a *Alert) Annotations() map[string]string { return a.record.Annotations }
+
 // Shows reports whether the owner's record has an action, or is already as that would leave it.
 func (a *Alert) Shows(action *lifecycle.Action) bool {
 	return a.record.shows(action.Token) || a.record.satisfies(action.Name)

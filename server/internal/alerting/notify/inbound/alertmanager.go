@@ -94,6 +94,7 @@ type Receiver struct {
 func (s *Receiver) Route() controller.Route {
 	return controller.Route{
 		Pattern:     "POST /v1/alertmanager",
+		Intake:      Definition,
 		Requirement: access.Requirement{Who: access.Entitled, Right: model.RightOperate, Field: "path"},
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if err := s.receive(r); err != nil {

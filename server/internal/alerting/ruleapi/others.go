@@ -1,0 +1,112 @@
+package ruleapi
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/series"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// labelID tells alerts apart whose other labels are equal.
+const labelID = "banyan_id"
+
+// withOthers adds a rule for each further definition of any tier that has an active alert which the caller
+// may see. Such a rule takes the alertname of its alerts, so one definition can give several.
+func (c *Config) withOthers(who access.Principal, rules []series.Status) []series.Status {
+	listed := map[model.Path]bool{}
+	for i := range rules {
+		listed[rules[i].Path] = true
+	}
+
+	decider, places := c.Decider(), map[model.Address]int{}
+	var added []identified
+	for _, a := range c.Open() {
+		if !a.Active || listed[a.Definition] || !alerts.Visible(decider, who, a) {
+			continue
+		}
+
+		one := alertOf(a, a.SuppressedFor(decider, who))
+		key := model.Address{Path: a.Definition, Name: one.Labels[series.SettingAlertName]}
+		if _, found := places[key]; !found {
+			places[key] = len(rules)
+			rules = append(rules, c.ruleFor(decider, who, a, key.Name))
+		}
+		rule := &rules[places[key]]
+		rule.Alerts = append(rule.Alerts, one)
+		added = append(added, identified{a.ID, one.Labels})
+	}
+	tellApart(added)
+	return rules
+}
+
+// ruleFor describes an alert's definition, as far as it is exported and the caller may read it.
+func (c *Config) ruleFor(decider *access.Decider, who access.Principal, a *alerts.Alert, name string) series.Status {
+	rule := series.Status{Path: a.Definition}
+	d, there := c.Tree.Lookup(a.Definition)
+	if there && series.Readable(decider, who, d.Path, d.Schema.Kind, series.SettingQuery, series.SettingLabels, series.SettingAnnotations) {
+		if r, err := series.NewRule(d.SettingNamed, nil, nil); err == nil && r.Query != "" {
+			rule = r.Status(d.Path, &lifecycle.Policy{Delay: d.SettingNamed("delay").Duration(), ClearDelay: d.SettingNamed("clear_delay").Duration()})
+		}
+	}
+
+	rule.Name = name
+	if !a.Unreachable { // otherwise its health is unknown
+		rule.Time = a.Updated.Std() // the last evaluation that is known here
+	}
+	return rule
+}
+
+func alertOf(a *alerts.Alert, suppressed bool) series.Alert {
+	one := series.Alert{Firing: true, Since: a.Since.Std()}
+	one.Labels = map[string]string{
+		series.SettingAlertName: a.Definition.Base(), "severity": a.Severity.String(), "node": a.Node, "path": a.Path.String(), "variable": a.Variable,
+	}
+	maps.Copy(one.Labels, a.Labels)
+	delete(one.Labels, "__name__")
+	if one.Labels["node"] != a.Node { // as in Kubernetes' series
+		one.Labels["banyan_node"] = a.Node
+	}
+
+	one.Annotations = map[string]string{"summary": a.Message, "description": a.Description, "runbook_url": a.Runbook}
+	maps.Copy(one.Annotations, a.Annotations())
+	if suppressed {
+		one.Annotations["banyan_suppressed"] = a.Suppressed
+	}
+	if a.Unknown {
+		one.Unknown = cmp.Or(a.UnknownReason, "its input is missing")
+	}
+	if number, err := strconv.ParseFloat(cmp.Or(a.Current, a.Value), 64); err == nil {
+		one.Value = strconv.FormatFloat(number, 'e', -1, 64)
+	}
+
+	isEmpty := func(_, text string) bool { return text == "" }
+	maps.DeleteFunc(one.Labels, isEmpty)
+	maps.DeleteFunc(one.Annotations, isEmpty)
+	return one
+}
+
+type identified struct {
+	id     string
+	labels map[string]string
+}
+
+// tellApart makes the labels of alerts distinct, because clients take alerts with equal labels for one.
+func tellApart(all []identified) {
+	first := map[string]identified{}
+	for _, a := range all {
+		key := labels.FromMap(a.labels).String()
+		if other, taken := first[key]; taken {
+			a.labels[labelID] = a.id
+			other.labels[labelID] = other.id
+		} else {
+			first[key] = a
+		}
+	}
+}

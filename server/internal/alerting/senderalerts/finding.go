@@ -1,0 +1,97 @@
+package senderalerts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/senders"
+	"banyan/tree"
+)
+
+// idleAfter is when the token of a frequent sender is no longer in use.
+const idleAfter = time.Hour
+
+// finding is what is wrong with a sender.
+type finding struct {
+	alerts.External
+	to   model.Path
+	seen time.Time // its latest evidence
+}
+
+// find returns a sender's worst problem.
+func (s *service) find(sender *tree.Context, h *senders.History) (f finding, found bool) {
+	losing := h.Losses.Ongoing(s.Now()) && (h.Losses.LockedOut || !s.hasOtherAlert(h.Losses.To))
+	f, found = s.expiry(sender, h)
+	if losing && (!found || h.Losses.Total()) {
+		f, found = s.losses(sender, h), true
+	}
+	if found && sender.Schema.Kind == controller.KindToken {
+		f.Description += " The token's ID is " + sender.Path.Base() + ". Removing the token ends this alert."
+	}
+	return f, found
+}
+
+// hasOtherAlert reports whether history-left-out or broker-blocked reports the losses at a destination.
+func (s *service) hasOtherAlert(to model.Path) bool {
+	switch c, there := s.Tree.Lookup(to); {
+	case !there:
+		return false
+	case c.Schema.Kind == "metrics-receiver":
+		return s.value(to, "left_out").Int64() > 0
+	default:
+		return c.Schema.Kind == kindBroker && s.value(to, "blocked_client").Text() != ""
+	}
+}
+
+func (s *service) losses(sender *tree.Context, h *senders.History) finding {
+	f := finding{to: cmp.Or(h.Losses.To, h.To), seen: h.Losses.Last}
+	f.Description = h.Losses.Hint
+	f.Named = slices.Clone(h.Losses.Named)
+	if to := s.subjectFor(f.to); to.Path == f.to && access.HasSummaries(to.Schema) { // the cause can name any part
+		f.Named = append(f.Named, access.NameAllBelow(to.Path))
+	}
+
+	f.Severity, f.Message = model.SeverityWarning, "some data "
+	if h.Losses.Total() {
+		f.Severity, f.Message = model.SeverityError, "the data "
+	}
+	f.Message += origin(sender) + " is not accepted: " + h.Losses.Cause
+	return f
+}
+
+func origin(sender *tree.Context) string {
+	name := cmp.Or(sender.Label, sender.Path.Base())
+	if kind := sender.Schema.Kind; kind == controller.KindToken || kind == controller.KindUser {
+		return fmt.Sprintf("from the sender %q", name)
+	}
+	return "sent to " + name
+}
+
+// expiry finds a token that is in use near its end, or whose sender goes on after it.
+func (s *service) expiry(token *tree.Context, h *senders.History) (f finding, found bool) {
+	if token.Schema.Kind != controller.KindToken {
+		return f, false
+	}
+	end, notice := auth.Expiry(token)
+	inUse := h.First.Before(end) && h.InUse(s.Now(), min(notice, idleAfter))
+	if !inUse || end.Sub(s.Reached()) > notice {
+		return f, false
+	}
+
+	f = finding{to: h.To, seen: h.Last}
+	f.Description = auth.HintRenew
+	f.Severity = model.SeverityWarning
+	f.Message = fmt.Sprintf("the token of the sender %q expires on %s", token.Label, end.UTC().Format("2006-01-02 at 15:04 UTC"))
+	if h.Last.After(end) {
+		f.Severity = model.SeverityError
+		f.Message = "the data " + origin(token) + " is not accepted: " + auth.CauseExpired
+	}
+	return f, true
+}

@@ -1,0 +1,161 @@
+// Package senderalerts raises one alert for each known sender that keeps losing data, or whose token is
+// about to expire. It does not see requests: the ways in report them to package senders.
+package senderalerts
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/senders"
+	"banyan/tree"
+)
+
+const (
+	lookEvery = 2 * time.Second
+	// rewordEvery limits how often an alert's text follows its cause, which can differ with each request.
+	rewordEvery = time.Minute
+	// unprovenFor is how long an alert from before the start stays if its sender does not succeed.
+	unprovenFor = time.Hour
+
+	labelSender = "sender"
+)
+
+// Config is what the module needs.
+type Config struct {
+	controller.Env
+	Alerts  *alerts.Service
+	Senders *senders.Tracker
+}
+
+type service struct {
+	Config
+	devices sync.Map // the watched devices that count losses, by their IDs
+	agents  sync.Map // the hosts of SNMP devices, by their IDs
+	open    map[model.ContextID]*raised
+}
+
+// raised is an open alert.
+type raised struct {
+	subject  tree.Context
+	severity model.Severity
+	sent     time.Time // zero if it is from before the start
+}
+
+// Module registers the task with a node.
+func Module(cfg Config) controller.Module {
+	s := &service{Config: cfg, open: map[model.ContextID]*raised{}}
+	return controller.Module{Name: "senders", Observe: s.observe, Tasks: []controller.Task{{Name: "senders", Run: s.run}}}
+}
+
+func (s *service) run(ctx context.Context) error {
+	s.adopt()
+	for backoff.Sleep(ctx, lookEvery) {
+		s.countAtDevices()
+
+		all := s.Senders.All()
+		for id := range s.open {
+			if _, heard := all[id]; !heard {
+				all[id] = senders.History{}
+			}
+		}
+		for id, history := range all {
+			s.update(ctx, id, &history)
+		}
+	}
+	return nil
+}
+
+// adopt finds the alerts from before the start.
+func (s *service) adopt() {
+	for _, a := range s.Alerts.Open() {
+		var id model.ContextID
+		own := len(a.Via) == 0 && a.Definition.Base() == builtin.SenderProblem
+		if own && a.Active && id.UnmarshalText([]byte(a.Labels[labelSender])) == nil {
+			subject, _ := s.Tree.Lookup(a.Path)
+			subject.Path = a.Path
+			s.open[id] = &raised{subject: subject, severity: a.Severity}
+		}
+	}
+}
+
+func (s *service) lookUp(id model.ContextID) (tree.Context, bool) {
+	c, there := s.Tree.Lookup(cmp.Or(s.Tree.ByID(id)...))
+	return c, there && c.ID == id
+}
+
+func (s *service) update(ctx context.Context, id model.ContextID, h *senders.History) {
+	sender, there := s.lookUp(id)
+	if !there {
+		s.Senders.Forget(id)
+		s.clear(ctx, id)
+		return
+	}
+
+	switch found, is := s.find(&sender, h); {
+	case is:
+		s.raise(ctx, id, &found)
+	case s.open[id] != nil && !s.isUnproven(s.open[id], h):
+		s.clear(ctx, id)
+	}
+}
+
+// isUnproven reports whether it is too early to say that a problem from before the start has ended.
+func (s *service) isUnproven(r *raised, h *senders.History) bool {
+	onlySucceeds := !h.First.IsZero() && h.Losses.Cause == ""
+	recovered := r.severity == model.SeverityError && onlySucceeds && s.Now().Sub(h.First) >= senders.RecoveryTime
+	return r.sent.IsZero() && !recovered && s.Now().Sub(s.Started) < unprovenFor
+}
+
+// raise raises or updates an alert. One that a user has cleared returns only if the sender goes on.
+func (s *service) raise(ctx context.Context, id model.ContextID, f *finding) {
+	r := s.open[id]
+	if r == nil {
+		r = &raised{subject: s.subjectFor(f.to)}
+	}
+	isDue := f.seen.After(r.sent) && s.Now().Sub(r.sent) >= rewordEvery
+	if f.Severity == r.severity && !isDue {
+		return
+	}
+
+	f.Active = true
+	f.Labels = map[string]string{labelSender: id.String()}
+	if to := s.subjectFor(f.to); to.ID != r.subject.ID {
+		f.Named = append(f.Named, to.Path)
+	}
+	s.open[id] = r
+	if s.send(ctx, id, f.External) {
+		r.severity, r.sent = f.Severity, s.Now()
+	}
+}
+
+// subjectFor returns the destination, or else /system. An alert about a token would reach no other tier.
+func (s *service) subjectFor(to model.Path) tree.Context {
+	c, there := s.Tree.Lookup(to)
+	if !there || to.IsRoot() || !controller.Own(&c) {
+		c, _ = s.Tree.Lookup(controller.SystemPath)
+	}
+	return c
+}
+
+func (s *service) clear(ctx context.Context, id model.ContextID) {
+	if s.open[id] != nil && s.send(ctx, id, alerts.External{}) {
+		delete(s.open, id)
+	}
+}
+
+// send fails while the definition is disabled or alerts cannot be stored. The next look tries again.
+func (s *service) send(ctx context.Context, id model.ContextID, a alerts.External) (stored bool) {
+	r := s.open[id]
+	if moved, there := s.lookUp(r.subject.ID); there {
+		r.subject = moved
+	}
+	a.Key = id.String()
+	return s.Alerts.ReceiveAs(ctx, builtin.SenderProblem, r.subject.Path, []alerts.External{a}) == nil
+}

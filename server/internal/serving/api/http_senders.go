@@ -1,0 +1,83 @@
+package api
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"net/http"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/senders"
+)
+
+// withOtherSchemes also accepts an API token by basic authentication, and as InfluxDB's clients send it.
+func withOtherSchemes(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		if token := tokenInOtherScheme(q); strings.HasPrefix(token, auth.TokenPrefix) {
+			q.Header.Set("Authorization", "Bearer "+token)
+		}
+		next.ServeHTTP(w, q)
+	})
+}
+
+func tokenInOtherScheme(q *http.Request) string {
+	if scheme, token, _ := strings.Cut(q.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Token") {
+		return token[strings.LastIndexByte(token, ':')+1:] // clients of InfluxDB 1.8 put a user name first
+	}
+
+	// A browser adds a password that it remembers to the requests of other sites' pages too.
+	if site := q.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
+		return ""
+	}
+	user, password, _ := q.BasicAuth()
+	return cmp.Or(password, user)
+}
+
+// tracked notes what becomes of the requests of senders, which are clients with an API token. standard is
+// the destination of a request that names none.
+func (a *API) tracked(standard string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		_, token, _ := strings.Cut(q.Header.Get("Authorization"), " ")
+		holder, known := a.node.Auth.Tokens.HolderOf(q.Context(), sha256.Sum256([]byte(token)), q.RemoteAddr)
+		if !known {
+			next.ServeHTTP(w, q)
+			return
+		}
+
+		var request senders.Request
+		request.To, _ = model.ParsePath(cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path"), standard))
+		answer := &refusalWriter{statusWriter: statusWriter{ResponseWriter: w}}
+		next.ServeHTTP(answer, q.WithContext(senders.WithRequest(q.Context(), &request)))
+
+		outcome := a.outcomeAt(holder.Principal, request.To)
+		switch kind, text := answer.refusal(); {
+		case holder.Cause != "":
+			outcome = senders.Outcome{To: outcome.To, Cause: holder.Cause, Hint: holder.Hint, LockedOut: true}
+		case kind == model.KindUnavailable: // the sender repeats it, and the node has alerts of its own
+			return
+		case answer.status == http.StatusSwitchingProtocols: // its messages were noted one by one
+			return
+		case request.Dropped != "":
+			outcome.Cause, outcome.Hint, outcome.Partial = request.Dropped, senders.HintFor(model.KindInvalid), true
+		case text != "":
+			outcome.Cause, outcome.Hint = text, senders.HintFor(kind)
+		}
+		a.node.Auth.Senders.Note(holder.Token, outcome)
+	})
+}
+
+// outcomeAt places an outcome. A sender must not cause alerts about contexts that it may not operate.
+func (a *API) outcomeAt(who access.Principal, to model.Path) senders.Outcome {
+	c, there := a.node.Tree.Lookup(to)
+	switch {
+	case !there, to.IsRoot():
+		return senders.Outcome{}
+	case controller.Own(&c) && a.Router.Decide(who, access.Entity{Path: to, Kind: c.Schema.Kind}, model.RightOperate, false).Allowed:
+		return senders.Outcome{To: to}
+	default:
+		return senders.Outcome{Named: []model.Path{to}}
+	}
+}
