@@ -10,12 +10,15 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"banyan/access"
+	"banyan/internal/limitedgzip"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/senders"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
 
@@ -25,6 +28,7 @@ import (
 )
 
 const (
+	defaultPath   = "/metrics/default"
 	grpcPath      = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export"
 	mediaProtobuf = "application/x-protobuf"
 	mediaJSON     = "application/json"
@@ -34,19 +38,26 @@ func (r *Receivers) routes() (routes []controller.Route) {
 	for path, handler := range map[string]http.Handler{
 		"/prometheus/api/v1/write": http.HandlerFunc(r.remoteWrite),
 		"/v1/metrics":              http.HandlerFunc(r.otlp),
-		grpcPath:                   connect.NewUnaryHandler(grpcPath, r.otlpGRPC, connect.WithReadMaxBytes(wire.MaxBytes)),
+		grpcPath:                   grpcHandler(grpcPath, r.otlpGRPC),
+		"/write":                   http.HandlerFunc(r.influxWrite),
+		"/api/v2/write":            http.HandlerFunc(r.influxWrite),
 	} {
 		routes = append(routes, controller.Route{
 			Pattern: "POST " + path, Handler: handler, Requirement: access.Requirement{Who: access.Entitled, Right: model.RightOperate, Field: "path"},
+			Intake: defaultPath,
 		})
 	}
-	return routes
+	return slices.Concat(routes, influxRoutes(), traceRoutes())
+}
+
+func grpcHandler(path string, export func(context.Context, *connect.Request[emptypb.Empty]) (*connect.Response[emptypb.Empty], error)) http.Handler {
+	return connect.NewUnaryHandler(path, export, connect.WithReadMaxBytes(wire.MaxBytes), limitedgzip.Option(wire.MaxBytes))
 }
 
 // target returns the receiver at a path, if the caller may push to it.
 func (r *Receivers) target(ctx context.Context, text string) (tree.Context, error) {
 	const op = "push metrics"
-	path, err := model.ParsePath(cmp.Or(text, "/metrics/default"))
+	path, err := model.ParsePath(cmp.Or(text, defaultPath))
 	if err != nil {
 		return tree.Context{}, err
 	}
@@ -85,6 +96,7 @@ func (r *Receivers) accept(ctx context.Context, c *tree.Context, decode func() (
 	if err != nil { // whatever it is, the sender must keep the samples and try again
 		return nil, model.Errorf(model.KindUnavailable, "the samples cannot be stored now: %s", err.Error())
 	}
+	senders.Dropped(ctx, batch.Rejected, batch.Reason)
 	return batch, nil
 }
 
@@ -94,24 +106,37 @@ func (r *Receivers) acceptHTTP(q *http.Request, unsupported error, decode func([
 	if err = cmp.Or(err, unsupported); err != nil {
 		return nil, err
 	}
-	return r.accept(q.Context(), &c, func() (_ *wire.Batch, err error) {
-		from := io.Reader(q.Body)
-		if q.Header.Get("Content-Encoding") == "gzip" {
-			if from, err = gzip.NewReader(from); err != nil {
-				return nil, model.Errorf(model.KindInvalid, "the body is not gzip")
-			}
+	return r.accept(q.Context(), &c, func() (*wire.Batch, error) {
+		body, err := bodyOf(q)
+		if err != nil {
+			return nil, err
 		}
-		switch body, err := io.ReadAll(io.LimitReader(from, wire.MaxBytes+1)); {
-		case len(body) > wire.MaxBytes:
-			return nil, wire.ErrTooLarge
-		case errors.As(err, new(*http.MaxBytesError)):
-			return nil, model.Errorf(model.KindExhausted, "the request is too large: compress it, or send fewer samples at a time")
-		case err != nil:
-			return nil, model.Errorf(model.KindUnavailable, "the body cannot be read to its end: %s", err.Error())
-		default:
-			return decode(body)
-		}
+		return decode(body)
 	})
+}
+
+func isPlainOrGzip(q *http.Request) bool {
+	return slices.Contains([]string{"", "identity", "gzip"}, q.Header.Get("Content-Encoding"))
+}
+
+// bodyOf reads a request's body, and undoes gzip.
+func bodyOf(q *http.Request) (_ []byte, err error) {
+	from := io.Reader(q.Body)
+	if q.Header.Get("Content-Encoding") == "gzip" {
+		if from, err = gzip.NewReader(from); err != nil {
+			return nil, model.Errorf(model.KindInvalid, "the body is not gzip")
+		}
+	}
+	switch body, err := io.ReadAll(io.LimitReader(from, wire.MaxBytes+1)); {
+	case len(body) > wire.MaxBytes:
+		return nil, wire.ErrTooLarge
+	case errors.As(err, new(*http.MaxBytesError)):
+		return nil, model.Errorf(model.KindExhausted, "the request is too large: compress it, or send fewer samples at a time")
+	case err != nil:
+		return nil, model.Errorf(model.KindUnavailable, "the body cannot be read to its end: %s", err.Error())
+	default:
+		return body, nil
+	}
 }
 
 // statusOf maps an error. Senders retry after 503 and UNAVAILABLE, and after none of the others.
@@ -152,17 +177,22 @@ func (r *Receivers) remoteWrite(w http.ResponseWriter, q *http.Request) {
 func (r *Receivers) otlp(w http.ResponseWriter, q *http.Request) {
 	var unsupported error
 	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type"))
-	if encoding := q.Header.Get("Content-Encoding"); media != mediaProtobuf && media != mediaJSON || encoding != "" && encoding != "gzip" && encoding != "identity" {
+	if media != mediaProtobuf && media != mediaJSON || !isPlainOrGzip(q) {
 		media, unsupported = mediaJSON, model.Errorf(model.KindUnsupported, "send %s or %s, plain or compressed with gzip", mediaProtobuf, mediaJSON)
 	}
 	batch, err := r.acceptHTTP(q, unsupported, func(body []byte) (*wire.Batch, error) { return wire.DecodeOTLP(body, media == mediaJSON) })
+	answerOTLP(w, media, "rejectedDataPoints", batch, err)
+}
+
+// answerOTLP writes the response of an export. countKey is the name that JSON has for its rejected items.
+func answerOTLP(w http.ResponseWriter, media, countKey string, batch *wire.Batch, err error) {
 	status, answer := http.StatusOK, map[string]any{}
 	var encoded []byte
 	if err != nil { // a google.rpc.Status
 		status, _ = statusOf(err)
 		answer["message"], encoded = err.Error(), appendBytes(nil, 2, []byte(err.Error()))
 	} else if encoded = partialSuccess(batch); encoded != nil {
-		answer["partialSuccess"] = map[string]string{"rejectedDataPoints": strconv.Itoa(batch.Rejected), "errorMessage": batch.Reason}
+		answer["partialSuccess"] = map[string]string{countKey: strconv.Itoa(batch.Rejected), "errorMessage": batch.Reason}
 	}
 	if media == mediaJSON {
 		encoded, _ = json.Marshal(answer) // texts always encode
@@ -191,7 +221,7 @@ func (r *Receivers) otlpGRPC(ctx context.Context, q *connect.Request[emptypb.Emp
 
 // partialSuccess encodes an ExportMetricsServiceResponse, which is empty if nothing was rejected.
 func partialSuccess(batch *wire.Batch) []byte {
-	if batch.Rejected == 0 {
+	if batch.Reason == "" {
 		return nil
 	}
 	count := protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), uint64(batch.Rejected))
