@@ -152,13 +152,17 @@ func TestOneBadEvent(t *testing.T) {
 
 // clientCertificate is one that vouches for itself.
 func clientCertificate(t testing.TB) (certificate, key string) {
+	return clientCertificateUntil(t, time.Now().Add(time.Hour))
+}
+
+func clientCertificateUntil(t testing.TB, end time.Time) (certificate, key string) {
 	t.Helper()
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "a sender"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "a sender"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: end,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, own.Public(), own)

@@ -240,5 +240,6 @@ var topics = map[string]string{
 	"alert/pagerduty-failing":       "reference/service-desks#acknowledging-in-pagerduty",
 	"alert/report-failing":          "reference/reports#retries-and-expiry",
 	"alert/route-failing":           "reference/notifications#routes",
+	"alert/sender-problem":          "reference/senders#the-alert",
 	"alert/sink-set-aside":          "reference/sinks#refused-records",
 }

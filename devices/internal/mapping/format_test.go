@@ -10,6 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/lineprotocol"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -192,7 +193,8 @@ func TestSeriesDoNotMix(t *testing.T) {
 
 	segments := map[string]string{}
 	for text := range strings.FieldsSeq("m,a=b-c m,a-b=c m.a-b-c m,a=b,c=d m,a=b.c-d m.a-b,c=d m,a=/ m,a=_") {
-		segment := (&lineScanner{rest: text}).series().Segment()
+		name, tags, _ := lineprotocol.Series(text)
+		segment := (&Series{name, tags}).Segment()
 		if other := segments[segment]; other != "" {
 			t.Errorf("%s and %s share %s", text, other, segment)
 		}

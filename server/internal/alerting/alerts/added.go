@@ -80,20 +80,20 @@ func (e *engine) upgradeMark(in *instance, value string) string {
 }
 
 // externalMark is upgradeMark for an alert that is handed to a built-in definition, and has had a mark or "".
-func (e *engine) externalMark(definition, had string) string {
+func (c *Config) externalMark(definition, had string) string {
 	switch {
-	case !e.followsUpgrade(definition, ""):
+	case !c.followsUpgrade(definition, ""):
 		return ""
 	case had != "":
 		return had
-	case definition == builtin.SenderProblem && e.isSummarized(definition):
+	case definition == builtin.SenderProblem && c.isSummarized(definition):
 		return "summary"
 	}
 	return "true"
 }
 
-func (e *engine) isSummarized(novelty string) bool {
-	return e.Now().Before(e.newUntil[novelty].Std().Add(summarizedFor - newFor))
+func (c *Config) isSummarized(novelty string) bool {
+	return c.Now().Before(c.newUntil[novelty].Std().Add(summarizedFor - newFor))
 }
 
 // isFreshOutage reports whether an MQTT device has failed since the upgrade, which cannot wait for a summary.

@@ -30,3 +30,15 @@ func TestWhichAlertsFollowAnUpgrade(t *testing.T) {
 		}
 	}
 }
+
+func TestSendersFoundAfterAnUpgradeAreSummarized(t *testing.T) {
+	t.Parallel()
+	upgraded := time.Unix(1e9, 0)
+	for after, want := range map[time.Duration]string{time.Minute: "summary", time.Hour: "true", 25 * time.Hour: ""} {
+		cfg := Config{newUntil: map[string]model.Time{"sender-problem": model.TimeOf(upgraded.Add(newFor))}}
+		cfg.Now = func() time.Time { return upgraded.Add(after) }
+		if got := cfg.externalMark("sender-problem", ""); got != want {
+			t.Errorf("after %s: got %q, want %q", after, got, want)
+		}
+	}
+}

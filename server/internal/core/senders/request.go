@@ -13,6 +13,7 @@ type requestKey struct{}
 type Request struct {
 	To      model.Path // if the URL does not name it
 	Dropped string     // describes the records that were left out
+	All     bool       // no record was stored
 }
 
 // WithRequest returns a context in which Dropped and SentTo fill in r.
@@ -24,6 +25,14 @@ func WithRequest(ctx context.Context, r *Request) context.Context {
 func Dropped(ctx context.Context, count int, cause string) {
 	if r, tracked := ctx.Value(requestKey{}).(*Request); tracked && count > 0 {
 		r.Dropped = fmt.Sprintf("%s (%d in one request)", cause, count)
+	}
+}
+
+// DroppedAll is Dropped for a request of which nothing was stored.
+func DroppedAll(ctx context.Context, count int, cause string) {
+	Dropped(ctx, count, cause)
+	if r, tracked := ctx.Value(requestKey{}).(*Request); tracked {
+		r.All = true
 	}
 }
 

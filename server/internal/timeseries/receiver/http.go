@@ -84,7 +84,9 @@ func (r *Receivers) accept(ctx context.Context, c *tree.Context, decode func() (
 	}
 	batch, refused := decode()
 	var err error
+	var offered int
 	if refused == nil {
+		offered = samplesIn(batch)
 		err = r.indexOf(c).take(ctx, c, batch)
 	}
 	if <-r.decoding; refused != nil {
@@ -96,8 +98,20 @@ func (r *Receivers) accept(ctx context.Context, c *tree.Context, decode func() (
 	if err != nil { // whatever it is, the sender must keep the samples and try again
 		return nil, model.Errorf(model.KindUnavailable, "the samples cannot be stored now: %s", err.Error())
 	}
-	senders.Dropped(ctx, batch.Rejected, batch.Reason)
+	if batch.Rejected >= offered {
+		senders.DroppedAll(ctx, batch.Rejected, batch.Reason)
+	} else {
+		senders.Dropped(ctx, batch.Rejected, batch.Reason)
+	}
 	return batch, nil
+}
+
+func samplesIn(batch *wire.Batch) int {
+	count := batch.Rejected
+	for i := range batch.Series {
+		count += len(batch.Series[i].Samples)
+	}
+	return count
 }
 
 // acceptHTTP is accept for a request whose body decode reads after gzip, if any, is undone.
