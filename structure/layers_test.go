@@ -70,8 +70,6 @@ var folders = []folder{
 		above: "model defines the durations and errors that schedules use"},
 	{name: "internal/lineprotocol", layer: 2, shared: true,
 		above: "domain types do not depend on a sender's format"},
-	{name: "internal/limitedgzip", layer: 2, shared: true,
-		above: "model defines the error for a message that is too large"},
 	{name: "internal/picture", layer: 2, shared: true,
 		above: "domain types hold a picture as bytes"},
 	{name: "internal/validtext", layer: 2, shared: true,

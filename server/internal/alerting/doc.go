@@ -18,5 +18,6 @@
 //   - devicealarms: Makes alerts of the alarms that devices detect themselves, and passes
 //     acknowledgements back.
 //   - mutenodes: Raises an alert for each node below that cannot store its own.
+//   - senderalerts: Raises an alert for each sender that keeps losing data, or whose token expires.
 //   - ruleapi: Serves Prometheus's API of rules and alerts, for Grafana.
 package alerting

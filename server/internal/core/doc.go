@@ -9,12 +9,14 @@
 //     write path.
 //   - jsonapi: Sends requests to the JSON APIs of other systems, and says whether a failed one may
 //     have had an effect.
+//   - limitedgzip: Stops decompressing an RPC message at its size limit.
 //   - tags: Resolves inherited tags, and selects by them.
 //   - isolation: Confines what lies below a tenant: its kinds, its scope of rights and its
 //     allow-list. The router applies it to every proposal and call.
 //   - runas: Records with whose rights a definition is evaluated, and stores the restrictions of
 //     authors at other nodes.
 //   - audit: The audit log.
+//   - senders: Records what becomes of the data of known senders.
 //   - auth: Users, roles, sessions, TOTP, tokens and rate limits.
 //   - references: Finds the paths and patterns in settings, and rewrites them for a move.
 //   - router: The path of every request: authorize, audit, then execute or forward. The durable

@@ -14,10 +14,10 @@ import (
 	"strconv"
 
 	"banyan/access"
-	"banyan/internal/limitedgzip"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/limitedgzip"
 	"banyan/server/internal/core/senders"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
