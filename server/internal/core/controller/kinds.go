@@ -108,8 +108,10 @@ func (Passive) Write(context.Context, *tree.Context, string, model.Value) error 
 type Kind struct {
 	Schema     *model.Schema
 	Controller Controller
-	// Earlier is Schema with the Defaults030 of its declaration, or nil if that has none.
+	// Earlier is Schema with the earlier defaults of its declaration, or nil if that has none.
 	Earlier *model.Schema
+	// anyOrigin means that Earlier applies whatever release the node was upgraded from.
+	anyOrigin bool
 	// Fixed means that users cannot create or remove contexts of this kind.
 	Fixed bool
 	// Whole means that the descendants of such a context are part of it, and are removed with it.
@@ -151,6 +153,7 @@ func (k Kinds) Add(schema model.Schema, kind Kind) error {
 // Declare adds the kinds of a module.
 func (k Kinds) Declare(kinds []Declaration) error {
 	for _, d := range kinds {
+		d.Kind.anyOrigin = len(d.Defaults040) > 0
 		var err error
 		if d.Kind.Earlier, err = d.earlierSchema(); err != nil {
 			return err

@@ -116,6 +116,8 @@ type Declaration struct {
 	// Defaults030 has other defaults, by setting, for the contexts that a node already had when it was
 	// upgraded from 0.3.0 or earlier. With them such a context behaves as it did.
 	Defaults030 map[string]model.Value
+	// Defaults040 is the same for the contexts that 0.4.0 or earlier stored. A kind has only one of the two.
+	Defaults040 map[string]model.Value
 }
 
 // Root is an ordinary top-level folder that the node creates at start where the path is free.
