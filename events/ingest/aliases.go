@@ -14,13 +14,17 @@ import (
 // given says which parts of an event its own keys have set.
 type given struct{ time, severity, message, source, name bool }
 
+// all reports whether nothing is open that the keys of shippers could give.
+func (g given) all() bool { return g == given{true, true, true, true, g.name} }
+
 // takeAliases fills the parts of an event that its own keys left open from the keys that other programs
 // use, in any case: Severity, level, msg, timestamp, host. They stay fields as well, and one whose value
 // makes no sense for the part is only a field.
 func takeAliases(e *model.Event, keys []model.Argument, has *given) {
+	onlyName := has.all()
 	for _, own := range [...]bool{true, false} { // Message counts before msg
 		for _, f := range keys {
-			if len(f.Name) > len("leveldisplayname") {
+			if len(f.Name) > len("leveldisplayname") || onlyName && len(f.Name) != len("name") {
 				continue
 			}
 			key, text := strings.ToLower(f.Name), ""
@@ -58,8 +62,8 @@ func takeAliases(e *model.Event, keys []model.Argument, has *given) {
 }
 
 // takeShipperKeys fills what is still open from the keys of Fluent Bit, Docker and Logstash. Only a
-// stream takes source and severity from them: over HTTP, rules may rely on the defaults.
-func takeShipperKeys(e *model.Event, keys []model.Argument, has given, stream bool) {
+// stream takes source and severity from them: over HTTP, that needs Config.ShipperFormats.
+func takeShipperKeys(e *model.Event, keys []model.Argument, has *given, stream bool) {
 	for _, f := range keys {
 		if f.Value.Type() != model.TypeString || f.Value.Text() == "" {
 			continue
@@ -68,6 +72,7 @@ func takeShipperKeys(e *model.Event, keys []model.Argument, has given, stream bo
 		case "log":
 			if !has.message {
 				takeMessage(e, f.Name, strings.TrimRight(text, "\r\n"))
+				has.message = true
 			}
 		case "host.hostname", "kubernetes.host", "kubernetes.node.name":
 			if stream && !has.source && len(text) <= model.MaxEventSource {

@@ -45,7 +45,7 @@ func TestTimesInOtherSpellings(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"2026-01-15 13:10:01", "2026-01-15 13:10:01 CST", "01/02/2026 13:10:01 UTC", "2026-01-15"} {
-		if _, err := decodePlain(`{"time":"`+text+`"}`, &cfg); err == nil || !strings.Contains(err.Error(), "zone") {
+		if events, err := decodePlain(`{"time":"`+text+`"}`, &cfg); err != nil || events[0].Time != 0 || len(events[0].Fields) != 1 {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -43,8 +43,11 @@ func (f format) mediaType() string {
 func (f format) success(b *batch) []byte {
 	told := ""
 	if b.rejected > 0 {
-		told = strconv.Itoa(b.rejected) + " of " + strconv.Itoa(b.records) + " log records were rejected; the first is record " +
-			strconv.Itoa(b.at) + ": " + b.first.Error()
+		which := ""
+		if b.at > 0 {
+			which = " is record " + strconv.Itoa(b.at)
+		}
+		told = strconv.Itoa(b.rejected) + " of " + strconv.Itoa(b.records) + " log records were rejected; the first" + which + ": " + b.first.Error()
 	}
 	if f != formatProtobuf && f != formatGRPC {
 		if told == "" {

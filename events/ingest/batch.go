@@ -14,7 +14,7 @@ type batch struct {
 	records  int // records seen
 	rejected int
 	first    error // why the first rejected record was rejected
-	at       int   // its number, from 1
+	at       int   // its number, from 1; 0 if it is not known
 
 	scratch    fields
 	fieldArena fieldArena
@@ -38,7 +38,7 @@ func (b *batch) add(r *logRecord, from *origin, size int, err error) {
 		e, err = r.event(from, &b.scratch)
 	}
 	if err != nil {
-		b.reject(err)
+		b.reject(b.records, err)
 		return
 	}
 	b.room -= weight(&e)
@@ -53,9 +53,9 @@ func (b *batch) full() bool { return b.room <= 0 }
 // memory.
 func (b *batch) expect(records int) { b.events = slices.Grow(b.events, min(records, 1<<13)) }
 
-func (b *batch) reject(err error) {
+func (b *batch) reject(number int, err error) {
 	if b.rejected == 0 {
-		b.first, b.at = err, b.records
+		b.first, b.at = err, number
 	}
 	b.rejected++
 }
@@ -69,29 +69,13 @@ func tooLong(size int) error {
 // record stores the events, in parts that a Recorder accepts. After an error the first parts may be
 // stored, and the sender will repeat them.
 func (b *batch) record(ctx context.Context, to Recorder, cfg *Config) error {
+	w := writer{to: to, cfg: cfg, refused: func(_ *model.Event, why error) { b.reject(0, why) }}
+	err := w.write(ctx, b.events, partBytes)
 	cfg.Counters.Received.Add(int64(b.records))
 	cfg.Counters.Refused.Add(int64(b.rejected))
-	for left := b.events; len(left) > 0; {
-		n := fitting(left, cfg.MaxEvents)
-		part := left[:n:n]
-		left = left[n:]
-		kept, err := to.Record(ctx, part)
-		if err != nil {
-			return err
-		}
-		cfg.Counters.Kept.Add(int64(kept))
+	cfg.Counters.Kept.Add(int64(w.kept))
+	if err == nil {
+		reportDropped(ctx, to, b.rejected, b.first)
 	}
-	return nil
-}
-
-// fitting returns how many of the first events fit in one part; at least one.
-func fitting(events []model.Event, most int) int {
-	most = min(most, len(events))
-	size := events[0].Size()
-	for i := 1; i < most; i++ {
-		if size += events[i].Size(); size > partBytes {
-			return i
-		}
-	}
-	return most
+	return err
 }

@@ -128,12 +128,12 @@ func BenchmarkPlain(b *testing.B) {
 		})
 		lines.Write(append(line, '\n'))
 	}
-	text, cfg := lines.String(), Config{}.validate()
+	text, cfg := lines.String(), Config{ShipperFormats: true}.validate()
 	b.ReportAllocs()
 	before := processor(b)
 	for b.Loop() {
-		if events, err := decodePlain(text, &cfg); err != nil || len(events) != benchRecords {
-			b.Fatal(err, len(events))
+		if r, err := decodeRequest(text, &cfg); err != nil || len(r.events) != benchRecords {
+			b.Fatal(err, len(r.events))
 		}
 	}
 	perRecord(b, before, len(text))

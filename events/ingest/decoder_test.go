@@ -39,7 +39,8 @@ func FuzzDecoder(f *testing.F) {
 	f.Add(`[{"name":"gap","time":{}},{"source":1,"raw":"AA=="}]`)
 	f.Fuzz(func(t *testing.T, text string) {
 		events, _ := NewDecoder().Decode(text)
-		for _, e := range events {
+		shipped, _ := NewShipperDecoder().Decode(text)
+		for _, e := range append(events, shipped...) {
 			if err := e.Validate(); err != nil || isReserved(e.Name) {
 				t.Errorf("event %s: %v", e.Name, err)
 			}

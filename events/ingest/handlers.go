@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"encoding/json"
 	"errors"
 	"math"
 	"mime"
@@ -60,59 +61,59 @@ func (c *Config) logs(r *http.Request, in format, into *batch) error {
 }
 
 // JSON serves events as plain JSON: an object, an array of objects, or a sequence of objects such
-// as NDJSON. All events of a request are stored, or none. The response is {"kept":N}, or a problem
-// (RFC 9457) with the number and error of the first invalid record.
+// as NDJSON. The response is {"kept":N}. An unusable record is quarantined, and counted there too. If
+// no record is usable, the response is a problem (RFC 9457) with the error of the first.
+//
+// A request with more than Config.MaxEvents or 4 MiB is stored in parts, as by OTLP.
 func JSON(record Recorder, cfg Config) http.Handler {
 	cfg = cfg.validate()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		kept := 0
-		events, err := cfg.plain(r)
-		if err != nil {
-			cfg.Counters.Refused.Add(1)
-		} else if len(events) > 0 {
-			if kept, err = record.Record(r.Context(), events); err != nil {
-				err = storeFailure(err)
-			}
-		}
-		var refused *refusal
-		if errors.As(err, &refused) {
+		done, err := cfg.plain(r, record)
+		if refused, is := errors.AsType[*refusal](err); is {
 			cfg.prepare(w, refused)
 			refused.write(w)
 			return
 		}
-		cfg.Counters.Kept.Add(int64(kept))
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write([]byte(`{"kept":` + strconv.Itoa(kept) + "}\n"))
+		_ = json.NewEncoder(w).Encode(done)
 	})
 }
 
-// plain decodes a plain JSON request. Its error is a refusal.
-func (c *Config) plain(r *http.Request) ([]model.Event, error) {
-	mediaType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	// Requiring a JSON type prevents CSRF: other sites can make a browser send text or forms, but
-	// not JSON.
-	if err := expect(r, strings.Contains(mediaType, "json"), "application/json or application/x-ndjson"); err != nil {
-		return nil, err
-	}
-	text, err := c.read(r)
-	if err != nil {
-		return nil, err
-	}
-	events, err := decodePlain(text, c)
+// plain stores a plain JSON request. Its error is a refusal.
+func (c *Config) plain(r *http.Request, to Recorder) (outcome, error) {
+	text := ""
+	err := expect(r, mayBeJSON(r), "application/json or application/x-ndjson")
 	if err == nil {
-		c.Counters.Received.Add(int64(len(events)))
-		return events, nil
+		text, err = c.read(r)
 	}
-	if errors.Is(err, errTooMany) {
-		return nil, refuse(http.StatusRequestEntityTooLarge, model.KindExhausted,
-			"the request has more events than are kept at once: send "+strconv.Itoa(len(events))+" at most, of this size")
+	if err != nil {
+		c.Counters.Refused.Add(1)
+		return outcome{}, err
 	}
-	refused := refuse(http.StatusBadRequest, model.KindInvalid, err.Error())
-	var of *recordError
-	if errors.As(err, &of) {
+
+	done, err := c.storePlain(r.Context(), to, text)
+	switch {
+	case err == nil:
+		return done, nil
+	case errors.Is(err, errTooMany):
+		return done, refuse(http.StatusRequestEntityTooLarge, model.KindExhausted, err.Error())
+	}
+	refused := storeFailure(err)
+	if of, is := errors.AsType[*recordError](err); is {
 		refused.record = of.record
 	}
-	return nil, refused
+	return done, refused
+}
+
+// mayBeJSON checks the content type. syslog-ng and curl call any body a form. Other sites can make a
+// browser send text or forms too (CSRF), but not with a bearer token.
+func mayBeJSON(r *http.Request) bool {
+	switch mediaType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); mediaType {
+	case "", "text/plain", "application/x-www-form-urlencoded":
+		return strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ") && r.Header.Get("Origin") == ""
+	default:
+		return strings.Contains(mediaType, "json")
+	}
 }
 
 // expect refuses anything but a POST with a supported content type.

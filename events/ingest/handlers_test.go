@@ -180,16 +180,18 @@ func TestWhatDidNotComeMayComeAgain(t *testing.T) {
 	}
 }
 
-// TestPlainIsAllOrNothing: one bad record keeps all others out, and the answer says which it is.
-func TestPlainIsAllOrNothing(t *testing.T) {
+// TestPlainAnswers: a request without a usable record is refused, and the answer says why.
+func TestPlainAnswers(t *testing.T) {
 	to := &memory{}
 	h := JSON(to, Config{MaxEvents: 3})
-	a := post(h, "application/x-ndjson", "", strings.NewReader("{}\n{}\n{\"severity\":\"loud\"}"))
-	var told problem
-	if err := json.Unmarshal([]byte(a.body), &told); err != nil || a.status != 400 || told.Record != 3 || told.Kind != "invalid" || !strings.Contains(told.Detail, `"loud" is not a severity`) {
-		t.Errorf("%+v, %v", a, err)
+	for _, text := range []string{"text", "{\"a\":\n{\"b\"", "[1,2]", "[", ",", "\x00"} {
+		a := post(h, "application/x-ndjson", "", strings.NewReader(text))
+		var told problem
+		if err := json.Unmarshal([]byte(a.body), &told); err != nil || a.status != 400 || told.Record != 1 {
+			t.Errorf("%q: %+v, %v", text, a, err)
+		}
 	}
-	if a := post(h, inJSON, "", strings.NewReader("{}{}{}{}")); a.status != 413 || !strings.Contains(a.body, "send 3 at most") {
+	if a := post(h, inJSON, "gzip", zipped(t, strings.Repeat("{}", maxRecords+1))); a.status != 413 || !strings.Contains(a.body, "send 250000 at most") {
 		t.Errorf("too many: %+v", a)
 	}
 	if len(to.parts) != 0 {
@@ -235,12 +237,12 @@ func TestPartsAreNoLongerThanALogTakes(t *testing.T) {
 		}
 	}
 	line := `{"message":"` + strings.Repeat("x", 10_000) + "\"}\n"
-	a := post(JSON(to, Config{}), inJSON, "", strings.NewReader(strings.Repeat(line, 1000)))
-	if a.status != 413 || !strings.Contains(a.body, "send 417 at most, of this size") {
-		t.Errorf("%+v", a)
-	}
-	if a := post(JSON(to, Config{}), inJSON, "", strings.NewReader(strings.Repeat(line, 417))); a.status != 200 {
-		t.Errorf("%+v", a)
+	for lines, parts := range map[int]int{417: 1, 1000: 3} { // the most that release 0.4.0 took, and Vector's 10 MB
+		to = &memory{}
+		a := post(JSON(to, Config{}), inJSON, "", strings.NewReader(strings.Repeat(line, lines)))
+		if a.status != 200 || len(to.events) != lines || len(to.parts) != parts {
+			t.Errorf("%d lines: %+v, in the parts %v", lines, a, to.parts)
+		}
 	}
 }
 

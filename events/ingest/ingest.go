@@ -28,10 +28,13 @@ type Config struct {
 	// If it is too large, a few concurrent requests exhaust memory.
 	MaxBytes int
 
-	// MaxEvents is how many events are stored at once; default 10,000. A plain JSON request is
-	// stored atomically, so it is limited to that and to 4 MiB. A larger OTLP request is stored in
+	// MaxEvents is how many events are stored at once; default 10,000. A larger request is stored in
 	// parts.
 	MaxEvents int
+
+	// ShipperFormats has plain JSON read with the keys of journald, syslog-ng and other shippers too.
+	// It also keeps their lines from having the names of the node's own events.
+	ShipperFormats bool
 
 	// RetryAfter is how long a sender should wait after events could not be stored; default 5 s. If
 	// it is too small, senders keep retrying against a full disk.
@@ -72,7 +75,7 @@ func (c Config) room() int { return 8 * c.MaxBytes }
 // 8 MiB, and the fields that processors add can be several times the size of an event.
 const (
 	partBytes  = 2 << 20 // OTLP; a larger request is split
-	plainBytes = 4 << 20 // plain JSON, which is meant for small senders; a larger request is refused
+	plainBytes = 4 << 20 // plain JSON; a larger request is split, and a larger record of a stream refused
 )
 
 // argumentBytes is the size of a field without its strings.

@@ -1,8 +1,20 @@
 package ingest
 
-import "banyan/model"
+import (
+	"context"
 
-// Events decodes a message of another protocol that has the format of the JSON handler.
+	"banyan/model"
+)
+
+// Store does for a message of another protocol what the JSON handler does for a request.
+func Store(ctx context.Context, to Recorder, text string, cfg Config) error {
+	cfg = cfg.validate()
+	_, err := cfg.storePlain(ctx, to, text)
+	return err
+}
+
+// Events decodes a message of another protocol that has the format of the JSON handler. It fails if
+// any record is unusable.
 func Events(text string) ([]model.Event, error) {
 	cfg := Config{}.validate()
 	events, err := decodePlain(text, &cfg)

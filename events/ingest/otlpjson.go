@@ -129,12 +129,24 @@ func (d *jsonLogs) scopeLogs() {
 		}
 	}, "logRecords", func() {
 		for d.enter('['); d.more(']'); {
-			start := d.at
-			if d.logRecord(); d.err == nil {
-				d.batch.add(&d.record, from, d.at-start, d.valueBudget.err)
-			}
+			d.addRecord(from)
 		}
 	})
+}
+
+// addRecord reads a record into the batch. One that is JSON but no LogRecord is rejected alone.
+func (d *jsonLogs) addRecord(from *origin) {
+	before := d.scanner
+	d.logRecord()
+	problem := d.valueBudget.err
+	if d.err != nil && d.batch.rejected < maxRecords { // each error takes time and memory
+		problem = d.err
+		d.scanner = before
+		d.skip()
+	}
+	if d.err == nil {
+		d.batch.add(&d.record, from, d.at-before.at, problem)
+	}
 }
 
 func (d *jsonLogs) logRecord() {

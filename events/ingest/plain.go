@@ -22,7 +22,7 @@ type plainLogs struct {
 	scratch    fields
 	top        []model.Argument // the fields in scratch that were top-level keys
 	fieldArena fieldArena
-	lenient    bool // see Decoder
+	stream     bool // see Decoder
 }
 
 // recordError is the error of one record in a request.
@@ -72,72 +72,27 @@ func (d *plainLogs) next() error {
 	if len(d.events) >= d.cfg.MaxEvents || d.room <= 0 || d.size >= plainBytes {
 		return errTooMany
 	}
-	e, err := d.event()
-	if d.err != nil {
-		err = d.err
-	}
-	if err == nil {
-		err = e.Validate()
-	}
-	if err != nil {
+	if err := d.add(); err != nil {
 		return &recordError{len(d.events) + 1, err}
 	}
+	return nil
+}
+
+// add reads a record, and adds its event if that is valid.
+func (d *plainLogs) add() error {
+	e, err := d.event()
+	if err != nil {
+		return err
+	}
+	if err := e.Validate(); err != nil {
+		return err
+	}
+
 	d.room -= weight(&e)
 	d.size += e.Size()
 	e.Fields = d.fieldArena.keep(e.Fields)
 	d.events = append(d.events, e)
 	return nil
-}
-
-func (d *plainLogs) event() (model.Event, error) {
-	e := model.Event{Name: "log", Severity: model.SeverityInfo}
-	d.scratch.reset()
-	d.top = d.top[:0]
-	var raw []byte
-	var has given
-	for d.enter('{'); d.more('}'); {
-		key := d.key()
-		if d.peek() == 'n' {
-			d.null()
-			continue
-		}
-		if d.peek() == '{' && strings.EqualFold(key, "fields") {
-			key = "fields"
-		}
-		switch d.meaning(key) {
-		case "time":
-			e.Time, has.time = d.time(), true
-		case "severity":
-			e.Severity, has.severity = d.severity(), true
-		case "message":
-			if has.message = true; d.peek() == '"' {
-				setMessage(&e, d.text())
-			} else {
-				setMessage(&e, d.skip())
-			}
-		case "source":
-			e.Source, has.source = strings.ToValidUTF8(d.text(), "\uFFFD"), true
-		case "name":
-			e.Name, has.name = d.text(), true
-		case "raw":
-			raw = d.bytes()
-		case "fields":
-			for d.enter('{'); d.more('}'); {
-				d.field(d.key())
-			}
-		default:
-			from := len(d.scratch.all)
-			d.field(key)
-			d.top = append(d.top, d.scratch.all[from:]...)
-		}
-	}
-	if len(raw) > 0 && string(raw) != e.Message {
-		e.Raw = raw
-	}
-	e.Fields = d.scratch.all
-	takeAliases(&e, d.top, &has)
-	takeShipperKeys(&e, d.top, has, d.lenient)
-	return e, d.scratch.err
 }
 
 // field adds a value to the event's fields. An object is flattened with dotted names, and an array
@@ -181,47 +136,31 @@ func (d *plainLogs) value() model.Value {
 func (d *plainLogs) severity() model.Severity {
 	text := d.text()
 	level := severity.OfLevel(text)
-	if level == 0 {
-		d.fail("%.40q is not a severity: use debug, info, notice, warning, error or critical", text)
-	}
 	if level != 0 && !severity.IsSynonym(text) {
 		d.scratch.add("severity_text", model.String(text))
 	}
 	return level
 }
 
-func (d *plainLogs) bytes() []byte {
+func (d *plainLogs) bytes() ([]byte, bool) {
 	raw, err := base64.StdEncoding.DecodeString(d.text())
-	if err != nil {
-		d.fail("raw is not base64 with padding")
-	}
-	return raw
+	return raw, err == nil
 }
 
 // time reads a time: see spelledTime, or since 1970 in seconds, milliseconds, microseconds or nanoseconds, whichever gives a time between 1973 and 5138.
-func (d *plainLogs) time() model.Time {
-	text := ""
-	if d.peek() == '"' {
-		text = d.text()
-		if text == "" {
-			return 0
-		}
-		if strings.Trim(text, "0123456789.") != "" {
-			at, ok := spelledTime(text)
-			if !ok {
-				_, err := model.ParseTime(text)
-				d.fail("%w; a time needs a zone that leaves no doubt", err)
-			}
-			return at
-		}
-	} else {
-		text, _ = d.number()
+func (d *plainLogs) time() (model.Time, bool) {
+	if d.peek() != '"' {
+		return unixTime(d.skip())
 	}
-	at, is := unixTime(text)
-	if !is {
-		d.fail("%.40q is not a time: use RFC 3339, or a number of seconds, milliseconds, microseconds or nanoseconds since 1970", text)
+
+	switch text := d.text(); {
+	case text == "":
+		return 0, true
+	case strings.Trim(text, "0123456789.") != "":
+		return spelledTime(text)
+	default:
+		return unixTime(text)
 	}
-	return at
 }
 
 // unixTime parses a Unix time without a float64, which would lose digits.

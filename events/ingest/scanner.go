@@ -20,11 +20,14 @@ type scanner struct {
 	depth int
 	begun bool // an object or array was entered, and nothing of it read yet
 	err   error
+
+	failedAt int // where err was found
 }
 
 func (s *scanner) fail(format string, args ...any) {
 	if s.err == nil {
 		s.err = model.Errorf(model.KindInvalid, format, args...)
+		s.failedAt = s.at
 		s.at = len(s.in)
 	}
 }

@@ -1,0 +1,154 @@
+package ingest
+
+import (
+	"strings"
+
+	"banyan/internal/shipper"
+	"banyan/logging/dialect"
+	"banyan/model"
+)
+
+// line is the event of a JSON object while that is being read.
+type line struct {
+	model.Event
+	has      given
+	raw      []byte
+	unsuited bool // the value of an own key has become a field
+}
+
+// event reads an object. Its fields are in scratch. A shipper cannot correct a line, so a value that
+// does not suit a key such as time or name becomes a field.
+func (d *plainLogs) event() (model.Event, error) {
+	l := line{Event: model.Event{Name: "log", Severity: model.SeverityInfo}}
+	d.scratch.reset()
+	d.top = d.top[:0]
+	start := d.at
+	for d.enter('{'); d.more('}'); {
+		d.member(&l)
+	}
+	if d.err != nil {
+		return model.Event{}, d.err
+	}
+
+	if l.unsuited && isReserved(l.Name) { // release 0.4.0 refused this line, so nothing relies on its name
+		d.scratch.add("name", model.String(l.Name))
+		l.Name = "log"
+	}
+	if len(l.raw) > 0 && string(l.raw) != l.Message {
+		l.Raw = l.raw
+	}
+	l.Fields = d.scratch.all
+	d.complete(&l, d.in[start:d.at])
+	return l.Event, d.scratch.err
+}
+
+// member reads a key and its value.
+func (d *plainLogs) member(l *line) {
+	key := d.key()
+	if d.err != nil || d.null() {
+		return
+	}
+	if d.peek() == '{' && strings.EqualFold(key, "fields") {
+		for d.enter('{'); d.more('}'); {
+			d.field(d.key())
+		}
+		return
+	}
+
+	switch key {
+	case "message":
+		if l.has.message = true; d.peek() == '"' {
+			setMessage(&l.Event, d.text())
+		} else {
+			setMessage(&l.Event, d.skip())
+		}
+		return
+	case "time", "severity", "source", "name", "raw", "fields":
+		before := d.scanner
+		if d.takeOwn(l, key) {
+			return
+		}
+		d.scanner = before
+		l.unsuited = true
+	}
+	from := len(d.scratch.all)
+	d.field(key)
+	d.top = append(d.top, d.scratch.all[from:]...)
+}
+
+// takeOwn reads the value of one of the event's own keys, and reports whether it suits the key.
+func (d *plainLogs) takeOwn(l *line, key string) bool {
+	if key != "time" && d.peek() != '"' {
+		return false
+	}
+
+	switch key {
+	case "time":
+		if at, ok := d.time(); ok {
+			l.Time, l.has.time = at, true
+			return true
+		}
+	case "severity":
+		if level := d.severity(); level != 0 {
+			l.Severity, l.has.severity = level, true
+			return true
+		}
+	case "source":
+		if source := strings.ToValidUTF8(d.text(), "\uFFFD"); len(source) <= model.MaxEventSource {
+			l.Source, l.has.source = source, true
+			return true
+		}
+	case "name":
+		if name := d.text(); d.allowsName(name) {
+			l.Name, l.has.name = name, true
+			return true
+		}
+	case "raw":
+		if raw, ok := d.bytes(); ok {
+			l.raw = raw
+			return true
+		}
+	}
+	return false
+}
+
+// allowsName reports whether a line may give its event a name. In release 0.4.0, a request could use
+// the names of the node's own events.
+func (d *plainLogs) allowsName(name string) bool {
+	if isReserved(name) {
+		return !d.stream && !d.cfg.ShipperFormats
+	}
+	return model.CheckName(name) == nil
+}
+
+// complete fills what the event's own keys have left open. text is the line's JSON.
+func (d *plainLogs) complete(l *line, text string) {
+	if d.cfg.ShipperFormats && !l.has.all() {
+		l.fill(shipper.Definite(d.top, text))
+	}
+	takeAliases(&l.Event, d.top, &l.has)
+	takeShipperKeys(&l.Event, d.top, &l.has, d.stream)
+	if d.cfg.ShipperFormats && !l.has.all() {
+		l.fill(shipper.Fallback(d.top))
+	}
+}
+
+// fill sets those parts that are still open.
+func (l *line) fill(p shipper.Parts) {
+	if !l.has.time && !p.Time.IsNone() {
+		if at, ok := aliasTime(p.Time); ok {
+			l.Time, l.has.time = at, true
+		}
+	}
+	if !l.has.severity && p.Severity != 0 {
+		l.Severity, l.has.severity = p.Severity, true
+	}
+	if !l.has.source && p.Source != "" {
+		l.Source, l.has.source = p.Source, true
+	}
+	if !l.has.message && p.Message != "" {
+		text, _ := dialect.Charset{}.Decode(p.Message)
+		takeMessage(&l.Event, p.MessageKey, text)
+		l.has.message = true
+	}
+}

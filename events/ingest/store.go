@@ -1,0 +1,159 @@
+package ingest
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+
+	"banyan/internal/quarantine"
+	"banyan/model"
+)
+
+// ErrUnfit is wrapped by a Recorder's error if the events themselves are the cause: one is invalid, or
+// together they are too large. The Recorder then gets them again in smaller parts.
+var ErrUnfit = errors.New("the log refuses it")
+
+// DropReporter is a Recorder that is told of the records which a successful request did not turn into
+// events. cause is the problem of the first.
+type DropReporter interface {
+	Dropped(ctx context.Context, count int, cause error)
+}
+
+func reportDropped(ctx context.Context, to Recorder, count int, cause error) {
+	if reporter, is := to.(DropReporter); is && count > 0 {
+		reporter.Dropped(ctx, count, cause)
+	}
+}
+
+// maxQuarantined limits the warnings that one request causes. It is as many as the quarantine lists.
+const maxQuarantined = 1000
+
+// unusable collects the records of a plain JSON request that do not become events.
+type unusable struct {
+	count        int
+	first        error
+	placeholders []model.Event
+}
+
+// add notes a record. Its number counts from 1, and is 0 if it is not known.
+func (u *unusable) add(number int, text string, why error) {
+	if u.count++; u.count > maxQuarantined {
+		return
+	}
+
+	where, cause := "a record of a request", why
+	if number > 0 {
+		where, cause = "record "+strconv.Itoa(number)+" of a request", &recordError{number, why}
+	}
+	if u.first == nil {
+		u.first = cause
+	}
+	u.placeholders = append(u.placeholders, quarantine.Event(where, text, why))
+}
+
+// outcome is the response to a plain JSON request.
+type outcome struct {
+	Kept        int    `json:"kept"`
+	Quarantined int    `json:"quarantined,omitempty"`
+	Rejected    int    `json:"rejected,omitempty"` // unusable, and not in the quarantine either
+	Problem     string `json:"problem,omitempty"`  // of the first unusable record
+}
+
+// storePlain stores the usable records of a text, and quarantines the others. If none is usable, it
+// stores nothing. Its error is the Recorder's, errTooMany, or that of the first record.
+func (c *Config) storePlain(ctx context.Context, to Recorder, text string) (outcome, error) {
+	r, err := decodeRequest(text, c)
+	if err != nil {
+		c.Counters.Refused.Add(1)
+		return outcome{}, model.Errorf(model.KindInvalid, "%w: send %d at most, of this size", err, r.records())
+	}
+	records, bad := r.records(), &r.unusable
+	c.Counters.Received.Add(int64(records))
+
+	w := writer{to: to, cfg: c, refused: func(e *model.Event, why error) { bad.add(0, jsonOf(e), why) }}
+	err = w.write(ctx, r.events, plainBytes+model.MaxEventBytes)
+	c.Counters.Kept.Add(int64(w.kept))
+	c.Counters.Refused.Add(int64(bad.count))
+	switch {
+	case err != nil, bad.count == 0:
+		return outcome{Kept: w.kept}, err
+	case bad.count == records:
+		return outcome{}, bad.first
+	}
+
+	aside := writer{to: to, cfg: c, refused: func(*model.Event, error) {}}
+	_ = aside.write(ctx, bad.placeholders, partBytes) // counted as rejected: a refusal would have the stored events repeated
+	reportDropped(ctx, to, bad.count, bad.first)
+	return outcome{Kept: w.kept, Quarantined: aside.kept, Rejected: bad.count - aside.kept, Problem: bad.first.Error()}, nil
+}
+
+// writer stores events in parts that a Recorder accepts.
+type writer struct {
+	to      Recorder
+	cfg     *Config
+	refused func(e *model.Event, why error) // for an event that the Recorder does not take even alone
+	kept    int
+}
+
+// write stores events in order. After an error the first parts may be stored.
+func (w *writer) write(ctx context.Context, events []model.Event, maxBytes int) error {
+	for len(events) > 0 {
+		n := fitting(events, w.cfg.MaxEvents, maxBytes)
+		if err := w.writePart(ctx, events[:n]); err != nil {
+			return err
+		}
+		events = events[n:]
+	}
+	return nil
+}
+
+// writePart halves a part until the Recorder takes it.
+func (w *writer) writePart(ctx context.Context, part []model.Event) error {
+	kept, err := w.to.Record(ctx, slices.Clone(part)) // processors change events, also if storing then fails
+	switch {
+	case err == nil:
+		w.kept += kept
+		return nil
+	case !errors.Is(err, ErrUnfit):
+		return err
+	case len(part) == 1:
+		w.refused(&part[0], err)
+		return nil
+	}
+
+	half := len(part) / 2
+	if err := w.writePart(ctx, part[:half]); err != nil {
+		return err
+	}
+	return w.writePart(ctx, part[half:])
+}
+
+// fitting returns how many of the first events fit in one part; at least one.
+func fitting(events []model.Event, maxEvents, maxBytes int) int {
+	maxEvents = min(maxEvents, len(events))
+	size := events[0].Size()
+	for i := 1; i < maxEvents; i++ {
+		if size += events[i].Size(); size > maxBytes {
+			return i
+		}
+	}
+	return maxEvents
+}
+
+// jsonOf writes an event as a record again, for the quarantine.
+func jsonOf(e *model.Event) string {
+	out := strconv.AppendInt([]byte(`{"time":`), int64(e.Time), 10)
+	for _, part := range [][2]string{{"name", e.Name}, {"severity", e.Severity.String()}, {"source", e.Source}, {"message", e.Message}} {
+		out = appendText(append(out, `,"`+part[0]+`":`...), part[1])
+	}
+
+	out = append(out, `,"fields":{`...)
+	for i, f := range e.Fields {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = f.Value.AppendJSON(append(appendText(out, f.Name), ':'))
+	}
+	return string(out) + "}}"
+}
