@@ -19,7 +19,7 @@ func bodyLimit(r *http.Request) int64 {
 	if requirement, known := Methods[r.URL.Path]; known && requirement.Who == access.Public {
 		return StrangersBody
 	}
-	if isOTLP(r) {
+	if isOTLP(r) || r.URL.Path == "/v1/events" {
 		return ingest.MaxRequest + 1<<10
 	}
 	return MaxBodyBytes + 1<<10
