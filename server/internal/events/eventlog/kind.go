@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/shipper"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
@@ -48,6 +49,7 @@ var EventsSchema = model.Schema{
 			Description: "How long events are stored, at least 1m. With 0, only the size limit applies."},
 		{Name: settingMaxBytes, Type: model.TypeInt64, Unit: "B", Right: model.RightConfigure, Default: model.Int64(0),
 			Description: "Maximum size of the log, at least 8388608 (8 MiB). 0 means a quarter of the disk. The oldest events are deleted first."},
+		shipper.Setting("Whether JSON that is sent to this log over HTTP or MQTT is also read with the keys of journald, syslog-ng and other log shippers."),
 	},
 	Variables: []model.Variable{
 		variableEventsDebug:    {Name: "debug", Type: model.TypeInt64, Description: "Total debug events stored, including those since deleted."},
@@ -72,6 +74,12 @@ var EventsSchema = model.Schema{
 		variableEventsBacklog:        {Name: "compaction_backlog", Type: model.TypeInt64, Unit: "B", Description: "The size of the full files that wait to be compacted."},
 	},
 	Functions: append(quarantineFunctions, gapsFunction, compactFunction),
+}
+
+// ShipperFormats returns the log's setting shipper_formats.
+func (e *Log) ShipperFormats() bool {
+	c, there := e.tree.Lookup(e.Path())
+	return there && c.SettingNamed(shipper.SettingName).Equal(model.Bool(true))
 }
 
 // eventLogs is the controller of the contexts of logs.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"banyan/internal/shipper"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
@@ -78,8 +79,11 @@ func (l *Logs) Committed(changes []store.Change) { l.systemEvents.committed(chan
 // Module registers the logs with a node.
 func (l *Logs) Module() controller.Module {
 	m := controller.Module{
-		Name:  "eventlog",
-		Kinds: []controller.Declaration{{Schema: EventsSchema, Kind: controller.Kind{Controller: eventLogs{logs: l.All}, Fixed: true, Shows: map[string]bool{FunctionQuarantine: true}}}},
+		Name: "eventlog",
+		Kinds: []controller.Declaration{{
+			Schema: EventsSchema, Defaults040: shipper.Defaults040(),
+			Kind: controller.Kind{Controller: eventLogs{logs: l.All}, Fixed: true, Shows: map[string]bool{FunctionQuarantine: true}},
+		}},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
 			l.observeLogs(changed, removed)
 			l.systemEvents.observe(changed, removed)

@@ -12,6 +12,7 @@ import (
 	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/senders"
 	"banyan/server/internal/events/correlation"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/serving/api/dedup"
@@ -24,11 +25,11 @@ import (
 // some exporters cannot send.
 func (a *API) AddEventRoutes(r *routes) {
 	in := newIntake()
-	for pattern, handler := range map[string]http.Handler{
-		"POST /v1/logs":   ingest.OTLP(ingested{a}, ingest.Config{}),
-		"POST /v1/events": ingest.JSON(ingested{a}, ingest.Config{}),
+	for pattern, handler := range map[string]func(ingest.Recorder, ingest.Config) http.Handler{
+		"POST /v1/logs":   ingest.OTLP,
+		"POST /v1/events": ingest.JSON,
 
-		"POST " + ingest.GRPCPath: ingest.OTLP(ingested{a}, ingest.Config{}),
+		"POST " + ingest.GRPCPath: ingest.OTLP,
 	} {
 		r.HandleFunc(pattern, func(w http.ResponseWriter, q *http.Request) {
 			log, err := a.node.Logs.LogNamed(cmp.Or(q.URL.Query().Get("log"), q.Header.Get("Banyan-Log")))
@@ -41,37 +42,57 @@ func (a *API) AddEventRoutes(r *routes) {
 				r.refused(w, q, err)
 				return
 			}
+			senders.SentTo(q.Context(), at.Path)
+
 			defer in.admit(q)()
-			handler.ServeHTTP(w, q.WithContext(context.WithValue(q.Context(), ingestKey{}, &ingestTo{log, at.ID, dedup.KeyOf(q.Header)})))
+			from, _, _ := net.SplitHostPort(auth.CallerOf(q.Context()).From)
+			to := &ingested{api: a, log: log, of: at.ID, source: from, key: dedup.KeyOf(q.Header)}
+			handler(to, ingest.Config{ShipperFormats: log.ShipperFormats()}).ServeHTTP(w, q)
 		})
 	}
 }
 
 func isOTLP(r *http.Request) bool { return r.URL.Path == "/v1/logs" || r.URL.Path == ingest.GRPCPath }
 
-type ingestKey struct{}
-
-// ingestTo is the destination of a request's events.
-type ingestTo struct {
-	log *eventlog.Log
-	of  model.ContextID
-	key dedup.Key // of the next part
+// ingested stores the events of one request, for the context that it was authorized for.
+type ingested struct {
+	api    *API
+	log    *eventlog.Log
+	of     model.ContextID
+	source string    // of events that have none
+	key    dedup.Key // of the next part
 }
 
-// ingested stores events from HTTP for the context that the request was authorized for.
-type ingested struct{ api *API }
+var _ ingest.DropReporter = (*ingested)(nil)
 
 // Record implements ingest.Recorder.
-func (i ingested) Record(ctx context.Context, happened []model.Event) (int, error) {
-	from, _, _ := net.SplitHostPort(auth.CallerOf(ctx).From)
-	to := ctx.Value(ingestKey{}).(*ingestTo)
-	kept, err := i.api.appender.Append(ctx, to.log, to.of, happened, from, to.key)
-	to.key.Part++
-	err = rest.Interrupted(ctx, err)
-	if err != nil && model.KindOf(err) == model.KindInternal {
-		i.api.node.Log.Error("events received over HTTP could not be stored", "error", err)
+func (i *ingested) Record(ctx context.Context, happened []model.Event) (int, error) {
+	kept, err := i.api.appender.Append(ctx, i.log, i.of, happened, i.source, i.key)
+	i.key.Part++
+
+	switch err = rest.Interrupted(ctx, err); {
+	case err == nil:
+	case model.KindOf(err) == model.KindInternal:
+		i.api.node.Log.Error("received events could not be stored", "error", err)
+	case model.KindOf(err) == model.KindInvalid && !dedup.IsKeyReused(err):
+		err = model.Errorf(model.KindInvalid, "%w: %v", ingest.ErrUnfit, err)
 	}
 	return kept.Count, err
+}
+
+// Dropped implements ingest.DropReporter.
+func (*ingested) Dropped(ctx context.Context, count int, cause error) {
+	senders.Dropped(ctx, count, cause.Error())
+}
+
+// RecordJSON stores a message of another protocol as /v1/events would. source is for events that have none.
+func (a *API) RecordJSON(ctx context.Context, of model.Log, path, source, text string) error {
+	at, err := a.eventTarget(auth.CallerOf(ctx).Principal, path)
+	if err != nil {
+		return err
+	}
+	log := a.node.Logs.All[of]
+	return ingest.Store(ctx, &ingested{api: a, log: log, of: at.ID, source: source}, text, ingest.Config{ShipperFormats: log.ShipperFormats()})
 }
 
 // eventTarget returns the context to append events to, /events by default, if the caller may.

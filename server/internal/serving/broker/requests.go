@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"banyan/events/ingest"
 	"banyan/internal/command"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -103,26 +102,21 @@ func decodeSet(payload []byte) (*apiv1.SetRequest, error) {
 // record stores JSON events, or a text as the message of one, and returns when they are on disk.
 func (c *client) record(ctx context.Context, log model.Log, path string, payload []byte) error {
 	text := strings.TrimSpace(strings.TrimRight(strings.TrimPrefix(string(payload), "\uFEFF"), "\x00"))
-	var events []model.Event
+	source := fmt.Sprintf("%.63s", c.id)
+	if path != "" {
+		path = "/" + path
+	}
 	if strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") && json.Valid([]byte(text)) {
-		var err error
-		if events, err = ingest.Events(text); err != nil {
-			return err
-		}
-	} else if text != "" {
-		e := model.Event{Name: "log", Severity: model.SeverityInfo, Message: strings.ToValidUTF8(text, "\uFFFD")}
+		return c.broker.API.RecordJSON(ctx, log, path, source, text)
+	}
+
+	var events []model.Event
+	if text != "" {
+		e := model.Event{Name: "log", Severity: model.SeverityInfo, Source: source, Message: strings.ToValidUTF8(text, "\uFFFD")}
 		if e.Message != text {
 			e.Raw = payload
 		}
 		events = append(events, e)
-	}
-	for i := range events {
-		if events[i].Source == "" {
-			events[i].Source = fmt.Sprintf("%.63s", c.id)
-		}
-	}
-	if path != "" {
-		path = "/" + path
 	}
 	return c.broker.API.Record(ctx, log, path, events)
 }

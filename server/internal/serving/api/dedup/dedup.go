@@ -12,6 +12,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -107,6 +108,14 @@ type Key struct {
 	Part int // of a request that is stored in several
 }
 
+const keyReused = "this Idempotency-Key was already used with other events"
+
+// IsKeyReused reports whether Append has refused a request for its key, and not for its events.
+func IsKeyReused(err error) bool {
+	refusal, is := errors.AsType[*model.Error](err)
+	return is && refusal.Detail == keyReused
+}
+
 // KeyOf takes any text as a key: senders of events use UUIDs or their own batch numbers.
 func KeyOf(header http.Header) Key { return Key{text: header.Get("Idempotency-Key")} }
 
@@ -144,7 +153,7 @@ func (a *Appender) Append(ctx context.Context, log *eventlog.Log, of model.Conte
 	case earlier == nil:
 		return a.appendWithReceipt(ctx, log, of, events, &receipt{ID: id[:], Digest: digest[:], Expiry: model.TimeOf(a.env.Now().Add(router.RequestMemory))})
 	case !bytes.Equal(earlier.Digest, digest[:]):
-		return Outcome{}, &model.Error{Kind: model.KindInvalid, Detail: "this Idempotency-Key was already used with other events", Remedy: "give each request its own key"}
+		return Outcome{}, &model.Error{Kind: model.KindInvalid, Detail: keyReused, Remedy: "give each request its own key"}
 	default:
 		return earlier.Outcome, nil
 	}
