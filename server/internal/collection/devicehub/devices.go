@@ -241,6 +241,7 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 		return devices.Spec{}, false
 	}
 	spec := devices.Spec{ID: id, Path: c.Path, Kind: c.Schema.Kind, Settings: settingsOf(&c)}
+	addEarlierDefaults(spec.Settings, &c)
 	if isolation.Root.Contains(c.Path) {
 		spec.Egress = isolation.Egress(h.tree, c.Path)
 	}

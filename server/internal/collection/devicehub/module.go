@@ -23,7 +23,10 @@ func (h *Hub) Module() controller.Module {
 		Metrics: []prometheus.Collector{&deviceMetrics{h}},
 	}
 	for _, schema := range h.Manager.Schemas() {
-		m.Kinds = append(m.Kinds, controller.Declaration{Schema: *schema, Kind: controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true}})
+		m.Kinds = append(m.Kinds, controller.Declaration{
+			Schema: *schema, Defaults040: defaults040(schema),
+			Kind: controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true},
+		})
 	}
 	return m
 }

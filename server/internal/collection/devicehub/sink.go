@@ -180,7 +180,10 @@ func (p *contextSink) Rebind(ctx context.Context, schema *model.Schema) error {
 		return model.Errorf(model.KindInvalid, "the device's variables do not form a valid schema: %w", err)
 	}
 	before, there := p.context()
-	if !there || before.Schema.Hash == encoded.Hash {
+	if !there {
+		return nil
+	}
+	if encoded = p.hub.keepDefaults(before.Schema, encoded); before.Schema.Hash == encoded.Hash {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
