@@ -25,7 +25,7 @@ func TestStreamFormats(t *testing.T) {
 	}
 	defer producer.Close()
 	for _, value := range []string{
-		"plain text", "<11>Mar  1 10:00:00 web1 sshd[7]: refused", `{"level":"warn","msg":"slow","host":"db1"}` + "\n" + `{"message":"next"}`,
+		"plain text", "<11>Mar  1 10:00:00 web1 sshd[7]: refused#012twice", `{"level":"warn","msg":"slow","host":"db1"}` + "\n" + `{"MESSAGE":"next","PRIORITY":"2"}`,
 		`{"note":"no message"}`, `{"message":"whole"} {"message":"cut`,
 	} {
 		record := &kgo.Record{Value: []byte(value), Timestamp: time.Date(2020, 3, 1, 12, 0, 0, 0, time.UTC)}
@@ -43,8 +43,8 @@ func TestStreamFormats(t *testing.T) {
 	createFromText(t, n.Node, "/devices/logs", "kafka", "address="+broker, "tls=false", "topic=t", "timezone=Europe/Berlin")
 
 	want := []string{
-		"2020-03-01T12 message info t plain text", "2020-03-01T09 message error web1 refused", "2020-03-01T12 log warning db1 slow",
-		"2020-03-01T12 log info t next", `2020-03-01T12 log info t {"note":"no message"}`, "2021-01-01T08 note error pump leaks",
+		"2020-03-01T12 message info t plain text", "2020-03-01T09 message error web1 refused\ntwice", "2020-03-01T12 log warning db1 slow",
+		"2020-03-01T12 log critical t next", `2020-03-01T12 log info t {"note":"no message"}`, "2021-01-01T08 note error pump leaks",
 	}
 	waittest.Eventually(t, func() error {
 		page, err := n.eventsAPI(n.token).Read(t.Context(), &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Path: "/devices/logs", Where: `name in ["message", "log", "note"]`}})

@@ -14,3 +14,4 @@ password: ""
 ca: ""
 certificate: ""
 key: ""
+shipper_formats: true

@@ -189,3 +189,19 @@ func TestFraming(t *testing.T) {
 		})
 	}
 }
+
+func TestShipperFormats(t *testing.T) {
+	for _, c := range []struct{ line, off, on string }{
+		{`{"__REALTIME_TIMESTAMP":"1768482601000000","PRIORITY":"2","MESSAGE":[84,252,114]}`, "13:10:01 critical [84,252,114]", "13:10:01 critical Tür"},
+		{`{"ISODATE":"2026-01-15T14:10:01+01:00","PRIORITY":"err","MESSAGE":"[1,2]"}`, "- error [1,2]", "13:10:01 error [1,2]"},
+		{`{"date":1768482601.5,"pri":"131","ident":"a","log":"x"}`, "- notice x", "13:10:01.5 error x"},
+		{`{"date":1768400000,"time":1768482601,"level":"warn","msg":"x","err":{"message":"y"}}`, "13:10:01 warning x", "13:10:01 warning x"},
+		{"Jan 15 13:10:01 web1 shop[7]: one#012two", "13:10:01 notice one#012two", "13:10:01 notice one\ntwo"},
+	} {
+		for on, want := range map[bool]string{false: c.off, true: c.on} {
+			if got, _ := readWith(t, options{format: formatAuto, shipperFormats: on}, "UTC", c.line); got != want {
+				t.Errorf("%s with %v: got %q, want %q", c.line, on, got, want)
+			}
+		}
+	}
+}

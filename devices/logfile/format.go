@@ -54,6 +54,7 @@ type maker struct {
 
 func newMaker(o *options) *maker {
 	m := &maker{clock: clock{zone: o.zone, order: o.order}, source: o.source, containers: o.format == formatAuto, pattern: o.format == formatPattern}
+	m.clock.shipperFormats = o.shipperFormats
 	m.parse = o.parser(&m.clock)
 	return m
 }

@@ -81,15 +81,17 @@ func (c *clock) json(line string, e *model.Event, add *fields) bool {
 	if !r.object("", 0) || r.space() != 0 || r.at != len(line) {
 		return false
 	}
-	c.assign(&r, e)
+	c.assign(&r, e, line)
 	return true
 }
 
 // assign fills the event from the keys that have a role, and leaves the others as fields. Each role
 // uses its best-ranked key with a valid value. A level's name beats its number, whose scale varies.
-func (c *clock) assign(r *jsonReader, e *model.Event) {
+// object is the line if that is JSON.
+func (c *clock) assign(r *jsonReader, e *model.Event, object string) {
 	all := r.add.all()
 	var best [roles]struct{ field, rank int } // field counts from 1
+	var filled [roles]bool
 	var timed, compact bool
 	for i := range all {
 		f := &all[i]
@@ -111,7 +113,11 @@ func (c *clock) assign(r *jsonReader, e *model.Event) {
 		}
 		if b := &best[what]; (b.field == 0 || rank < b.rank) && c.fill(e, what, value) {
 			b.field, b.rank = i+1, rank
+			filled[what] = true
 		}
+	}
+	if c.shipperFormats && object != "" {
+		c.takeShipperKeys(e, all, object, filled)
 	}
 	c.unknownTime = timed && e.Time == 0
 	if compact && best[roleSeverity].field == 0 {

@@ -37,7 +37,7 @@ func (c *clock) logfmt(line string, e *model.Event, add *fields) bool {
 	if pairs < 2 {
 		return false
 	}
-	c.assign(&r, e)
+	c.assign(&r, e, "")
 	if e.Time == 0 {
 		day, clock, zone := "", "", ""
 		for _, f := range add.all() {

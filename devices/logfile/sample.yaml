@@ -10,3 +10,4 @@ source: app.example.org
 encoding: auto
 date_order: ymd
 member: ""
+shipper_formats: true

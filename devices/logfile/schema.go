@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/shipper"
 	"banyan/logging/dialect"
 	"banyan/model"
 )
@@ -77,6 +78,7 @@ var schema = &model.Schema{
 		configure("encoding", model.String("auto"), "Character encoding, like utf-8, utf-16le, windows-1251 or shift_jis. auto detects UTF-8, UTF-16 and Windows-1252."),
 		configure("date_order", model.String(""), "Order of day, month and year in dates like 01/02/2026: dmy, mdy or ymd. If empty, ambiguous dates are not used."),
 		devices.MemberSetting,
+		shipper.Setting("Whether the JSON keys of journald, syslog-ng and other log shippers, and rsyslog's escapes such as #012, are interpreted."),
 	},
 	Variables: []model.Variable{
 		variableReceived:  {Name: "received", Type: model.TypeInt64, Description: "Events read since the device started."},
@@ -109,6 +111,8 @@ type options struct {
 	charset       dialect.Charset
 	order         string // order of day, month and year in dates; empty if unknown
 	pace          pace
+
+	shipperFormats bool
 }
 
 // pace holds the follower's intervals.
@@ -125,6 +129,7 @@ func (o *options) several() bool { return strings.Contains(o.name, "*") }
 func parseOptions(s devices.Settings) (options, error) {
 	path := s["path"].Text()
 	o := options{format: s["format"].Text(), layout: s["time_layout"].Text(), fromBeginning: s["from_beginning"].Bool(), source: s["source"].Text(), pace: normalPace}
+	o.shipperFormats = s[shipper.SettingName].Bool()
 	o.folder, o.name = filepath.Split(path)
 	switch {
 	case path == "":

@@ -27,9 +27,10 @@ func (c *clock) syslog(line string, e *model.Event, add *fields) bool {
 	e.Source, e.Message = rest[:at], strings.TrimLeft(rest[at:], " ")
 	name, process, message, ok := cutTag(e.Message)
 	if !ok {
+		e.Message = c.unescaped(e.Message)
 		return true
 	}
-	e.Message = message
+	e.Message = c.unescaped(message)
 	add.add("app_name", model.String(name))
 	if process != "" {
 		add.add("proc_id", model.String(process))

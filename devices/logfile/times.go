@@ -19,6 +19,8 @@ type clock struct {
 	order       string // the setting date_order
 	unknownTime bool   // the current line has a time that could not be interpreted
 
+	shipperFormats bool // the setting
+
 	layoutOf     string // the last layout, and whether it names a day
 	layoutHasDay bool
 }

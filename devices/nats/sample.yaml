@@ -16,3 +16,4 @@ password: ""
 ca: ""
 certificate: ""
 key: ""
+shipper_formats: true

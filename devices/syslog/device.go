@@ -131,7 +131,8 @@ func (d *device) run(ctx context.Context, open sockets, publish devices.Publishe
 		inputs.Wait()
 		close(ended)
 	}()
-	r := recording{parser: Parser{Zone: d.options.zone, charset: d.options.charset, counts: &d.counts}, counts: &d.counts, publish: publish, report: d.report}
+	parser := Parser{Zone: d.options.zone, charset: d.options.charset, unescape: d.options.unescape, counts: &d.counts}
+	r := recording{parser: parser, counts: &d.counts, publish: publish, report: d.report}
 	r.run(keeping, datagrams, streams, ended)
 	d.report(publish) // includes the losses at shutdown
 	close(failures)

@@ -7,6 +7,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/capool"
+	"banyan/internal/shipper"
 	"banyan/logging/dialect"
 	"banyan/model"
 )
@@ -64,6 +65,7 @@ var schema = &model.Schema{
 		configure("max_message", model.Int64(8192), "Maximum message size per event, 480 to 65536 bytes. Longer messages are split into several events."),
 		configure("timezone", model.String(""), "Time zone for timestamps that have none, like Europe/Berlin or UTC. Empty uses the machine's."),
 		configure("encoding", model.String("auto"), "Character encoding of messages that are not UTF-8, like windows-1251, shift_jis or gbk. auto detects Windows-1252."),
+		shipper.Setting("Whether the line breaks and tabs that rsyslog forwards as #012 and #011 are restored."),
 	},
 	Variables: []model.Variable{
 		variableReceived:     counter("received", "Messages received since the device started. Each piece of a split message counts as one."),
@@ -96,12 +98,13 @@ type options struct {
 	most          int // maximum bytes of a message per event
 	zone          *time.Location
 	charset       dialect.Charset
+	unescape      bool                                       // see Parser
 	listen        func(address string) (net.Listener, error) // see Driver
 }
 
 // Open makes a device.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
-	o := options{most: int(s["max_message"].Int64()), listen: d.Listen}
+	o := options{most: int(s["max_message"].Int64()), unescape: s[shipper.SettingName].Bool(), listen: d.Listen}
 	given := false
 	for _, l := range []struct {
 		name string

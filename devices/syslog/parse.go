@@ -37,8 +37,9 @@ var facilities = func() (values []model.Value) {
 type Parser struct {
 	Zone *time.Location // for timestamps without a zone
 
-	charset dialect.Charset // the zero value detects the encoding
-	counts  *counts         // counts what could not be interpreted; may be nil
+	charset  dialect.Charset // the zero value detects the encoding
+	unescape bool            // restores what rsyslog has escaped
+	counts   *counts         // counts what could not be interpreted; may be nil
 }
 
 // Parse converts one message to an event, without retaining its bytes. from is the event's source
@@ -96,6 +97,9 @@ func (p Parser) readable(text string) string {
 	text, sure := charset.Decode(strings.TrimPrefix(text, byteOrderMark))
 	if !sure && p.counts != nil {
 		p.counts.unknownEncoding.Add(1)
+	}
+	if p.unescape {
+		text = dialect.UnescapeRsyslog(text)
 	}
 	return dialect.Plain(text)
 }

@@ -8,3 +8,4 @@ client_ca: ""
 max_message: 8192
 timezone: UTC
 encoding: auto
+shipper_formats: true

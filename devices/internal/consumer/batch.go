@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/quarantine"
 	"banyan/model"
 )
 
@@ -18,9 +19,6 @@ const (
 	// A batch ends with the record that reaches batchBytes. A log takes 8 MiB at once.
 	batchBytes     = 2 << 20
 	maxRecordBytes = 4 << 20
-
-	// maxQuarantined is how much of an undecodable record fits into an event.
-	maxQuarantined = 250 << 10
 )
 
 // Batch collects the events that are stored in one write. It is for one goroutine at a time.
@@ -63,13 +61,9 @@ func (b *Batch) Quarantine(where string, records int64, value []byte, why error)
 	b.counts[variableRecords] += records
 	b.counts[variableQuarantined] += records
 
-	e := warning(eventQuarantined, fmt.Sprintf("%s cannot be decoded: %.500v", where, why))
-	e.Fields = []model.Argument{{Name: "bytes", Value: model.Int64(int64(len(value)))}, {Name: "record", Value: model.String(where)}}
-	if e.Raw = value; len(value) > maxQuarantined {
-		e.Raw = value[:maxQuarantined]
-		e.Message += fmt.Sprintf("; the first %d of its %d bytes are stored", maxQuarantined, len(value))
-	}
-	b.append(e)
+	e := quarantine.Event(where, value, why)
+	e.Time = model.TimeOf(time.Now())
+	b.append(&e)
 }
 
 // Gap adds a warning about records that the broker no longer has. lost is 0 if their number is unknown.

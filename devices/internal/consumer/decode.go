@@ -19,12 +19,14 @@ const (
 	formatText   = "text"
 )
 
-// Formats are the node's parsers, which a driver may not import. Both are required.
+// Formats are the node's parsers, which a driver may not import. JSON and Syslog are required.
 type Formats struct {
 	// JSON returns a parser for one goroutine. Its events are valid, and it may reuse their slice.
 	JSON func() func(text string) ([]model.Event, error)
 	// Syslog parses any line. sent supplies the year of a timestamp that has none.
 	Syslog func(line []byte, zone *time.Location, sent time.Time) model.Event
+	// ShipperJSON replaces JSON for a device with the setting shipper_formats.
+	ShipperJSON func() func(text string) ([]model.Event, error)
 }
 
 // Record is a Kafka record or a NATS message.
@@ -78,6 +80,9 @@ func (b *Batch) parse(text string, r *Record) ([]model.Event, error) {
 			sent = time.Now()
 		}
 		b.single[0] = b.device.formats.Syslog(r.Value, b.device.zone, sent)
+		if b.device.shipperFormats {
+			unescape(&b.single[0], r)
+		}
 	default:
 		readable, _ := dialect.Charset{}.Decode(text)
 		b.single[0] = model.Event{Name: eventMessage, Severity: model.SeverityInfo, Message: dialect.Plain(readable)}
@@ -86,6 +91,13 @@ func (b *Batch) parse(text string, r *Record) ([]model.Event, error) {
 		}
 	}
 	return b.single[:], nil
+}
+
+// unescape removes rsyslog's escapes from the message of a record's event.
+func unescape(e *model.Event, r *Record) {
+	if restored := dialect.UnescapeRsyslog(e.Message); restored != e.Message {
+		e.Message, e.Raw = restored, r.Value
+	}
 }
 
 // formatOf detects a format. Lines such as "[INFO] ..." and "{main} ..." are text.

@@ -10,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/invalid"
 	"banyan/internal/schedule"
+	"banyan/internal/shipper"
 	"banyan/model"
 )
 
@@ -22,6 +23,8 @@ type Device struct {
 	formats Formats
 	format  string
 	zone    *time.Location
+
+	shipperFormats bool
 
 	halvings atomic.Int32 // of the size of a batch; see Batch.Store
 
@@ -43,6 +46,11 @@ func Open(s devices.Settings, formats Formats) (*Device, error) {
 		return nil, devices.BadSetting("start", "use oldest or now")
 	case !slices.Contains([]string{formatAuto, formatJSON, formatSyslog, formatText}, d.format):
 		return nil, devices.BadSetting("format", "use auto, json, syslog or text")
+	}
+
+	d.shipperFormats = s[shipper.SettingName].Bool()
+	if d.shipperFormats && formats.ShipperJSON != nil {
+		d.formats.JSON = formats.ShipperJSON
 	}
 
 	var err error

@@ -7,6 +7,8 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/connection"
+	"banyan/internal/quarantine"
+	"banyan/internal/shipper"
 	"banyan/model"
 )
 
@@ -38,6 +40,7 @@ var Settings = []model.Setting{
 	Setting("ca", model.String(""), "CA certificates in PEM to trust instead of the system's."),
 	Setting("certificate", model.String(""), "A client certificate in PEM."),
 	Secret("key", "The client certificate's private key in PEM."),
+	shipper.Setting("Whether the JSON keys of journald, syslog-ng and other log shippers, and rsyslog's escapes such as #012, are interpreted."),
 }
 
 // ServerOf returns the connection's settings.
@@ -76,7 +79,7 @@ var Variables = []model.Variable{
 
 const (
 	eventMessage     = "message"
-	eventQuarantined = "quarantined" // the name by which the node lists its quarantine
+	eventQuarantined = quarantine.EventName
 	eventGap         = "gap"
 )
 
