@@ -59,8 +59,8 @@ type DeviceCheck struct {
 	// nobody until a user allows that.
 	Added bool
 
-	// Detected marks a check of an exporter's profile that the device does not name. Release 0.4.0
-	// did not apply those, so what they find soon after an upgrade starts no task.
+	// Detected marks a check of an exporter's profile that the device does not name, or a driver's new one.
+	// Release 0.4.0 did not apply those, so what they find soon after an upgrade starts no task.
 	Detected bool
 
 	// ClearWhen is an expression that must hold as well before an alert leaves its level.

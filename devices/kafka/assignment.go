@@ -64,7 +64,7 @@ func (m *member) assign(ctx context.Context, assigned offsets) (offsets, error) 
 	}
 
 	for p := range assigned[m.topic] {
-		assigned[m.topic][p] = kgo.NewOffset().At(a.next[p].Offset).WithEpoch(a.next[p].Epoch)
+		assigned[m.topic][p] = a.startOf(p)
 	}
 	m.setAssigned(len(assigned[m.topic]))
 	m.reportAssigned(m.publish)
@@ -97,7 +97,7 @@ func (m *member) storeMark(ctx context.Context, next mark) error {
 
 func (d *device) subscription() string { return d.topic + " " + d.Group }
 
-// resume returns the positions to commit for newly assigned partitions.
+// resume returns the positions to commit for newly assigned partitions, except unread ones that are offline.
 func (m *member) resume(ctx context.Context, t *topic, commits map[int32]commit, partitions []int32) (map[int32]position, error) {
 	if slices.ContainsFunc(partitions, func(p int32) bool { return !slices.Contains(t.partitions, p) }) {
 		return nil, errIncomplete // this broker has not heard of a new partition yet
@@ -106,7 +106,12 @@ func (m *member) resume(ctx context.Context, t *topic, commits map[int32]commit,
 	started := m.mark.Started == m.subscription()
 	if m.StartNow && !started && len(commits) == 0 {
 		// For the other members too, so that a partition without a commit is always a new one.
-		return t.ends(ctx, newest, t.partitions)
+		// One that is offline counts as new: nobody can tell where it ends now.
+		online := t.withLeader(t.partitions)
+		if len(online) == 0 {
+			return nil, errAllOffline
+		}
+		return t.ends(ctx, newest, online)
 	}
 
 	positions := map[int32]position{}
@@ -123,7 +128,9 @@ func (m *member) resume(ctx context.Context, t *topic, commits map[int32]commit,
 			positions[p] = committed.position
 		}
 	}
-	first, err := t.ends(ctx, oldest, unread)
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	first, err := t.onlineEnds(ctx, oldest, unread)
 	if err != nil {
 		return nil, err
 	}
@@ -137,6 +144,9 @@ func (m *member) resume(ctx context.Context, t *topic, commits map[int32]commit,
 
 // commit stores positions at the group's coordinator, which refuses once the generation is over.
 func (a *assignment) commit(ctx context.Context, positions map[int32]position, batches uint64) error {
+	if len(positions) == 0 {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, consumer.RequestTimeout)
 	defer cancel()
 	for failures := 1; ; failures++ {

@@ -60,7 +60,11 @@ func (m *member) take(ctx context.Context, fetches kgo.Fetches) error {
 }
 
 func (m *member) takePartition(ctx context.Context, p *kgo.FetchPartition) error {
-	if len(p.Records) > 0 { // the client moves an offset into range by itself if it was assigned before its metadata came
+	if len(p.Records) > 0 {
+		if err := m.claimLate(ctx, p.Partition, p.Records[0].Offset); err != nil {
+			return err
+		}
+		// The client moves an offset into range by itself if it was assigned before its metadata came.
 		m.reportDeleted(p.Partition, min(p.LogStartOffset, p.Records[0].Offset))
 	}
 	for i, r := range p.Records {
@@ -154,7 +158,8 @@ func (m *member) truncated(ctx context.Context, loss *kgo.ErrDataLoss) error {
 
 // reportDeleted reports a gap if a partition now starts behind the group's position.
 func (m *member) reportDeleted(partition int32, first int64) {
-	if next := m.assignment.next[partition].Offset; next < first {
+	at, known := m.assignment.next[partition]
+	if next := at.Offset; known && next < first {
 		m.batch.Gap(first-next, "%s, partition %d: offsets %d to %d were deleted before the group had read them", m.topic, partition, next, first-1)
 	}
 }

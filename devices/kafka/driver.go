@@ -27,7 +27,10 @@ import (
 // Kind is the driver's kind.
 const Kind = "kafka"
 
-const variablePartitions = consumer.VariableOwn
+const (
+	variablePartitions = consumer.VariableOwn + iota
+	variableOffline
+)
 
 // joinPatience exceeds an ordinary rebalance, and the 3 s by which brokers delay a new group.
 const joinPatience = 8 * time.Second
@@ -43,6 +46,7 @@ var schema = &model.Schema{
 	}),
 	Variables: slices.Concat(consumer.Variables, []model.Variable{
 		{Name: "partitions", Type: model.TypeInt64, Description: "Number of partitions that are assigned to this node."},
+		{Name: "offline_partitions", Type: model.TypeInt64, Description: "Number of the topic's partitions that have no leader that this node can reach."},
 	}),
 	Events: consumer.Events,
 }
@@ -116,11 +120,17 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		}
 		return err
 	}
-	lag, err := t.lag(ctx)
+	lag, offline, err := t.lag(ctx)
 	if err != nil {
 		return d.failure(cmp.Or(ctx.Err(), err))
 	}
-	d.Report(publish, lag)
+
+	if offline > 0 {
+		d.ReportUnknownLag(publish)
+	} else {
+		d.Report(publish, lag)
+	}
+	publish.PublishScalars(variableOffline, model.TimeOf(time.Now()), []uint64{uint64(offline)})
 	d.reportAssigned(publish)
 	return d.checkJoined()
 }

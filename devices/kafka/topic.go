@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -30,6 +33,7 @@ type topic struct {
 	name, group string
 	id          [16]byte // zero before Kafka 2.8
 	partitions  []int32
+	leaderless  map[int32]bool
 }
 
 // position is the next offset to read, and the leader epoch of the record before it, or -1.
@@ -60,9 +64,10 @@ func (d *device) describe(ctx context.Context, client *kgo.Client) (*topic, erro
 	if found.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 		return nil, model.Errorf(model.KindNotFound, "the topic %s does not exist", d.topic)
 	}
-	t := &topic{client: client, name: d.topic, group: d.Group, id: found.TopicID}
+	t := &topic{client: client, name: d.topic, group: d.Group, id: found.TopicID, leaderless: map[int32]bool{}}
 	for _, p := range found.Partitions {
 		t.partitions = append(t.partitions, p.Partition)
+		t.leaderless[p.Partition] = p.Leader < 0 || p.ErrorCode == kerr.LeaderNotAvailable.Code
 	}
 	return t, kerr.ErrorForCode(found.ErrorCode)
 }
@@ -74,14 +79,7 @@ func (t *topic) ends(ctx context.Context, which int64, partitions []int32) (map[
 		return ends, nil
 	}
 
-	asked := kmsg.ListOffsetsRequestTopic{Topic: t.name}
-	for _, p := range partitions {
-		asked.Partitions = append(asked.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: p, CurrentLeaderEpoch: -1, Timestamp: which})
-	}
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.IsolationLevel = 1 // read committed
-	request.Topics = append(request.Topics, asked)
-	answer, err := request.RequestWith(ctx, t.client)
+	answer, err := t.endsRequest(which, partitions).RequestWith(ctx, t.client)
 	if err != nil {
 		return nil, err
 	}
@@ -98,6 +96,17 @@ func (t *topic) ends(ctx context.Context, which int64, partitions []int32) (map[
 		return nil, errIncomplete
 	}
 	return ends, nil
+}
+
+func (t *topic) endsRequest(which int64, partitions []int32) *kmsg.ListOffsetsRequest {
+	asked := kmsg.ListOffsetsRequestTopic{Topic: t.name}
+	for _, p := range partitions {
+		asked.Partitions = append(asked.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: p, CurrentLeaderEpoch: -1, Timestamp: which})
+	}
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.IsolationLevel = 1 // read committed
+	request.Topics = append(request.Topics, asked)
+	return request
 }
 
 // commits returns the group's offsets, without those that a deleted topic of the same name has left.
@@ -146,23 +155,34 @@ func (t *topic) isForeign(claim string) bool {
 	return namesTopic && t.id != unknown && !strings.HasPrefix(claim, claimOn(t.id))
 }
 
-// lag counts the offsets that exist and that the group has not committed.
-func (t *topic) lag(ctx context.Context) (lag int64, err error) {
+// lag counts the offsets that exist and that the group has not committed, and the partitions for which
+// that is unknown because they are offline.
+func (t *topic) lag(ctx context.Context) (lag int64, offline int, err error) {
 	commits, err := t.commits(ctx)
 	if err != nil {
-		return 0, err
-	}
-	first, err := t.ends(ctx, oldest, t.partitions)
-	if err != nil {
-		return 0, err
-	}
-	last, err := t.ends(ctx, newest, t.partitions)
-	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 
-	for _, p := range t.partitions {
-		lag += max(last[p].Offset-max(commits[p].Offset, first[p].Offset), 0)
+	timeout := leaderTimeout
+	if deadline, limited := ctx.Deadline(); limited { // a silent leader must leave time to ask the others again
+		timeout = time.Until(deadline) * 3 / 4
 	}
-	return lag, nil
+	briefly, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	first, err := t.onlineEnds(briefly, oldest, t.partitions)
+	if err != nil {
+		return 0, 0, err
+	}
+	last, err := t.onlineEnds(ctx, newest, slices.Collect(maps.Keys(first)))
+	if err != nil {
+		return 0, 0, err
+	}
+	if len(last) == 0 {
+		return 0, 0, errAllOffline
+	}
+
+	for p, end := range last {
+		lag += max(end.Offset-max(commits[p].Offset, first[p].Offset), 0)
+	}
+	return lag, len(t.partitions) - len(last), nil
 }
