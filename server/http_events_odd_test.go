@@ -1,10 +1,12 @@
 package server
 
 import (
+	"os/exec"
 	"strings"
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
 
@@ -36,5 +38,23 @@ func TestOddLinesOverHTTP(t *testing.T) {
 	}
 	if _, err := log.Retry(t.Context(), held[1].Context, held[1].Key, access.Principal{}); err == nil || !strings.Contains(err.Error(), "a producer's record") {
 		t.Errorf("the retry ended with %v", err)
+	}
+}
+
+func TestOddLineOverMQTT(t *testing.T) {
+	t.Parallel()
+	n, port := startNamed(t, "site"), porttest.ReservePort(t)
+	n.ok(n.token, "create /devices/broker mqtt-broker", "listen=127.0.0.1:"+port)
+	n.until("/devices/broker:state", "ok")
+
+	token := n.senderToken("admin", "shipper")
+	lines := `{"message":"cut` + "\n" + `{"message":"shipped","name":"Corner Shop"}`
+	publish := exec.CommandContext(t.Context(), "mosquitto_pub", "-h", "127.0.0.1", "-p", port, "-V", "5", "-q", "1", "-u", "any", "-P", token, "-t", "banyan/events/system", "-m", lines)
+	if out, err := publish.CombinedOutput(); err != nil || len(out) > 0 {
+		t.Fatalf("%v: %s", err, out)
+	}
+	held, err := n.logs.All[model.LogEvent].InQuarantine(t.Context())
+	if stored := n.countEvents("shipped"); stored != 1 || len(held) != 1 {
+		t.Errorf("%d are stored and %d quarantined: %v", stored, len(held), err)
 	}
 }

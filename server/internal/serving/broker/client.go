@@ -224,11 +224,7 @@ func (c *client) MayReceive(topic string) bool {
 // Publish implements engine.Client.
 func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged bool) engine.Result {
 	if isReserved(m.Topic) {
-		result := c.request(ctx, m)
-		if result.Reply == nil { // events, and not a command
-			c.note(result.Err)
-		}
-		return result
+		return c.notedRequest(ctx, m)
 	}
 
 	result := c.take(m, acknowledged)

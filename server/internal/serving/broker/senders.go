@@ -5,8 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/senders"
+	"banyan/server/internal/serving/broker/engine"
 )
 
 // noteEvery is how often a client's accepted messages are noted, which takes a lock of the whole node.
@@ -21,12 +23,35 @@ func (c *client) note(err error) {
 		c.noted = time.Now()
 	}
 
-	b := c.broker
-	if c.caller.Token != nil {
-		b.Auth.Senders.NoteResult(c.caller.Token.ID, b.path, err)
-	} else if user, enabled := auth.EnabledUser(b.Tree, c.caller.Principal.Chain.Person.Name); enabled {
-		b.Auth.Senders.NoteResult(user.ID, b.path, err)
+	if sender, known := c.senderID(); known {
+		c.broker.Auth.Senders.NoteResult(sender, c.broker.path, err)
 	}
+}
+
+// senderID returns the client's token, or else its user.
+func (c *client) senderID() (_ model.ContextID, known bool) {
+	if c.caller.Token != nil {
+		return c.caller.Token.ID, true
+	}
+	user, enabled := auth.EnabledUser(c.broker.Tree, c.caller.Principal.Chain.Person.Name)
+	return user.ID, enabled && c.owner != ownerAnonymous
+}
+
+// notedRequest carries out a message below banyan/, and notes what became of its events.
+func (c *client) notedRequest(ctx context.Context, m engine.Message) engine.Result {
+	var request senders.Request
+	result := c.request(senders.WithRequest(ctx, &request), m)
+
+	switch {
+	case result.Reply != nil: // a command
+	case request.Dropped == "":
+		c.note(result.Err)
+	default:
+		if sender, known := c.senderID(); known {
+			c.broker.Auth.Senders.Note(sender, senders.Outcome{To: c.broker.path, Cause: request.Dropped, Hint: senders.HintFor(model.KindInvalid), Partial: true})
+		}
+	}
+	return result
 }
 
 // noteLockedOut records a failed sign-in, if the client had the secret of a token or a login.
