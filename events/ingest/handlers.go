@@ -106,7 +106,7 @@ func (c *Config) plain(r *http.Request, to Recorder) (outcome, error) {
 }
 
 // mayBeJSON checks the content type. syslog-ng and curl call any body a form. Other sites can make a
-// browser send text or forms too (CSRF), but not with a bearer token.
+// browser send text or forms too (CSRF), but not with a bearer token, nor without an Origin.
 func mayBeJSON(r *http.Request) bool {
 	switch mediaType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); mediaType {
 	case "", "text/plain", "application/x-www-form-urlencoded":

@@ -9,9 +9,9 @@ import (
 // maxRecords limits a plain JSON request. Vector's batch of 10 MB has fewer, at 40 bytes a record.
 const maxRecords = 250_000
 
-// maxRereads is how often a request's length may be read in vain. An unclosed record can extend over
-// all later lines before it fails, and so can each of those.
-const maxRereads = 4
+// rereadMargin is by how much the bytes that are read in vain may exceed a request's length. An
+// unclosed record can extend over all later lines before it fails, and so can each of those.
+const rereadMargin = 1 << 20
 
 // request decodes plain JSON record by record, and sets the unusable records aside.
 type request struct {
@@ -77,7 +77,7 @@ func (r *request) record(inArray bool) {
 
 	if r.err != nil {
 		end := len(r.in)
-		if r.reread += r.failedAt - start; r.reread <= maxRereads*len(r.in) {
+		if r.reread += r.failedAt - start; r.reread <= len(r.in)+rereadMargin {
 			end = start + brokenLength(r.in[start:], inArray)
 		}
 		r.scanner = scanner{in: r.in, at: end}

@@ -81,7 +81,7 @@ func TestWhatIsNotQuarantinedIsCounted(t *testing.T) {
 
 func TestUnclosedRecordsAreNotReadOverAndOver(t *testing.T) {
 	text := strings.Repeat("{\"a\":\n", 200) + `"` + strings.Repeat("x", 100_000)
-	if r, _ := decodeRequest(text, new(Config{}.validate())); r.reread > 5*len(text) {
+	if r, _ := decodeRequest(text, new(Config{}.validate())); r.reread > 2*len(text)+rereadMargin {
 		t.Errorf("%d bytes were read for %d", r.reread, len(text))
 	}
 }
@@ -95,11 +95,11 @@ func TestOddOTLPRecordCostsNoOther(t *testing.T) {
 }
 
 func TestFormNeedsABearerToken(t *testing.T) {
-	for credential, want := range map[string]int{"Bearer x": 200, "Basic eDp4": 415, "": 415} {
+	for sent, want := range map[[2]string]int{{"Bearer x"}: 200, {"Bearer x", "null"}: 415, {"Basic eDp4"}: 415, {}: 415} {
 		r, w := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("{}")), httptest.NewRecorder()
-		r.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Authorization": {credential}}
+		r.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Authorization": {sent[0]}, "Origin": {sent[1]}}
 		if JSON(&memory{}, Config{}).ServeHTTP(w, r); w.Code != want {
-			t.Errorf("%q: %d", credential, w.Code)
+			t.Errorf("%q: %d", sent, w.Code)
 		}
 	}
 }

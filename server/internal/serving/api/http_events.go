@@ -42,7 +42,6 @@ func (a *API) AddEventRoutes(r *routes) {
 				r.refused(w, q, err)
 				return
 			}
-			senders.SentTo(q.Context(), at.Path)
 
 			defer in.admit(q)()
 			from, _, _ := net.SplitHostPort(auth.CallerOf(q.Context()).From)
