@@ -110,6 +110,8 @@ func TestRefusedSendersRaiseOneAlertEach(t *testing.T) {
 	refused("/devices/broker", "MQTT login plug at broker", "its token has expired")
 	posts("", "/v1/job/devices/cron?key="+jobKey+"&exitcode=1", "")
 	posts(n.senderToken("admin", "texts"), "/write", `disk used=1,state="ok"`)
+	posts(n.senderToken("admin", "odd lines"), "/v1/events", "{\"message\":\"fine\"}\n{broken\n")
+	want = append(want, `warning /events: some data from the sender "odd lines" is not accepted: `)
 	want = append(want, "error /devices/cron: the data sent to cron is not accepted: a job URL takes only",
 		`warning /metrics/default: some data from the sender "texts" is not accepted: the field "disk_state" is a text`)
 

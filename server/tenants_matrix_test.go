@@ -69,6 +69,8 @@ var routeBodies = map[string]string{
 
 // aboutNoPlace are the ways in that the matrix does not get through, and why they cannot leak.
 var aboutNoPlace = map[string]string{
+	"POST /query": "it answers InfluxDB's CREATE DATABASE, and reads nothing",
+
 	"/banyan.api.v1.SessionService/Login": "it is for strangers", "POST /api/v1/session": "it is for strangers", "POST /console/session": "it is for strangers",
 	"/banyan.api.v1.SsoService/BeginSso": "it is for strangers", "/banyan.api.v1.SsoService/FinishSso": "it is for strangers",
 	"GET /link":               "it ignores users, and only carries the TLS of a link",
