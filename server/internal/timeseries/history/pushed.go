@@ -18,6 +18,9 @@ const (
 	SettingLabels = devices.SettingSeriesLabels
 	// SettingSent holds them as they were sent, if that differs.
 	SettingSent = "series.sent"
+	// SettingStandard has as its default the name that OpenTelemetry's specification gives its metric.
+	// Release 0.4.0 ignores it, and so goes on using MetricName.
+	SettingStandard = "series.standard"
 )
 
 // SeriesDefault returns what a schema says about all of its series.
@@ -44,6 +47,9 @@ func MetricName(schema *model.Schema) string {
 	}
 	return name
 }
+
+// StandardName returns the name under which queries list a metric from OTLP, or nothing if that is MetricName.
+func StandardName(schema *model.Schema) string { return SeriesDefault(schema, SettingStandard) }
 
 func seriesText(c *tree.Context) string {
 	if !isSeries(c.Schema.Kind) {

@@ -44,6 +44,9 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 	x.update(t)
 	name, oneName := only(s.name)
 	schemas := x.schemas[name]
+	if stored := underscoredMetric(name); stored != name {
+		schemas = slices.Concat(schemas, x.schemas[stored])
+	}
 	if !oneName {
 		schemas = slices.Collect(maps.Keys(x.paths))
 	}
@@ -91,6 +94,12 @@ func (x *index) update(t *tree.Tree) {
 	})
 }
 
+func (x *index) addName(metric string, schema *model.Schema) {
+	if list := x.schemas[metric]; metric != "" && (len(list) == 0 || list[len(list)-1] != schema) {
+		x.schemas[metric] = append(list, schema)
+	}
+}
+
 func (x *index) add(c *tree.Context) {
 	paths, known := x.paths[c.Schema]
 	if !known {
@@ -100,10 +109,11 @@ func (x *index) add(c *tree.Context) {
 					paths = map[model.Path]struct{}{}
 				}
 				metric, _ := metricOf(c.Schema, v.Name)
-				if list := x.schemas[metric]; metric != "" && (len(list) == 0 || list[len(list)-1] != c.Schema) {
-					x.schemas[metric] = append(list, c.Schema)
-				}
+				x.addName(metric, c.Schema)
 			}
+		}
+		if history.StandardName(c.Schema) != "" {
+			x.addName(history.MetricName(c.Schema), c.Schema)
 		}
 		x.paths[c.Schema] = paths
 	}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	common "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 
 	"banyan/access"
@@ -158,11 +159,11 @@ func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, l
 	return values, e.list(ctx, r, out, func(l *listing) error {
 		l.addsNothing = func(v *variable) bool { return v.label(label) == "" || values[v.label(label)].Variable != nil }
 		for _, matchers := range l.selectors {
-			if len(matchers) > 0 && label != labelName {
+			if len(matchers) > 0 && label != labelName || underscored(label) != label {
 				matchers = append(matchers, labels.MustNewMatcher(labels.MatchRegexp, label, anything))
 			}
 			err := l.each(ctx, matchers, func(v *variable) bool {
-				if text := v.label(label); text != "" {
+				if text := v.label(label); text != "" && (label != labelName || !isDescribed(values[text])) {
 					values[text] = *v
 				}
 				return len(values) <= maxLabelValues
@@ -204,7 +205,13 @@ func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope)
 }
 
 func (e *Engine) labelValues(ctx context.Context, r *http.Request, out *envelope) error {
-	values, err := e.distinct(ctx, r, out, r.PathValue("name"))
+	name := r.PathValue("name")
+	values, err := e.distinct(ctx, r, out, name)
+	// Grafana asks for service.name as U__service_2e_name.
+	if unescaped := common.UnescapeName(name, common.ValueEncodingEscaping); err == nil && len(values) == 0 && unescaped != name {
+		out.Warnings = nil
+		values, err = e.distinct(ctx, r, out, unescaped)
+	}
 	out.Data = limited(r, out, slices.Sorted(maps.Keys(values)))
 	return err
 }

@@ -18,7 +18,14 @@ func (e *Engine) metadata(ctx context.Context, r *http.Request, out *envelope) e
 	variables, err := e.distinct(ctx, r, out, labelName)
 	all := map[string]map[string]string{}
 	for name, v := range variables {
-		if family, described := describe(name, v, variables); family == cmp.Or(r.Form.Get("metric"), family) {
+		family, described := describe(name, v, variables)
+		if asked := r.Form.Get("metric"); asked != "" && asked != family {
+			if !isAliasOfFamily(asked, v, strings.TrimPrefix(name, family)) {
+				continue
+			}
+			family = asked
+		}
+		if all[family] == nil || all[family]["unit"] == "" { // of a histogram, only the sum has one
 			all[family] = described
 		}
 	}
@@ -30,11 +37,34 @@ func (e *Engine) metadata(ctx context.Context, r *http.Request, out *envelope) e
 	return err
 }
 
-// describe returns the metadata of a metric's family. Pushed samples come without a type, so the
+// isAliasOfFamily reports whether a pushed metric has a name and a suffix in another spelling.
+func isAliasOfFamily(name string, v variable, suffix string) bool {
+	return v.kind == archive.KindReceived && v.metric != nil && history.MetricName(v.metric.schema) == underscoredMetric(name)+suffix
+}
+
+// isDescribed reports whether a variable is a pushed metric whose sender has stated its type.
+func isDescribed(v variable) bool {
+	pushed := v.origin != nil && v.kind == archive.KindReceived && v.metric != nil
+	return pushed && history.SeriesDefault(v.metric.schema, devices.SettingSeriesType) != ""
+}
+
+func familyOf(name, typ string) string {
+	for _, suffix := range []string{"_bucket", "_sum", "_count"} {
+		if family, found := strings.CutSuffix(name, suffix); found && (typ == "histogram" || typ == "summary") {
+			return family
+		}
+	}
+	return name
+}
+
+// describe returns the metadata of a metric's family. Where pushed samples came without a type, the
 // conventions for names and labels decide.
 func describe(name string, v variable, all map[string]variable) (family string, described map[string]string) {
 	family, typ, help := name, "", v.Description
-	if v.kind == archive.KindReceived {
+	if isDescribed(v) {
+		typ = history.SeriesDefault(v.metric.schema, devices.SettingSeriesType)
+		family = familyOf(name, typ)
+	} else if v.kind == archive.KindReceived {
 		family, typ = pushedType(name, all)
 	} else if m := v.metric; m != nil {
 		if typ = history.SeriesDefault(m.schema, devices.SettingSeriesType); v.kind == devices.KindScraped {

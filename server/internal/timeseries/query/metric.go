@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -72,7 +73,7 @@ type metric struct {
 func metricOf(schema *model.Schema, variable string) (name string, released bool) {
 	family := history.MetricName(schema)
 	if family == "" || schema.Kind == archive.KindReceived {
-		return family, true
+		return cmp.Or(history.StandardName(schema), family), true
 	}
 	step, _ := devices.StepOf(variable)
 	switch {

@@ -119,6 +119,7 @@ func (n *naming) mentions() (matchers []*labels.Matcher) {
 // apply gives the metrics of all selectors of a query their labels.
 func (n *naming) apply(selected ...[]variable) {
 	n.hideFilters(selected)
+	n.hideScopes(selected)
 	for _, list := range selected {
 		for _, v := range list {
 			if v.metric == nil {

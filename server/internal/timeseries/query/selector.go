@@ -27,9 +27,11 @@ type selector struct {
 	name, path, context, tags []*labels.Matcher
 
 	mode      mode
-	mentioned map[string]bool // by the query
-	aware     bool            // it mentions a built-in label
-	named     bool            // it lists the names that it takes
+	mentioned map[string]bool   // by the query
+	aware     bool              // it mentions a built-in label
+	named     bool              // it lists the names that it takes
+	listed    map[string]string // those names, by their spelling with underscores
+	dotted    []string          // the mentioned labels that a receiver would store with underscores
 
 	mayOwn bool                 // the index has candidates with a label of their own that it takes for a built-in one
 	owned  map[metricLabel]bool // what was found of that
@@ -41,13 +43,19 @@ type metricLabel struct{ metric, label string }
 // selectorOf takes a matcher that allows anything as a mention of its label.
 func selectorOf(matchers []*labels.Matcher) selector {
 	s := selector{mentioned: map[string]bool{}, owned: map[metricLabel]bool{}, picks: map[*model.Schema][]pick{}}
+	s.listed = map[string]string{}
 	for _, m := range matchers {
+		if !s.mentioned[m.Name] && underscored(m.Name) != m.Name {
+			s.dotted = append(s.dotted, m.Name)
+		}
 		s.mentioned[m.Name], s.aware = true, s.aware || slices.Contains(builtIn, m.Name)
 		switch {
 		case m.Type == labels.MatchRegexp && m.Value == anything:
 		case m.Name == labelName:
 			s.name = append(s.name, m)
-			s.named = s.named || m.Type == labels.MatchEqual || m.Type == labels.MatchRegexp && len(m.SetMatches()) > 0
+			for _, name := range listedNames(m) {
+				s.named, s.listed[underscoredMetric(name)] = true, name
+			}
 		case m.Name == labelPath:
 			s.path = append(s.path, m)
 		case slices.Contains(builtIn, m.Name) || m.Name == labelSource:
@@ -107,6 +115,8 @@ func (s *selector) pickOf(schema *model.Schema, v *model.Variable) (p pick, matc
 	p = pick{Variable: v, asVariable: released && s.mode != asRenamed && matchAll(s.name, v.Name)}
 	if metric != "" && (s.mode == asMetrics || s.mode == asRenamed && metric != v.Name) && matchAll(s.name, metric) {
 		p.metric = metric
+	} else if alias := s.aliasOf(schema, metric); s.mode == asMetrics || alias != v.Name {
+		p.metric = alias
 	}
 	switch {
 	case s.mode != asMetrics:
@@ -169,14 +179,14 @@ func (s *selector) mayHaveLabels(c *tree.Context) bool {
 func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick, doubted func(*variable)) []variable {
 	var own map[string]string
 	if slices.ContainsFunc(picks, func(p pick) bool { return p.metric != "" }) {
-		own = ownLabels(c)
+		own = s.respell(from.kind, ownLabels(c))
 	}
 	prefers := own == nil || s.prefersVariable(own)
 	takes := func(p pick) bool { return p.asVariable && (prefers || p.metric == "") }
 	matches := false
 	if slices.ContainsFunc(picks, takes) {
 		v := variable{origin: new(from)}
-		v.tags = withPushed(from.tags, history.PushedLabels(c))
+		v.tags = withPushed(from.tags, s.respell(from.kind, history.PushedLabels(c)))
 		placed := v.matches(s.path) && v.matches(s.context)
 		matches = placed && v.matches(s.tags)
 		for _, p := range picks {

@@ -1,0 +1,123 @@
+package query
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/model"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// scopePrefix begins the labels of an OpenTelemetry instrumentation scope.
+const scopePrefix = "otel_scope_"
+
+// underscored returns a label's name as a receiver stores it.
+func underscored(name string) string { return strings.ReplaceAll(underscoredMetric(name), ":", "_") }
+
+// underscoredMetric returns a metric's name as a receiver stores it.
+func underscoredMetric(name string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z':
+		case r >= '0' && r <= '9', r == ':':
+		default:
+			return '_'
+		}
+		return r
+	}, name)
+}
+
+// listedNames returns the names that a matcher gives in full.
+func listedNames(m *labels.Matcher) []string {
+	if m.Type == labels.MatchEqual {
+		return []string{m.Value}
+	} else if m.Type == labels.MatchRegexp {
+		return m.SetMatches()
+	}
+	return nil
+}
+
+// aliasOf returns the name that a selector gives in full for a pushed metric, if that is not the one
+// under which it is listed: it lacks the unit, or has dots. Patterns never match such a name.
+func (s *selector) aliasOf(schema *model.Schema, listed string) string {
+	if schema.Kind != archive.KindReceived || s.mode == asVariables {
+		return ""
+	}
+	for _, stored := range []string{listed, history.MetricName(schema)} {
+		if name := s.listed[stored]; name != "" && matchAll(s.name, name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// respell gives the labels of a pushed series the spelling with dots that the query uses for them.
+func (s *selector) respell(kind string, own map[string]string) map[string]string {
+	for i := 0; kind == archive.KindReceived && i < len(s.dotted); i++ {
+		stored := underscored(s.dotted[i])
+		if value := own[stored]; value != "" {
+			own[s.dotted[i]] = value
+		}
+		if !s.mentioned[stored] {
+			delete(own, stored)
+		}
+	}
+	return own
+}
+
+func isScopeLabel(name, _ string) bool { return strings.HasPrefix(name, scopePrefix) }
+
+// hideScopes drops the scope labels that a receiver has added if they would only keep the operands of
+// a / b from matching. They stay if the query mentions one, or if nothing else tells two series apart.
+func (n *naming) hideScopes(selected [][]variable) {
+	if !n.matchesAll {
+		return
+	}
+	for name := range n.mentioned {
+		if isScopeLabel(name, "") {
+			return
+		}
+	}
+
+	type identity struct {
+		labels uint64
+		source model.Path
+	}
+	stripped := map[*metric]map[string]string{}
+	for _, list := range selected {
+		if !slices.ContainsFunc(list, hasStandardName) {
+			continue
+		}
+		seen := map[identity]bool{}
+		for _, v := range list {
+			if v.metric == nil {
+				continue
+			}
+			bare := *v.metric
+			if hasStandardName(v) {
+				bare.own = maps.Clone(bare.own)
+				maps.DeleteFunc(bare.own, isScopeLabel)
+				stripped[v.metric] = bare.own
+			}
+			id := identity{bare.hash(), bare.source}
+			if seen[id] {
+				return
+			}
+			seen[id] = true
+		}
+	}
+
+	if len(stripped) > 0 && !shareValue(selected, scopePrefix+"name") {
+		for m, own := range stripped {
+			m.own = own
+		}
+	}
+}
+
+func hasStandardName(v variable) bool {
+	return v.metric != nil && history.StandardName(v.metric.schema) != ""
+}
