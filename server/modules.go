@@ -229,7 +229,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
 		Storable: n.storable, Neighbours: n.topology.Neighbours, Engine: func() checks.Engine { return n.alerts },
 	})
-	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive()})
+	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive(), Storable: n.storable})
 	n.models = models.New(models.Config{Env: env, Decider: n.router.Decider, Query: n.query, Receivers: n.receivers})
 	n.alerts = alerts.New(alerts.Config{
 		Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology,

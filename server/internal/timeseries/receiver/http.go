@@ -115,7 +115,7 @@ func samplesIn(batch *wire.Batch) int {
 }
 
 // acceptHTTP is accept for a request whose body decode reads after gzip, if any, is undone.
-func (r *Receivers) acceptHTTP(q *http.Request, unsupported error, decode func([]byte) (*wire.Batch, error)) (*wire.Batch, error) {
+func (r *Receivers) acceptHTTP(q *http.Request, unsupported error, decode func(*tree.Context, []byte) (*wire.Batch, error)) (*wire.Batch, error) {
 	c, err := r.target(q.Context(), cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path")))
 	if err = cmp.Or(err, unsupported); err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func (r *Receivers) acceptHTTP(q *http.Request, unsupported error, decode func([
 		if err != nil {
 			return nil, err
 		}
-		return decode(body)
+		return decode(&c, body)
 	})
 }
 
@@ -177,7 +177,8 @@ func (r *Receivers) remoteWrite(w http.ResponseWriter, q *http.Request) {
 	if media != mediaProtobuf || cmp.Or(parameters["proto"], message) != message || cmp.Or(q.Header.Get("Content-Encoding"), "snappy") != "snappy" {
 		unsupported = model.Errorf(model.KindUnsupported, "send Remote-Write 1.0: a %s as %s, compressed with snappy", message, mediaProtobuf)
 	}
-	switch batch, err := r.acceptHTTP(q, unsupported, r.known.DecodeRemoteWrite); {
+	decode := func(_ *tree.Context, body []byte) (*wire.Batch, error) { return r.known.DecodeRemoteWrite(body) }
+	switch batch, err := r.acceptHTTP(q, unsupported, decode); {
 	case err != nil:
 		status, _ := statusOf(err)
 		http.Error(w, err.Error(), status)
@@ -194,7 +195,9 @@ func (r *Receivers) otlp(w http.ResponseWriter, q *http.Request) {
 	if media != mediaProtobuf && media != mediaJSON || !isPlainOrGzip(q) {
 		media, unsupported = mediaJSON, model.Errorf(model.KindUnsupported, "send %s or %s, plain or compressed with gzip", mediaProtobuf, mediaJSON)
 	}
-	batch, err := r.acceptHTTP(q, unsupported, func(body []byte) (*wire.Batch, error) { return wire.DecodeOTLP(body, media == mediaJSON) })
+	batch, err := r.acceptHTTP(q, unsupported, func(c *tree.Context, body []byte) (*wire.Batch, error) {
+		return wire.DecodeOTLPAs(body, media == mediaJSON, r.cfg.standardNames(c))
+	})
 	answerOTLP(w, media, "rejectedDataPoints", batch, err)
 }
 
@@ -222,7 +225,9 @@ func (r *Receivers) otlpGRPC(ctx context.Context, q *connect.Request[emptypb.Emp
 	var batch *wire.Batch
 	c, err := r.target(ctx, q.Header().Get("Banyan-Path"))
 	if err == nil {
-		batch, err = r.accept(ctx, &c, func() (*wire.Batch, error) { return wire.DecodeOTLP(q.Msg.ProtoReflect().GetUnknown(), false) })
+		batch, err = r.accept(ctx, &c, func() (*wire.Batch, error) {
+			return wire.DecodeOTLPAs(q.Msg.ProtoReflect().GetUnknown(), false, r.cfg.standardNames(&c))
+		})
 	}
 	if err != nil {
 		_, code := statusOf(err)

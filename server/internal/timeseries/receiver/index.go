@@ -12,10 +12,8 @@ import (
 	"sync"
 	"unicode"
 
-	"banyan/devices"
 	"banyan/internal/clip"
 	"banyan/model"
-	"banyan/proto"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/receiver/wire"
@@ -35,6 +33,7 @@ type index struct {
 	samples, rejected int64
 	detail            string
 	limit
+	identities
 	scratch scratch
 }
 
@@ -48,6 +47,7 @@ type series struct {
 	active bool         // it has not ended
 	// released is set if release 0.2.0 made its context, which does not say how the series was sent.
 	released bool
+	identity
 }
 
 // load reads the series from the tree, unless that was done.
@@ -65,6 +65,7 @@ func (x *index) load(ctx context.Context, receiver *tree.Context) error {
 		var labels []wire.Label
 		for name, value := range history.SeriesLabels(c) {
 			labels = append(labels, wire.Label{Name: name, Value: value})
+			x.respelled = x.respelled || name == wire.LabelSentAs
 		}
 		key, err := wire.KeyOf(history.MetricName(c.Schema), labels)
 		if err == nil {
@@ -87,6 +88,10 @@ func (x *index) seriesOf(ctx context.Context, c *tree.Context) (s *series, err e
 	s.released = c.Schema.SettingIndex(history.SettingSent) < 0
 	s.tail, err = x.cfg.Archive.Tail(ctx, s.key)
 	s.seen = cmp.Or(s.tail.Time, x.cfg.Now().UnixMilli())
+	s.standard = history.StandardName(c.Schema)
+	if now := x.cfg.Now().UnixMilli(); s.tail.Through > now {
+		s.process = x.processes.restore(c.SettingNamed(settingSender).Text(), s.tail.Time, now)
+	}
 	return s, err
 }
 
@@ -111,20 +116,20 @@ func (x *index) create(ctx context.Context, receiver *tree.Context, units map[wi
 }
 
 func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]string) (changes []store.Change, paths []model.Path, err error) {
-	schemas := map[[2]string]*model.Schema{}
+	schemas, taken := schemas{}, map[model.Path]bool{}
 	for _, key := range keys {
-		metric, sent := key.Split()
-		name, labels := key.AsVariable().Split()
-		shape := [2]string{metric, printable(units[key], 32)}
-		if schemas[shape] == nil {
-			if schemas[shape], err = proto.NewSchema(seriesSchema(metric, name, shape[1])); err != nil {
-				return nil, nil, err
-			}
-			changes = append(changes, store.PutSchema{Schema: schemas[shape]})
+		_, sent := key.Split()
+		_, labels := key.AsVariable().Split()
+		shape := shapeOf(key, units[key], x.metadataOf(key))
+		if changes, err = schemas.put(changes, shape); err != nil {
+			return nil, nil, err
 		}
 		settings := []store.Setting{labelsSetting(history.SettingLabels, labels)}
 		if !maps.Equal(sent, labels) {
 			settings = append(settings, labelsSetting(history.SettingSent, sent))
+		}
+		if id := x.namings[key].Sender(); shape.standard != "" && id.Service != 0 {
+			settings = append(settings, store.Setting{Name: settingSender, Value: model.String(fmt.Sprintf(senderFormat, id.Service, id.Labels, id.Process))})
 		}
 		if old := x.released(key); old != nil { // it continues, with its history
 			x.setActive(old, false)
@@ -133,19 +138,37 @@ func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]
 			paths, changes = append(paths, old.key.Path), append(changes, store.Rebind{Target: target, Schema: schemas[shape].Hash}, store.Set{Target: target, Settings: settings})
 			continue
 		}
-		segment, label := naming(key, labels)
-		path, err := model.ParsePath(below.String() + "/" + name + "/" + segment)
+		path, label, err := x.place(below, key, taken)
 		if err != nil {
 			return nil, nil, err
 		}
-		if _, taken := x.cfg.Tree.Lookup(path); taken { // by one that was continued under another key
-			if path, err = path.Parent().Child(segment + "-2"); err != nil {
-				return nil, nil, err
-			}
-		}
+		taken[path] = true
 		paths, changes = append(paths, path), append(changes, store.Create{ID: x.cfg.Commits.NewID(), Path: path, Label: label, Schema: schemas[shape].Hash, Settings: settings})
 	}
 	return changes, paths, nil
+}
+
+// place returns the path and the title of a new series. If it is free, that is the path which the series
+// has without standard names, since programs may watch it.
+func (x *index) place(below model.Path, key wire.Key, taken map[model.Path]bool) (path model.Path, title string, err error) {
+	name, labels := key.AsVariable().Split()
+	own, title := naming(key, labels)
+	segments := []string{own, own + "-2"} // the first may belong to one that is continued under another key
+	if twins := x.namings[key].Twins(key); twins != nil && x.namings[key].Metric() != nil {
+		_, labels = twins[0].AsVariable().Split()
+		usual, _ := naming(twins[0], labels)
+		segments = slices.Insert(segments, 0, usual)
+	}
+
+	for _, segment := range segments {
+		if path, err = model.ParsePath(below.String() + "/" + name + "/" + segment); err != nil {
+			break
+		}
+		if _, there := x.cfg.Tree.Lookup(path); !there && !taken[path] {
+			break
+		}
+	}
+	return path, title, err
 }
 
 // released returns the series that release 0.2.0 stored for a key that is unknown, or nil.
@@ -164,16 +187,6 @@ func labelsSetting(name string, labels map[string]string) store.Setting {
 func (x *index) commit(ctx context.Context, receiver *tree.Context, changes []store.Change) error {
 	_, err := x.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes, Conditions: []store.Condition{{Target: store.ByID(receiver.ID)}}})
 	return err
-}
-
-func seriesSchema(metric, name, unit string) model.Schema {
-	return model.Schema{
-		Kind: archive.KindReceived, Description: "A series that is pushed to a metrics-receiver.",
-		Settings: append(devices.SeriesSettings(metric, ""), model.Setting{
-			Name: history.SettingSent, Type: model.TypeString, Right: model.RightConfigure, Description: "Its labels as they were sent, if that differs.",
-		}),
-		Variables: []model.Variable{{Name: name, Type: model.TypeFloat64, Unit: unit, Description: "As it was pushed."}},
-	}
 }
 
 // naming returns the path segment of a series, which is its label values and a hash, and its title.

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/senders"
 	"banyan/server/internal/timeseries/receiver/wire"
+	"banyan/tree"
 )
 
 // influxRoutes are what InfluxDB's clients ask before they write.
@@ -48,7 +49,8 @@ func (r *Receivers) influxWrite(w http.ResponseWriter, q *http.Request) {
 	}
 
 	lines := wire.Influx{Precision: form.Get("precision"), Now: r.cfg.Now()}
-	switch batch, err := r.acceptHTTP(q, unsupported, lines.Decode); {
+	decode := func(_ *tree.Context, body []byte) (*wire.Batch, error) { return lines.Decode(body) }
+	switch batch, err := r.acceptHTTP(q, unsupported, decode); {
 	case err != nil:
 		refuseInflux(w, err)
 	case batch.Rejected > lines.Texts: // Telegraf does not repeat a request after these words

@@ -43,7 +43,7 @@ type limit struct {
 // rejection is the last rejected sample of a series.
 type rejection struct {
 	at     int64
-	metric unique.Handle[string]
+	metric unique.Handle[[2]string] // its name, and its standard name
 }
 
 func (l *limit) setActive(s *series, active bool) {
@@ -93,7 +93,7 @@ func (x *index) turnAway(receiver *tree.Context, batch *wire.Batch, s *wire.Seri
 		reason = fmt.Sprintf("%s has %d active series, which is its max_series", receiver.Path, receiver.SettingNamed("max_series").Int64())
 	}
 	batch.Reject(len(s.Samples), reason)
-	x.noteLeftOut(s.Key, now)
+	x.noteLeftOut(s.Key, s.Naming.Metric(), now)
 	for _, sample := range s.Samples {
 		if sample.Time > 0 {
 			x.earliest = min(cmp.Or(x.earliest, now), sample.Time)
@@ -131,7 +131,7 @@ func (x *index) storeReport(ctx context.Context, receiver *tree.Context, report 
 	return err
 }
 
-func (l *limit) noteLeftOut(key wire.Key, now int64) {
+func (l *limit) noteLeftOut(key wire.Key, m *wire.Metric, now int64) {
 	if l.leftOut == nil {
 		l.leftOut = map[uint64]rejection{}
 	}
@@ -142,7 +142,7 @@ func (l *limit) noteLeftOut(key wire.Key, now int64) {
 		l.leftOut[hash] = rejection{now, last.metric}
 	case len(l.leftOut) < maxLeftOut:
 		name, _ := key.Split()
-		l.leftOut[hash] = rejection{now, unique.Make(name)}
+		l.leftOut[hash] = rejection{now, unique.Make([2]string{name, cmp.Or(m.StandardOf(key), name)})}
 		l.described = ""
 	default:
 		l.overflowed = now
@@ -158,7 +158,9 @@ func (l *limit) leftOutMetrics() devices.LeftOut {
 	if l.described == "" {
 		metrics := map[string]bool{}
 		for _, r := range l.leftOut {
-			metrics[r.metric.Value()] = true
+			for _, name := range r.metric.Value() {
+				metrics[name] = true
+			}
 		}
 		l.described = devices.NewLeftOut(slices.Collect(maps.Keys(metrics)), nil)
 	}

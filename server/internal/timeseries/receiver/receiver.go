@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	kindReceiver = "metrics-receiver"
-	sweepEvery   = 5 * time.Second
+	kindReceiver    = "metrics-receiver"
+	settingStandard = "standard_names"
+	sweepEvery      = 5 * time.Second
 	// decodedAtOnce bounds the memory of requests; the others wait.
 	decodedAtOnce = 4
 )
@@ -34,6 +35,8 @@ var schema = model.Schema{
 		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure, Description: "How long a sample is valid."},
 		{Name: "forget_after", Type: model.TypeDuration, Default: model.Duration(30 * 24 * time.Hour), Right: model.RightConfigure,
 			Description: "A series without samples for so long is removed, and its history can no longer be read."},
+		{Name: settingStandard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types. Off by default for a receiver that release 0.4.0 or an earlier one created."},
 	},
 	Variables: []model.Variable{
 		{Name: "series", Type: model.TypeInt64, Description: "Series below this context."},
@@ -51,6 +54,14 @@ type Config struct {
 	controller.Env
 	Router  *router.Router
 	Archive *archive.Archive
+	// Storable reports whether every member of a cluster can read a setting.
+	Storable func(kind, setting string) bool
+}
+
+// standardNames is false until all members of a cluster know the setting. After a failover, an older
+// one would store each series a second time.
+func (cfg *Config) standardNames(receiver *tree.Context) bool {
+	return receiver.SettingNamed(settingStandard).Bool() && cfg.Storable(kindReceiver, settingStandard)
 }
 
 // Receivers is the module.
@@ -71,8 +82,11 @@ func New(cfg Config) *Receivers {
 // Module registers receivers and their routes with a node.
 func (r *Receivers) Module() controller.Module {
 	return controller.Module{
-		Name:    "receiver",
-		Kinds:   []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: r, Folder: folder, Whole: true}}},
+		Name: "receiver",
+		Kinds: []controller.Declaration{{
+			Schema: schema, Defaults040: map[string]model.Value{settingStandard: model.Bool(false)},
+			Kind: controller.Kind{Controller: r, Folder: folder, Whole: true},
+		}},
 		Observe: r.observe,
 		Tasks:   []controller.Task{{Name: "receiver", Run: r.run}},
 		Routes:  r.routes(),

@@ -99,7 +99,7 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	now := x.cfg.Now().UnixMilli()
-	found, err := x.find(ctx, receiver, batch, now, hold)
+	found, err := x.resolve(ctx, receiver, batch, now, hold)
 	if err != nil {
 		return err
 	}

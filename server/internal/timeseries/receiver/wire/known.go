@@ -15,22 +15,27 @@ const maxKnownBytes = 32 << 20
 // for concurrent use.
 type Known struct {
 	mu    sync.RWMutex // guards the fields below
-	keys  map[string]Key
+	keys  map[string]knownSeries
 	bytes int
 }
 
-func (k *Known) learn(keys map[string]Key) {
+type knownSeries struct {
+	key    Key
+	naming *Naming
+}
+
+func (k *Known) learn(keys map[string]knownSeries) {
 	if len(keys) == 0 {
 		return
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for encoded, key := range keys {
+	for encoded, s := range keys {
 		const overhead = 64
-		if k.bytes += len(encoded) + len(key) + overhead; k.keys == nil || k.bytes > maxKnownBytes {
-			k.keys, k.bytes = map[string]Key{}, 0
+		if k.bytes += len(encoded) + len(s.key) + overhead; k.keys == nil || k.bytes > maxKnownBytes {
+			k.keys, k.bytes = map[string]knownSeries{}, 0
 		}
-		k.keys[encoded] = key
+		k.keys[encoded] = s
 	}
 }
 

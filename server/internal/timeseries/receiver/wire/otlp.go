@@ -2,12 +2,10 @@ package wire
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/hex"
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"banyan/model"
 
@@ -39,7 +37,11 @@ func fits(message []byte, of protoreflect.MessageDescriptor, depth int, left *in
 }
 
 // DecodeOTLP reads an ExportMetricsServiceRequest, which has the same form as MetricsData.
-func DecodeOTLP(body []byte, isJSON bool) (*Batch, error) {
+func DecodeOTLP(body []byte, isJSON bool) (*Batch, error) { return DecodeOTLPAs(body, isJSON, false) }
+
+// DecodeOTLPAs is DecodeOTLP that can follow OpenTelemetry's specification for Prometheus. Keys have
+// the name without the unit either way; the standard one is in the Naming of a series.
+func DecodeOTLPAs(body []byte, isJSON, standard bool) (*Batch, error) {
 	var request metrics.MetricsData
 	left := maxMessages
 	if isJSON {
@@ -53,12 +55,7 @@ func DecodeOTLP(body []byte, isJSON bool) (*Batch, error) {
 	}
 	b := &Batch{}
 	for _, resource := range request.GetResourceMetrics() {
-		shared := resourceLabels(resource.GetResource().GetAttributes())
-		for _, scope := range resource.GetScopeMetrics() {
-			for _, m := range scope.GetMetrics() {
-				b.metric(m, &origin{labels: shared})
-			}
-		}
+		b.resource(resource, standard)
 	}
 	if left < 0 || b.full() {
 		return nil, ErrTooLarge
@@ -67,7 +64,9 @@ func DecodeOTLP(body []byte, isJSON bool) (*Batch, error) {
 }
 
 // labelsOf returns enough attributes for KeyOf to notice when there are too many.
-func labelsOf(attributes []*common.KeyValue) (labels []Label) {
+func labelsOf(attributes []*common.KeyValue) []Label { return labelsUpTo(attributes, maxLabels+1) }
+
+func labelsUpTo(attributes []*common.KeyValue, limit int) (labels []Label) {
 	for _, a := range attributes {
 		var text string
 		switch v := a.GetValue().GetValue().(type) {
@@ -82,7 +81,7 @@ func labelsOf(attributes []*common.KeyValue) (labels []Label) {
 		case *common.AnyValue_BytesValue:
 			text = hex.EncodeToString(v.BytesValue)
 		}
-		if text != "" && a.GetKey() != "" && len(labels) <= maxLabels {
+		if text != "" && a.GetKey() != "" && len(labels) < limit {
 			labels = append(labels, Label{a.GetKey(), text})
 		}
 	}
@@ -91,48 +90,37 @@ func labelsOf(attributes []*common.KeyValue) (labels []Label) {
 
 func formatFloat(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// resourceLabels adds job and instance, as the OpenTelemetry specification does for Prometheus. The
-// other attributes stay labels, because they may be all that tells two senders apart.
-func resourceLabels(attributes []*common.KeyValue) []Label {
-	labels := labelsOf(attributes)
-	get := func(name string) string {
-		if i := slices.IndexFunc(labels, func(l Label) bool { return l.Name == name }); i >= 0 {
-			return labels[i].Value
-		}
-		return ""
-	}
-	job := strings.TrimPrefix(get("service.namespace")+"/"+get("service.name"), "/")
-	return append(labels, Label{"job", job}, Label{"instance", cmp.Or(get("service.instance.id"), get("host.name"))})
-}
-
-// origin is what the metrics of one scope of a resource have in common.
-type origin struct {
-	labels []Label
-}
-
 type dataPoint interface {
 	GetAttributes() []*common.KeyValue
 	GetTimeUnixNano() uint64
+	GetStartTimeUnixNano() uint64
 	GetFlags() uint32
 }
 
+func hasNoValue(p dataPoint) bool {
+	return p.GetFlags()&uint32(metrics.DataPointFlags_DATA_POINT_FLAGS_NO_RECORDED_VALUE_MASK) != 0
+}
+
+// Ending returns the stale marker that ends a series at a time.
+func Ending(at int64) Sample { return Sample{at, math.Float64frombits(value.StaleNaN)} }
+
 // point returns a function that adds a series of a data point, with a suffix to the metric's name.
 func (b *Batch) point(m *metrics.Metric, p dataPoint, shared *origin) func(suffix string, v float64, extra ...Label) {
-	own := labelsOf(p.GetAttributes())
+	standard := shared.metric != nil
+	own, naming := pointLabels(p.GetAttributes(), standard), shared.naming(m, p)
+	shared.resource.noteTimes(m, p)
 	return func(suffix string, v float64, extra ...Label) {
 		if b.full() {
 			return
 		}
-		if p.GetFlags()&uint32(metrics.DataPointFlags_DATA_POINT_FLAGS_NO_RECORDED_VALUE_MASK) != 0 {
+		if hasNoValue(p) {
 			v = math.Float64frombits(value.StaleNaN)
 		}
-		name, unit := m.GetName(), m.GetUnit()
-		if name != "" && (suffix != "_total" || !strings.HasSuffix(name, "_total") && !strings.HasSuffix(name, ".total")) {
-			name += suffix
-		}
-		if suffix == "_count" || suffix == "_bucket" || unit == "1" || len(unit) > 32 {
+		name, unit := suffixed(m.GetName(), suffix), m.GetUnit()
+		counts := suffix == "_count" || suffix == "_bucket"
+		if counts || unit == "1" || len(unit) > maxUnitBytes {
 			unit = ""
 		}
-		b.add(name, unit, slices.Concat(extra, own, shared.labels), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}})
+		b.addNamed(name, unit, shared.complete(name, slices.Concat(extra, own), standard), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}}, naming)
 	}
 }

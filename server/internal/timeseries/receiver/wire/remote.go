@@ -40,7 +40,7 @@ func fields(message []byte, visit func(field protowire.Number, content []byte, n
 	return true
 }
 
-// DecodeRemoteWrite reads a request of Remote-Write 1.0. It ignores metadata and exemplars. The
+// DecodeRemoteWrite reads a request of Remote-Write 1.0. It ignores exemplars. The
 // generated decoder would let two bytes of input allocate over a hundred.
 func DecodeRemoteWrite(compressed []byte) (*Batch, error) {
 	return new(Known).DecodeRemoteWrite(compressed)
@@ -58,23 +58,27 @@ func (k *Known) DecodeRemoteWrite(compressed []byte) (*Batch, error) {
 	const usualBytes, usualSeries = 64, 10_000 // of a series with one sample; of a request at most
 	expected := min(len(request)/usualBytes, usualSeries)
 	b, labels := &Batch{Series: make([]Series, 0, expected)}, make([]Label, 0, maxLabels+1)
-	samples, learned := make([]Sample, 0, expected), map[string]Key{}
+	samples, learned := make([]Sample, 0, expected), map[string]knownSeries{}
 	k.mu.RLock()
 	valid := fields(request, func(field protowire.Number, series []byte, _ uint64) bool {
+		if field == 3 {
+			b.family(series)
+		}
 		if field != 1 {
 			return true
 		}
 		encoded, rest := splitLabels(series)
 		more, plain := appendSamples(samples, rest)
-		if key, known := k.keys[string(encoded)]; known && plain && len(more) > len(samples) {
-			b.Series = append(b.Series, Series{Key: key, Samples: slices.Clip(more[len(samples):])})
-			b.samples, b.keyBytes, samples = b.samples+len(more)-len(samples), b.keyBytes+len(key), more
+		if s, known := k.keys[string(encoded)]; known && plain && len(more) > len(samples) {
+			b.Series = append(b.Series, Series{Key: s.key, Naming: s.naming, Samples: slices.Clip(more[len(samples):])})
+			b.Named = b.Named || s.naming != nil
+			b.samples, b.keyBytes, samples = b.samples+len(more)-len(samples), b.keyBytes+len(s.key), more
 			return !b.full()
 		}
 		before := len(b.Series)
 		valid := b.timeSeries(series, labels)
 		if valid && plain && len(b.Series) > before {
-			learned[string(encoded)] = b.Series[before].Key
+			learned[string(encoded)] = knownSeries{b.Series[before].Key, b.Series[before].Naming}
 		}
 		return valid && !b.full()
 	})

@@ -89,11 +89,18 @@ func KeyOf(name string, labels []Label) (Key, error) {
 			return "", fmt.Errorf("the label %s of %q is not UTF-8", l.Name, name)
 		}
 	}
+	return join(plainMetric(name), labels, size), nil
+}
+
+func plainMetric(name string) string {
+	if !strings.Contains(name, ":") {
+		return plain(name)
+	}
 	parts := strings.Split(name, ":")
 	for i := range parts {
 		parts[i] = plain(parts[i])
 	}
-	return join(strings.Join(parts, ":"), labels, size), nil
+	return strings.Join(parts, ":")
 }
 
 func join(name string, labels []Label, size int) Key {
@@ -124,13 +131,16 @@ type Series struct {
 	Unit    string
 	Quality model.Quality // of all its samples; only recording rules give one that is not good
 	Samples []Sample
+	Naming  *Naming
 }
 
 // Batch is a decoded request.
 type Batch struct {
 	Series   []Series
-	Rejected int    // samples that cannot be stored
-	Reason   string // of the first of them
+	Rejected int      // samples that cannot be stored
+	Reason   string   // of the first of them
+	Families []Metric // the metadata of remote write
+	Named    bool     // some series has a Naming
 
 	samples, keyBytes int
 }
@@ -145,6 +155,10 @@ func (b *Batch) Reject(samples int, reason string) {
 func (b *Batch) full() bool { return b.samples > maxSamples || b.keyBytes > maxKeyBytes }
 
 func (b *Batch) add(name, unit string, labels []Label, samples []Sample) {
+	b.addNamed(name, unit, labels, samples, namingOf(name, labels))
+}
+
+func (b *Batch) addNamed(name, unit string, labels []Label, samples []Sample, naming *Naming) {
 	if b.samples += len(samples); len(samples) == 0 || b.full() {
 		return
 	}
@@ -153,5 +167,6 @@ func (b *Batch) add(name, unit string, labels []Label, samples []Sample) {
 		b.Reject(len(samples), err.Error())
 		return
 	}
-	b.Series, b.keyBytes = append(b.Series, Series{Key: key, Unit: unit, Samples: samples}), b.keyBytes+len(key)
+	b.Series, b.keyBytes = append(b.Series, Series{Key: key, Unit: unit, Samples: samples, Naming: naming}), b.keyBytes+len(key)
+	b.Named = b.Named || naming != nil
 }

@@ -109,5 +109,7 @@ func FuzzDecode(f *testing.F) {
 		check(DecodeRemoteWrite(snappy.Encode(nil, body)))
 		check(DecodeOTLP(body, false))
 		check(DecodeOTLP(body, true))
+		check(DecodeOTLPAs(body, false, true))
+		check(DecodeOTLPAs(body, true, true))
 	})
 }

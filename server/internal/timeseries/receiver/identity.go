@@ -1,0 +1,219 @@
+package receiver
+
+import (
+	"context"
+	"slices"
+
+	"banyan/server/internal/timeseries/receiver/wire"
+	"banyan/tree"
+)
+
+// identities is what an index needs to give each series that is sent one stored series, and only one.
+type identities struct {
+	processes processes
+	endings   map[wire.Key]int64        // when replaced series end, until that is stored
+	namings   map[wire.Key]*wire.Naming // of the new series of the batch that is being stored
+	families  map[string]*wire.Metric   // the metadata of remote write, by name
+	respelled bool                      // a series that is sent with plain names may find its key taken
+}
+
+// identity is that part of a series.
+type identity struct {
+	standard string // its standard name, if it has one
+	spelling uint64 // as it was last sent
+	process  *process
+	counter  *counter
+}
+
+// resolve is find for a batch whose series may clash with others or replace them. It changes the batch.
+func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) ([]*series, error) {
+	if err := x.load(ctx, receiver); err != nil {
+		return nil, err
+	}
+	if err := x.learnFamilies(ctx, receiver, batch.Families); err != nil {
+		return nil, err
+	}
+	if !batch.Named && !x.respelled {
+		return x.find(ctx, receiver, batch, now, hold)
+	}
+
+	x.namings = map[wire.Key]*wire.Naming{}
+	defer func() { x.namings = nil }()
+	x.endReplaced(batch, now, hold)
+	x.separate(batch)
+	x.rejectRivals(batch)
+	if err := x.followSetting(ctx, receiver, batch); err != nil {
+		return nil, err
+	}
+	sent := len(batch.Series)
+	x.addEndings(batch)
+
+	found, err := x.find(ctx, receiver, batch, now, hold)
+	for i := 0; err == nil && i < sent; i++ {
+		if found[i] != nil {
+			x.claim(found[i], &batch.Series[i], now)
+		}
+	}
+	return found, err
+}
+
+func spellingOf(s *wire.Series) uint64 {
+	if s.Naming == nil {
+		return 0
+	}
+	return s.Naming.Spelling
+}
+
+// claim records who has sent a series, unless the samples are late.
+func (x *index) claim(s *series, sent *wire.Series, now int64) {
+	if timeOf(sent) < s.tail.Time {
+		return
+	}
+
+	s.spelling = spellingOf(sent)
+	if sender := sent.Naming.Sender(); sender != nil {
+		s.process = x.processes.of(sender.Identity, now)
+		s.count(sent)
+	} else if sent.Naming != nil {
+		x.respelled = true
+	}
+}
+
+func timeOf(sent *wire.Series) int64 {
+	if len(sent.Samples) == 0 {
+		return 0
+	}
+	return sent.Samples[0].Time
+}
+
+// separate gives further labels to the series whose keys belong to others. The series of one data
+// point stay together, so that the buckets of two histograms are never mixed.
+func (x *index) separate(batch *wire.Batch) {
+	claimed := map[wire.Key]uint64{}
+	for rest := batch.Series; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[0].Naming != nil && rest[n].Naming == rest[0].Naming {
+			n++
+		}
+		point := rest[:n]
+		rest = rest[n:]
+
+		clashes := false
+		for i := range point {
+			clashes = clashes || x.clashes(&point[i], claimed)
+		}
+		for i := range point {
+			if sent := &point[i]; clashes {
+				x.moveApart(batch, sent)
+			} else if !x.series[sent.Key].isInUse() {
+				claimed[sent.Key] = spellingOf(sent)
+			}
+		}
+	}
+	batch.Series = slices.DeleteFunc(batch.Series, func(s wire.Series) bool { return s.Key == "" })
+}
+
+// isInUse reports whether a series is being sent, and has been since the node started.
+func (s *series) isInUse() bool { return s != nil && s.active && s.latest.Source != 0 }
+
+// clashes reports whether a series cannot have its usual key.
+func (x *index) clashes(sent *wire.Series, claimed map[wire.Key]uint64) bool {
+	s := x.series[sent.Key]
+	if spelling, taken := claimed[sent.Key]; taken {
+		return spelling != spellingOf(sent)
+	}
+
+	switch {
+	case s == nil:
+		return false
+	case s.hasOtherUnit(sent):
+		return true
+	case s.isInUse() && s.isSwitched(sent): // spellings differ with the setting
+		claimed[sent.Key] = spellingOf(sent)
+		return false
+	case s.isInUse():
+		return s.spelling != spellingOf(sent) && !x.processes.hasEnded(sent.Naming.Sender())
+	}
+	apart, _ := sent.Naming.Apart(sent.Key) // no series has the empty key
+	return x.series[apart] != nil && x.series[apart].isSwitched(sent) == s.isSwitched(sent)
+}
+
+// isSwitched reports whether a series was stored with standard names and is sent without, or the reverse.
+func (s *series) isSwitched(sent *wire.Series) bool {
+	return sent.Naming.Sender() != nil && (s.standard != "") != (sent.Naming.Metric() != nil)
+}
+
+// hasOtherUnit reports whether samples do not fit the unit in a series' standard name, and are not
+// converted to it either, as with the buckets of a histogram.
+func (s *series) hasOtherUnit(sent *wire.Series) bool {
+	converted := s.unit != "" && sent.Unit != ""
+	if s.standard == "" || sent.Naming.Metric() == nil || converted {
+		return false
+	}
+	return s.standard != sent.Naming.Metric().StandardOf(sent.Key)
+}
+
+func (x *index) moveApart(batch *wire.Batch, sent *wire.Series) {
+	apart, err := sent.Naming.Apart(sent.Key)
+	if err != nil {
+		batch.Reject(len(sent.Samples), "two series have the same name and labels, and with one more label "+err.Error())
+	} else if s := x.series[sent.Key]; s.isInUse() && s.spelling == spellingOf(sent) { // it has changed its unit
+		x.endAt(sent.Key, timeOf(sent))
+	}
+	sent.Key = apart
+}
+
+// followSetting ends what the series of a batch were stored as before standard_names was switched.
+// One whose labels are the same either way continues, and only gains or loses its second name.
+func (x *index) followSetting(ctx context.Context, receiver *tree.Context, batch *wire.Batch) error {
+	switched := map[wire.Key]*wire.Metric{}
+	for i := range batch.Series {
+		sent := &batch.Series[i]
+		s := x.series[sent.Key]
+		if s == nil {
+			x.namings[sent.Key] = sent.Naming
+		} else if s.isSwitched(sent) && (s.standard != "" || s.unit == sent.Unit) {
+			switched[sent.Key] = sent.Naming.Metric()
+		}
+
+		if s.isInUse() {
+			continue
+		}
+		for _, key := range sent.Naming.Twins(sent.Key) {
+			if twin := x.series[key]; twin != nil && twin != s && twin.isSwitched(sent) {
+				x.endAt(key, timeOf(sent))
+			}
+		}
+	}
+	return x.describe(ctx, receiver, switched)
+}
+
+// endAt ends a series together with the batch that replaces it, and frees its place at once.
+func (x *index) endAt(key wire.Key, at int64) {
+	s := x.series[key]
+	if !s.active || s.tail.Through <= at || !isPlausible(at, x.cfg.Now().UnixMilli()) {
+		return
+	}
+	if x.endings == nil {
+		x.endings = map[wire.Key]int64{}
+	}
+	x.endings[key] = max(at, s.tail.Time+1)
+	x.setActive(s, false)
+}
+
+// addEndings adds a stale marker for each ended series that the batch does not continue.
+func (x *index) addEndings(batch *wire.Batch) {
+	for i := 0; i < len(batch.Series) && len(x.endings) > 0; i++ {
+		if sent := &batch.Series[i]; timeOf(sent) >= x.endings[sent.Key] {
+			delete(x.endings, sent.Key)
+		}
+	}
+
+	for key, at := range x.endings {
+		if s := x.series[key]; s == nil || s.tail.Time >= at {
+			delete(x.endings, key)
+		} else {
+			batch.Series = append(batch.Series, wire.Series{Key: key, Samples: []wire.Sample{wire.Ending(at)}})
+		}
+	}
+}

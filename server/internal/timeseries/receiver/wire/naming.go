@@ -1,0 +1,134 @@
+package wire
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"banyan/internal/clip"
+
+	common "go.opentelemetry.io/proto/otlp/common/v1"
+)
+
+// LabelSentAs tells a series from another whose names differ only in what becomes an underscore.
+const LabelSentAs = "banyan_sent_as"
+
+// maxValueBytes is the length to which the value of a label is shortened, where one has to be.
+const maxValueBytes = 256
+
+var spellingSeed = maphash.MakeSeed()
+
+// Naming is what the keys of a data point's series leave out. Remote write has one only for a series
+// whose names had to be changed. The methods accept nil.
+type Naming struct {
+	// Spelling differs between different series that have one key.
+	Spelling uint64
+	// Start is when a cumulative counter or histogram began, in Unix milliseconds; otherwise 0.
+	Start int64
+
+	sentAs     string
+	metric     *Metric
+	origin     *origin
+	attributes []*common.KeyValue
+}
+
+// Metric returns the metadata of a series with a standard name, and otherwise nil.
+func (n *Naming) Metric() *Metric {
+	if n == nil {
+		return nil
+	}
+	return n.metric
+}
+
+// Sender returns the OTLP resource, or nil.
+func (n *Naming) Sender() *Sender {
+	if n == nil || n.origin == nil {
+		return nil
+	}
+	return n.origin.resource.sender
+}
+
+// Apart returns the key for a series whose usual key belongs to another.
+func (n *Naming) Apart(key Key) (Key, error) {
+	return n.apart(key, n.Metric() != nil)
+}
+
+func (n *Naming) apart(key Key, standard bool) (Key, error) {
+	name, all := key.Split()
+	labels := []Label{{LabelSentAs, name}}
+	if n != nil {
+		labels[0].Value = shortened(n.sentAs)
+	}
+	if n.Sender() != nil {
+		labels = append(labels, n.origin.leftOut(standard)...)
+	}
+	for name, value := range all {
+		labels = append(labels, Label{name, value})
+	}
+	return KeyOf(name, labels)
+}
+
+// Twins returns the keys that an OTLP series can have if standard names are switched the other way.
+// The first is the usual one.
+func (n *Naming) Twins(key Key) []Key {
+	if n.Sender() == nil {
+		return nil
+	}
+
+	name, all := key.Split()
+	other := n.metric == nil
+	steps := []Label{{"le", all["le"]}, {"quantile", all["quantile"]}}
+	twin, err := KeyOf(name, n.origin.complete(name, append(steps, pointLabels(n.attributes, other)...), other))
+	if err != nil {
+		return nil
+	}
+	apart, _ := n.apart(twin, other) // no series has the empty key
+	return []Key{twin, apart}
+}
+
+// namingOf returns the naming of a series of remote write, or nil if its key has its names as they are.
+func namingOf(name string, labels []Label) *Naming {
+	sentAs := spell(name, labels[:min(len(labels), maxLabels)])
+	if sentAs == name && plainMetric(name) == name {
+		return nil
+	}
+	return &Naming{Spelling: maphash.String(spellingSeed, sentAs), sentAs: shortened(sentAs)}
+}
+
+// spell writes a metric's name with the label names that a key changes, and the values that it may lose.
+func spell(name string, labels []Label, more ...string) string {
+	var stored []string
+	for i, l := range labels {
+		if plain(l.Name) == l.Name {
+			continue
+		}
+		for _, other := range labels[len(stored):] {
+			stored = append(stored, plain(other.Name))
+		}
+		more = append(more, l.Name)
+		for j, other := range labels {
+			if j != i && stored[j] == stored[i] {
+				more = append(more, l.Name+"="+shortened(l.Value), other.Name+"="+shortened(other.Value))
+				break
+			}
+		}
+	}
+
+	if len(more) == 0 {
+		return name
+	}
+	slices.Sort(more)
+	return name + "{" + strings.Join(slices.Compact(more), ",") + "}"
+}
+
+// shortened ends a long value with a hash of all of it, so that different ones stay different.
+func shortened(value string) string {
+	if len(value) <= maxValueBytes {
+		return value
+	}
+	sum := sha256.Sum256([]byte(value))
+	end := fmt.Sprintf("...%x", sum[:8])
+	return clip.Prefix(value, maxValueBytes-len(end)) + end
+}

@@ -1,0 +1,199 @@
+package wire
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"regexp"
+	"slices"
+	"strings"
+
+	common "go.opentelemetry.io/proto/otlp/common/v1"
+)
+
+// TargetInfo is the metric whose labels are the attributes of a resource.
+const TargetInfo = "target_info"
+
+const (
+	serviceName = "service.name"
+	instanceID  = "service.instance.id"
+	processID   = "process.pid"
+	// labelOmitted counts the attributes for which a series has no room, and has a hash of them.
+	labelOmitted = "banyan_omitted"
+)
+
+var (
+	// ofProcess are the attributes that are left to target_info if the sender names its instance.
+	ofProcess = strings.Fields(`process.pid process.parent_pid process.vpid process.creation.time process.command_line process.command_args`)
+	// volatile are those that a restart or an upgrade may change, besides all that end in .version.
+	volatile = strings.Fields(`process.pid process.parent_pid process.vpid process.creation.time process.runtime.description
+		os.description container.id container.image.id container.image.tag k8s.pod.uid k8s.container.restart_count`)
+	// essential are the last for which a series runs out of room.
+	essential = []string{"job", "instance", serviceName, "service.namespace", instanceID, "host.name"}
+
+	randomUUID = regexp.MustCompile(`^(?i)[0-9a-f]{8}-[0-9a-f]{4}-[47][0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$`)
+)
+
+// Identity is hashes of a resource's attributes. They are stored, so they must not change.
+type Identity struct {
+	Service uint64 // of those that a restart keeps; 0 if it is no service
+	Labels  uint64 // of those that its series have
+	Process uint64 // of all
+}
+
+// Sender is one resource in an OTLP request. Times are Unix milliseconds.
+type Sender struct {
+	Identity
+	Job string
+	// Unique means that no two processes of its Service should run at a time.
+	Unique      bool
+	Start       int64             // the earliest start time of its points; 0 if none has one
+	First, Last int64             // the times of its points that have a value
+	Versions    map[string]string // of its scopes, by their names
+}
+
+// labelSet is labels that many series share, and a shorter form for those that have no room for them.
+type labelSet struct{ whole, short []Label }
+
+type resource struct {
+	sender        *Sender
+	all, promoted labelSet
+	process       []Label // what tells apart two processes with the same promoted labels
+	hasInfo       bool    // it sends target_info itself
+	ended         int64   // when its metric up ended
+}
+
+func valueOf(labels []Label, name string) string {
+	if i := slices.IndexFunc(labels, func(l Label) bool { return l.Name == name }); i >= 0 {
+		return labels[i].Value
+	}
+	return ""
+}
+
+func without(labels []Label, drop func(name string) bool) []Label {
+	return slices.DeleteFunc(slices.Clone(labels), func(l Label) bool { return drop(l.Name) })
+}
+
+// hashOf does not depend on the order of the labels.
+func hashOf(labels []Label) uint64 {
+	h := fnv.New64a()
+	for _, l := range slices.SortedStableFunc(slices.Values(labels), byName) {
+		_, _ = h.Write([]byte(l.Name + separator + l.Value + separator))
+	}
+	return h.Sum64()
+}
+
+func byName(a, b Label) int { return cmp.Compare(a.Name, b.Name) }
+
+// resourceOf adds job and instance, as the OpenTelemetry specification does for Prometheus. The other
+// attributes stay labels: dashboards select by them, and they may be all that tells two senders apart.
+func resourceOf(attributes []*common.KeyValue) *resource {
+	sent := labelsUpTo(attributes, len(attributes))
+	job := strings.TrimPrefix(valueOf(sent, "service.namespace")+"/"+valueOf(sent, serviceName), "/")
+	id := valueOf(sent, instanceID)
+	all := slices.Concat(sent, []Label{{"job", job}, {"instance", cmp.Or(id, valueOf(sent, "host.name"))}})
+
+	r := &resource{sender: &Sender{Job: job, Versions: map[string]string{}}, all: labelSet{whole: all}, promoted: labelSet{whole: all}}
+	if id != "" {
+		r.promoted.whole = without(all, func(name string) bool { return slices.Contains(ofProcess, name) })
+		r.process = []Label{{processID, shortened(valueOf(sent, processID))}}
+	}
+	r.sender.identify(sent, r.promoted.whole)
+	return r
+}
+
+func (s *Sender) identify(sent, promoted []Label) {
+	if valueOf(sent, serviceName) == "" {
+		return
+	}
+
+	s.Labels, s.Process = hashOf(promoted), hashOf(sent)
+	id := valueOf(sent, instanceID)
+	generated := randomUUID.MatchString(id)
+	s.Unique = id != "" && !generated
+	// A collector describes one instance of a database in many resources, such as one for each table.
+	if isProcess := valueOf(sent, processID)+valueOf(sent, "telemetry.sdk.name") != ""; s.Unique && isProcess {
+		s.Service = hashOf([]Label{{s.Job, id}})
+		return
+	}
+	s.Service = hashOf(without(sent, func(name string) bool {
+		if name == instanceID {
+			return generated
+		}
+		return slices.Contains(volatile, name) || strings.HasSuffix(name, ".version")
+	}))
+}
+
+// hasRoom reports whether KeyOf accepts a series of this size.
+func hasRoom(name string, lists ...[]Label) bool {
+	count, size := 0, len(name)
+	for _, labels := range lists {
+		for _, l := range labels {
+			if l.Value == "" {
+				continue
+			}
+			if count, size = count+1, size+len(l.Name)+len(l.Value)+2; count > maxLabels || size > maxLabelBytes {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// fitting returns the labels for a series that has others of its own.
+func (s *labelSet) fitting(name string, own []Label) []Label {
+	if hasRoom(name, own, s.whole) {
+		return s.whole
+	}
+	if s.short == nil {
+		s.short = shorten(s.whole, maxLabels/2, maxLabelBytes/2)
+	}
+	return s.short
+}
+
+// shorten shortens long values, and replaces the labels beyond a count and a size by labelOmitted.
+func shorten(labels []Label, count, size int) (kept []Label) {
+	labels = slices.SortedStableFunc(slices.Values(labels), func(a, b Label) int {
+		return cmp.Or(slices.Index(essential, b.Name)-slices.Index(essential, a.Name), byName(a, b))
+	})
+
+	var omitted []Label
+	for _, l := range labels {
+		l.Value = shortened(l.Value)
+		if needed := len(l.Name) + len(l.Value) + 2; len(kept) < count && needed <= size {
+			kept, size = append(kept, l), size-needed
+		} else {
+			omitted = append(omitted, l)
+		}
+	}
+
+	if omitted != nil {
+		kept = append(kept, Label{labelOmitted, fmt.Sprintf("%d-%016x", len(omitted), hashOf(omitted))})
+	}
+	return kept
+}
+
+var targetMetric = &Metric{Name: TargetInfo, Standard: TargetInfo, Type: "gauge", Help: "The attributes of an OpenTelemetry resource."}
+
+// targetInfo adds that series for a resource whose points have been added.
+func (b *Batch) targetInfo(r *resource) {
+	labels, s := r.all.whole, r.sender
+	if r.hasInfo || s.Job+valueOf(labels, "instance") == "" {
+		return
+	}
+	if !hasRoom(TargetInfo, labels) {
+		labels = shorten(labels, maxLabels-1, maxLabelBytes-maxValueBytes)
+	}
+
+	var samples []Sample
+	if s.First != 0 {
+		samples = append(samples, Sample{s.First, 1})
+	}
+	if s.Last > s.First {
+		samples = append(samples, Sample{s.Last, 1})
+	}
+	if r.ended > s.Last {
+		samples = append(samples, Ending(r.ended))
+	}
+	b.addNamed(TargetInfo, "", slices.Clone(labels), samples, &Naming{sentAs: TargetInfo, metric: targetMetric, origin: &origin{resource: r}})
+}

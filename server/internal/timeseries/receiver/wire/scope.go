@@ -1,0 +1,163 @@
+package wire
+
+import (
+	"cmp"
+	"fmt"
+	"hash/maphash"
+	"slices"
+
+	common "go.opentelemetry.io/proto/otlp/common/v1"
+	metrics "go.opentelemetry.io/proto/otlp/metrics/v1"
+	"google.golang.org/protobuf/proto"
+)
+
+const (
+	scopePrefix = "otel_scope_"
+	// maxScopeLabels bounds the attributes of a scope that become labels.
+	maxScopeLabels = 8
+)
+
+// origin is what the metrics of one scope of a resource have in common.
+type origin struct {
+	resource *resource
+	scope    []Label
+	distinct []Label // as many of them as tell it from the other scopes of its resource
+	metric   *Metric // the one that is being added; nil without standard names
+	spelling uint64  // of leftOut
+}
+
+func (b *Batch) resource(sent *metrics.ResourceMetrics, standard bool) {
+	if len(sent.GetScopeMetrics()) == 0 {
+		return
+	}
+
+	r := resourceOf(sent.GetResource().GetAttributes())
+	scopes, repeated := map[string]uint64{}, map[string]bool{}
+	origins := make([]origin, len(sent.GetScopeMetrics()))
+	for i, scope := range sent.GetScopeMetrics() {
+		origins[i] = origin{resource: r, scope: scopeLabels(scope)}
+		name, hash := origins[i].scope[0].Value, hashOf(origins[i].scope)
+		repeated[name] = repeated[name] || cmp.Or(scopes[name], hash) != hash
+		scopes[name] = hash
+		r.sender.Versions[name] = max(r.sender.Versions[name], origins[i].scope[1].Value)
+	}
+
+	for i, scope := range sent.GetScopeMetrics() {
+		o := &origins[i]
+		if o.distinct = o.scope[:1]; repeated[o.scope[0].Value] {
+			o.distinct = o.scope
+		}
+		o.spelling = hashOf(o.leftOut(standard))
+		described := make([]*Metric, len(scope.GetMetrics()))
+		if standard {
+			described = metadataOfScope(scope.GetMetrics())
+		}
+		for j, m := range scope.GetMetrics() {
+			o.metric = described[j]
+			r.hasInfo = r.hasInfo || standard && o.metric.Name == TargetInfo
+			b.metric(m, o)
+		}
+	}
+
+	if standard {
+		b.targetInfo(r)
+	}
+}
+
+// scopeLabels begins with the name and the version.
+func scopeLabels(sent *metrics.ScopeMetrics) []Label {
+	scope := sent.GetScope()
+	labels := []Label{{"name", shortened(scope.GetName())}, {"version", shortened(scope.GetVersion())}, {"schema_url", shortened(sent.GetSchemaUrl())}}
+	labels = append(labels, shorten(labelsOf(scope.GetAttributes()), maxScopeLabels, 2*maxValueBytes)...)
+	for i := range labels {
+		labels[i].Name = scopePrefix + labels[i].Name
+	}
+	return labels
+}
+
+// complete adds the labels of the scope and the resource to those of a series.
+func (o *origin) complete(name string, own []Label, standard bool) []Label {
+	shared := &o.resource.all
+	if standard {
+		own, shared = slices.Concat(own, o.scope), &o.resource.promoted
+	}
+	return slices.Concat(own, shared.fitting(name, own))
+}
+
+// leftOut returns what complete does not add, although it can tell two series apart.
+func (o *origin) leftOut(standard bool) []Label {
+	if standard {
+		return o.resource.process
+	}
+	return o.distinct
+}
+
+// pointLabels follows the specification for attributes whose names become equal, if standard is set:
+// their values are joined with semicolons, in the order of their names.
+func pointLabels(attributes []*common.KeyValue, standard bool) []Label {
+	labels := labelsOf(attributes)
+	if !standard || len(labels) > maxLabels {
+		return labels
+	}
+
+	slices.SortStableFunc(labels, byName)
+	joined := labels[:0]
+	for _, l := range labels {
+		l.Name = plain(l.Name)
+		if i := slices.IndexFunc(joined, func(other Label) bool { return other.Name == l.Name }); i < 0 {
+			joined = append(joined, l)
+		} else if joined[i].Value != l.Value {
+			joined[i].Value += ";" + l.Value
+		}
+	}
+	return joined
+}
+
+// naming describes a data point.
+func (o *origin) naming(m *metrics.Metric, p dataPoint) *Naming {
+	var composite []string // arrays and maps are no labels
+	for _, a := range p.GetAttributes() {
+		if v := a.GetValue(); v.GetArrayValue() != nil || v.GetKvlistValue() != nil {
+			encoded, _ := proto.Marshal(v) // it was decoded
+			composite = append(composite, fmt.Sprintf("%s=%016x", a.GetKey(), hashOf([]Label{{Value: string(encoded)}})))
+		}
+	}
+
+	n := &Naming{metric: o.metric, origin: o, attributes: p.GetAttributes()}
+	if len(m.GetName()) <= maxNameBytes { // or else it is rejected
+		n.sentAs = spell(m.GetName(), labelsOf(n.attributes), composite...)
+	}
+	n.Spelling = maphash.String(spellingSeed, n.sentAs) + o.spelling
+	if unit := m.GetUnit(); unit != "" && len(unit) <= maxUnitBytes {
+		n.sentAs += " in " + unit
+	}
+	if onlyRises(m) {
+		n.Start = int64(p.GetStartTimeUnixNano() / 1e6)
+	}
+	return n
+}
+
+func onlyRises(m *metrics.Metric) bool {
+	temporality := cmp.Or(m.GetHistogram().GetAggregationTemporality(), m.GetExponentialHistogram().GetAggregationTemporality())
+	if m.GetSum().GetIsMonotonic() {
+		temporality = m.GetSum().GetAggregationTemporality()
+	}
+	return temporality == metrics.AggregationTemporality_AGGREGATION_TEMPORALITY_CUMULATIVE
+}
+
+// noteTimes records when a resource has sent a data point.
+func (r *resource) noteTimes(m *metrics.Metric, p dataPoint) {
+	s, at := r.sender, int64(p.GetTimeUnixNano()/1e6)
+	if hasNoValue(p) || at == 0 {
+		if m.GetName() == "up" {
+			r.ended = max(r.ended, at)
+		}
+		return
+	}
+
+	s.First = min(cmp.Or(s.First, at), at)
+	s.Last = max(s.Last, at)
+	if start := int64(p.GetStartTimeUnixNano() / 1e6); start != 0 {
+		s.Start = min(cmp.Or(s.Start, start), start)
+	}
+}
