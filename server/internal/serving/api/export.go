@@ -133,7 +133,7 @@ func (e *exporter) kindOf(c *tree.Context) uint32 {
 	}
 	key, there := e.keys[c.Schema.Hash]
 	if !there {
-		key = e.addKind(c.Schema, known.Schema != nil && !controller.Own(c) && Creatable(&known), known.Whole)
+		key = e.addKind(c.Schema, known.Schema != nil && Creatable(&known), known.Whole)
 		e.keys[c.Schema.Hash] = key
 	}
 	return key
