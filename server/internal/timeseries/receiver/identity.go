@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"banyan/devices"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
 )
@@ -201,7 +202,7 @@ func (x *index) endAt(key wire.Key, at int64) {
 	x.setActive(s, false)
 }
 
-// addEndings adds a stale marker for each ended series that the batch does not continue.
+// addEndings marks each ended series as absent, so that nothing misses it, unless the batch continues it.
 func (x *index) addEndings(batch *wire.Batch) {
 	for i := 0; i < len(batch.Series) && len(x.endings) > 0; i++ {
 		if sent := &batch.Series[i]; timeOf(sent) >= x.endings[sent.Key] {
@@ -213,7 +214,7 @@ func (x *index) addEndings(batch *wire.Batch) {
 		if s := x.series[key]; s == nil || s.tail.Time >= at {
 			delete(x.endings, key)
 		} else {
-			batch.Series = append(batch.Series, wire.Series{Key: key, Samples: []wire.Sample{wire.Ending(at)}})
+			batch.Series = append(batch.Series, wire.Series{Key: key, Quality: devices.QualityAbsent, Samples: []wire.Sample{wire.Ending(at)}})
 		}
 	}
 }

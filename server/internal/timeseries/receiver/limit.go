@@ -47,6 +47,7 @@ type rejection struct {
 }
 
 func (l *limit) setActive(s *series, active bool) {
+	active = active && s.latest.Quality != devices.QualityAbsent
 	if active && !s.active {
 		l.active++
 	} else if !active && s.active {
