@@ -1,6 +1,7 @@
 // Package timeseries groups the modules that store past values and answer queries about them. It
 // has no code. Each module imports only those before it, and earlier groups:
 //
+//   - buckets: Converts between native histograms and the bucket series that store them.
 //   - history: Recording policies, past values for users and consumers, copies and remote write.
 //     history/archive reads the ring buffer into history.db, and history/replica copies that
 //     between the members of a cluster. history/recent keeps a thinned copy of mounted live values
