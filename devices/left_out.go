@@ -3,6 +3,7 @@ package devices
 import (
 	"encoding/json"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -55,6 +56,19 @@ func (l LeftOut) Metrics() iter.Seq[string] {
 	names, _, _ := strings.Cut(string(l), " ")
 	return strings.FieldsFuncSeq(names, func(r rune) bool { return r == ',' })
 }
+
+// postponedLabel has a name that no series can have, so that earlier releases ignore it.
+const postponedLabel, postponed = "", "postponed"
+
+// Postpone adds that no limit keeps the series out: the node has yet to create them.
+func (l LeftOut) Postpone() LeftOut {
+	labels := map[string]string{postponedLabel: postponed}
+	maps.Copy(labels, l.Labels())
+	return NewLeftOut(slices.Collect(l.Metrics()), labels)
+}
+
+// Postponed reports whether the description is one that Postpone has returned.
+func (l LeftOut) Postponed() bool { return l.Labels()[postponedLabel] == postponed }
 
 // Labels returns labels that all the series have.
 func (l LeftOut) Labels() (labels map[string]string) {

@@ -88,6 +88,7 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 		began, isNew := time.Now(), e.shown[name] == nil
 		if isNew && storeTime <= 0 {
 			left.add(f, list)
+			left.postponed += len(list)
 			e.unsettled = true
 			continue
 		} else if isNew {
@@ -108,6 +109,9 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 
 	e.leftOut = left.count
 	e.omitted = devices.NewLeftOut(left.metrics, left.labels)
+	if left.postponed == left.count {
+		e.omitted = e.omitted.Postpone()
+	}
 	maps.DeleteFunc(e.shown, func(name string, _ *shownFamily) bool { return !present[name] })
 	e.namer.Forget(func(name string) bool { return present[name] })
 	return nil

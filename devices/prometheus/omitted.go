@@ -9,10 +9,11 @@ import (
 
 // omitted collects the series of a layout that PromQL does not get because of a limit.
 type omitted struct {
-	target  *target // nil if the labels are not known
-	count   int
-	metrics []string
-	labels  map[string]string // those of the target that all of them have
+	target    *target // nil if the labels are not known
+	count     int
+	postponed int // of those, the ones that only wait for a later poll
+	metrics   []string
+	labels    map[string]string // those of the target that all of them have
 }
 
 func (o *omitted) add(f *family, list []*series) {

@@ -75,6 +75,9 @@ func TestABusyStoreDoesNotStopScrapes(t *testing.T) {
 			if _, leftOut, err := v.take(t.Context(), busy, e.group(), model.TimeOf(time.Now())); err != nil || leftOut != wantLeftOut {
 				t.Errorf("poll %d: %d are left out, %v", value, leftOut, err)
 			}
+			if omitted := v.(*device).series.omitted; omitted.Postponed() != (wantLeftOut > 0) {
+				t.Errorf("poll %d: %q blames a limit", value, omitted)
+			}
 			expect(t, record, wants...)
 		}
 		poll(1, 3, "b/value:value 1 good")
