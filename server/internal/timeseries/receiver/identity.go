@@ -1,6 +1,7 @@
 package receiver
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -28,13 +29,13 @@ type identity struct {
 
 // resolve is find for a batch whose series may clash with others or replace them. It changes the batch.
 func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) ([]*series, error) {
-	if err := x.load(ctx, receiver); err != nil {
-		return nil, err
-	}
 	if err := x.learnFamilies(ctx, receiver, batch.Families); err != nil {
 		return nil, err
 	}
 	if !batch.Named && !x.respelled {
+		if err := x.expand(ctx, receiver, batch, now, hold); err != nil {
+			return nil, err
+		}
 		return x.find(ctx, receiver, batch, now, hold)
 	}
 
@@ -43,6 +44,9 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 	x.endReplaced(batch, now, hold)
 	x.separate(batch)
 	x.rejectRivals(batch)
+	if err := x.expand(ctx, receiver, batch, now, hold); err != nil {
+		return nil, err
+	}
 	if err := x.followSetting(ctx, receiver, batch); err != nil {
 		return nil, err
 	}
@@ -172,7 +176,7 @@ func (x *index) followSetting(ctx context.Context, receiver *tree.Context, batch
 		sent := &batch.Series[i]
 		s := x.series[sent.Key]
 		if s == nil {
-			x.namings[sent.Key] = sent.Naming
+			x.namings[sent.Key] = cmp.Or(sent.Naming, x.namings[sent.Key]) // a marker has none
 		} else if s.isSwitched(sent) && (s.standard != "" || s.unit == sent.Unit) {
 			switched[sent.Key] = sent.Naming.Metric()
 		}

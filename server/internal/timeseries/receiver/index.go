@@ -16,6 +16,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/runs"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/store"
 	"banyan/tree"
@@ -32,8 +33,11 @@ type index struct {
 	series            map[wire.Key]*series // nil until it is read from the tree
 	samples, rejected int64
 	detail            string
+	holes             []runs.Hole // of history, when the ends of the series were read
 	limit
 	identities
+	targets
+	streams
 	scratch scratch
 }
 
@@ -42,9 +46,11 @@ type series struct {
 	slot   tree.Slot
 	unit   string
 	tail   archive.Tail
+	last   lastPoint
 	seen   int64        // the later of the newest sample and its arrival
 	latest model.Sample // as it was published
 	active bool         // it has not ended
+	listed bool         // targets has noted it as stale
 	// released is set if release 0.2.0 made its context, which does not say how the series was sent.
 	released bool
 	identity

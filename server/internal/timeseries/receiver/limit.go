@@ -11,6 +11,7 @@ import (
 	"unique"
 
 	"banyan/devices"
+	"banyan/model"
 	"banyan/server/internal/timeseries/leftout"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
@@ -76,11 +77,13 @@ func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, 
 		if !admitted && (len(units) >= contexts || current && len(counted) >= room) {
 			continue
 		}
+		if admitted && s.Quality != model.QualityGood { // a marker does not describe its series
+			continue
+		}
 		if units[s.Key] = s.Unit; current {
 			counted[s.Key] = true
 		}
-		delete(x.leftOut, maphash.Comparable(leftOutSeed, s.Key))
-		x.described = ""
+		x.noteAdmitted(s.Key)
 	}
 	return units
 }
@@ -130,6 +133,13 @@ func (x *index) storeReport(ctx context.Context, receiver *tree.Context, report 
 		x.stored = &report
 	}
 	return err
+}
+
+func (l *limit) noteAdmitted(key wire.Key) {
+	if hash := maphash.Comparable(leftOutSeed, key); l.leftOut[hash].at != 0 {
+		delete(l.leftOut, hash)
+		l.described = ""
+	}
 }
 
 func (l *limit) noteLeftOut(key wire.Key, m *wire.Metric, now int64) {

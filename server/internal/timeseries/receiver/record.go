@@ -55,7 +55,7 @@ func (r *Receivers) Known(ctx context.Context, c *tree.Context, metric string) (
 	x := r.indexOf(c)
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.load(ctx, c); err != nil {
+	if err := x.prepare(ctx, c); err != nil {
 		return nil, err
 	}
 

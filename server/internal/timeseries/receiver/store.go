@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"banyan/devices"
 	"banyan/internal/units"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/receiver/wire"
-	"banyan/store"
 	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/value"
@@ -34,7 +34,9 @@ type scratch struct {
 
 type change struct {
 	*series
-	before archive.Tail
+	sent       int // its index in the batch
+	before     archive.Tail
+	lastBefore lastPoint
 }
 
 // lateSamples are those that are older than the newest of their series.
@@ -42,6 +44,7 @@ type lateSamples map[*series][]archive.Point
 
 // take stores a batch, and counts in it what it rejects.
 func (x *index) take(ctx context.Context, receiver *tree.Context, batch *wire.Batch) error {
+	x.awaitPredecessor(ctx, batch)
 	hold, late := receiver.SettingNamed("stale_after").Duration().Milliseconds(), lateSamples{}
 	if err := x.store(ctx, receiver, batch, hold, late); err != nil || len(late) == 0 {
 		return err
@@ -74,9 +77,6 @@ func (x *index) count(samples int64, rejected int, reason string) {
 
 // find returns the series of a batch, and creates the new ones. It has nil where there is no room.
 func (x *index) find(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) ([]*series, error) {
-	if err := x.load(ctx, receiver); err != nil {
-		return nil, err
-	}
 	found := x.scratch.found[:0]
 	var unknown []int
 	for i := range batch.Series {
@@ -91,18 +91,37 @@ func (x *index) find(ctx context.Context, receiver *tree.Context, batch *wire.Ba
 	for i := range found { // a series that was continued has lost its former key
 		found[i] = x.series[batch.Series[i].Key]
 	}
+	for _, i := range unknown {
+		if found[i] != nil {
+			found[i].last = noPoint
+			x.register(batch.Series[i].Key)
+		}
+	}
 	return found, err
 }
 
-// store appends to history the samples that continue their series, and publishes them.
+// store stores all of a batch but its late samples.
 func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.Batch, hold int64, late lateSamples) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	now := x.cfg.Now().UnixMilli()
-	found, err := x.resolve(ctx, receiver, batch, now, hold)
-	if err != nil {
+	if err := x.prepare(ctx, receiver); err != nil {
 		return err
 	}
+
+	found, err := x.resolve(ctx, receiver, batch, now, hold)
+	if err == nil {
+		err = x.appendBatch(ctx, receiver, batch, found, now, hold, late)
+	}
+	if err != nil {
+		x.invalidate()
+		return err
+	}
+	return x.endTargets(ctx, receiver, now, hold)
+}
+
+// appendBatch appends to history the samples that continue their series, and publishes them.
+func (x *index) appendBatch(ctx context.Context, receiver *tree.Context, batch *wire.Batch, found []*series, now, hold int64, late lateSamples) (err error) {
 	points, additions, changed := x.scratch.points[:0], x.scratch.additions[:0], x.scratch.changed[:0]
 	for i, s := range found {
 		if s == nil {
@@ -110,13 +129,13 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 			continue
 		}
 		if !s.convert(&batch.Series[i]) {
-			batch.Reject(len(batch.Series[i].Samples), fmt.Sprintf("%s has the unit %q, to which %q cannot be converted: give the metric another name", s.key.Name, s.unit, batch.Series[i].Unit))
+			batch.Reject(len(batch.Series[i].Samples), s.inconvertible(&batch.Series[i]))
 			continue
 		}
-		tail, first := s.tail, len(points)
+		tail, last, first := s.tail, s.last, len(points)
 		if points = s.advance(points, &batch.Series[i], now, hold, batch, late); len(points) > first {
 			additions = append(additions, archive.Addition{Key: &s.key, Points: points[first:], Through: s.tail.Through})
-			changed = append(changed, change{s, tail})
+			changed = append(changed, change{s, i, tail, last})
 		}
 	}
 	if x.scratch = (scratch{found, points, additions, changed}); max(len(points), len(found)) > maxScratch {
@@ -128,6 +147,7 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 	if err != nil {
 		for _, c := range slices.Backward(changed) {
 			c.tail = c.before // the sender will try again
+			c.last = c.lastBefore
 		}
 		return err
 	}
@@ -135,7 +155,10 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 	var samples int64
 	for i, c := range changed {
 		samples += c.publish(additions[i].Points, now, hold, &live)
-		x.setActive(c.series, c.latest.Quality != model.QualityStale)
+		x.setActive(c.series, c.latest.Quality != model.QualityStale && !c.isAbsent())
+		if c.latest.Quality == model.QualityStale {
+			x.noteStale(batch.Series[c.sent].Key, c.series, batch.IsOTLP() && c.isMarked())
+		}
 	}
 	x.count(samples, batch.Rejected, batch.Reason)
 	x.publish(receiver, &live)
@@ -160,8 +183,12 @@ func (s *series) convert(sent *wire.Series) bool {
 	return true
 }
 
-func (s *series) hasPublished(p archive.Point) bool {
-	return s.latest.Source == model.Time(p.Time*1e6) && s.latest.Value.Bits() == p.Bits
+func (s *series) inconvertible(sent *wire.Series) string {
+	return fmt.Sprintf("%s has the unit %q, to which %q cannot be converted: give the metric another name", s.key.Name, s.unit, sent.Unit)
+}
+
+func untimely(metric string) string {
+	return "a sample of " + metric + " has no time, or one more than " + maxAhead.String() + " ahead of the node's clock"
 }
 
 // advance appends the points that continue a series, and moves its tail behind them.
@@ -176,10 +203,10 @@ func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold in
 			p = archive.PointOf(sample.Time, model.Value{}, cmp.Or(sent.Quality, model.QualityStale))
 		}
 		switch {
-		case sample.Time < 1 || sample.Time > now+maxAhead.Milliseconds():
-			batch.Reject(1, "a sample of "+s.key.Name+" has no time, or one more than "+maxAhead.String()+" ahead of the node's clock")
+		case !isPlausible(sample.Time, now):
+			batch.Reject(1, untimely(s.key.Name))
 			continue
-		case sample.Time == s.tail.Time && s.hasPublished(p): // sent again
+		case sample.Time == s.tail.Time && s.last.is(p): // sent again
 			continue
 		case sample.Time <= s.tail.Time: // as in Prometheus, another value for a stored time is rejected
 			late[s] = append(late[s], p)
@@ -188,6 +215,7 @@ func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold in
 			points = append(points, archive.Point{Time: s.tail.Through, Code: archive.GapNoData})
 		}
 		points, s.tail = append(points, p), archive.Tail{Time: p.Time, Open: true, Through: p.Time + hold}
+		s.last = lastPoint{p.Bits, p.Code}
 	}
 	return points
 }
@@ -197,6 +225,11 @@ func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold in
 func (s *series) publish(points []archive.Point, now, hold int64, live *tree.Batch) (samples int64) {
 	for i, p := range points {
 		if p.IsGap() {
+			continue
+		}
+		if p.Code == codeAbsent { // no sender has sent it, and it does not expire
+			s.latest.Quality = devices.QualityAbsent
+			live.Add(s.slot, s.latest)
 			continue
 		}
 		samples, s.seen, s.latest.Quality = samples+1, max(now, p.Time), model.QualityStale
@@ -229,37 +262,4 @@ func (x *index) publish(receiver *tree.Context, live *tree.Batch) {
 		}
 	}
 	x.cfg.Tree.Publish(live)
-}
-
-// sweep marks the series stale whose last sample is no longer valid, and removes some of those that
-// have been silent for forget_after.
-func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if err := x.load(ctx, receiver); err != nil {
-		return err
-	}
-	var live tree.Batch
-	var removals []store.Change
-	now, forget := x.cfg.Now().UnixMilli(), x.cfg.Cutoff(receiver.SettingNamed("forget_after").Duration()).UnixMilli()
-	x.expire(now)
-	for key, s := range x.series {
-		x.setActive(s, s.active && s.tail.Through > now)
-		if s.seen < forget && len(removals) < perCommit {
-			removals = append(removals, store.Remove{Target: store.ByID(s.key.Context)})
-			x.setActive(s, false)
-			delete(x.series, key)
-		} else if s.latest.Quality != model.QualityStale && s.tail.Through <= now {
-			s.latest.Quality = model.QualityStale
-			live.Add(s.slot, s.latest)
-		}
-	}
-	if x.publish(receiver, &live); len(removals) == 0 {
-		return x.storeLeftOut(ctx, receiver, now)
-	}
-	err := x.commit(ctx, receiver, removals)
-	if err != nil {
-		x.series = nil
-	}
-	return err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"banyan/internal/clip"
+	"banyan/server/internal/timeseries/buckets"
 
 	common "go.opentelemetry.io/proto/otlp/common/v1"
 )
@@ -79,7 +80,7 @@ func (n *Naming) Twins(key Key) []Key {
 
 	name, all := key.Split()
 	other := n.metric == nil
-	steps := []Label{{"le", all["le"]}, {"quantile", all["quantile"]}}
+	steps := []Label{{"le", all["le"]}, {"quantile", all["quantile"]}, {buckets.Label, all[buckets.Label]}}
 	twin, err := KeyOf(name, n.origin.complete(name, append(steps, pointLabels(n.attributes, other)...), other))
 	if err != nil {
 		return nil

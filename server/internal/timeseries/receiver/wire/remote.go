@@ -97,6 +97,7 @@ func (k *Known) DecodeRemoteWrite(compressed []byte) (*Batch, error) {
 func (b *Batch) timeSeries(message []byte, labels []Label) bool {
 	var name string
 	var samples []Sample
+	hasNative := false
 	valid := fields(message, func(field protowire.Number, content []byte, _ uint64) bool {
 		var l Label
 		var s Sample
@@ -116,10 +117,15 @@ func (b *Batch) timeSeries(message []byte, labels []Label) bool {
 		case field == 2 && len(samples) <= maxSamples:
 			samples = append(samples, s)
 		case field == 4:
-			b.Reject(1, "native histograms are not supported")
+			hasNative = true
 		}
 		return valid
 	})
+	if valid && hasNative { // only now are all labels known
+		valid = fields(message, func(field protowire.Number, content []byte, _ uint64) bool {
+			return field != 4 || b.native(name, labels, content) && !b.full()
+		})
+	}
 	b.add(name, "", labels, samples)
 	return valid
 }

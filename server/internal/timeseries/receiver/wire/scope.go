@@ -32,6 +32,7 @@ func (b *Batch) resource(sent *metrics.ResourceMetrics, standard bool) {
 	}
 
 	r := resourceOf(sent.GetResource().GetAttributes())
+	first := len(b.Series)
 	scopes, repeated := map[string]uint64{}, map[string]bool{}
 	origins := make([]origin, len(sent.GetScopeMetrics()))
 	for i, scope := range sent.GetScopeMetrics() {
@@ -59,6 +60,7 @@ func (b *Batch) resource(sent *metrics.ResourceMetrics, standard bool) {
 		}
 	}
 
+	b.noteSender(r, b.Series[first:])
 	if standard {
 		b.targetInfo(r)
 	}

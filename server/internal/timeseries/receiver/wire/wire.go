@@ -132,6 +132,8 @@ type Series struct {
 	Quality model.Quality // of all its samples; only recording rules give one that is not good
 	Samples []Sample
 	Naming  *Naming
+
+	point *Point // set if it stands for a part of one
 }
 
 // Batch is a decoded request.
@@ -142,7 +144,11 @@ type Batch struct {
 	Families []Metric // the metadata of remote write
 	Named    bool     // some series has a Naming
 
-	samples, keyBytes int
+	HasDeltas bool
+	Senders   map[uint64]int64 // the latest time of each OTLP sender, by a hash of its labels
+
+	samples, keyBytes, sentBuckets int
+	hasPoints                      bool
 }
 
 // Reject counts samples that cannot be stored.
@@ -152,7 +158,9 @@ func (b *Batch) Reject(samples int, reason string) {
 	}
 }
 
-func (b *Batch) full() bool { return b.samples > maxSamples || b.keyBytes > maxKeyBytes }
+func (b *Batch) full() bool {
+	return max(b.samples, b.sentBuckets/4) > maxSamples || b.keyBytes > maxKeyBytes
+}
 
 func (b *Batch) add(name, unit string, labels []Label, samples []Sample) {
 	b.addNamed(name, unit, labels, samples, namingOf(name, labels))

@@ -16,6 +16,9 @@ import (
 
 func describe(b *Batch) string {
 	var lines []string
+	for _, p := range b.TakePoints() {
+		lines = append(lines, fmt.Sprint("point ", p.Total.Key.Name(), " ", p.Value()))
+	}
 	for _, s := range b.Series {
 		name, labels := s.Key.Split()
 		lines = append(lines, strings.TrimSpace(fmt.Sprintln(name, labels, s.Samples, s.Unit)))
@@ -42,7 +45,7 @@ func writeRequest(t testing.TB) []byte {
 }
 
 func TestRemoteWrite(t *testing.T) {
-	const want = "job:up map[a_b:c path:/größe] [{1 0.5} {2 0}]\n4 rejected: a metric needs a name of at most 200 bytes"
+	const want = "point x_count 0\njob:up map[a_b:c path:/größe] [{1 0.5} {2 0}]\n3 rejected: a metric needs a name of at most 200 bytes"
 	request := writeRequest(t)
 	if b, err := DecodeRemoteWrite(snappy.Encode(nil, request)); err != nil || describe(b) != want {
 		t.Errorf("got %+v, %v", b, err)
@@ -64,14 +67,15 @@ const otlpJSON = `{"resourceMetrics": [{"resource": {"attributes": [{"key": "ser
 		{"timeUnixNano": "7000000", "count": "6", "sum": 9, "explicitBounds": [0.5, 2], "bucketCounts": ["1", "2", "3"]}]}}]}]}]}`
 
 func TestOTLP(t *testing.T) {
-	const want = `flow_rate map[job:pump line:3 service_name:pump] [{7 2.5}] l/s
+	const want = `point stops 4
+flow_rate map[job:pump line:3 service_name:pump] [{7 2.5}] l/s
 starts_total map[job:pump service_name:pump] [{7 4}]
 wait_bucket map[job:pump le:0.5 service_name:pump] [{7 1}]
 wait_bucket map[job:pump le:2 service_name:pump] [{7 3}]
 wait_bucket map[job:pump le:+Inf service_name:pump] [{7 6}]
 wait_count map[job:pump service_name:pump] [{7 6}]
 wait_sum map[job:pump service_name:pump] [{7 9}]
-1 rejected: delta temporality is not supported: send cumulative values`
+0 rejected: `
 	var request metrics.MetricsData
 	if err := protojson.Unmarshal([]byte(otlpJSON), &request); err != nil {
 		t.Fatal(err)

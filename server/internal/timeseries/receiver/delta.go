@@ -1,0 +1,217 @@
+package receiver
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/server/internal/timeseries/buckets"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/receiver/wire"
+)
+
+const (
+	// maxIdle is how long a total is repeated while its sender reports only other series, and
+	// carryEvery how often at most. Both are in milliseconds.
+	maxIdle    = int64(time.Hour / time.Millisecond)
+	carryEvery = 500
+	// maxCompared bounds the stored samples that are read to judge one delta.
+	maxCompared = 200
+	// readCost is what such a read counts against maxExpandedSamples.
+	readCost = 10
+)
+
+func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
+
+// addDelta adds a point to the totals of its stream, unless they include a part of its interval.
+func (e *expansion) addDelta(ctx context.Context, st *stream, p *wire.Point) error {
+	if p.Start <= 0 || p.Start >= p.Time() {
+		p.Start = p.Time() - 1
+	}
+	if !e.convertDelta(&p.Total) || !e.convertDelta(&p.Sum) {
+		return nil
+	}
+	if isNew, err := e.checkInterval(ctx, st, p); err != nil || !isNew {
+		return err
+	}
+
+	before, start := st.totals, p.Start
+	after, continued := before.plus(p)
+	if e.mayLackPoints(st, p) {
+		continued = false
+		start++ // the last of those has its start time
+	}
+	if !continued {
+		before, after = zeroOf(p), totalsOf(p)
+	}
+	if !isFinite(after.total) || !isFinite(after.sum) {
+		e.batch.Reject(1, "a delta of "+p.Total.Key.Name()+" is not a finite number")
+		return nil
+	}
+
+	// An increase shows only between two samples, so one that follows a pause gets the first too.
+	if p.Time()-start > e.hold {
+		start = p.Time() - min(e.hold, time.Minute.Milliseconds())
+	}
+	var baseline []wire.Series
+	last := st.written
+	if isPause(start-last, p.Time()-start) || st.ended || !continued {
+		last = max(start, last+1)
+		baseline = e.samplesOf(p, before, last)
+	}
+	samples := e.samplesOf(p, after, max(p.Time(), last+1)) // carryIdle may have taken its time
+	if !e.reserve(p, slices.Concat(samples, baseline)) {
+		return nil
+	}
+
+	if baseline != nil {
+		e.write(st, baseline)
+	}
+	e.write(st, samples)
+	st.totals = after
+	st.counted = p.Time()
+	st.point = p
+	if e.deltas[p.Sender] == nil {
+		e.deltas[p.Sender] = map[wire.Key]bool{}
+	}
+	e.deltas[p.Sender][p.Total.Key] = true
+	return nil
+}
+
+// isPause reports whether the time before an interval is more than jitter. A point without a start
+// has an interval of 1.
+func isPause(before, interval int64) bool {
+	return before > time.Minute.Milliseconds() || interval > 1 && before > interval/2
+}
+
+// convertDelta puts a delta into the unit of its total, or rejects it.
+func (e *expansion) convertDelta(sent *wire.Series) bool {
+	s := e.series[sent.Key]
+	if s == nil {
+		return true
+	}
+	if !s.convert(sent) {
+		e.batch.Reject(1, s.inconvertible(sent))
+		return false
+	}
+	sent.Unit = s.unit
+	return true
+}
+
+// checkInterval reports whether nothing was counted since a delta began. If something was, it
+// rejects the delta, unless that is a repeat.
+func (e *expansion) checkInterval(ctx context.Context, st *stream, p *wire.Point) (isNew bool, err error) {
+	known := st.counted != 0
+	if p.Start >= st.written || known && p.Start >= st.counted {
+		return true, nil
+	}
+	if st.counted == p.Time() && st.point.Start == p.Start && st.point.Value() == p.Value() {
+		return false, nil
+	}
+
+	changed, repeated, err := e.compareStored(ctx, p)
+	switch name := p.Total.Key.Name(); {
+	case err != nil, repeated:
+	case !changed && !known:
+		return true, nil
+	case p.Time() <= st.written:
+		e.batch.Reject(1, "a delta of "+name+" is not later than one that was counted: send deltas in order, and give each sender its own service.instance.id")
+	default:
+		e.batch.Reject(1, "a delta of "+name+" overlaps one that was counted: give each sender its own service.instance.id")
+	}
+	return false, err
+}
+
+// compareStored reports whether a total may have changed since a delta began, and whether it has
+// changed by that delta at its end.
+func (e *expansion) compareStored(ctx context.Context, p *wire.Point) (changed, repeated bool, err error) {
+	s := e.series[p.Total.Key]
+	if s == nil {
+		return true, false, nil
+	}
+	e.made += readCost
+
+	// A delta whose time carryIdle had taken is a millisecond later, and so just inside the next interval.
+	start := min(p.Start+1, p.Time()-1)
+	before, err := e.lastValue(ctx, s, start)
+	if err != nil {
+		return true, false, err
+	}
+	result, err := e.cfg.Archive.Read(ctx, s.key, archive.Range{From: start + 1, Until: max(start, s.tail.Time) + 2, Limit: maxCompared})
+
+	unstored := e.touched[p.Total.Key].written > s.tail.Time
+	changed = before.Time == 0 || result.Next != 0 || unstored
+	for _, stored := range result.Points {
+		if v := math.Float64frombits(stored.Bits); stored.Good() && stored.Time > start {
+			changed = changed || v != before.Value
+			atEnd := stored.Time == p.Time() || stored.Time == p.Time()+1
+			repeated = repeated || atEnd && v == before.Value+p.Value()
+			before.Value = v
+		}
+	}
+	return changed, repeated, err
+}
+
+// plus adds a delta. It reports false if the buckets do not continue those of the totals.
+func (t totals) plus(p *wire.Point) (sum totals, continued bool) {
+	sum = totalsOf(p)
+	sum.total += t.total
+	sum.sum += t.sum
+
+	if p.Form != "" {
+		stored, sent := t.steps.Restore(p.Form), p.Steps.Restore(p.Form)
+		if stored == nil || sent == nil {
+			return sum, false
+		}
+		both, _, _, err := stored.Add(sent)
+		if err == nil {
+			sum.steps = buckets.Cumulate(both)
+		}
+		return sum, err == nil
+	}
+
+	if !slices.EqualFunc(t.steps, p.Steps, func(a, b buckets.Step) bool { return a.Bound == b.Bound }) {
+		return sum, false
+	}
+	sum.steps = slices.Clone(p.Steps)
+	for i := range sum.steps {
+		sum.steps[i].Count += t.steps[i].Count
+	}
+	return sum, true
+}
+
+func zeroOf(p *wire.Point) (zero totals) {
+	for _, step := range p.Steps {
+		zero.steps = append(zero.steps, buckets.Step{Bound: step.Bound})
+	}
+	return zero
+}
+
+// carryIdle repeats the totals that a sender has left out of its report. Their rate is then 0, and
+// not unknown. After maxIdle they end, and so leave their places to others.
+func (e *expansion) carryIdle(ctx context.Context, sender uint64, at int64) error {
+	for key := range e.deltas[sender] {
+		st := e.cached[key]
+		if st == nil || st.point == nil || e.touched[key] != nil {
+			continue
+		}
+		if s := e.series[key]; s == nil || s.tail.Time > st.written { // it is no longer sent as deltas
+			continue
+		}
+
+		p := st.point
+		st, err := e.streamOf(ctx, p)
+		switch {
+		case err != nil:
+			return err
+		case st.ended, st.written == 0, at < st.written+carryEvery, !isPlausible(at, e.now):
+		case at > p.Time()+maxIdle:
+			e.end(st, p, at, devices.QualityAbsent)
+		default:
+			e.write(st, e.samplesOf(p, st.totals, at))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,236 @@
+package receiver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/timeseries/buckets"
+	"banyan/server/internal/timeseries/receiver/wire"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/value"
+)
+
+// Limits of what the points of one request become. A small delta rewrites all buckets of its histogram.
+const maxExpandedSamples, maxExpandedBytes = 500_000, 128 << 20
+
+// expansion turns the points of one request into samples of ordinary series.
+type expansion struct {
+	*index
+	receiver  *tree.Context
+	batch     *wire.Batch
+	now, hold int64
+
+	out            []wire.Series
+	made, keyBytes int               // count against the limits
+	added          map[wire.Key]bool // series that do not exist yet
+	touched        map[wire.Key]*stream
+	bucketKeys     map[string][]wire.Key   // by metric, until they are moved to families
+	families       map[wire.Key][]wire.Key // bucket series by their key without le and form
+}
+
+// expand adds the samples of a batch's points to its series. They come first, so that they get the
+// room that was found for them.
+func (x *index) expand(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) error {
+	points := x.takeHistogramMarkers(batch, batch.TakePoints())
+	if len(points)+len(batch.Senders) == 0 {
+		return nil
+	}
+
+	e := &expansion{index: x, receiver: receiver, batch: batch, now: now, hold: hold, added: map[wire.Key]bool{}, touched: map[wire.Key]*stream{}}
+	slices.SortStableFunc(points, func(a, b *wire.Point) int { return cmp.Compare(a.Time(), b.Time()) })
+	for _, p := range points {
+		if err := e.addPoint(ctx, p); err != nil {
+			return err
+		}
+	}
+	for sender, at := range batch.Senders {
+		if err := e.carryIdle(ctx, sender, at); err != nil {
+			return err
+		}
+	}
+
+	if e.out != nil {
+		batch.Series = slices.Concat(e.out, batch.Series)
+	}
+	return nil
+}
+
+// takeHistogramMarkers adds a point for each stale marker that ends a native histogram as if it were a float.
+func (x *index) takeHistogramMarkers(batch *wire.Batch, points []*wire.Point) []*wire.Point {
+	if len(x.native)+len(points) == 0 {
+		return nil
+	}
+	sent := map[wire.Key]bool{}
+	for _, p := range points {
+		sent[p.Total.Key] = p.Form != ""
+	}
+
+	batch.Series = slices.DeleteFunc(batch.Series, func(s wire.Series) bool {
+		if len(s.Samples) != 1 || !value.IsStaleNaN(s.Samples[0].Value) || x.series[s.Key].isInUse() {
+			return false
+		}
+		count := s.Key.WithSuffix("", "_count")
+		if !x.native[count] && !sent[count] {
+			return false
+		}
+		points = append(points, &wire.Point{Total: wire.Series{Key: count, Samples: s.Samples}, Form: "any"})
+		return x.series[s.Key] == nil
+	})
+	return points
+}
+
+func (e *expansion) addPoint(ctx context.Context, p *wire.Point) error {
+	switch {
+	case !isPlausible(p.Time(), e.now):
+		e.batch.Reject(1, untimely(p.Total.Key.Name()))
+		return nil
+	case e.made > maxExpandedSamples, e.keyBytes > maxExpandedBytes:
+		e.batch.Reject(1, fmt.Sprintf("the request's histograms and deltas make more than %d samples or %d MiB of labels: send fewer at a time", maxExpandedSamples, maxExpandedBytes>>20))
+		return nil
+	}
+
+	st, err := e.streamOf(ctx, p)
+	switch {
+	case err != nil:
+		return err
+	case p.Ends():
+		e.end(st, p, p.Time(), model.QualityStale)
+	case p.Delta:
+		return e.addDelta(ctx, st, p)
+	default:
+		e.addCumulative(st, p)
+	}
+	return nil
+}
+
+func (e *expansion) addCumulative(st *stream, p *wire.Point) {
+	if e.hasClassic(p.Bucket.Key, p.Time()) {
+		p.Bucket.Key = p.Bucket.Key.WithSuffix(buckets.Suffix, buckets.SuffixBeside)
+	}
+
+	all := e.samplesOf(p, totalsOf(p), p.Time())
+	if e.reserve(p, all) {
+		e.write(st, all)
+	} else { // the count and the sum are right without the buckets
+		e.batch.Series = append(e.batch.Series, all[len(p.Steps):]...)
+	}
+}
+
+// hasClassic reports whether the sender of a native bucket also sends the classic one.
+func (e *expansion) hasClassic(bucket wire.Key, at int64) bool {
+	s := e.series[bucket.Without(buckets.Label)]
+	if s == nil || e.batch.IsOTLP() {
+		return false
+	}
+	return s.last.code == model.QualityGood.Code() && s.tail.Through > at
+}
+
+// samplesOf returns a sample of each series of a point: the buckets, the total and the sum.
+func (e *expansion) samplesOf(p *wire.Point, t totals, at int64) []wire.Series {
+	all := make([]wire.Series, 0, len(t.steps)+2)
+	add := func(s wire.Series, key wire.Key, v float64) {
+		s.Key = key
+		s.Samples = []wire.Sample{{Time: at, Value: v}}
+		all = append(all, s)
+		e.made++
+		e.keyBytes += len(key)
+	}
+
+	for _, step := range t.steps {
+		add(p.Bucket, p.BucketKey(step.Bound), step.Count)
+	}
+	add(p.Total, p.Total.Key, t.total)
+	if p.Sum.Key != "" {
+		add(p.Sum, p.Sum.Key, t.sum)
+	}
+	return all
+}
+
+// reserve finds room for all series of a point, or rejects it: some of the buckets would give wrong quantiles.
+func (e *expansion) reserve(p *wire.Point, all []wire.Series) bool {
+	unknown := map[wire.Key]bool{}
+	for i := range all {
+		if key := all[i].Key; e.series[key] == nil && !e.added[key] {
+			unknown[key] = true
+		}
+	}
+	room := min(int(e.receiver.SettingNamed("max_series").Int64())-e.active, contextLimit(e.receiver)-len(e.series))
+	fits := len(unknown) == 0 || len(e.added)+len(unknown) <= room
+
+	named := []wire.Key{p.Bucket.Key}
+	if p.Delta {
+		named = append(named, p.Total.Key, p.Sum.Key)
+	}
+	for _, key := range named {
+		if fits {
+			e.noteAdmitted(key)
+		} else if key != "" {
+			e.noteLeftOut(key, p.Total.Naming.Metric(), e.now)
+		}
+	}
+
+	if fits {
+		maps.Copy(e.added, unknown)
+		return true
+	}
+	e.earliest = min(cmp.Or(e.earliest, e.now), p.Time())
+	e.batch.Reject(1, fmt.Sprintf("%s has no room for %d more series of %s: raise its max_series", e.receiver.Path, len(unknown), all[0].Key.Name()))
+	return false
+}
+
+// write adds the samples of one time, and ends the buckets that the stream no longer has.
+func (e *expansion) write(st *stream, all []wire.Series) {
+	at := all[0].Samples[0].Time
+	var former map[wire.Key]bool
+	if at > st.written {
+		former = st.open
+		st.open = make(map[wire.Key]bool, len(all))
+		st.written = at
+		st.ended = false
+	}
+
+	e.out = append(e.out, all...)
+	for i := range all {
+		st.open[all[i].Key] = true
+	}
+	for key := range former {
+		if !st.open[key] {
+			e.mark(key, at, devices.QualityAbsent)
+		}
+	}
+}
+
+// end marks all series of a stream, apart from those that classic buckets share with it.
+func (e *expansion) end(st *stream, p *wire.Point, at int64, quality model.Quality) {
+	if at <= st.written || st.ended {
+		return
+	}
+	st.written = at
+	st.ended = true
+
+	beside, shared := p.Total.Key.WithSuffix("_count", buckets.SuffixBeside).Name(), false
+	for key := range st.open {
+		shared = shared || key.Name() == beside
+	}
+	for key := range st.open {
+		if !shared || key.Name() == beside {
+			e.mark(key, at, quality)
+		}
+	}
+}
+
+func (e *expansion) mark(key wire.Key, at int64, quality model.Quality) {
+	if s := e.series[key]; e.added[key] || s != nil && s.tail.Time < at {
+		e.out = append(e.out, marker(key, at, quality))
+	}
+}
+
+func marker(key wire.Key, at int64, quality model.Quality) wire.Series {
+	return wire.Series{Key: key, Quality: quality, Samples: []wire.Sample{wire.Ending(at)}}
+}
