@@ -104,6 +104,9 @@ func (im *Import) addGroup(r *reader, g *group, source string) {
 		if err == nil && u.record != "" && len(records) == MaxRecords {
 			err = fmt.Errorf("a group has at most %d recording rules", MaxRecords)
 		}
+		if err == nil && nativeOnly.MatchString(u.expr) {
+			r.note(u.at, "%s needs native histograms, which can be pushed to a node, but not scraped by it", what)
+		}
 		switch {
 		case err != nil:
 			im.Refused++
@@ -166,15 +169,12 @@ func checkQuery(text string) error {
 		if s, is := node.(*parser.VectorSelector); is && (s.Name == "ALERTS" || s.Name == "ALERTS_FOR_STATE") {
 			err = fmt.Errorf("expr reads %s, but alerts are not series here: use a correlation rule on alert_raised events", s.Name)
 		}
-		if c, is := node.(*parser.Call); is && slices.Contains(nativeOnly, c.Func.Name) {
-			err = fmt.Errorf("expr uses %s, but native histograms are not stored", c.Func.Name)
-		}
 		return nil
 	})
 	return err
 }
 
-var nativeOnly = []string{"histogram_avg", "histogram_count", "histogram_sum", "histogram_stddev", "histogram_stdvar"}
+var nativeOnly = lazyregexp.New(`\bhistogram_(avg|count|sum|stddev|stdvar)\s*\(`)
 
 var (
 	external = lazyregexp.New(`\{\{[^}]*\b([eE]xternal(Labels|URL)|pathPrefix)`)

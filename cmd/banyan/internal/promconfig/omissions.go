@@ -36,7 +36,7 @@ var scrapeKeys = omissions{
 	"metric_name_validation_scheme metric_name_escaping_scheme":  {reason: "a node asks for names with underscores"},
 	"always_scrape_classic_histograms scrape_classic_histograms": {harmless: "true", reason: "classic histograms are always stored"},
 	"scrape_native_histograms convert_classic_histograms_to_nhcb native_histogram_bucket_limit native_histogram_min_bucket_factor": {
-		harmless: "false", reason: "native histograms are not stored",
+		harmless: "false", reason: "native histograms are not scraped",
 	},
 }
 

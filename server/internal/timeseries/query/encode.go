@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/prometheus/prometheus/promql"
@@ -25,7 +26,9 @@ func (out *envelope) write(w io.Writer) {
 func encodeResult(value parser.Value) ([]byte, error) {
 	switch v := value.(type) {
 	case promql.Matrix:
-		return encodeMatrix(v)
+		if !hasHistograms(v) {
+			return encodeMatrix(v)
+		}
 	case promql.Vector:
 		value = append(promql.Vector{}, v...) // empty is [], not null
 	}
@@ -33,6 +36,16 @@ func encodeResult(value parser.Value) ([]byte, error) {
 		Type   parser.ValueType `json:"resultType"`
 		Result parser.Value     `json:"result"`
 	}{value.Type(), value})
+}
+
+func hasHistograms(value parser.Value) bool {
+	switch v := value.(type) {
+	case promql.Matrix:
+		return slices.ContainsFunc(v, func(s promql.Series) bool { return len(s.Histograms) > 0 })
+	case promql.Vector:
+		return slices.ContainsFunc(v, func(s promql.Sample) bool { return s.H != nil })
+	}
+	return false
 }
 
 func encodeMatrix(matrix promql.Matrix) ([]byte, error) {

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/leftout"
@@ -24,6 +25,7 @@ type index struct {
 	owning  map[*model.Schema]bool                 // whether one of its series may have a label like a built-in one
 	pushed  map[*model.Schema]map[string]*postings // by the names of the labels that queries have asked for
 	leftOut map[model.Path][]leftout.Period        // by the context that has them
+	native  map[*model.Schema]bool                 // whether one of its series is a bucket of a native histogram
 	posted  int                                    // entries in all of them
 	change  uint64                                 // of the tree, up to which it is complete
 	size    int                                    // when it was built
@@ -84,6 +86,7 @@ func (x *index) update(t *tree.Tree) {
 		return
 	}
 	x.paths, x.schemas = map[*model.Schema]map[model.Path]struct{}{}, map[string][]*model.Schema{}
+	x.native = map[*model.Schema]bool{}
 	x.owning = map[*model.Schema]bool{}
 	x.leftOut = map[model.Path][]leftout.Period{}
 	x.change, x.size, x.changes, x.pushed, x.posted = t.ChangeHead(), 0, 0, nil, 0
@@ -122,6 +125,9 @@ func (x *index) add(c *tree.Context) {
 	}
 	if c.Schema.Kind == leftout.Kind {
 		x.leftOut[c.Path] = leftout.Periods(c)
+	}
+	if c.Schema.Kind == archive.KindReceived && history.MayHaveLabel(c, []string{buckets.Label}) {
+		x.native[c.Schema] = true
 	}
 	if history.MayHaveLabel(c, builtIn) {
 		x.owning[c.Schema] = true

@@ -80,13 +80,15 @@ func (s *source) notePeriod(one *selector, at origin, series devices.LeftOut, g 
 	}
 
 	v := variable{&model.Variable{Name: name}, &at}
-	v.metric = &metric{name: name, own: series.Labels(), source: at.path}
+	v.metric = &metric{name: name, own: series.Labels(), source: at.path, postponed: series.Postponed()}
 	maps.DeleteFunc(v.metric.own, isUnusableLabel)
 	if mayMatchLeftOut(one, &v) {
 		v.metric.shown = &naming{} // only its own labels are certain
 		s.lacks.add(v, []gap{g})
 	}
 }
+
+func (v *variable) isPostponed() bool { return v.metric != nil && v.metric.postponed }
 
 // selectedMetric returns a metric with series left out whose name may match, or nothing.
 func selectedMetric(series devices.LeftOut, matchers []*labels.Matcher) string {

@@ -6,10 +6,12 @@ import (
 
 	"banyan/model"
 	"banyan/proto/linkv1"
+	"banyan/tree"
 )
 
 func TestOnlyWhatTreatsEachSeriesAloneIsAggregatedAtTheOwner(t *testing.T) {
 	e := New(Config{})
+	e.cfg.Tree = tree.New(tree.Config{})
 	for text, want := range map[string]string{
 		`sum by (node) (rate(a{b="c"}[5m] offset 1h) * 8)`: "rate(x[5m] offset 1h) * 8",
 		"count(a > 1) / 2":                        "x > 1",

@@ -100,7 +100,7 @@ func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit fu
 				}
 			})
 		}
-		if some || err != nil {
+		if some && s.histogram == "" || err != nil {
 			break
 		}
 	}

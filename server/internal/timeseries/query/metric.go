@@ -66,6 +66,9 @@ type metric struct {
 	step, bound string  // le or quantile and its value, if the variable stands for one
 	owns        [4]bool // the built-in labels that some series of this metric has as its own
 	shown       *naming // which other labels it has; nil for all
+
+	histogram bool // the variable stands for a whole native histogram
+	postponed bool // it stands for series that are left out only until they are created
 }
 
 // metricOf returns the Prometheus name of a variable, or none. released is false for one that is

@@ -117,6 +117,9 @@ func (s *source) replaceAggregations(at *parser.Expr) {
 			s.replaceAggregations(&e.Args[i])
 		}
 	case *parser.AggregateExpr:
+		if selector := soleSelector(e.Expr); selector != nil && s.selectsNative(selector.LabelMatchers) {
+			return // a bucket cannot be evaluated without the others
+		}
 		if a := aggregationOf(e, &s.question); a != nil {
 			stand := placeholder()
 			*at, s.aggregations[stand[0]] = &parser.VectorSelector{LabelMatchers: stand, PosRange: e.PosRange}, a

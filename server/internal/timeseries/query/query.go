@@ -149,6 +149,9 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
 	mixed := mixedUnits(written, from.units)
 	out.warnings, out.mixedUnits = slices.Concat(from.lacks.warnings(), from.skewWarnings(), mixed, out.warnings), len(mixed) > 0
+	if from.coarsened {
+		out.infos = append(out.infos, noteClassicBounds)
+	}
 	return use(out)
 }
 
@@ -219,6 +222,9 @@ func (e *Engine) Query(ctx context.Context, wire *apiv1.QueryRequest) (*apiv1.Qu
 func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question) (*apiv1.QueryResponse, error) {
 	out := &apiv1.QueryResponse{}
 	return out, e.run(ctx, who, q, func(o *outcome) error {
+		if hasHistograms(o.value) {
+			return errHistogramResult
+		}
 		out.Type, out.Warnings, out.Missing = string(o.value.Type()), append(o.warnings, o.infos...), o.lacks.missing
 		out.Gaps, out.Estimated = o.lacks.gaps(), o.lacks.estimated() || o.mixedUnits
 		out.Incomplete = len(out.Missing)+len(out.Gaps) > 0

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
@@ -159,7 +160,10 @@ func (s *series) add(page *history.Series, w window) int {
 // noteFailure follows the times in which a value exists, but is not good. The wait for a first
 // reading counts only if it outlasts the window: otherwise every new device would leave a gap.
 func (s *series) noteFailure(p *archive.Point, w window) {
-	if s.inBad {
+	// A receiver says in the next millisecond that a stale marker was the end of a target, and no failure.
+	if s.inBad && p.Code == devices.QualityAbsent.Code()|tree.NoValue && p.Time == s.badSince+1 {
+		s.bad = s.earlier
+	} else if s.inBad {
 		if s.bad.until = p.Time; p.Time <= w.from || s.unread {
 			s.bad = gap{}
 		}
@@ -168,6 +172,7 @@ func (s *series) noteFailure(p *archive.Point, w window) {
 	// A device reports so what it does not have, such as the certificate of a check without TLS.
 	none := q.Reason == model.ReasonUnsupported || q.Level == model.Uncertain && q.Reason == model.ReasonNotSet && !p.HasValue()
 	if s.inBad = !p.IsGap() && q.Level != model.Good && !none; s.inBad {
+		s.earlier, s.badSince = s.bad, p.Time
 		restored := q.Reason == model.ReasonStale && s.inGap && p.Time > w.from // the restart is named as a gap
 		s.unread = s.bad.reason == "" && (q.Reason == model.ReasonNotRead || restored)
 		s.bad = gap{ReasonBad, cmp.Or(s.bad.from, p.Time), w.until}
@@ -208,6 +213,14 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 	case s.failure != "": // the owner is named as missing
 		s.gaps = nil
 	case len(s.gaps) == 0 && !off && !s.state.Unrecorded:
+	case r.hasEnded(at): // it lacks only what it did before its end
+		end := s.lastValueTime()
+		s.gaps = slices.DeleteFunc(s.gaps, func(g gap) bool {
+			if g.reason == ReasonBad { // the window can end between the marker and the next point
+				return g.from == w.until-1
+			}
+			return g.from > end
+		})
 	case r.quality(at).Reason == model.ReasonUnsupported: // there is nothing to record
 		s.gaps = nil
 	case s.state.Unrecorded:
@@ -219,6 +232,24 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 		return nil
 	}
 	return r.addRollups(ctx, at, w, s, silent)
+}
+
+// hasEnded reports whether a variable is a pushed series that its sender has ended.
+func (r *reader) hasEnded(at model.Address) bool {
+	if r.quality(at) != devices.QualityAbsent {
+		return false
+	}
+	c, there := r.engine.cfg.Tree.Lookup(at.Path)
+	return there && c.Schema.Kind == archive.KindReceived
+}
+
+func (s *series) lastValueTime() int64 {
+	for _, p := range slices.Backward(s.floats) {
+		if !value.IsStaleNaN(p.F) {
+			return p.T
+		}
+	}
+	return 0
 }
 
 func (r *reader) quality(at model.Address) model.Quality {

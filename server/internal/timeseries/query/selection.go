@@ -137,7 +137,7 @@ func (v *variable) refutes(matchers []*labels.Matcher) bool {
 // paths, until visit returns false.
 func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit func(*variable) bool) {
 	for _, s := range e.selectorsOf(matchers) {
-		if e.eachLive(who, s, visit) {
+		if e.eachLive(who, s, visit) && s.histogram == "" {
 			return
 		}
 	}

@@ -36,6 +36,8 @@ type selector struct {
 	mayOwn bool                 // the index has candidates with a label of their own that it takes for a built-in one
 	owned  map[metricLabel]bool // what was found of that
 	picks  map[*model.Schema][]pick
+
+	histogram string // the name of the native histograms that it selects, if any
 }
 
 type metricLabel struct{ metric, label string }
@@ -67,9 +69,9 @@ func selectorOf(matchers []*labels.Matcher) selector {
 	return s
 }
 
-// selectorsOf returns the ways to read some matchers. The first that finds anything counts: without
+// floatSelectorsOf returns the ways to read some matchers. The first that finds anything counts: without
 // the setting, a metric's name is still understood where release 0.2.0 had no result.
-func (e *Engine) selectorsOf(matchers []*labels.Matcher) []*selector {
+func (e *Engine) floatSelectorsOf(matchers []*labels.Matcher) []*selector {
 	s := new(selectorOf(matchers))
 	if e.prometheusNames() {
 		s.mode = asMetrics
@@ -177,6 +179,10 @@ func (s *selector) mayHaveLabels(c *tree.Context) bool {
 // add appends the picked variables of a context that match. Those that are metrics must still pass
 // keeps. doubted is for removed contexts, and takes those that only lack a tag.
 func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick, doubted func(*variable)) []variable {
+	if s.histogram != "" {
+		return s.addHistogram(to, c, from, picks)
+	}
+
 	var own map[string]string
 	if slices.ContainsFunc(picks, func(p pick) bool { return p.metric != "" }) {
 		own = s.respell(from.kind, ownLabels(c))

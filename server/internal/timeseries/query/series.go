@@ -16,14 +16,18 @@ type series struct {
 	metric labels.Labels
 	runs   []run // made from rollups; before floats
 	floats []promql.FPoint
+	// histograms is set instead of those for a native histogram.
+	histograms []promql.HPoint
 
-	gaps    []gap
-	missed  []cadence.Hole
-	bad     gap    // from the first to the last time in which it was not good; without a reason if it always was
-	failure string // why its owner is missing
-	state   archive.Result
-	next    int64 // where the next page begins
-	held    int   // what it counts against the limit of samples
+	gaps     []gap
+	missed   []cadence.Hole
+	earlier  gap    // what bad was before the last point
+	badSince int64  // the time of that point
+	bad      gap    // from the first to the last time in which it was not good; without a reason if it always was
+	failure  string // why its owner is missing
+	state    archive.Result
+	next     int64 // where the next page begins
+	held     int   // what it counts against the limit of samples
 
 	sameTime int64 // as in archive.Result, if the series is summed
 
@@ -40,6 +44,10 @@ func (s *series) empty() bool { return len(s.floats)+len(s.runs) == 0 }
 func (s *series) Labels() labels.Labels { return s.metric }
 
 func (s *series) Iterator(old chunkenc.Iterator) chunkenc.Iterator {
+	if s.histograms != nil {
+		return promql.NewStorageSeries(promql.Series{Histograms: s.histograms}).Iterator(nil)
+	}
+
 	it, reusable := old.(*iterator)
 	if !reusable {
 		it = &iterator{}

@@ -131,7 +131,10 @@ func (s *shortfall) add(v variable, gaps []gap) {
 		s.tracer.addGap(&v, g)
 		c := cause{v.owner, g.reason}
 		list := s.outages[c]
-		i := slices.IndexFunc(list, func(o outage) bool { return g.reason == ReasonBad || o.from < g.until && g.from < o.until })
+		i := slices.IndexFunc(list, func(o outage) bool {
+			overlaps := o.from < g.until && g.from < o.until
+			return g.reason == ReasonBad || overlaps && o.example.isPostponed() == v.isPostponed()
+		})
 		if i < 0 && len(list) <= maxGapWarnings {
 			list = append(list, outage{gap: g, example: v})
 			s.outages[c] = list
@@ -206,6 +209,10 @@ func (o outage) String() string {
 	case reasonLimit:
 		return fmt.Sprintf("incomplete: node %s does not record %s, because it has reached max_series of /history/storage", node, which)
 	case ReasonSourceLimit:
+		if o.example.isPostponed() {
+			return fmt.Sprintf("incomplete: node %s leaves out series, such as of %s at %s, from %s until %s, because it was still creating them; no limit was reached",
+				node, o.example.Name, o.example.path, at(o.from), at(o.until))
+		}
 		return fmt.Sprintf("incomplete: node %s leaves out series, such as of %s at %s, because of max_series or another limit there", node, o.example.Name, o.example.path)
 	case reasonTags:
 		return fmt.Sprintf("incomplete: the result leaves out %s, because the tags of removed devices are not known", which)

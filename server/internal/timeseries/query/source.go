@@ -54,6 +54,8 @@ type source struct {
 	lacks  shortfall
 	owners map[tree.Hop]model.Path    // a selected context of each other node
 	units  map[posrange.Pos][]measure // of the series of each selector
+
+	coarsened bool // native histograms were given the bounds of classic ones
 }
 
 func (s *source) Querier(int64, int64) (storage.Querier, error) { return s, nil }
@@ -67,6 +69,9 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 	if a := p.aggregation; a != nil {
 		p.at = a.position
 		p.found, s.err = s.variables(ctx, a.from, a.until, maxAggregated-s.waiting, p.at, a.matchers)
+	} else if p.until > p.from && s.selectsNative(matchers) {
+		p.found, s.err = p.selectNative(ctx, matchers)
+		s.series += len(p.found)
 	} else if p.until > p.from {
 		p.found, s.err = s.variables(ctx, p.from-s.weighted[p.at].reach(), p.until, MaxSeries-s.series, p.at, matchers)
 		s.series += len(p.found)
@@ -112,6 +117,8 @@ type pending struct {
 	at          posrange.Pos
 	aggregation *aggregation
 	found       []variable
+	native      bool              // found may have anchors of native histograms
+	bounds      []*labels.Matcher // of le, if so
 }
 
 func (p *pending) Next() bool {
@@ -127,6 +134,8 @@ func (p *pending) read(ctx context.Context) (err error) {
 	p.source.lacks.tracer.enter(p.at)
 	if p.aggregation != nil {
 		p.rest, err = p.source.aggregate(ctx, p.aggregation, p.found)
+	} else if p.native {
+		p.rest, err = p.fetchNative(ctx)
 	} else if weighted := p.source.weighted[p.at]; weighted != nil {
 		p.rest, err = p.readMeans(ctx, weighted)
 	} else {
@@ -177,7 +186,7 @@ func (s *source) variables(ctx context.Context, from, until int64, limit int, at
 		}
 		if len(found.list) > limit {
 			return nil, errTooManySeries(limit)
-		} else if len(found.list) > 0 {
+		} else if len(found.list) > 0 && one.histogram == "" {
 			break
 		}
 	}

@@ -200,6 +200,7 @@ func (o *Outcome) Left(of map[string]string, before Names, needed int) bool {
 		return false
 	}
 
+	needed = max(needed, 1) // a range outlasts its target, so an alert can begin without a good input
 	usable := o.Usable(of, before)
 	otherCause := slices.ContainsFunc(o.notGood, func(m missed) bool { return m.affects(of) && !before[fullName(m.labels)] })
 	return usable < needed && usable+left >= needed && !otherCause

@@ -200,7 +200,7 @@ func (v *Observer) notNumbers(ctx context.Context, selectors query.Selectors) (S
 		for _, m := range matchers {
 			texts = append(texts, m.String())
 		}
-		found, err := v.instant(ctx, "{"+strings.Join(texts, ",")+"}")
+		found, err := v.instant(ctx, "{"+strings.Join(texts, ",")+"} != 0") // which drops native histograms
 		if err != nil {
 			return all, err
 		}

@@ -15,8 +15,8 @@ const healthyTargets = `timestamp(up{banyan_source!=""}) and min_over_time(up[2m
 
 var qualityLeft = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
 
-// hasLeft reports whether findLeft has marked an input. For a device's variable the same quality
-// says only that there is no reading now.
+// hasLeft reports whether its receiver or findLeft has marked an input. For a device's variable the
+// same quality says only that there is no reading now.
 func hasLeft(in *query.Input) bool {
 	return in.Kind == archive.KindReceived && in.Quality == qualityLeft
 }
