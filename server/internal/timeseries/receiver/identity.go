@@ -32,7 +32,7 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 	if err := x.learnFamilies(ctx, receiver, batch.Families); err != nil {
 		return nil, err
 	}
-	if !batch.Named && !x.respelled {
+	if x.isSettled(batch) {
 		if err := x.expand(ctx, receiver, batch, now, hold); err != nil {
 			return nil, err
 		}
@@ -60,6 +60,18 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 		}
 	}
 	return found, err
+}
+
+// isSettled reports whether a batch can neither clash with stored series nor replace any. That is the
+// usual case of remote write, with dots or without.
+func (x *index) isSettled(batch *wire.Batch) bool {
+	if x.isSettled(batch) {
+		return true
+	}
+	return len(batch.Series) > 0 && !slices.ContainsFunc(batch.Series, func(sent wire.Series) bool {
+		s := x.series[sent.Key]
+		return sent.Naming.Sender() != nil || !s.isInUse() || s.spelling != spellingOf(&sent)
+	})
 }
 
 func spellingOf(s *wire.Series) uint64 {
