@@ -55,17 +55,14 @@ func upSenders(t *testing.T) *senderTrial {
 // old and new text are replaced first.
 func (s *senderTrial) recipe(heading string, pairs ...string) string {
 	s.Helper()
-	pages, _ := filepath.Glob("../docs/guides/send-*.md")
-	for _, name := range pages {
-		page, err := os.ReadFile(name)
-		s.must(err)
-		if _, section, found := strings.Cut(string(page), "## "+heading+"\n"); found {
-			_, block, _ := strings.Cut(strings.Split(section, "```")[1], "\n")
-			return strings.NewReplacer(append(pairs, recipeAddress, s.address, recipeCA, s.ca, recipeToken, s.token)...).Replace(block)
-		}
+	page, err := os.ReadFile("../docs/guides/send-logs-and-metrics.md")
+	s.must(err)
+	_, section, found := strings.Cut(string(page), "## "+heading+"\n")
+	if !found {
+		s.Fatalf("the manual has no recipe %q", heading)
 	}
-	s.Fatalf("the manual has no recipe %q", heading)
-	return ""
+	_, block, _ := strings.Cut(strings.Split(section, "```")[1], "\n")
+	return strings.NewReplacer(append(pairs, recipeAddress, s.address, recipeCA, s.ca, recipeToken, s.token)...).Replace(block)
 }
 
 // start runs a sender until stop is called or the test ends. Its output is logged if the test fails.
