@@ -65,7 +65,7 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 // isSettled reports whether a batch can neither clash with stored series nor replace any. That is the
 // usual case of remote write, with dots or without.
 func (x *index) isSettled(batch *wire.Batch) bool {
-	if x.isSettled(batch) {
+	if !batch.Named && !x.respelled {
 		return true
 	}
 	return len(batch.Series) > 0 && !slices.ContainsFunc(batch.Series, func(sent wire.Series) bool {
