@@ -109,4 +109,6 @@ func (l *Losses) Ongoing(now time.Time) bool {
 	}
 }
 
-func (l *Losses) recent(now time.Time) bool { return now.Sub(l.Last) < max(minQuiet, missedTurns*l.gap) }
+func (l *Losses) recent(now time.Time) bool {
+	return now.Sub(l.Last) < max(minQuiet, missedTurns*l.gap)
+}

@@ -33,6 +33,6 @@ func TestKnownSeriesDecodeAsNewOnesDo(t *testing.T) {
 		}
 	}
 	if len(known.keys) != 2 {
-		t.Errorf("it knows %q", known.keys)
+		t.Errorf("it knows %v", known.keys)
 	}
 }
