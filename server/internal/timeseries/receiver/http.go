@@ -50,6 +50,17 @@ func (r *Receivers) routes() (routes []controller.Route) {
 	return slices.Concat(routes, influxRoutes(), traceRoutes())
 }
 
+// withoutDisplays guards a senders' route that needs no right, because it stores nothing.
+func withoutDisplays(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		if !auth.CallerOf(q.Context()).Display.IsRoot() {
+			http.Error(w, "a display can only view", http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, q)
+	})
+}
+
 func grpcHandler(path string, export func(context.Context, *connect.Request[emptypb.Empty]) (*connect.Response[emptypb.Empty], error)) http.Handler {
 	return connect.NewUnaryHandler(path, export, connect.WithReadMaxBytes(wire.MaxBytes), limitedgzip.Option(wire.MaxBytes))
 }

@@ -20,7 +20,7 @@ func influxRoutes() []controller.Route {
 	ping := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }
 	return []controller.Route{
 		{Pattern: "GET /ping", Handler: http.HandlerFunc(ping), Requirement: access.Requirement{Who: access.Public}},
-		{Pattern: "POST /query", Handler: http.HandlerFunc(influxQuery), Requirement: access.Requirement{Who: access.Authenticated}, BasicAuth: true},
+		{Pattern: "POST /query", Handler: withoutDisplays(http.HandlerFunc(influxQuery)), Requirement: access.Requirement{Who: access.Authenticated}, BasicAuth: true},
 	}
 }
 

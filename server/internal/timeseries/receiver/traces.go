@@ -20,8 +20,8 @@ const tracesPath = "/opentelemetry.proto.collector.trace.v1.TraceService/Export"
 func traceRoutes() []controller.Route {
 	need := access.Requirement{Who: access.Authenticated}
 	return []controller.Route{
-		{Pattern: "POST /v1/traces", Handler: make(spanCounter, decodedAtOnce), Requirement: need, BasicAuth: true},
-		{Pattern: "POST " + tracesPath, Handler: grpcHandler(tracesPath, tracesGRPC), Requirement: need, BasicAuth: true},
+		{Pattern: "POST /v1/traces", Handler: withoutDisplays(make(spanCounter, decodedAtOnce)), Requirement: need, BasicAuth: true},
+		{Pattern: "POST " + tracesPath, Handler: withoutDisplays(grpcHandler(tracesPath, tracesGRPC)), Requirement: need, BasicAuth: true},
 	}
 }
 
