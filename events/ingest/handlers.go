@@ -61,10 +61,9 @@ func (c *Config) logs(r *http.Request, in format, into *batch) error {
 }
 
 // JSON serves events as plain JSON: an object, an array of objects, or a sequence of objects such
-// as NDJSON. The response is {"kept":N}. An unusable record is quarantined, and counted there too. If
-// no record is usable, the response is a problem (RFC 9457) with the error of the first.
-//
-// A request with more than Config.MaxEvents or 4 MiB is stored in parts, as by OTLP.
+// as NDJSON. All events of a request are stored, or none, unless Config.Quarantine is set. The
+// response is {"kept":N} with the number of any quarantined records, or a problem (RFC 9457) with
+// the number and error of the first unusable record.
 func JSON(record Recorder, cfg Config) http.Handler {
 	cfg = cfg.validate()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

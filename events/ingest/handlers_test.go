@@ -140,7 +140,7 @@ func TestRefusals(t *testing.T) {
 			}
 		}
 	}
-	for name, h := range map[string]http.Handler{"OTLP": OTLP(&memory{}, Config{MaxBytes: 1000}), "JSON": JSON(&memory{}, Config{MaxBytes: 1000})} {
+	for name, h := range map[string]http.Handler{"OTLP": OTLP(&memory{}, Config{MaxBytes: 1000}), "JSON": JSON(&memory{}, Config{Quarantine: true, MaxBytes: 1000})} {
 		for want, a := range map[int]answer{
 			http.StatusUnsupportedMediaType:  post(h, "text/plain", "", strings.NewReader("{}")),
 			http.StatusRequestEntityTooLarge: post(h, inJSON, "gzip", zipped(t, strings.Repeat(" ", 1001))),
@@ -162,7 +162,7 @@ func TestRefusals(t *testing.T) {
 	limited.Header.Set("Content-Type", inJSON)
 	w := httptest.NewRecorder()
 	limited.Body = http.MaxBytesReader(w, limited.Body, 10)
-	if JSON(&memory{}, Config{}).ServeHTTP(w, limited); w.Code != http.StatusRequestEntityTooLarge {
+	if JSON(&memory{}, Config{Quarantine: true}).ServeHTTP(w, limited); w.Code != http.StatusRequestEntityTooLarge {
 		t.Errorf("over the limit of who hands the request on: %+v", w)
 	}
 }
@@ -171,7 +171,7 @@ func TestRefusals(t *testing.T) {
 func TestWhatDidNotComeMayComeAgain(t *testing.T) {
 	for _, why := range []error{os.ErrDeadlineExceeded, context.Canceled} {
 		for _, encoding := range []string{"", "gzip"} {
-			for name, h := range map[string]http.Handler{"OTLP": OTLP(&memory{}, Config{}), "JSON": JSON(&memory{}, Config{})} {
+			for name, h := range map[string]http.Handler{"OTLP": OTLP(&memory{}, Config{}), "JSON": JSON(&memory{}, Config{Quarantine: true})} {
 				if a := post(h, inJSON, encoding, iotest.ErrReader(why)); a.status != 503 || a.header.Get("Retry-After") != "5" {
 					t.Errorf("%s, %v: %+v", name, why, a)
 				}
@@ -183,7 +183,7 @@ func TestWhatDidNotComeMayComeAgain(t *testing.T) {
 // TestPlainAnswers: a request without a usable record is refused, and the answer says why.
 func TestPlainAnswers(t *testing.T) {
 	to := &memory{}
-	h := JSON(to, Config{MaxEvents: 3})
+	h := JSON(to, Config{Quarantine: true, MaxEvents: 3})
 	for _, text := range []string{"text", "{\"a\":\n{\"b\"", "[1,2]", "[", ",", "\x00"} {
 		a := post(h, "application/x-ndjson", "", strings.NewReader(text))
 		var told problem
@@ -239,7 +239,7 @@ func TestPartsAreNoLongerThanALogTakes(t *testing.T) {
 	line := `{"message":"` + strings.Repeat("x", 10_000) + "\"}\n"
 	for lines, parts := range map[int]int{417: 1, 1000: 3} { // the most that release 0.4.0 took, and Vector's 10 MB
 		to = &memory{}
-		a := post(JSON(to, Config{}), inJSON, "", strings.NewReader(strings.Repeat(line, lines)))
+		a := post(JSON(to, Config{Quarantine: true}), inJSON, "", strings.NewReader(strings.Repeat(line, lines)))
 		if a.status != 200 || len(to.events) != lines || len(to.parts) != parts {
 			t.Errorf("%d lines: %+v, in the parts %v", lines, a, to.parts)
 		}
@@ -303,7 +303,9 @@ func TestBombs(t *testing.T) {
 			t.Errorf("%s: %.300v, %d MiB", name, a, used>>20)
 		}
 		if bomb.contentType == inJSON {
-			used = allocated(func() { a = post(JSON(&to, Config{MaxBytes: limit}), inJSON, "gzip", strings.NewReader(sent)) })
+			used = allocated(func() {
+				a = post(JSON(&to, Config{Quarantine: true, MaxBytes: limit}), inJSON, "gzip", strings.NewReader(sent))
+			})
 			if used > 64*limit {
 				t.Errorf("%s as plain JSON: %.300v, %d MiB", name, a, used>>20)
 			}
@@ -316,7 +318,7 @@ func TestCurl(t *testing.T) {
 	to := &memory{}
 	mux := http.NewServeMux()
 	mux.Handle("/v1/logs", OTLP(to, Config{}))
-	mux.Handle("/events", JSON(to, Config{}))
+	mux.Handle("/events", JSON(to, Config{Quarantine: true}))
 	server := httptest.NewTLSServer(mux)
 	defer server.Close()
 	dir := t.TempDir()

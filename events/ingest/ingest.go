@@ -36,6 +36,10 @@ type Config struct {
 	// It also keeps their lines from having the names of the node's own events.
 	ShipperFormats bool
 
+	// Quarantine has the usable records of plain JSON stored, in parts if need be, and the others
+	// quarantined. Without it all events of a request are stored, or none.
+	Quarantine bool
+
 	// RetryAfter is how long a sender should wait after events could not be stored; default 5 s. If
 	// it is too small, senders keep retrying against a full disk.
 	RetryAfter time.Duration

@@ -34,7 +34,7 @@ func TestOddRecordCostsNoOther(t *testing.T) {
 	check := func(text, odd string) {
 		t.Helper()
 		to := &choosy{}
-		answer := post(JSON(to, Config{}), inJSON, "", strings.NewReader(text))
+		answer := post(JSON(to, Config{Quarantine: true}), inJSON, "", strings.NewReader(text))
 		if !strings.HasPrefix(answer.body, `{"kept":2,"quarantined":1,"problem":"`) || to.dropped != 1 {
 			t.Errorf("%.80q: %s, %d dropped", text, answer.body, to.dropped)
 			return
@@ -73,7 +73,7 @@ func TestWhatIsNotQuarantinedIsCounted(t *testing.T) {
 		`{"kept":1,"quarantined":1000,"rejected":5,`: {},
 		`{"kept":1,"rejected":1005,`:                 {fail: model.Errorf(model.KindExhausted, "over the quota"), after: 1},
 	} {
-		if a := post(JSON(to, Config{}), inJSON, "", strings.NewReader(text)); !strings.HasPrefix(a.body, want) {
+		if a := post(JSON(to, Config{Quarantine: true}), inJSON, "", strings.NewReader(text)); !strings.HasPrefix(a.body, want) {
 			t.Errorf("got %s, want %s", a.body, want)
 		}
 	}
@@ -98,7 +98,7 @@ func TestFormNeedsABearerToken(t *testing.T) {
 	for sent, want := range map[[2]string]int{{"Bearer x"}: 200, {"Bearer x", "null"}: 415, {"Basic eDp4"}: 415, {}: 415} {
 		r, w := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("{}")), httptest.NewRecorder()
 		r.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Authorization": {sent[0]}, "Origin": {sent[1]}}
-		if JSON(&memory{}, Config{}).ServeHTTP(w, r); w.Code != want {
+		if JSON(&memory{}, Config{Quarantine: true}).ServeHTTP(w, r); w.Code != want {
 			t.Errorf("%q: %d", sent, w.Code)
 		}
 	}
@@ -128,4 +128,17 @@ func FuzzRequest(f *testing.F) {
 			t.Fatalf("between two lines: %s", show(r.events))
 		}
 	})
+}
+
+func TestWithoutQuarantineARequestIsStoredWholeOrNotAtAll(t *testing.T) {
+	for text, want := range map[string]struct {
+		answer string
+		stored int
+	}{"{}{}": {`{"kept":2}`, 2}, "{}{broken": {`"record":2`, 0}, "{}{}{}": {`"status":413`, 0}} {
+		to := &memory{}
+		a := post(JSON(to, Config{MaxEvents: 2}), inJSON, "", strings.NewReader(text))
+		if !strings.Contains(a.body, want.answer) || len(to.events) != want.stored {
+			t.Errorf("%s: %s, with %d events", text, a.body, len(to.events))
+		}
+	}
 }

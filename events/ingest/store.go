@@ -63,6 +63,10 @@ type outcome struct {
 // storePlain stores the usable records of a text, and quarantines the others. If none is usable, it
 // stores nothing. Its error is the Recorder's, errTooMany, or that of the first record.
 func (c *Config) storePlain(ctx context.Context, to Recorder, text string) (outcome, error) {
+	if !c.Quarantine {
+		return c.storeWhole(ctx, to, text)
+	}
+
 	r, err := decodeRequest(text, c)
 	if err != nil {
 		c.Counters.Refused.Add(1)
@@ -86,6 +90,23 @@ func (c *Config) storePlain(ctx context.Context, to Recorder, text string) (outc
 	_ = aside.write(ctx, bad.placeholders, partBytes) // counted as rejected: a refusal would have the stored events repeated
 	reportDropped(ctx, to, bad.count, bad.first)
 	return outcome{Kept: w.kept, Quarantined: aside.kept, Rejected: bad.count - aside.kept, Problem: bad.first.Error()}, nil
+}
+
+// storeWhole stores all records of a text, or none.
+func (c *Config) storeWhole(ctx context.Context, to Recorder, text string) (outcome, error) {
+	events, err := decodePlain(text, c)
+	if err != nil {
+		c.Counters.Refused.Add(1)
+		return outcome{}, model.Errorf(model.KindInvalid, "%w", err)
+	}
+	if len(events) == 0 {
+		return outcome{}, nil
+	}
+
+	c.Counters.Received.Add(int64(len(events)))
+	kept, err := to.Record(ctx, events)
+	c.Counters.Kept.Add(int64(kept))
+	return outcome{Kept: kept}, err
 }
 
 // writer stores events in parts that a Recorder accepts.

@@ -46,9 +46,13 @@ func (a *API) AddEventRoutes(r *routes) {
 			defer in.admit(q)()
 			from, _, _ := net.SplitHostPort(auth.CallerOf(q.Context()).From)
 			to := &ingested{api: a, log: log, of: at.ID, source: from, key: dedup.KeyOf(q.Header)}
-			handler(to, ingest.Config{ShipperFormats: log.ShipperFormats()}).ServeHTTP(w, q)
+			handler(to, ingestConfig(log)).ServeHTTP(w, q)
 		})
 	}
+}
+
+func ingestConfig(log *eventlog.Log) ingest.Config {
+	return ingest.Config{Quarantine: true, ShipperFormats: log.ShipperFormats()}
 }
 
 func isOTLP(r *http.Request) bool { return r.URL.Path == "/v1/logs" || r.URL.Path == ingest.GRPCPath }
@@ -91,7 +95,7 @@ func (a *API) RecordJSON(ctx context.Context, of model.Log, path, source, text s
 		return err
 	}
 	log := a.node.Logs.All[of]
-	return ingest.Store(ctx, &ingested{api: a, log: log, of: at.ID, source: source}, text, ingest.Config{ShipperFormats: log.ShipperFormats()})
+	return ingest.Store(ctx, &ingested{api: a, log: log, of: at.ID, source: source}, text, ingestConfig(log))
 }
 
 // eventTarget returns the context to append events to, /events by default, if the caller may.
