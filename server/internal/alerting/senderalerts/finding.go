@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/access"
@@ -27,7 +28,7 @@ type finding struct {
 
 // find returns a sender's worst problem.
 func (s *service) find(sender *tree.Context, h *senders.History) (f finding, found bool) {
-	losing := h.Losses.Ongoing(s.Now()) && (h.Losses.LockedOut || !s.hasOtherAlert(h.Losses.To))
+	losing := h.Losses.Ongoing(s.Now()) && !s.hasOtherAlert(&h.Losses.Outcome)
 	f, found = s.expiry(sender, h)
 	if losing && (!found || h.Losses.Total()) {
 		f, found = s.losses(sender, h), true
@@ -38,15 +39,16 @@ func (s *service) find(sender *tree.Context, h *senders.History) (f finding, fou
 	return f, found
 }
 
-// hasOtherAlert reports whether history-left-out or broker-blocked reports the losses at a destination.
-func (s *service) hasOtherAlert(to model.Path) bool {
-	switch c, there := s.Tree.Lookup(to); {
-	case !there:
-		return false
-	case c.Schema.Kind == "metrics-receiver":
-		return s.value(to, "left_out").Int64() > 0
+// hasOtherAlert reports whether history-left-out or broker-blocked reports the same loss.
+func (s *service) hasOtherAlert(o *senders.Outcome) bool {
+	blocked := s.value(o.To, "blocked_client").Text()
+	switch {
+	case strings.Contains(o.Cause, "max_series"):
+		return s.value(o.To, "left_out").Int64() > 0
+	case strings.Contains(o.Cause, "max_devices"):
+		return strings.Contains(blocked, "max_devices")
 	default:
-		return c.Schema.Kind == kindBroker && s.value(to, "blocked_client").Text() != ""
+		return o.Client != "" && strings.Contains(blocked, fmt.Sprintf("%.64q", o.Client))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	driver "banyan/devices/push"
 	"banyan/model"
+	"banyan/server/internal/core/senders"
 	"banyan/tree"
 )
 
@@ -36,7 +37,7 @@ func (r routes) job(w http.ResponseWriter, q *http.Request) {
 		message := fmt.Appendf(nil, `{%q:%d}`, parameterExitCode, code)
 		err = r.deliver(q.Context(), &to, message)(q.Context())
 	}
-	r.Senders.NoteResult(to.ID, to.Path, err)
+	r.Senders.NoteResult(to.ID, senders.Outcome{To: to.Path}, err)
 	if err != nil {
 		refuse(w, err)
 		return

@@ -9,6 +9,7 @@ import (
 	driver "banyan/devices/push"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/senders"
 
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
@@ -117,7 +118,7 @@ func (r routes) noted(to model.Path, outcome func(context.Context) error) func(c
 	return func(ctx context.Context) error {
 		err := outcome(ctx)
 		if token := auth.CallerOf(ctx).Token; token != nil {
-			r.Senders.NoteResult(token.ID, to, err)
+			r.Senders.NoteResult(token.ID, senders.Outcome{To: to}, err)
 		}
 		return err
 	}

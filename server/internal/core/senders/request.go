@@ -59,14 +59,15 @@ func HintFor(kind model.ErrorKind) string {
 
 // NoteResult records the result of a message that has no request of its own. A failure of the node is not
 // recorded: the sender repeats the message, and the node has its own alerts.
-func (t *Tracker) NoteResult(sender model.ContextID, to model.Path, err error) {
+func (t *Tracker) NoteResult(sender model.ContextID, o Outcome, err error) {
 	if err == nil {
-		t.Note(sender, Outcome{To: to})
+		t.Note(sender, o)
 		return
 	}
 
 	switch kind := model.KindOf(err); kind {
 	case model.KindInvalid, model.KindDenied, model.KindNotFound, model.KindExhausted, model.KindUnsupported:
-		t.Note(sender, Outcome{To: to, Cause: err.Error(), Hint: HintFor(kind)})
+		o.Cause, o.Hint = err.Error(), HintFor(kind)
+		t.Note(sender, o)
 	}
 }

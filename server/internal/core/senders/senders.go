@@ -16,12 +16,12 @@ const maxCauseBytes = 400
 
 // Outcome is what became of one request or message. It has no Cause if all of it was stored.
 type Outcome struct {
-	To        model.Path // the root if the sender may not operate the destination
-	Cause     string
-	Hint      string
-	Partial   bool         // some of the data was stored
-	LockedOut bool         // its credential is not accepted
-	Named     []model.Path // further contexts that Cause is about
+	To      model.Path // the root if the sender may not operate the destination
+	Cause   string
+	Hint    string
+	Partial bool         // some of the data was stored
+	Client  string       // the ID of an MQTT client
+	Named   []model.Path // further contexts that Cause is about
 }
 
 // Tracker has the history of each sender, by the context that identifies it: a token, a user or a

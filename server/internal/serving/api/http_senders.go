@@ -55,7 +55,7 @@ func (a *API) tracked(standard string, next http.Handler) http.Handler {
 		outcome := a.outcomeAt(holder.Principal, request.To)
 		switch kind, text := answer.refusal(); {
 		case holder.Cause != "":
-			outcome = senders.Outcome{To: outcome.To, Cause: holder.Cause, Hint: holder.Hint, LockedOut: true}
+			outcome = senders.Outcome{To: outcome.To, Cause: holder.Cause, Hint: holder.Hint}
 		case kind == model.KindUnavailable: // the sender repeats it, and the node has alerts of its own
 			return
 		case answer.status == http.StatusSwitchingProtocols: // its messages were noted one by one

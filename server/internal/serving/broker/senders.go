@@ -24,7 +24,7 @@ func (c *client) note(err error) {
 	}
 
 	if sender, known := c.senderID(); known {
-		c.broker.Auth.Senders.NoteResult(sender, c.broker.path, err)
+		c.broker.Auth.Senders.NoteResult(sender, senders.Outcome{To: c.broker.path, Client: c.id}, err)
 	}
 }
 
@@ -60,6 +60,6 @@ func (b *broker) noteLockedOut(ctx context.Context, hash auth.TokenHash, address
 		hash = ended.Hash
 	}
 	if holder, _ := b.Auth.Tokens.HolderOf(ctx, hash, address); holder.Cause != "" {
-		b.Auth.Senders.Note(holder.Token, senders.Outcome{To: b.path, Cause: holder.Cause, Hint: holder.Hint, LockedOut: true})
+		b.Auth.Senders.Note(holder.Token, senders.Outcome{To: b.path, Cause: holder.Cause, Hint: holder.Hint})
 	}
 }
