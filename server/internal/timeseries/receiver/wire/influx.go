@@ -54,12 +54,18 @@ func (x *Influx) Decode(body []byte) (*Batch, error) {
 	return b, nil
 }
 
+// earliest is a time in 1973, in nanoseconds. Without a precision, a smaller number has a coarser unit.
+const earliest = 1e17
+
 // timeOf returns milliseconds, or 0 for a time that cannot be stored.
 func (x *Influx) timeOf(line *lineprotocol.Line, unit time.Duration) int64 {
 	if line.Timestamp == "" {
 		return x.Now.UnixMilli()
 	}
 	count, _ := line.Timestamp.Int64()
+	for x.Precision == "" && unit < time.Second && count < earliest/int64(unit) {
+		unit *= 1000
+	}
 	if count < 0 || count > math.MaxInt64/int64(unit) {
 		return 0
 	}

@@ -9,13 +9,22 @@ import (
 )
 
 var influxCases = []struct{ precision, lines, want string }{
-	{"", "cpu,host=a\\ b,cpu=0 idle=1.5,n=2i 3000000", "cpu_idle cpu 0 host a b [{3 1.5}]; cpu_n cpu 0 host a b [{3 2}]; 0"},
+	{"ns", "cpu,host=a\\ b,cpu=0 idle=1.5,n=2i 3000000", "cpu_idle cpu 0 host a b [{3 1.5}]; cpu_n cpu 0 host a b [{3 2}]; 0"},
 	{"s", "# note\r\n\r\ndoor open=t,shut=F 2\r\n", "door_open [{2000 1}]; door_shut [{2000 0}]; 0"},
 	{"", "prometheus go_threads=9u", "go_threads [{7 9}]; 0"},
 	{"s", "a b=1 1700000000000000000", "a_b [{0 1}]; 0"},
 	{"", "a b=\"open\nc d=1\n\ne", "c_d [{7 1}]; 2 unable to parse line 1"},
 	{"", "a b=1\n\na b=1 soon", "a_b [{7 1}]; 1 unable to parse line 3"},
 	{"", "a b=\"two\nlines\",c=1", `a_c [{7 1}]; 1 the field "a_b" is a text`},
+}
+
+func TestInfluxFindsTheUnitOfATime(t *testing.T) {
+	for _, zeros := range []int{0, 3, 6, 9} {
+		b, _ := new(Influx).Decode([]byte("m v=1 1700000000" + strings.Repeat("0", zeros)))
+		if got := b.Series[0].Samples[0].Time; got != 1700000000_000 {
+			t.Errorf("with %d more zeros: %d", zeros, got)
+		}
+	}
 }
 
 func TestInfluxLines(t *testing.T) {
