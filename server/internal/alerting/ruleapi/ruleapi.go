@@ -5,7 +5,6 @@ package ruleapi
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -107,18 +106,16 @@ func placeOf(r *series.Status) (file, name string) {
 }
 
 func groupsOf(rules []series.Status, form url.Values) (any, error) {
-	only := form.Get("type")
-	if only != "" && only != "alert" && only != "record" {
-		return nil, fmt.Errorf("type is alert or record, not %.40q", only)
+	wanted, err := newFilter(form)
+	if err != nil {
+		return nil, err
 	}
-	wanted := func(parameter, text string) bool {
-		return form[parameter] == nil || slices.Contains(form[parameter], text)
-	}
+
 	groups, byPlace := []*group{}, map[[2]string]*group{}
 	for i := range rules {
 		r := &rules[i]
 		file, name := placeOf(r)
-		if only != "" && r.Recording != (only == "record") || !wanted("rule_name[]", r.Name) || !wanted("rule_group[]", name) || !wanted("file[]", file) {
+		if !wanted.selects(r) {
 			continue
 		}
 		g := byPlace[[2]string{file, name}]
