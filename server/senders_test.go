@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os/exec"
 	"slices"
 	"strings"
@@ -95,6 +96,9 @@ func TestRefusedSendersRaiseOneAlertEach(t *testing.T) {
 		{"prometheus", "/prometheus/api/v1/write", "application/x-protobuf", "\xff", "/metrics/default", "the body is not in"},
 		{"otlp", "/v1/metrics?path=/metrics/typo", "application/x-protobuf", "", "/system", "push metrics /metrics/typo"},
 		{"grpc", "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", "application/grpc", frame, "/metrics/default", ""},
+		{"wrong URL", "/api/v1/write", "application/x-protobuf", "x", "/system", `the node has no route "/api/v1/write"`},
+		{"path twice", "/v1/logs/v1/logs", "application/x-protobuf", "x", "/system", `the node has no route "/v1/logs/v1/…"`},
+		{"no path", "/", "application/x-protobuf", "x", "/system", `the node has no route "/"`},
 		{"influx", "/write", "text/plain", "cpu", "/metrics/default", "unable to parse line 1"},
 		{"push", "/v1/push?path=/devices/meter", "text/plain", strings.Repeat("1", 300<<10), "/devices/meter", "the message is larger"},
 		{"alertmanager", "/v1/alertmanager", "application/json", "x", "/alerts/external", ""},
@@ -150,6 +154,14 @@ func TestATokenInUseIsReportedBeforeItExpires(t *testing.T) {
 	n.sendAs("Bearer "+reader, "/prometheus/api/v1/query?query=1", "")
 	n.sendAs("Bearer "+short["token"], "/v1/events", `{"message":"x"}`)
 	first := n.awaitSenderAlerts(`warning /events: the token of the sender "short" expires on `)
+
+	rules := func(selector string) string {
+		answer, _ := n.sendAs("Bearer "+reader, "/prometheus/api/v1/rules?match[]="+url.QueryEscape(selector), "")
+		return answer
+	}
+	if !strings.Contains(rules(`{team=""}`), `"sender":"short"`) || strings.Contains(rules(`{team="a"}`), "short") {
+		t.Error(rules(`{team=""}`), rules(`{team="a"}`))
+	}
 
 	n.restart()
 	n.sendAs("Bearer "+short["token"], "/v1/events", `{"message":"x"}`)

@@ -68,8 +68,10 @@ func (s *service) losses(sender *tree.Context, h *senders.History) finding {
 	return f
 }
 
+func nameOf(sender *tree.Context) string { return cmp.Or(sender.Label, sender.Path.Base()) }
+
 func origin(sender *tree.Context) string {
-	name := cmp.Or(sender.Label, sender.Path.Base())
+	name := nameOf(sender)
 	if kind := sender.Schema.Kind; kind == controller.KindToken || kind == controller.KindUser {
 		return fmt.Sprintf("from the sender %q", name)
 	}

@@ -24,7 +24,8 @@ const (
 	// unprovenFor is how long an alert from before the start stays if its sender does not succeed.
 	unprovenFor = time.Hour
 
-	labelSender = "sender"
+	labelName = "sender"
+	labelID   = "sender_id"
 )
 
 // Config is what the module needs.
@@ -77,7 +78,7 @@ func (s *service) adopt() {
 	for _, a := range s.Alerts.Open() {
 		var id model.ContextID
 		own := len(a.Via) == 0 && a.Definition.Base() == builtin.SenderProblem
-		if own && a.Active && id.UnmarshalText([]byte(a.Labels[labelSender])) == nil {
+		if own && a.Active && id.UnmarshalText([]byte(a.Labels[labelID])) == nil {
 			subject, _ := s.Tree.Lookup(a.Path)
 			subject.Path = a.Path
 			s.open[id] = &raised{subject: subject, severity: a.Severity}
@@ -100,6 +101,7 @@ func (s *service) update(ctx context.Context, id model.ContextID, h *senders.His
 
 	switch found, is := s.find(&sender, h); {
 	case is:
+		found.Labels = map[string]string{labelName: nameOf(&sender), labelID: id.String()}
 		s.raise(ctx, id, &found)
 	case s.open[id] != nil && !s.isUnproven(s.open[id], h):
 		s.clear(ctx, id)
@@ -125,7 +127,6 @@ func (s *service) raise(ctx context.Context, id model.ContextID, f *finding) {
 	}
 
 	f.Active = true
-	f.Labels = map[string]string{labelSender: id.String()}
 	if to := s.subjectFor(f.to); to.ID != r.subject.ID {
 		f.Named = append(f.Named, to.Path)
 	}

@@ -58,6 +58,11 @@ func (w *refusalWriter) refusal() (kind model.ErrorKind, text string) {
 	}
 }
 
+// isUnknownRoute tells the answers of the REST API and of net/http to a wrong URL from that to a missing context.
+func (w *refusalWriter) isUnknownRoute() bool {
+	return w.status == http.StatusNotFound && (w.message() == "there is no such resource" || w.message() == "404 page not found")
+}
+
 func (w *refusalWriter) trailer(name string) string {
 	return cmp.Or(w.Header().Get(name), w.Header().Get(http.TrailerPrefix+name))
 }

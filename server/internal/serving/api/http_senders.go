@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -67,6 +68,40 @@ func (a *API) tracked(standard string, next http.Handler) http.Handler {
 		}
 		a.node.Auth.Senders.Note(holder.Token, outcome)
 	})
+}
+
+const hintURL = "Correct the sender's URL. Remote write goes to /prometheus/api/v1/write, OTLP to /v1/metrics and /v1/logs, " +
+	"JSON lines to /v1/events, and line protocol to /write."
+
+// trackedIfMisdirected notes the data that senders post to a URL which the node does not have.
+func (a *API) trackedIfMisdirected(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		isRPC := strings.HasPrefix(q.URL.Path, "/banyan.") || strings.HasPrefix(q.URL.Path, "/grpc.")
+		if q.Method != http.MethodPost || isRPC {
+			next.ServeHTTP(w, q)
+			return
+		}
+
+		answer := &refusalWriter{statusWriter: statusWriter{ResponseWriter: w}}
+		next.ServeHTTP(answer, q)
+		if !answer.isUnknownRoute() {
+			return
+		}
+
+		token := cmp.Or(tokenInOtherScheme(q), strings.TrimPrefix(q.Header.Get("Authorization"), "Bearer "))
+		if holder, known := a.node.Auth.Tokens.HolderOf(q.Context(), sha256.Sum256([]byte(token)), q.RemoteAddr); known {
+			a.node.Auth.Senders.Note(holder.Token, senders.Outcome{Cause: fmt.Sprintf("the node has no route %q", routeOf(q)), Hint: hintURL})
+		}
+	})
+}
+
+// routeOf returns the start of a request's path. The rest may name a context that an alert's readers may not see.
+func routeOf(q *http.Request) string {
+	const maxElements = 4
+	if elements := strings.SplitAfterN(q.URL.Path, "/", maxElements+1); len(elements) > maxElements {
+		return strings.Join(elements[:maxElements], "") + "…"
+	}
+	return q.URL.Path
 }
 
 // outcomeAt places an outcome. A sender must not cause alerts about contexts that it may not operate.

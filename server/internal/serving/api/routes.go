@@ -123,12 +123,12 @@ func (r *routes) HandleFunc(pattern string, f func(http.ResponseWriter, *http.Re
 
 // methods serves the RPCs, which check their own table, at every path without a route.
 func (r *routes) methods(h http.Handler) {
-	r.mux.Handle("/", h)
+	r.mux.Handle("/", r.api.trackedIfMisdirected(h))
 	r.mux.Handle(apiv1connect.EventServiceAppendProcedure, r.api.tracked("/events", h))
 }
 
 // resources serves the REST API, which checks its own table.
-func (r *routes) resources(h http.Handler) { r.mux.Handle("/api/", h) }
+func (r *routes) resources(h http.Handler) { r.mux.Handle("/api/", r.api.trackedIfMisdirected(h)) }
 
 // ServeHTTP serves the routes.
 func (r *routes) ServeHTTP(w http.ResponseWriter, q *http.Request) { r.mux.ServeHTTP(w, q) }
