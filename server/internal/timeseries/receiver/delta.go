@@ -192,6 +192,10 @@ func zeroOf(p *wire.Point) (zero totals) {
 // carryIdle repeats the totals that a sender has left out of its report. Their rate is then 0, and
 // not unknown. After maxIdle they end, and so leave their places to others.
 func (e *expansion) carryIdle(ctx context.Context, sender uint64, at int64) error {
+	if e.batch.IsRestricted() { // its deltas were rejected, not left out
+		return nil
+	}
+
 	for key := range e.deltas[sender] {
 		st := e.cached[key]
 		if st == nil || st.point == nil || e.touched[key] != nil {

@@ -188,7 +188,9 @@ func (r *Receivers) remoteWrite(w http.ResponseWriter, q *http.Request) {
 	if media != mediaProtobuf || cmp.Or(parameters["proto"], message) != message || cmp.Or(q.Header.Get("Content-Encoding"), "snappy") != "snappy" {
 		unsupported = model.Errorf(model.KindUnsupported, "send Remote-Write 1.0: a %s as %s, compressed with snappy", message, mediaProtobuf)
 	}
-	decode := func(_ *tree.Context, body []byte) (*wire.Batch, error) { return r.known.DecodeRemoteWrite(body) }
+	decode := func(c *tree.Context, body []byte) (*wire.Batch, error) {
+		return r.known.DecodeRemoteWrite(body, r.cfg.optionsOf(c))
+	}
 	switch batch, err := r.acceptHTTP(q, unsupported, decode); {
 	case err != nil:
 		status, _ := statusOf(err)
@@ -207,7 +209,7 @@ func (r *Receivers) otlp(w http.ResponseWriter, q *http.Request) {
 		media, unsupported = mediaJSON, model.Errorf(model.KindUnsupported, "send %s or %s, plain or compressed with gzip", mediaProtobuf, mediaJSON)
 	}
 	batch, err := r.acceptHTTP(q, unsupported, func(c *tree.Context, body []byte) (*wire.Batch, error) {
-		return wire.DecodeOTLPAs(body, media == mediaJSON, r.cfg.standardNames(c))
+		return wire.DecodeOTLPAs(body, media == mediaJSON, r.cfg.optionsOf(c))
 	})
 	answerOTLP(w, media, "rejectedDataPoints", batch, err)
 }
@@ -237,7 +239,7 @@ func (r *Receivers) otlpGRPC(ctx context.Context, q *connect.Request[emptypb.Emp
 	c, err := r.target(ctx, q.Header().Get("Banyan-Path"))
 	if err == nil {
 		batch, err = r.accept(ctx, &c, func() (*wire.Batch, error) {
-			return wire.DecodeOTLPAs(q.Msg.ProtoReflect().GetUnknown(), false, r.cfg.standardNames(&c))
+			return wire.DecodeOTLPAs(q.Msg.ProtoReflect().GetUnknown(), false, r.cfg.optionsOf(&c))
 		})
 	}
 	if err != nil {

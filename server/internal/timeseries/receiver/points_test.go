@@ -13,7 +13,7 @@ import (
 )
 
 // play runs steps that are separated by commas, and returns the history of the metric a. A step is
-// restart, full, "sweep SECOND", or "METRIC START END VALUE [PART OF THE ERROR]". The metric a is
+// restart, restrict, full, "sweep SECOND", or "METRIC START END VALUE [PART OF THE ERROR]". The metric a is
 // a delta, and the value "none" is OTLP's flag.
 func (r *storeRig) play(t *testing.T, script string) string {
 	for step := range strings.SplitSeq(script, ", ") {
@@ -25,6 +25,8 @@ func (r *storeRig) play(t *testing.T, script string) string {
 		switch name {
 		case "restart":
 			r.index = &index{cfg: r.cfg}
+		case "restrict":
+			r.options.Restriction = "hint"
 		case "full":
 			r.diskFull.Store(true)
 		case "sweep":
@@ -64,9 +66,9 @@ func (r *storeRig) send(t *testing.T, name string, start, end int64, v string) (
 	if name == "a" {
 		temporality = 1
 	}
-	batch, err := wire.DecodeOTLP(fmt.Appendf(nil, `{"resourceMetrics": [{"scopeMetrics": [{"metrics": [{"name": %q, "sum": {"aggregationTemporality": %d, "dataPoints": [
+	batch, err := wire.DecodeOTLPAs(fmt.Appendf(nil, `{"resourceMetrics": [{"scopeMetrics": [{"metrics": [{"name": %q, "sum": {"aggregationTemporality": %d, "dataPoints": [
 		{"attributes": [{"key": "instance", "value": {"stringValue": "pod"}}], "startTimeUnixNano": "%d000000", "timeUnixNano": "%d000000", %s}]}}]}]}]}`,
-		name, temporality, r.zero+start*1000, r.zero+end*1000, field), true)
+		name, temporality, r.zero+start*1000, r.zero+end*1000, field), true, r.options)
 	if err == nil {
 		err = r.take(t.Context(), &r.receiver, batch)
 	}
@@ -99,6 +101,7 @@ func TestEachDeltaCountsOnce(t *testing.T) {
 		"no start":            {"a 20 20 2, restart, a 20 20 2", "20:3"},
 		"a silent sender":     {"sweep 400, restart, a 900 910 2", "310:no-data 900:1 910:3"},
 		"idle":                {"b 0 200 1, full, b 0 400 1 full, b 0 400 1, a 400 410 2", "200:1 400:1 410:3"},
+		"turned off":          {"b 0 20 1, restrict, a 20 30 2 hint, b 0 30 1", "20:1"},
 		"idle for long":       {"b 0 4000 1, restart, a 4100 4110 2", "310:no-data 4000:not-supported 4100:1 4110:3"},
 		"a split export":      {"b 0 20 1, a 10 20 2, a 10 20 2, a 20 30 1", "20:1 20.001:3 30:4"},
 		"split, then restart": {"b 0 20 1, restart, a 10 20 2, restart, a 10 20 2, a 20 30 1", "20:1 20.001:3 30:4"},

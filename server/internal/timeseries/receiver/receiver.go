@@ -20,6 +20,7 @@ import (
 const (
 	kindReceiver    = "metrics-receiver"
 	settingStandard = "standard_names"
+	settingExtended = "extended_intake"
 	sweepEvery      = 5 * time.Second
 	// decodedAtOnce bounds the memory of requests; the others wait.
 	decodedAtOnce = 4
@@ -37,6 +38,8 @@ var schema = model.Schema{
 			Description: "A series without samples for so long is removed, and its history can no longer be read."},
 		{Name: settingStandard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types. Off by default for a receiver that release 0.4.0 or an earlier one created."},
+		{Name: settingExtended, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+			Description: "Whether deltas, native and exponential histograms, and OTLP resources with too many attributes are stored. They count against max_series. Off by default for a receiver that release 0.4.0 or an earlier one created."},
 	},
 	Variables: []model.Variable{
 		{Name: "series", Type: model.TypeInt64, Description: "Series below this context."},
@@ -64,6 +67,19 @@ func (cfg *Config) standardNames(receiver *tree.Context) bool {
 	return receiver.SettingNamed(settingStandard).Bool() && cfg.Storable(kindReceiver, settingStandard)
 }
 
+// optionsOf returns how a receiver decodes requests. What release 0.4.0 rejected needs a setting, so
+// that after an upgrade it cannot take the capacity of the series which that release stored.
+func (cfg *Config) optionsOf(receiver *tree.Context) wire.Options {
+	options := wire.Options{Standard: cfg.standardNames(receiver)}
+	switch {
+	case !cfg.Storable(kindReceiver, settingExtended):
+		options.Restriction = "upgrade all members of the cluster, then turn on the receiver's " + settingExtended
+	case !receiver.SettingNamed(settingExtended).Bool():
+		options.Restriction = "check that max_series allows for them, then run: banyan set " + receiver.Path.String() + ":" + settingExtended + " true"
+	}
+	return options
+}
+
 // Receivers is the module.
 type Receivers struct {
 	controller.Passive
@@ -84,7 +100,7 @@ func (r *Receivers) Module() controller.Module {
 	return controller.Module{
 		Name: "receiver",
 		Kinds: []controller.Declaration{{
-			Schema: schema, Defaults040: map[string]model.Value{settingStandard: model.Bool(false)},
+			Schema: schema, Defaults040: map[string]model.Value{settingStandard: model.Bool(false), settingExtended: model.Bool(false)},
 			Kind: controller.Kind{Controller: r, Folder: folder, Whole: true},
 		}},
 		Observe: r.observe,

@@ -26,6 +26,7 @@ type storeRig struct {
 	*index
 	receiver tree.Context
 	zero     int64
+	options  wire.Options
 	diskFull atomic.Bool
 }
 
@@ -70,7 +71,7 @@ func BenchmarkPlainRemoteWrite(b *testing.B) {
 	r, known, body := newStoreRig(b, map[string]string{"instance": "a"}, names...), &wire.Known{}, snappy.Encode(nil, encoded)
 
 	for at := r.zero; b.Loop(); at++ {
-		batch, _ := known.DecodeRemoteWrite(body)
+		batch, _ := known.DecodeRemoteWrite(body, wire.Options{})
 		for i := range batch.Series {
 			batch.Series[i].Samples[0].Time = at
 		}

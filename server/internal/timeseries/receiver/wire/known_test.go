@@ -24,7 +24,7 @@ func TestKnownSeriesDecodeAsNewOnesDo(t *testing.T) {
 	histogram := encode(prompb.TimeSeries{Labels: up, Samples: []prompb.Sample{{Timestamp: 9}}, Histograms: []prompb.Histogram{{}}})
 	for _, request := range [][]byte{behind, plain, plain, behind, histogram, encode(prompb.TimeSeries{Labels: up}), writeRequest(t), writeRequest(t)} {
 		want, wantErr := DecodeRemoteWrite(snappy.Encode(nil, request))
-		got, err := known.DecodeRemoteWrite(snappy.Encode(nil, request))
+		got, err := known.DecodeRemoteWrite(snappy.Encode(nil, request), Options{})
 		if err = errors.Join(wantErr, err); err != nil {
 			t.Fatal(err)
 		}

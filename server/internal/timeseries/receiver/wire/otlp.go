@@ -37,11 +37,13 @@ func fits(message []byte, of protoreflect.MessageDescriptor, depth int, left *in
 }
 
 // DecodeOTLP reads an ExportMetricsServiceRequest, which has the same form as MetricsData.
-func DecodeOTLP(body []byte, isJSON bool) (*Batch, error) { return DecodeOTLPAs(body, isJSON, false) }
+func DecodeOTLP(body []byte, isJSON bool) (*Batch, error) {
+	return DecodeOTLPAs(body, isJSON, Options{})
+}
 
 // DecodeOTLPAs is DecodeOTLP that can follow OpenTelemetry's specification for Prometheus. Keys have
 // the name without the unit either way; the standard one is in the Naming of a series.
-func DecodeOTLPAs(body []byte, isJSON, standard bool) (*Batch, error) {
+func DecodeOTLPAs(body []byte, isJSON bool, options Options) (*Batch, error) {
 	var request metrics.MetricsData
 	left := maxMessages
 	if isJSON {
@@ -53,9 +55,9 @@ func DecodeOTLPAs(body []byte, isJSON, standard bool) (*Batch, error) {
 	} else if valid := fits(body, request.ProtoReflect().Descriptor(), 0, &left) && proto.Unmarshal(body, &request) == nil; !valid && left >= 0 {
 		return nil, errMalformed
 	}
-	b := &Batch{}
+	b := &Batch{restriction: options.Restriction}
 	for _, resource := range request.GetResourceMetrics() {
-		b.resource(resource, standard)
+		b.resource(resource, options.Standard)
 	}
 	if left < 0 || b.full() {
 		return nil, ErrTooLarge
@@ -121,6 +123,12 @@ func (b *Batch) point(m *metrics.Metric, p dataPoint, shared *origin) func(suffi
 		if counts || unit == "1" || len(unit) > maxUnitBytes {
 			unit = ""
 		}
-		b.addNamed(name, unit, shared.complete(name, slices.Concat(extra, own), standard), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}}, naming)
+
+		labels := slices.Concat(extra, own)
+		if b.IsRestricted() && !standard && shared.resource.overflows(name, labels) {
+			b.rejectIfRestricted(1, "series whose resource gives them more than 64 labels or 4096 bytes")
+			return
+		}
+		b.addNamed(name, unit, shared.complete(name, labels, standard), []Sample{{int64(p.GetTimeUnixNano() / 1e6), v}}, naming)
 	}
 }

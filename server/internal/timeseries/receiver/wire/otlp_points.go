@@ -13,11 +13,19 @@ import (
 const delta = metrics.AggregationTemporality_AGGREGATION_TEMPORALITY_DELTA
 
 func (b *Batch) metric(m *metrics.Metric, shared *origin) {
+	isDelta := m.GetSum().GetAggregationTemporality() == delta || m.GetHistogram().GetAggregationTemporality() == delta
+	if isDelta && b.rejectIfRestricted(len(m.GetSum().GetDataPoints())+len(m.GetHistogram().GetDataPoints()), "metrics with delta temporality") {
+		return
+	}
+	if b.rejectIfRestricted(len(m.GetExponentialHistogram().GetDataPoints()), "exponential histograms") {
+		return
+	}
+
 	for _, p := range slices.Concat(m.GetGauge().GetDataPoints(), m.GetSum().GetDataPoints()) {
 		b.number(b.point(m, p, shared), p, m.GetSum())
 	}
 	for _, p := range m.GetHistogram().GetDataPoints() {
-		b.explicit(b.point(m, p, shared), p, m.GetHistogram().GetAggregationTemporality() == delta)
+		b.explicit(b.point(m, p, shared), p, isDelta)
 	}
 	for _, p := range m.GetExponentialHistogram().GetDataPoints() {
 		b.exponential(b.point(m, p, shared), p, m.GetExponentialHistogram().GetAggregationTemporality() == delta)

@@ -43,11 +43,11 @@ func fields(message []byte, visit func(field protowire.Number, content []byte, n
 // DecodeRemoteWrite reads a request of Remote-Write 1.0. It ignores exemplars. The
 // generated decoder would let two bytes of input allocate over a hundred.
 func DecodeRemoteWrite(compressed []byte) (*Batch, error) {
-	return new(Known).DecodeRemoteWrite(compressed)
+	return new(Known).DecodeRemoteWrite(compressed, Options{})
 }
 
 // DecodeRemoteWrite is like the function, but faster for series that it has seen before.
-func (k *Known) DecodeRemoteWrite(compressed []byte) (*Batch, error) {
+func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, error) {
 	if size, err := snappy.DecodedLen(compressed); err == nil && size > MaxBytes {
 		return nil, ErrTooLarge
 	}
@@ -57,7 +57,7 @@ func (k *Known) DecodeRemoteWrite(compressed []byte) (*Batch, error) {
 	}
 	const usualBytes, usualSeries = 64, 10_000 // of a series with one sample; of a request at most
 	expected := min(len(request)/usualBytes, usualSeries)
-	b, labels := &Batch{Series: make([]Series, 0, expected)}, make([]Label, 0, maxLabels+1)
+	b, labels := &Batch{Series: make([]Series, 0, expected), restriction: options.Restriction}, make([]Label, 0, maxLabels+1)
 	samples, learned := make([]Sample, 0, expected), map[string]knownSeries{}
 	k.mu.RLock()
 	valid := fields(request, func(field protowire.Number, series []byte, _ uint64) bool {
@@ -117,7 +117,7 @@ func (b *Batch) timeSeries(message []byte, labels []Label) bool {
 		case field == 2 && len(samples) <= maxSamples:
 			samples = append(samples, s)
 		case field == 4:
-			hasNative = true
+			hasNative = !b.rejectIfRestricted(1, "native histograms")
 		}
 		return valid
 	})

@@ -140,6 +140,11 @@ func hasRoom(name string, lists ...[]Label) bool {
 	return true
 }
 
+// overflows reports whether a series is too large only with all attributes of the resource.
+func (r *resource) overflows(name string, own []Label) bool {
+	return !hasRoom(name, own, r.all.whole) && hasRoom(name, own)
+}
+
 // fitting returns the labels for a series that has others of its own.
 func (s *labelSet) fitting(name string, own []Label) []Label {
 	if hasRoom(name, own, s.whole) {

@@ -136,6 +136,14 @@ type Series struct {
 	point *Point // set if it stands for a part of one
 }
 
+// Options are the settings of a receiver that affect decoding.
+type Options struct {
+	// Standard follows OpenTelemetry's specification for Prometheus.
+	Standard bool
+	// Restriction, unless empty, rejects what release 0.4.0 did, and says how to have that stored.
+	Restriction string
+}
+
 // Batch is a decoded request.
 type Batch struct {
 	Series   []Series
@@ -148,6 +156,7 @@ type Batch struct {
 	Senders   map[uint64]int64 // the latest time of each OTLP sender, by a hash of its labels
 
 	samples, keyBytes, sentBuckets int
+	restriction                    string // as in Options
 	hasPoints                      bool
 }
 
@@ -156,6 +165,18 @@ func (b *Batch) Reject(samples int, reason string) {
 	if samples > 0 {
 		b.Rejected, b.Reason = b.Rejected+samples, cmp.Or(b.Reason, reason)
 	}
+}
+
+// IsRestricted reports whether the batch was decoded with a restriction.
+func (b *Batch) IsRestricted() bool { return b.restriction != "" }
+
+// rejectIfRestricted rejects some data points if the batch is restricted, and reports whether it did.
+func (b *Batch) rejectIfRestricted(points int, what string) bool {
+	if points == 0 || !b.IsRestricted() {
+		return false
+	}
+	b.Reject(points, what+" are turned off: "+b.restriction)
+	return true
 }
 
 func (b *Batch) full() bool {

@@ -113,7 +113,7 @@ func FuzzDecode(f *testing.F) {
 		check(DecodeRemoteWrite(snappy.Encode(nil, body)))
 		check(DecodeOTLP(body, false))
 		check(DecodeOTLP(body, true))
-		check(DecodeOTLPAs(body, false, true))
-		check(DecodeOTLPAs(body, true, true))
+		check(DecodeOTLPAs(body, false, Options{Standard: true}))
+		check(DecodeOTLPAs(body, true, Options{Standard: true}))
 	})
 }
