@@ -12,6 +12,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/buckets"
+	"banyan/server/internal/timeseries/history"
 
 	"github.com/prometheus/prometheus/model/histogram"
 	"github.com/prometheus/prometheus/model/labels"
@@ -178,6 +179,38 @@ func TestAlertOnNativeHistogramResolves(t *testing.T) {
 		n.write("204", n.native("x", 60*(minute+1), h))
 		if got, want := states(n.step(nil)), []string{"", firing}[minute%2]; got != want {
 			t.Errorf("minute %d: got %s, want %s", minute, got, want)
+		}
+	}
+}
+
+// A node of release 0.4.0 selects by the names and labels of contexts, and a remote store by NodeLabels.
+func TestNativeBucketsLookClassicOnlyInQueries(t *testing.T) {
+	t.Parallel()
+	n := startPointsNode(t, "")
+	n.write("204", n.native("x", 1, nativeOf(0, 2, 4)))
+	contexts, _ := n.Tree().Snapshot(model.MustPath("/metrics/default"))
+	n.write("204", n.float(`x_bucket{instance="classic",le="+Inf"}`, 1, 5))
+
+	for _, prometheusNames := range []bool{false, true} {
+		(&linkedNode{Node: n.Node, t: t}).set("/system", "prometheus_names", model.Bool(prometheusNames))
+		n.expect(`sum(x_bucket{le="+Inf"})`, 1, "[7]")
+		n.expect(`sum({__name__=~".+_bucket",le="+Inf"})`, 1, "[7]")
+		n.expect(`x_bucket{banyan_histogram!="",le="2"}`, 1, "[1]")
+
+		found := 0
+		for _, c := range contexts {
+			if history.SeriesLabels(&c)[buckets.Label] == "" {
+				continue
+			}
+			found++
+			v := &c.Schema.Variables[0]
+			seen := fmt.Sprintln(v.Name, history.MetricName(c.Schema), labels.FromMap(history.SeriesLabels(&c)), n.query.NodeLabels()(&c, v))
+			if strings.Contains(seen, "bucket") || strings.Contains(seen, "le=") {
+				t.Errorf("a classic query may select %s", seen)
+			}
+		}
+		if found == 0 {
+			t.Error("no bucket was stored")
 		}
 	}
 }

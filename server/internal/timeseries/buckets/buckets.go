@@ -16,10 +16,6 @@ import (
 )
 
 const (
-	// Label marks the bucket series of a native histogram. Its value is a Form.
-	Label = "banyan_histogram"
-	// Suffix ends their name. SuffixBeside does instead while the sender also sends classic buckets.
-	Suffix, SuffixBeside = "_bucket", "_native_bucket"
 	// Max bounds the steps of a histogram. OpenTelemetry's default of 160 buckets for each sign fits.
 	Max = 330
 	// Unbucketed is the bound above which observations are in no bucket, such as those of NaN.

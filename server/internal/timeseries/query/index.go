@@ -108,7 +108,8 @@ func (x *index) add(c *tree.Context) {
 	if !known {
 		for i := range c.Schema.Variables {
 			if v := &c.Schema.Variables[i]; archive.Numeric(v.Type) {
-				if x.schemas[v.Name] = append(x.schemas[v.Name], c.Schema); paths == nil {
+				name := queryName(c.Schema.Kind, v.Name)
+				if x.schemas[name] = append(x.schemas[name], c.Schema); paths == nil {
 					paths = map[model.Path]struct{}{}
 				}
 				metric, _ := metricOf(c.Schema, v.Name)
@@ -116,7 +117,7 @@ func (x *index) add(c *tree.Context) {
 			}
 		}
 		if history.StandardName(c.Schema) != "" {
-			x.addName(history.MetricName(c.Schema), c.Schema)
+			x.addName(buckets.QueryName(history.MetricName(c.Schema)), c.Schema)
 		}
 		x.paths[c.Schema] = paths
 	}

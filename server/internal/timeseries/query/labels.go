@@ -15,6 +15,7 @@ import (
 
 // NodeLabels returns a function that gives a variable its labels, as a user with all rights sees
 // them, or none if it is not to be sent. The function is for one goroutine and a short time.
+// Native buckets keep their stored names, since a remote store cannot align them.
 func (e *Engine) NodeLabels() history.Labeler {
 	reader := tags.NewNodeReader(e.cfg.Tree)
 	// Like Prometheus's external labels, these are the same for all series that a query would combine.
@@ -23,7 +24,7 @@ func (e *Engine) NodeLabels() history.Labeler {
 	asMetrics := e.prometheusNames()
 	return func(c *tree.Context, of *model.Variable) labels.Labels {
 		v := variable{of, new(e.originOf(c))}
-		metric, released := metricOf(c.Schema, of.Name)
+		metric, released := storedMetricOf(c.Schema, of.Name)
 		if asMetrics && metric != "" {
 			v.metric = newMetric(c, metric, of.Name, ownLabels(c))
 			if v.metric.shown = external; c.Schema.Kind == archive.KindReceived && v.metric.source.Base() != "default" {
@@ -34,6 +35,9 @@ func (e *Engine) NodeLabels() history.Labeler {
 			return labels.EmptyLabels()
 		}
 		v.tags = withPushed(reader.At(c.Path), history.PushedLabels(c))
+		if v.label(labelName) != of.Name {
+			return labels.NewBuilder(v.labels()).Set(labelName, of.Name).Labels()
+		}
 		return v.labels()
 	}
 }

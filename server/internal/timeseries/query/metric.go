@@ -9,6 +9,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/tree"
@@ -71,9 +72,23 @@ type metric struct {
 	postponed bool // it stands for series that are left out only until they are created
 }
 
-// metricOf returns the Prometheus name of a variable, or none. released is false for one that is
-// newer than release 0.2.0, and so only has that name.
+// queryName returns the name that queries have for a variable or a metric of some kind of context.
+func queryName(kind, stored string) string {
+	if kind != archive.KindReceived {
+		return stored
+	}
+	return buckets.QueryName(stored)
+}
+
+// metricOf is storedMetricOf with the name for queries.
 func metricOf(schema *model.Schema, variable string) (name string, released bool) {
+	name, released = storedMetricOf(schema, variable)
+	return queryName(schema.Kind, name), released
+}
+
+// storedMetricOf returns the Prometheus name of a variable, or none. released is false for one that is
+// newer than release 0.2.0, and so only has that name.
+func storedMetricOf(schema *model.Schema, variable string) (name string, released bool) {
 	family := history.MetricName(schema)
 	if family == "" || schema.Kind == archive.KindReceived {
 		return cmp.Or(history.StandardName(schema), family), true

@@ -77,10 +77,10 @@ func (x *index) hasNative(t *tree.Tree, name string) bool {
 
 // addHistogram is add for a selector of native histograms. An anchor stands for each.
 func (s *selector) addHistogram(to []variable, c *tree.Context, from origin, picks []pick) []variable {
-	if bound, found := history.PushedLabel(c, labels.BucketLabel); len(picks) == 0 || found && bound != infinity {
+	if bound, found := history.PushedLabel(c, buckets.LabelBound); len(picks) == 0 || found && bound != infinity {
 		return to
 	}
-	own := s.respell(from.kind, ownLabels(c))
+	own := s.respell(from.kind, buckets.QueryLabels(ownLabels(c)))
 	if own[labels.BucketLabel] != infinity || own[buckets.Label] == "" {
 		return to
 	}

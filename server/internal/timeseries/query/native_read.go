@@ -58,6 +58,8 @@ func (e *Engine) partOf(v *variable) (familyKey, part) {
 		name, own = history.MetricName(v.metric.schema), maps.Clone(v.metric.own)
 	}
 
+	name = buckets.QueryName(name)
+	own = buckets.QueryLabels(own)
 	p := part{address: v.address(), form: buckets.Form(own[buckets.Label])}
 	p.bound, _ = strconv.ParseFloat(own[labels.BucketLabel], 64) // Restore checks the bounds
 	delete(own, labels.BucketLabel)

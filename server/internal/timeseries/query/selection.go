@@ -59,7 +59,7 @@ func (v *variable) label(name string) string {
 	}
 	switch name {
 	case labelName:
-		return v.Name
+		return queryName(v.kind, v.Name)
 	case labelKind:
 		return v.kind
 	case labelNode:

@@ -6,6 +6,7 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/tree"
@@ -114,10 +115,11 @@ func (s *selector) pickOf(schema *model.Schema, v *model.Variable) (p pick, matc
 		return p, false
 	}
 	metric, released := metricOf(schema, v.Name)
-	p = pick{Variable: v, asVariable: released && s.mode != asRenamed && matchAll(s.name, v.Name)}
-	if metric != "" && (s.mode == asMetrics || s.mode == asRenamed && metric != v.Name) && matchAll(s.name, metric) {
+	name := queryName(schema.Kind, v.Name)
+	p = pick{Variable: v, asVariable: released && s.mode != asRenamed && matchAll(s.name, name)}
+	if metric != "" && (s.mode == asMetrics || s.mode == asRenamed && metric != name) && matchAll(s.name, metric) {
 		p.metric = metric
-	} else if alias := s.aliasOf(schema, metric); s.mode == asMetrics || alias != v.Name {
+	} else if alias := s.aliasOf(schema, metric); s.mode == asMetrics || alias != name {
 		p.metric = alias
 	}
 	switch {
@@ -185,14 +187,14 @@ func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick
 
 	var own map[string]string
 	if slices.ContainsFunc(picks, func(p pick) bool { return p.metric != "" }) {
-		own = s.respell(from.kind, ownLabels(c))
+		own = s.respell(from.kind, buckets.QueryLabels(ownLabels(c)))
 	}
 	prefers := own == nil || s.prefersVariable(own)
 	takes := func(p pick) bool { return p.asVariable && (prefers || p.metric == "") }
 	matches := false
 	if slices.ContainsFunc(picks, takes) {
 		v := variable{origin: new(from)}
-		v.tags = withPushed(from.tags, s.respell(from.kind, history.PushedLabels(c)))
+		v.tags = withPushed(from.tags, s.respell(from.kind, buckets.QueryLabels(history.PushedLabels(c))))
 		placed := v.matches(s.path) && v.matches(s.context)
 		matches = placed && v.matches(s.tags)
 		for _, p := range picks {

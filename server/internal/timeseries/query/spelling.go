@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 
@@ -47,7 +48,7 @@ func (s *selector) aliasOf(schema *model.Schema, listed string) string {
 	if schema.Kind != archive.KindReceived || s.mode == asVariables {
 		return ""
 	}
-	for _, stored := range []string{listed, history.MetricName(schema)} {
+	for _, stored := range []string{listed, buckets.QueryName(history.MetricName(schema))} {
 		if name := s.listed[stored]; name != "" && matchAll(s.name, name) {
 			return name
 		}

@@ -10,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/receiver/wire"
@@ -61,6 +62,7 @@ func (x *index) metadataOf(key wire.Key) *wire.Metric {
 
 // familyOf returns the metadata of the family that a metric belongs to, or nil.
 func familyOf(families map[string]*wire.Metric, name string) *wire.Metric {
+	name = buckets.QueryName(name)
 	at := strings.LastIndexByte(name, '_')
 	if m := families[name]; m != nil || at < 0 {
 		return m

@@ -47,9 +47,9 @@ func (x *index) register(key wire.Key) {
 	if key.Name() == "up" && key.Label("instance") != "" {
 		put(x.ups, key)
 	}
-	if strings.HasSuffix(key.Name(), buckets.Suffix) && key.Label("le") == "+Inf" && key.Label(buckets.Label) != "" {
-		family := key.Without("le").Without(buckets.Label)
-		for _, suffix := range []string{buckets.Suffix, buckets.SuffixBeside} {
+	if strings.HasSuffix(key.Name(), buckets.Stored) && key.Bound() == "+Inf" && key.Label(buckets.Label) != "" {
+		family := key.Family()
+		for _, suffix := range []string{buckets.Stored, buckets.StoredBeside} {
 			if count := family.WithSuffix(suffix, "_count"); x.series[count] != nil {
 				x.native[count] = true
 			}

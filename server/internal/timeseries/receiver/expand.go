@@ -31,7 +31,7 @@ type expansion struct {
 	added          map[wire.Key]bool // series that do not exist yet
 	touched        map[wire.Key]*stream
 	bucketKeys     map[string][]wire.Key   // by metric, until they are moved to families
-	families       map[wire.Key][]wire.Key // bucket series by their key without le and form
+	families       map[wire.Key][]wire.Key // bucket series by their key without bound and form
 }
 
 // expand adds the samples of a batch's points to its series. They come first, so that they get the
@@ -111,7 +111,7 @@ func (e *expansion) addPoint(ctx context.Context, p *wire.Point) error {
 
 func (e *expansion) addCumulative(st *stream, p *wire.Point) {
 	if e.hasClassic(p.Bucket.Key, p.Time()) {
-		p.Bucket.Key = p.Bucket.Key.WithSuffix(buckets.Suffix, buckets.SuffixBeside)
+		p.Bucket.Key = p.Bucket.Key.WithSuffix(buckets.Stored, buckets.StoredBeside)
 	}
 
 	all := e.samplesOf(p, totalsOf(p), p.Time())
@@ -124,7 +124,7 @@ func (e *expansion) addCumulative(st *stream, p *wire.Point) {
 
 // hasClassic reports whether the sender of a native bucket also sends the classic one.
 func (e *expansion) hasClassic(bucket wire.Key, at int64) bool {
-	s := e.series[bucket.Without(buckets.Label)]
+	s := e.series[bucket.Classic()]
 	if s == nil || e.batch.IsOTLP() {
 		return false
 	}
@@ -180,7 +180,7 @@ func (e *expansion) reserve(p *wire.Point, all []wire.Series) bool {
 		return true
 	}
 	e.earliest = min(cmp.Or(e.earliest, e.now), p.Time())
-	e.batch.Reject(1, fmt.Sprintf("%s has no room for %d more series of %s: raise its max_series", e.receiver.Path, len(unknown), all[0].Key.Name()))
+	e.batch.Reject(1, fmt.Sprintf("%s has no room for %d more series of %s: raise its max_series", e.receiver.Path, len(unknown), buckets.QueryName(all[0].Key.Name())))
 	return false
 }
 
@@ -214,7 +214,7 @@ func (e *expansion) end(st *stream, p *wire.Point, at int64, quality model.Quali
 	st.written = at
 	st.ended = true
 
-	beside, shared := p.Total.Key.WithSuffix("_count", buckets.SuffixBeside).Name(), false
+	beside, shared := p.Total.Key.WithSuffix("_count", buckets.StoredBeside).Name(), false
 	for key := range st.open {
 		shared = shared || key.Name() == beside
 	}

@@ -12,6 +12,7 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/leftout"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
@@ -153,7 +154,7 @@ func (l *limit) noteLeftOut(key wire.Key, m *wire.Metric, now int64) {
 		l.leftOut[hash] = rejection{now, last.metric}
 	case len(l.leftOut) < maxLeftOut:
 		name, _ := key.Split()
-		l.leftOut[hash] = rejection{now, unique.Make([2]string{name, cmp.Or(m.StandardOf(key), name)})}
+		l.leftOut[hash] = rejection{now, unique.Make([2]string{buckets.QueryName(name), buckets.QueryName(cmp.Or(m.StandardOf(key), name))})}
 		l.described = ""
 	default:
 		l.overflowed = now

@@ -110,13 +110,16 @@ func (e *expansion) restoreStream(ctx context.Context, p *wire.Point) (*stream, 
 
 	members := []wire.Key{p.Total.Key}
 	if p.Form != "" || p.Bucket.Key != "" {
-		members = slices.Concat(members, []wire.Key{p.Total.Key.WithSuffix("_count", "_sum")}, e.bucketsOf(p, buckets.Suffix), e.bucketsOf(p, buckets.SuffixBeside))
+		members = append(members, p.Total.Key.WithSuffix("_count", "_sum"))
+		for _, suffix := range []string{buckets.Suffix, buckets.Stored, buckets.StoredBeside} {
+			members = append(members, e.bucketsOf(p, suffix)...)
+		}
 	}
 	members = slices.DeleteFunc(members, func(key wire.Key) bool { return e.series[key] == nil })
 	for _, key := range members {
 		if s := e.series[key]; !s.isAbsent() {
 			st.open[key] = true
-			if key.Label("le") != "" {
+			if key.Bound() != "" {
 				st.written = max(st.written, s.tail.Time)
 			}
 		}
@@ -145,7 +148,7 @@ func (e *expansion) restoreTotals(ctx context.Context, st *stream, p *wire.Point
 			return err
 		}
 
-		bound, noBound := strconv.ParseFloat(key.Label("le"), 64)
+		bound, noBound := strconv.ParseFloat(key.Bound(), 64)
 		switch {
 		case !isFinite(sample.Value):
 		case key == p.Total.Key:
@@ -190,7 +193,7 @@ func (e *expansion) bucketsOf(p *wire.Point, suffix string) []wire.Key {
 		e.bucketKeys = map[string][]wire.Key{}
 		e.families = map[wire.Key][]wire.Key{}
 		for key := range e.series {
-			if name := key.Name(); strings.HasSuffix(name, buckets.Suffix) {
+			if name := key.Name(); strings.HasSuffix(name, buckets.Suffix) || strings.HasSuffix(name, buckets.Stored) {
 				e.bucketKeys[name] = append(e.bucketKeys[name], key)
 			}
 		}
@@ -199,7 +202,7 @@ func (e *expansion) bucketsOf(p *wire.Point, suffix string) []wire.Key {
 	wanted := p.Total.Key.WithSuffix("_count", suffix)
 	for _, key := range e.bucketKeys[wanted.Name()] {
 		if e.batch.IsOTLP() || key.Label(buckets.Label) != "" { // remote write ends classic buckets itself
-			family := key.Without("le").Without(buckets.Label)
+			family := key.Family()
 			e.families[family] = append(e.families[family], key)
 		}
 	}

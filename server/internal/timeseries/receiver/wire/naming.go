@@ -80,7 +80,7 @@ func (n *Naming) Twins(key Key) []Key {
 
 	name, all := key.Split()
 	other := n.metric == nil
-	steps := []Label{{"le", all["le"]}, {"quantile", all["quantile"]}, {buckets.Label, all[buckets.Label]}}
+	steps := []Label{{"le", all["le"]}, {"quantile", all["quantile"]}, {buckets.Label, all[buckets.Label]}, {buckets.LabelBound, all[buckets.LabelBound]}}
 	twin, err := KeyOf(name, n.origin.complete(name, append(steps, pointLabels(n.attributes, other)...), other))
 	if err != nil {
 		return nil

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/buckets"
 
 	"github.com/prometheus/prometheus/model/value"
 	common "go.opentelemetry.io/proto/otlp/common/v1"
@@ -119,7 +120,7 @@ func (b *Batch) point(m *metrics.Metric, p dataPoint, shared *origin) func(suffi
 			v = math.Float64frombits(value.StaleNaN)
 		}
 		name, unit := suffixed(m.GetName(), suffix), m.GetUnit()
-		counts := suffix == "_count" || suffix == "_bucket"
+		counts := suffix == "_count" || suffix == buckets.Suffix || suffix == buckets.Stored
 		if counts || unit == "1" || len(unit) > maxUnitBytes {
 			unit = ""
 		}

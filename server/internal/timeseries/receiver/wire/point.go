@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -42,8 +43,9 @@ func (p *Point) BucketKey(bound float64) Key {
 	if p.Form == "" {
 		format = formatFloat
 	}
-	before, _, after := p.Bucket.Key.cut("le")
-	return before + separator + "le" + separator + Key(format(bound)) + after
+	_, label := p.Form.Names()
+	before, _, after := p.Bucket.Key.cut(label)
+	return before + separator + Key(label) + separator + Key(format(bound)) + after
 }
 
 // WithSuffix replaces the end of the metric's name.
@@ -56,6 +58,22 @@ func (k Key) WithSuffix(old, suffix string) Key {
 func (k Key) Label(name string) string {
 	_, text, _ := k.cut(name)
 	return text
+}
+
+// Bound returns the upper bound of a classic or native bucket, or nothing.
+func (k Key) Bound() string { return cmp.Or(k.Label("le"), k.Label(buckets.LabelBound)) }
+
+// Family removes the labels that only the buckets of a histogram have.
+func (k Key) Family() Key { return k.Without("le").Without(buckets.LabelBound).Without(buckets.Label) }
+
+// Classic returns the key of the classic bucket with the bound of a native one.
+func (k Key) Classic() Key {
+	name, all := k.Family().Split()
+	labels := []Label{{"le", k.Bound()}}
+	for label, text := range all {
+		labels = append(labels, Label{label, text})
+	}
+	return join(buckets.QueryName(name), labels, len(k))
 }
 
 // Without removes a label.
@@ -124,7 +142,7 @@ func (b *Batch) TakePoints() (points []*Point) {
 			part.Key = b.Series[i+n].Key
 		}
 		if p.isTooLong() {
-			b.Reject(1, fmt.Sprintf("the name or the labels of %s are too long for a histogram", p.Bucket.Key.Name()))
+			b.Reject(1, fmt.Sprintf("the name or the labels of %s are too long for a histogram", buckets.QueryName(p.Bucket.Key.Name())))
 		} else {
 			points = append(points, p)
 		}
@@ -135,7 +153,7 @@ func (b *Batch) TakePoints() (points []*Point) {
 
 // isTooLong reports whether KeyOf might refuse one of the point's buckets.
 func (p *Point) isTooLong() bool {
-	const more = len(buckets.SuffixBeside) - len(buckets.Suffix)
+	const more = len(buckets.StoredBeside) - len(buckets.Stored)
 	return len(p.Bucket.Key)+boundBytes > maxLabelBytes || len(p.Bucket.Key.Name())+more > maxNameBytes
 }
 
@@ -145,12 +163,13 @@ const boundBytes = 400
 // addHistogram completes a point that has its steps and its form. sum may be nil.
 func (b *Batch) addHistogram(add adder, p Point, count float64, sum *float64) {
 	b.samples += len(p.Steps)
-	if p.Bucket = b.withhold(add, buckets.Suffix, count, Label{"le", "+Inf"}, Label{buckets.Label, string(p.Form)}); p.Bucket.Key == "" {
+	suffix, bound := p.Form.Names()
+	if p.Bucket = b.withhold(add, suffix, count, Label{bound, "+Inf"}, Label{buckets.Label, string(p.Form)}); p.Bucket.Key == "" {
 		return
 	}
 
 	if len(p.Steps) > buckets.Max {
-		b.Reject(1, fmt.Sprintf("%s has more than %d explicit buckets", p.Bucket.Key.Name(), buckets.Max))
+		b.Reject(1, fmt.Sprintf("%s has more than %d explicit buckets", buckets.QueryName(p.Bucket.Key.Name()), buckets.Max))
 		return
 	}
 
@@ -159,10 +178,10 @@ func (b *Batch) addHistogram(add adder, p Point, count float64, sum *float64) {
 	}
 	switch p.Total = b.withhold(add, "_count", count); {
 	case p.Total.Key == "":
-	case p.Total.Key.Label("le")+p.Total.Key.Label(buckets.Label) != "":
-		b.Reject(1, fmt.Sprintf("%s has a label le or %s, which its buckets need", p.Total.Key.Name(), buckets.Label))
+	case p.Total.Key != p.Total.Key.Family():
+		b.Reject(1, fmt.Sprintf("%s has a label le, %s or %s, which its buckets need", p.Total.Key.Name(), buckets.LabelBound, buckets.Label))
 	case !p.Ends() && !p.Steps.Valid():
-		b.Reject(1, fmt.Sprintf("the buckets of %s are not valid: check their scale, their order and their counts", p.Bucket.Key.Name()))
+		b.Reject(1, fmt.Sprintf("the buckets of %s are not valid: check their scale, their order and their counts", buckets.QueryName(p.Bucket.Key.Name())))
 	default:
 		b.addPoint(&p)
 	}
