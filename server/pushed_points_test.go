@@ -169,3 +169,39 @@ func TestEndedTargetWithdrawsItsAlerts(t *testing.T) {
 	n.expect(`heap{room="b"}`, 250, "")
 	n.expect(`heap{room="c"}`, 250, "bad")
 }
+
+func TestIdleDeltasContinueAfterARestart(t *testing.T) {
+	t.Parallel()
+	n := startPointsNode(t, "")
+	const ok = "200 {}"
+	export := func(start int) {
+		n.delta("sum", start, start+10, `"asInt": 3`, ok)
+		n.delta("histogram", start, start+10, `"count": 3, "sum": 5, "explicitBounds": [1], "bucketCounts": [1, 2]`, ok)
+		n.delta("exponentialHistogram", start, start+10, `"count": 1, "sum": 2, "positive": {"bucketCounts": [1]}`, ok)
+	}
+	cumulative := func(second int) {
+		n.push("/v1/metrics", "application/json", fmt.Appendf(nil, `{"resourceMetrics": [{"resource": {%s}, "scopeMetrics": [{"metrics": [{"name": "my.sum", "unit": "s",
+			"sum": {"aggregationTemporality": 2, "isMonotonic": true, "dataPoints": [{"timeUnixNano": "%d000000", "asInt": 1}]}}]}]}]}`,
+			otlpAttributes("service.name=shop"), n.at(second)), ok)
+	}
+
+	cumulative(0)
+	export(0)
+	n.restart()
+	n.delta("gauge", 0, 200, `"asInt": 1`, ok)
+	n.expect("my_sum_seconds_total", 400, "[4]")
+	n.expect("my_his_seconds_bucket", 400, "[3] [1]")
+	n.expect("histogram_sum(my_exp_seconds) + my_his_seconds_sum", 400, "[7]")
+
+	export(200)
+	n.expect("my_sum_seconds_total", 211, "[7]")
+	n.expect("my_his_seconds_bucket", 211, "[6] [2]")
+	n.expect("histogram_count(my_exp_seconds)", 211, "[2]")
+
+	// A series that has become cumulative is not repeated.
+	cumulative(220)
+	n.restart()
+	n.delta("gauge", 0, 230, `"asInt": 1`, ok)
+	n.expect("count_over_time(my_sum_seconds_total[15s])", 231, "[1]")
+	n.expect("count_over_time(my_his_seconds_sum[15s])", 231, "[2]")
+}

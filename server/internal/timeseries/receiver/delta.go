@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"banyan/devices"
 	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/receiver/wire"
@@ -73,10 +72,7 @@ func (e *expansion) addDelta(ctx context.Context, st *stream, p *wire.Point) err
 	st.totals = after
 	st.counted = p.Time()
 	st.point = p
-	if e.deltas[p.Sender] == nil {
-		e.deltas[p.Sender] = map[wire.Key]bool{}
-	}
-	e.deltas[p.Sender][p.Total.Key] = true
+	e.noteDelta(p.Sender, p.Total.Key)
 	return nil
 }
 
@@ -187,35 +183,4 @@ func zeroOf(p *wire.Point) (zero totals) {
 		zero.steps = append(zero.steps, buckets.Step{Bound: step.Bound})
 	}
 	return zero
-}
-
-// carryIdle repeats the totals that a sender has left out of its report. Their rate is then 0, and
-// not unknown. After maxIdle they end, and so leave their places to others.
-func (e *expansion) carryIdle(ctx context.Context, sender uint64, at int64) error {
-	if e.batch.IsRestricted() { // its deltas were rejected, not left out
-		return nil
-	}
-
-	for key := range e.deltas[sender] {
-		st := e.cached[key]
-		if st == nil || st.point == nil || e.touched[key] != nil {
-			continue
-		}
-		if s := e.series[key]; s == nil || s.tail.Time > st.written { // it is no longer sent as deltas
-			continue
-		}
-
-		p := st.point
-		st, err := e.streamOf(ctx, p)
-		switch {
-		case err != nil:
-			return err
-		case st.ended, st.written == 0, at < st.written+carryEvery, !isPlausible(at, e.now):
-		case at > p.Time()+maxIdle:
-			e.end(st, p, at, devices.QualityAbsent)
-		default:
-			e.write(st, e.samplesOf(p, st.totals, at))
-		}
-	}
-	return nil
 }

@@ -19,7 +19,10 @@ import (
 )
 
 // shape is what the schema of a series says. Through it, metadata reaches the nodes above.
-type shape struct{ metric, unit, standard, typ, help string }
+type shape struct {
+	metric, unit, standard, typ, help string
+	deltas                            bool
+}
 
 func shapeOf(key wire.Key, unit string, m *wire.Metric) shape {
 	s := shape{metric: key.Name(), unit: printable(unit, 32), standard: m.StandardOf(key)}
@@ -39,6 +42,9 @@ func (s shape) schema() model.Schema {
 			model.Setting{Name: history.SettingStandard, Type: model.TypeString, Default: model.String(s.standard), Right: model.RightConfigure, Description: "Its metric's standard name."},
 			model.Setting{Name: settingSender, Type: model.TypeString, Right: model.RightConfigure, Description: "Identifies the process that first sent it."},
 		)
+	}
+	if s.deltas {
+		settings = append(settings, model.Setting{Name: settingDeltas, Type: model.TypeInt64, Right: model.RightConfigure, Description: "Identifies the process whose deltas it adds up."})
 	}
 	return model.Schema{Kind: archive.KindReceived, Description: "A series that is pushed to a metrics-receiver.", Settings: settings, Variables: []model.Variable{variable}}
 }
@@ -127,11 +133,15 @@ func (x *index) describe(ctx context.Context, receiver *tree.Context, described 
 		for _, key := range keys {
 			s := x.series[key]
 			shape := shapeOf(key, s.unit, described[key])
+			shape.deltas = s.deltaSender != 0
 			var err error
 			if changes, err = stored.put(changes, shape); err != nil {
 				return err
 			}
 			changes = append(changes, store.Rebind{Target: store.ByID(s.key.Context), Schema: stored[shape].Hash})
+			if shape.deltas {
+				changes = append(changes, store.Set{Target: store.ByID(s.key.Context), Settings: []store.Setting{deltasSetting(s.deltaSender)}})
+			}
 		}
 		if err := x.commit(ctx, receiver, changes); err != nil {
 			x.series = nil // the commit may have been made

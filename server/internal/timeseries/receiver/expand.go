@@ -29,6 +29,7 @@ type expansion struct {
 	out            []wire.Series
 	made, keyBytes int               // count against the limits
 	added          map[wire.Key]bool // series that do not exist yet
+	plain          map[wire.Key]bool // see isSentPlain
 	touched        map[wire.Key]*stream
 	bucketKeys     map[string][]wire.Key   // by metric, until they are moved to families
 	families       map[wire.Key][]wire.Key // bucket series by their key without bound and form
@@ -37,6 +38,7 @@ type expansion struct {
 // expand adds the samples of a batch's points to its series. They come first, so that they get the
 // room that was found for them.
 func (x *index) expand(ctx context.Context, receiver *tree.Context, batch *wire.Batch, now, hold int64) error {
+	clear(x.batchDeltas)
 	points := x.takeHistogramMarkers(batch, batch.TakePoints())
 	if len(points)+len(batch.Senders) == 0 {
 		return nil
@@ -55,6 +57,11 @@ func (x *index) expand(ctx context.Context, receiver *tree.Context, batch *wire.
 		}
 	}
 
+	for key, st := range e.touched {
+		if st.point != nil {
+			x.batchDeltas[key] = st.point.Sender
+		}
+	}
 	if e.out != nil {
 		batch.Series = slices.Concat(e.out, batch.Series)
 	}

@@ -25,6 +25,9 @@ type identity struct {
 	spelling uint64 // as it was last sent
 	process  *process
 	counter  *counter
+
+	deltaSender uint64 // as in settingDeltas; 0 unless it is a total of deltas
+	restored    bool   // since the node started, it has only been repeated
 }
 
 // resolve is find for a batch whose series may clash with others or replace them. It changes the batch.
@@ -87,6 +90,9 @@ func (x *index) claim(s *series, sent *wire.Series, now int64) {
 		return
 	}
 
+	if s.restored = sent.Naming == restoredNaming; s.restored {
+		return
+	}
 	s.spelling = spellingOf(sent)
 	if sender := sent.Naming.Sender(); sender != nil {
 		s.process = x.processes.of(sender.Identity, now)
@@ -131,7 +137,12 @@ func (x *index) separate(batch *wire.Batch) {
 }
 
 // isInUse reports whether a series is being sent, and has been since the node started.
-func (s *series) isInUse() bool { return s != nil && s.active && s.latest.Source != 0 }
+func (s *series) isInUse() bool {
+	if s == nil || s.restored {
+		return false
+	}
+	return s.active && s.latest.Source != 0
+}
 
 // clashes reports whether a series cannot have its usual key.
 func (x *index) clashes(sent *wire.Series, claimed map[wire.Key]uint64) bool {

@@ -94,6 +94,7 @@ func (x *index) seriesOf(ctx context.Context, c *tree.Context) (s *series, err e
 	s.released = c.Schema.SettingIndex(history.SettingSent) < 0
 	s.tail, err = x.cfg.Archive.Tail(ctx, s.key)
 	s.seen = cmp.Or(s.tail.Time, x.cfg.Now().UnixMilli())
+	s.deltaSender = uint64(c.SettingNamed(settingDeltas).Int64())
 	s.standard = history.StandardName(c.Schema)
 	if now := x.cfg.Now().UnixMilli(); s.tail.Through > now {
 		s.process = x.processes.restore(c.SettingNamed(settingSender).Text(), s.tail.Time, now)
@@ -127,6 +128,7 @@ func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]
 		_, sent := key.Split()
 		_, labels := key.AsVariable().Split()
 		shape := shapeOf(key, units[key], x.metadataOf(key))
+		shape.deltas = x.batchDeltas[key] != 0
 		if changes, err = schemas.put(changes, shape); err != nil {
 			return nil, nil, err
 		}
@@ -136,6 +138,9 @@ func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]
 		}
 		if id := x.namings[key].Sender(); shape.standard != "" && id.Service != 0 {
 			settings = append(settings, store.Setting{Name: settingSender, Value: model.String(fmt.Sprintf(senderFormat, id.Service, id.Labels, id.Process))})
+		}
+		if shape.deltas {
+			settings = append(settings, deltasSetting(x.batchDeltas[key]))
 		}
 		if old := x.released(key); old != nil { // it continues, with its history
 			x.setActive(old, false)

@@ -46,7 +46,7 @@ func (x *index) prepare(ctx context.Context, receiver *tree.Context) error {
 	}
 
 	x.targets = targets{map[target]map[wire.Key]bool{}, map[target]map[wire.Key]bool{}, map[wire.Key]bool{}}
-	x.streams = streams{map[wire.Key]*stream{}, map[uint64]map[wire.Key]bool{}, map[wire.Key]bool{}}
+	x.streams = streams{map[wire.Key]*stream{}, map[uint64]map[wire.Key]bool{}, map[wire.Key]bool{}, map[wire.Key]uint64{}}
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(x.series)), perCommit) {
 		x.restoreLastPoints(ctx, receiver, keys)
 	}
@@ -82,6 +82,9 @@ func (x *index) restoreLastPoints(ctx context.Context, receiver *tree.Context, k
 		}
 
 		x.register(key)
+		if s.deltaSender != 0 {
+			x.noteDelta(s.deltaSender, key)
+		}
 		x.setActive(s, s.active && s.last.code != codeMarker && !s.isAbsent())
 		if !s.isAbsent() && s.latest.Quality == devices.QualityAbsent { // it had returned at another member
 			s.latest.Quality = model.QualityStale

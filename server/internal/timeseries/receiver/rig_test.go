@@ -2,7 +2,9 @@ package receiver
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -34,9 +36,12 @@ func newStoreRig(t testing.TB, labels map[string]string, metrics ...string) *sto
 	r, live := &storeRig{zero: time.Now().UnixMilli()}, tree.New(tree.Config{FirstChange: 1})
 	puts := []tree.Put{{ID: model.ContextID{Number: 1}, Path: model.MustPath("/metrics/default"), Schema: &schema}}
 	for i, metric := range metrics {
-		of, _ := proto.NewSchema(shape{metric: metric}.schema())
+		of, _ := proto.NewSchema(shape{metric: metric, deltas: metric == "a"}.schema())
 		settings := make([]model.Value, len(of.Settings))
 		settings[of.SettingIndex(history.SettingLabels)] = labelsSetting("", labels).Value
+		if at := of.SettingIndex(settingDeltas); at >= 0 {
+			settings[at] = deltasSetting(senderWithoutAttributes()).Value
+		}
 		puts = append(puts, tree.Put{ID: model.ContextID{Number: uint64(i + 2)}, Path: model.MustPath("/metrics/default/" + metric + "/a"), Schema: of, Settings: settings})
 	}
 	live.Apply(puts, nil)
@@ -56,6 +61,11 @@ func newStoreRig(t testing.TB, labels map[string]string, metrics ...string) *sto
 	t.Cleanup(running.Wait)
 	r.index = &index{cfg: &Config{Env: env, Archive: stored}}
 	return r
+}
+
+func senderWithoutAttributes() uint64 {
+	batch, _ := wire.DecodeOTLP([]byte(`{"resourceMetrics": [{"scopeMetrics": [{}]}]}`), true)
+	return slices.Collect(maps.Keys(batch.Senders))[0]
 }
 
 func BenchmarkPlainRemoteWrite(b *testing.B) {

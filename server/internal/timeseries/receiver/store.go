@@ -111,6 +111,9 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 
 	found, err := x.resolve(ctx, receiver, batch, now, hold)
 	if err == nil {
+		err = x.storeDeltaSenders(ctx, receiver, batch, found)
+	}
+	if err == nil {
 		err = x.appendBatch(ctx, receiver, batch, found, now, hold, late)
 	}
 	if err != nil {

@@ -47,6 +47,8 @@ type streams struct {
 	cached map[wire.Key]*stream
 	deltas map[uint64]map[wire.Key]bool // by sender
 	native map[wire.Key]bool            // those that have native buckets, cached or not
+
+	batchDeltas map[wire.Key]uint64 // the senders of the totals in the batch that is being stored
 }
 
 // invalidate is for a request that has changed streams, but was not stored.
@@ -58,12 +60,13 @@ func (all *streams) invalidate() {
 
 // pruneStreams frees the streams that have been silent for long.
 func (x *index) pruneStreams(now int64) {
-	maps.DeleteFunc(x.cached, func(key wire.Key, _ *stream) bool {
+	isSilent := func(key wire.Key) bool {
 		s := x.series[key]
 		return s == nil || s.seen < now-maxIdle
-	})
+	}
+	maps.DeleteFunc(x.cached, func(key wire.Key, _ *stream) bool { return isSilent(key) })
 	maps.DeleteFunc(x.deltas, func(_ uint64, keys map[wire.Key]bool) bool {
-		maps.DeleteFunc(keys, func(key wire.Key, _ bool) bool { return x.cached[key] == nil })
+		maps.DeleteFunc(keys, func(key wire.Key, _ bool) bool { return isSilent(key) })
 		return len(keys) == 0
 	})
 }
