@@ -26,8 +26,10 @@ var spellingSeed = maphash.MakeSeed()
 type Naming struct {
 	// Spelling differs between different series that have one key.
 	Spelling uint64
-	// Start is when a cumulative counter or histogram began, in Unix milliseconds; otherwise 0.
+	// Start is when a cumulative series or a gauge began, in Unix milliseconds; otherwise 0.
 	Start int64
+	// Gauge is set for a gauge, and for a cumulative sum that can fall.
+	Gauge bool
 
 	sentAs     string
 	metric     *Metric

@@ -133,10 +133,18 @@ func (o *origin) naming(m *metrics.Metric, p dataPoint) *Naming {
 	if unit := m.GetUnit(); unit != "" && len(unit) <= maxUnitBytes {
 		n.sentAs += " in " + unit
 	}
-	if onlyRises(m) {
+	n.Gauge = isGauge(m)
+	if onlyRises(m) || n.Gauge && p.GetStartTimeUnixNano() < p.GetTimeUnixNano() {
 		n.Start = int64(p.GetStartTimeUnixNano() / 1e6)
 	}
 	return n
+}
+
+func isGauge(m *metrics.Metric) bool {
+	if sum := m.GetSum(); sum != nil {
+		return !sum.GetIsMonotonic() && sum.GetAggregationTemporality() != delta
+	}
+	return m.GetGauge() != nil
 }
 
 func onlyRises(m *metrics.Metric) bool {
