@@ -59,6 +59,9 @@ func TestOTLPSwitchCountsOnce(t *testing.T) {
 	for at := range 8 {
 		s.gives(at, `sum(used)`, `{} 12`, `sum(free)`, `{} 1`, `sum({__name__=~"(used|free).*",job="shop"})`, `{} 13`)
 	}
+	for at := range 8 {
+		s.gives(at, `sum(avg_over_time(used[1m]))`, `{} 12`, `sum(sort(max_over_time(used[1m])))`, `{} 12`, `sum(min_over_time(used[20s:1s]))`, `{} 12`)
+	}
 	s.gives(0, `used == 5`, `{__name__=used,job=shop,service_name=shop} 5`, `used_bytes`, ``)
 	s.gives(8, `sum(sum_over_time(used[1m]))`, `{} 48`, `count_over_time(free[1m])`, `{job=shop,service_name=shop} 4`)
 }

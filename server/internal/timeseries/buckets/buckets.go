@@ -1,5 +1,6 @@
 // Package buckets converts between native histograms and the cumulative buckets as which they are
-// stored. It knows nothing of protocols, series or history.
+// stored, and has the naming rules that receivers and queries share.
+// It knows nothing of protocols, series or history.
 //
 // Both bounds of each populated bucket are stored, and no others. The counts of one time therefore
 // give back the histogram with its scale, whichever buckets it has had before or since.

@@ -26,6 +26,7 @@ const (
 type groups struct {
 	of      []int32 // for each variable
 	metrics []labels.Labels
+	earlier predecessors
 
 	mu     sync.Mutex // guards the fields below, and the source's shortfall and units
 	totals []total
@@ -71,7 +72,9 @@ func groupsOf(found []variable, a *aggregation) *groups {
 
 // aggregate evaluates an aggregation batch by batch, each at its owner if that can do it.
 func (s *source) aggregate(ctx context.Context, a *aggregation, found []variable) ([]*series, error) {
+	found, earlier := joinTwins(found, a.from, a.until)
 	g := groupsOf(found, a)
+	g.earlier = earlier
 	if s.series += len(g.metrics); s.series > MaxSeries {
 		return nil, errTooManySeries(MaxSeries)
 	}
@@ -95,7 +98,7 @@ func (s *source) aggregateOwner(ctx context.Context, a *aggregation, g *groups, 
 	batches, ctx := errgroup.WithContext(ctx)
 	batches.SetLimit(batchesAtOnce)
 	for len(part) > 0 && ctx.Err() == nil {
-		b := &batch{question: q, operation: a.operation, mounted: found[part[0]].mounted, owner: state}
+		b := &batch{question: q, operation: a.operation, mounted: found[part[0]].mounted, owner: state, earlier: g.earlier}
 		var numbers []int32 // of the batch's groups in the query
 		local := map[int32]uint32{}
 		for _, i := range part[:min(size, len(part))] {

@@ -20,6 +20,7 @@ type batch struct {
 	operation string
 	addresses []model.Address
 	groups    []uint32 // for each address, and less than their number
+	earlier   predecessors
 	mounted   bool
 	owner     *ownerState
 	// forConsumer leaves out the series whose owner is missing, and skipHoles those with holes: the
@@ -47,7 +48,9 @@ func (r *reader) evaluateBatch(ctx context.Context, b *batch) (*batchResult, err
 	for i := range rest {
 		rest[i] = i
 	}
-	if b.mounted && !b.owner.silent.Load() && !b.owner.declined.Load() && r.askOwner(ctx, b, result) {
+	answers := b.mounted && !b.owner.silent.Load() && !b.owner.declined.Load()
+	joins := len(b.earlier.of(b.addresses)) > 0 // a request cannot say so
+	if answers && !joins && r.askOwner(ctx, b, result) {
 		rest = slices.DeleteFunc(rest, func(i int) bool { return !result.members[i].skipped })
 	}
 	return result, r.evaluateHere(ctx, b, rest, result)
@@ -84,7 +87,7 @@ func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectH
 		addresses[n] = s.batch.addresses[i]
 	}
 	var err error
-	if s.all, err = s.readFrom(ctx, addresses, w, s.batch.owner.silent.Load()); err != nil {
+	if s.all, err = s.fetchJoined(ctx, addresses, s.batch.earlier, w, s.batch.owner.silent.Load()); err != nil {
 		return storage.ErrSeriesSet(err)
 	}
 	metrics := memberLabels()

@@ -46,7 +46,7 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 	x.update(t)
 	name, oneName := only(s.name)
 	schemas := x.schemas[name]
-	if stored := underscoredMetric(name); stored != name {
+	if stored := buckets.StoredMetric(name); stored != name {
 		schemas = slices.Concat(schemas, x.schemas[stored])
 	}
 	if !oneName {

@@ -17,6 +17,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/timeseries/buckets"
 )
 
 // maxLabelValues bounds the answer about one label.
@@ -43,6 +44,7 @@ type listing struct {
 	from, until int64
 	addsNothing func(*variable) bool // spares reading the history of a series; optional
 	silent      bool                 // as in history.Request
+	unanswered  map[string]bool      // the names of the nodes whose history could not be read
 }
 
 // list runs a listing within the limit of running queries.
@@ -66,7 +68,11 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 	}
 	defer leave()
 	l := &listing{engine: e, who: auth.CallerOf(ctx).Principal, selectors: selectors, timed: startText+endText != "", from: start, until: end + 1}
+	l.unanswered = map[string]bool{}
 	err = look(l)
+	for _, node := range slices.Sorted(maps.Keys(l.unanswered)) {
+		out.Warnings = append(out.Warnings, "node "+node+" did not answer: its series are listed even if they have no samples between start and end")
+	}
 	if l.timed && slices.ContainsFunc(e.cfg.History.Unlisted(), func(mount model.Path) bool { return e.cfg.Policies.Decider().MayMatchBelow(l.who, mount) }) {
 		out.Warnings = append(out.Warnings, "a node below did not list its removed series: some may be left out")
 	}
@@ -159,7 +165,7 @@ func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, l
 	return values, e.list(ctx, r, out, func(l *listing) error {
 		l.addsNothing = func(v *variable) bool { return v.label(label) == "" || values[v.label(label)].Variable != nil }
 		for _, matchers := range l.selectors {
-			if len(matchers) > 0 && label != labelName || underscored(label) != label {
+			if len(matchers) > 0 && label != labelName || buckets.StoredLabel(label) != label {
 				matchers = append(matchers, labels.MustNewMatcher(labels.MatchRegexp, label, anything))
 			}
 			err := l.each(ctx, matchers, func(v *variable) bool {

@@ -136,6 +136,9 @@ func (l *listing) fetch(ctx context.Context, all []*variable, from, until int64,
 		var unread []*variable
 		for i, v := range all {
 			l.silent = l.silent || pages[i].Failure == history.TimedOut
+			if failure := pages[i].Failure; failure != "" && failure != history.NotFound {
+				l.unanswered[v.owner.Name] = true
+			}
 			if pages[i].Next == from && pages[i].Failure == "" {
 				unread = append(unread, v)
 			} else {

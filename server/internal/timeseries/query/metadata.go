@@ -40,7 +40,7 @@ func (e *Engine) metadata(ctx context.Context, r *http.Request, out *envelope) e
 
 // isAliasOfFamily reports whether a pushed metric has a name and a suffix in another spelling.
 func isAliasOfFamily(name string, v variable, suffix string) bool {
-	return v.kind == archive.KindReceived && v.metric != nil && buckets.QueryName(history.MetricName(v.metric.schema)) == underscoredMetric(name)+suffix
+	return v.kind == archive.KindReceived && v.metric != nil && buckets.QueryName(history.MetricName(v.metric.schema)) == buckets.StoredMetric(name)+suffix
 }
 
 // isDescribed reports whether a variable is a pushed metric whose sender has stated its type.

@@ -70,7 +70,7 @@ func (x *index) hasNative(t *tree.Tree, name string) bool {
 		return false
 	}
 
-	name = underscoredMetric(name)
+	name = buckets.StoredMetric(name)
 	schemas := slices.Concat(x.schemas[name+buckets.Suffix], x.schemas[name+buckets.SuffixBeside])
 	return slices.ContainsFunc(schemas, func(schema *model.Schema) bool { return x.native[schema] })
 }

@@ -120,7 +120,7 @@ func (s *source) familiesOf(anchors []variable, read []series) (families []*fami
 	for i, v := range anchors {
 		key, p := s.engine.partOf(&v)
 		sum, suffix := key, buckets.Suffix
-		if v.isHistogram() && key.name == underscoredMetric(v.metric.name)+buckets.SuffixBeside {
+		if v.isHistogram() && key.name == buckets.StoredMetric(v.metric.name)+buckets.SuffixBeside {
 			suffix = buckets.SuffixBeside
 		}
 		sum.name = strings.TrimSuffix(key.name, suffix) + "_sum"

@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -41,12 +42,17 @@ type origin struct {
 	kind    string
 	owner   tree.Hop
 	mounted bool
+	twins   string     // as in history.SettingTwins
 	tags    model.Tags // and the labels that it was pushed with, unless it is a metric
 	metric  *metric    // set if the one variable with this origin is selected as a Prometheus series
 }
 
 func (e *Engine) originOf(c *tree.Context) origin {
-	return origin{path: c.Path, id: c.ID, kind: c.Schema.Kind, owner: e.cfg.History.Owner(c), mounted: len(c.Route) > 0}
+	o := origin{path: c.Path, id: c.ID, kind: c.Schema.Kind, owner: e.cfg.History.Owner(c), mounted: len(c.Route) > 0}
+	if o.kind == archive.KindReceived && len(c.Settings) > 0 {
+		o.twins = c.SettingNamed(history.SettingTwins).Text()
+	}
+	return o
 }
 
 func (v *variable) address() model.Address { return model.Address{Path: v.path, Name: v.Name} }

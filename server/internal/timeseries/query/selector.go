@@ -48,7 +48,7 @@ func selectorOf(matchers []*labels.Matcher) selector {
 	s := selector{mentioned: map[string]bool{}, owned: map[metricLabel]bool{}, picks: map[*model.Schema][]pick{}}
 	s.listed = map[string]string{}
 	for _, m := range matchers {
-		if !s.mentioned[m.Name] && underscored(m.Name) != m.Name {
+		if !s.mentioned[m.Name] && buckets.StoredLabel(m.Name) != m.Name {
 			s.dotted = append(s.dotted, m.Name)
 		}
 		s.mentioned[m.Name], s.aware = true, s.aware || slices.Contains(builtIn, m.Name)
@@ -57,7 +57,7 @@ func selectorOf(matchers []*labels.Matcher) selector {
 		case m.Name == labelName:
 			s.name = append(s.name, m)
 			for _, name := range listedNames(m) {
-				s.named, s.listed[underscoredMetric(name)] = true, name
+				s.named, s.listed[buckets.StoredMetric(name)] = true, name
 			}
 		case m.Name == labelPath:
 			s.path = append(s.path, m)

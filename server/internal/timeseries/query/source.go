@@ -218,12 +218,13 @@ func (s *source) gather(ctx context.Context, one *selector, from, until int64, l
 }
 
 func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, found []variable) ([]*series, error) {
+	found, earlier := joinTwins(found, w.from, w.until)
 	all := make([]*series, len(found))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(fetchedAtOnce)
 	for _, part := range byOwner(found) {
 		group.Go(func() error {
-			read, err := s.read(ctx, addressesOf(found, part), w)
+			read, err := s.fetchJoined(ctx, addressesOf(found, part), earlier, w, false)
 			for n := range read {
 				all[part[n]] = &read[n]
 			}

@@ -16,22 +16,6 @@ import (
 // scopePrefix begins the labels of an OpenTelemetry instrumentation scope.
 const scopePrefix = "otel_scope_"
 
-// underscored returns a label's name as a receiver stores it.
-func underscored(name string) string { return strings.ReplaceAll(underscoredMetric(name), ":", "_") }
-
-// underscoredMetric returns a metric's name as a receiver stores it.
-func underscoredMetric(name string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z':
-		case r >= '0' && r <= '9', r == ':':
-		default:
-			return '_'
-		}
-		return r
-	}, name)
-}
-
 // listedNames returns the names that a matcher gives in full.
 func listedNames(m *labels.Matcher) []string {
 	if m.Type == labels.MatchEqual {
@@ -59,7 +43,7 @@ func (s *selector) aliasOf(schema *model.Schema, listed string) string {
 // respell gives the labels of a pushed series the spelling with dots that the query uses for them.
 func (s *selector) respell(kind string, own map[string]string) map[string]string {
 	for i := 0; kind == archive.KindReceived && i < len(s.dotted); i++ {
-		stored := underscored(s.dotted[i])
+		stored := buckets.StoredLabel(s.dotted[i])
 		if value := own[stored]; value != "" {
 			own[s.dotted[i]] = value
 		}

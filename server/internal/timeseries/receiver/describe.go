@@ -33,7 +33,7 @@ func shapeOf(key wire.Key, unit string, m *wire.Metric) shape {
 }
 
 func (s shape) schema() model.Schema {
-	variable := model.Variable{Name: strings.ReplaceAll(s.metric, ":", "_"), Type: model.TypeFloat64, Unit: s.unit, Description: cmp.Or(s.help, "As it was pushed.")}
+	variable := model.Variable{Name: wire.VariableName(s.metric), Type: model.TypeFloat64, Unit: s.unit, Description: cmp.Or(s.help, "As it was pushed.")}
 	settings := append(devices.SeriesSettings(s.metric, s.typ), model.Setting{
 		Name: history.SettingSent, Type: model.TypeString, Right: model.RightConfigure, Description: "Its labels as they were sent, if that differs.",
 	})
@@ -41,6 +41,7 @@ func (s shape) schema() model.Schema {
 		settings = append(settings,
 			model.Setting{Name: history.SettingStandard, Type: model.TypeString, Default: model.String(s.standard), Right: model.RightConfigure, Description: "Its metric's standard name."},
 			model.Setting{Name: settingSender, Type: model.TypeString, Right: model.RightConfigure, Description: "Identifies the process that first sent it."},
+			model.Setting{Name: history.SettingTwins, Type: model.TypeString, Right: model.RightConfigure, Description: "The series that have its samples from when standard_names was off."},
 		)
 	}
 	if s.deltas {

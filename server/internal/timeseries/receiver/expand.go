@@ -187,7 +187,8 @@ func (e *expansion) reserve(p *wire.Point, all []wire.Series) bool {
 		return true
 	}
 	e.earliest = min(cmp.Or(e.earliest, e.now), p.Time())
-	e.batch.Reject(1, fmt.Sprintf("%s has no room for %d more series of %s: raise its max_series", e.receiver.Path, len(unknown), buckets.QueryName(all[0].Key.Name())))
+	e.cause = fmt.Sprintf("%s has no room for %d more series of %s: raise its max_series", e.receiver.Path, len(unknown), buckets.QueryName(all[0].Key.Name()))
+	e.batch.Reject(1, e.cause)
 	return false
 }
 

@@ -28,6 +28,7 @@ type identity struct {
 
 	deltaSender uint64 // as in settingDeltas; 0 unless it is a total of deltas
 	restored    bool   // since the node started, it has only been repeated
+	isTwin      bool   // a series with a standard name lists it in history.SettingTwins
 }
 
 // resolve is find for a batch whose series may clash with others or replace them. It changes the batch.
@@ -35,6 +36,7 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 	if err := x.learnFamilies(ctx, receiver, batch.Families); err != nil {
 		return nil, err
 	}
+	x.fold(batch)
 	if x.isSettled(batch) {
 		if err := x.expand(ctx, receiver, batch, now, hold); err != nil {
 			return nil, err
@@ -50,13 +52,17 @@ func (x *index) resolve(ctx context.Context, receiver *tree.Context, batch *wire
 	if err := x.expand(ctx, receiver, batch, now, hold); err != nil {
 		return nil, err
 	}
-	if err := x.followSetting(ctx, receiver, batch); err != nil {
+	predecessors, err := x.followSetting(ctx, receiver, batch)
+	if err != nil {
 		return nil, err
 	}
 	sent := len(batch.Series)
 	x.addEndings(batch)
 
 	found, err := x.find(ctx, receiver, batch, now, hold)
+	if err == nil {
+		err = x.linkTwins(ctx, receiver, batch, found, predecessors)
+	}
 	for i := 0; err == nil && i < sent; i++ {
 		if found[i] != nil {
 			x.claim(found[i], &batch.Series[i], now)
@@ -113,14 +119,7 @@ func timeOf(sent *wire.Series) int64 {
 // point stay together, so that the buckets of two histograms are never mixed.
 func (x *index) separate(batch *wire.Batch) {
 	claimed := map[wire.Key]uint64{}
-	for rest := batch.Series; len(rest) > 0; {
-		n := 1
-		for n < len(rest) && rest[0].Naming != nil && rest[n].Naming == rest[0].Naming {
-			n++
-		}
-		point := rest[:n]
-		rest = rest[n:]
-
+	for point := range dataPoints(batch.Series) {
 		clashes := false
 		for i := range point {
 			clashes = clashes || x.clashes(&point[i], claimed)
@@ -193,7 +192,9 @@ func (x *index) moveApart(batch *wire.Batch, sent *wire.Series) {
 
 // followSetting ends what the series of a batch were stored as before standard_names was switched.
 // One whose labels are the same either way continues, and only gains or loses its second name.
-func (x *index) followSetting(ctx context.Context, receiver *tree.Context, batch *wire.Batch) error {
+// It returns the predecessors by the index in the batch.
+func (x *index) followSetting(ctx context.Context, receiver *tree.Context, batch *wire.Batch) (map[int]*series, error) {
+	predecessors := map[int]*series{}
 	switched := map[wire.Key]*wire.Metric{}
 	for i := range batch.Series {
 		sent := &batch.Series[i]
@@ -210,10 +211,11 @@ func (x *index) followSetting(ctx context.Context, receiver *tree.Context, batch
 		for _, key := range sent.Naming.Twins(sent.Key) {
 			if twin := x.series[key]; twin != nil && twin != s && twin.isSwitched(sent) {
 				x.endAt(key, timeOf(sent))
+				predecessors[i] = twin
 			}
 		}
 	}
-	return x.describe(ctx, receiver, switched)
+	return predecessors, x.describe(ctx, receiver, switched)
 }
 
 // endAt ends a series together with the batch that replaces it, and frees its place at once.

@@ -73,7 +73,7 @@ func (x *index) load(ctx context.Context, receiver *tree.Context) error {
 			labels = append(labels, wire.Label{Name: name, Value: value})
 			x.respelled = x.respelled || name == wire.LabelSentAs
 		}
-		key, err := wire.KeyOf(history.MetricName(c.Schema), labels)
+		key, err := wire.ExactKeyOf(history.MetricName(c.Schema), labels)
 		if err == nil {
 			all[key], err = x.seriesOf(ctx, c)
 		}
@@ -82,6 +82,7 @@ func (x *index) load(ctx context.Context, receiver *tree.Context) error {
 		}
 	}
 	x.series, x.active = all, 0
+	x.markTwins(contexts)
 	for _, s := range all {
 		x.setActive(s, s.tail.Open && s.tail.Through > x.cfg.Now().UnixMilli())
 	}
@@ -184,7 +185,7 @@ func (x *index) place(below model.Path, key wire.Key, taken map[model.Path]bool)
 
 // released returns the series that release 0.2.0 stored for a key that is unknown, or nil.
 func (x *index) released(key wire.Key) *series {
-	if old := x.series[key.AsVariable()]; old != nil && old.released {
+	if old := x.series[key.AsVariable()]; old != nil && old.released && key.HasASCIIName() {
 		return old
 	}
 	return nil

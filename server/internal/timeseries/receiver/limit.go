@@ -35,6 +35,7 @@ var leftOutSeed = maphash.MakeSeed()
 // limit counts the series of a receiver that have not ended, and those that it had to leave out.
 type limit struct {
 	active     int
+	cause      string               // why a series was last left out
 	leftOut    map[uint64]rejection // by the hash of its key
 	overflowed int64                // when a series last found no room in leftOut; 0 if that has expired
 	described  devices.LeftOut      // empty if it has to be made anew
@@ -91,13 +92,12 @@ func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, 
 
 // turnAway rejects the samples of a series for which there was no room.
 func (x *index) turnAway(receiver *tree.Context, batch *wire.Batch, s *wire.Series, now int64) {
-	reason := batch.Reason // only the first is kept
-	if reason == "" && len(x.series) >= contextLimit(receiver) {
-		reason = fmt.Sprintf("%s has %d series with those that have ended, which is its limit: shorten forget_after or raise max_series", receiver.Path, len(x.series))
-	} else if reason == "" {
-		reason = fmt.Sprintf("%s has %d active series, which is its max_series", receiver.Path, receiver.SettingNamed("max_series").Int64())
+	if len(x.series) >= contextLimit(receiver) {
+		x.cause = fmt.Sprintf("%s has %d series with those that have ended, which is its limit: shorten forget_after or raise max_series", receiver.Path, len(x.series))
+	} else {
+		x.cause = fmt.Sprintf("%s has %d active series, which is its max_series", receiver.Path, receiver.SettingNamed("max_series").Int64())
 	}
-	batch.Reject(len(s.Samples), reason)
+	batch.Reject(len(s.Samples), x.cause)
 	x.noteLeftOut(s.Key, s.Naming.Metric(), now)
 	for _, sample := range s.Samples {
 		if sample.Time > 0 {

@@ -2,6 +2,7 @@ package receiver
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,7 @@ func (r *Receivers) Open(who access.Principal, path model.Path) (tree.Context, e
 // Record stores a sample of each series, which is given by its labels with __name__. It is for
 // recording rules: like polled values, the samples can be queried at once and reach the disk later.
 func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, series []map[string]string, values []float64, qualities []model.Quality) error {
-	batch := &wire.Batch{}
+	batch := wire.NewBatch(r.cfg.optionsOf(c))
 	for i, of := range series {
 		var labels []wire.Label
 		for name, value := range of {
@@ -37,10 +38,12 @@ func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, s
 				labels = append(labels, wire.Label{Name: name, Value: value})
 			}
 		}
-		if key, err := wire.KeyOf(of["__name__"], labels); err != nil {
+		slices.SortFunc(labels, func(a, b wire.Label) int { return strings.Compare(a.Name, b.Name) })
+		if key, folded, err := wire.KeysOf(of["__name__"], labels); err != nil {
 			batch.Reject(1, err.Error())
 		} else {
-			batch.Series = append(batch.Series, wire.Series{Key: key, Quality: qualities[i], Samples: []wire.Sample{{Time: at.UnixMilli(), Value: values[i]}}})
+			batch.HasFolded = batch.HasFolded || folded != nil
+			batch.Series = append(batch.Series, wire.Series{Key: key, Folded: folded, Quality: qualities[i], Samples: []wire.Sample{{Time: at.UnixMilli(), Value: values[i]}}})
 		}
 	}
 	err := r.indexOf(c).take(ctx, c, batch)

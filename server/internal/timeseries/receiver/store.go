@@ -255,8 +255,12 @@ func (x *index) publish(receiver *tree.Context, live *tree.Batch) {
 	if !there || c.ID != receiver.ID {
 		return
 	}
+	detail := x.detail
+	if len(x.leftOut) > 0 { // the alert history-left-out quotes it
+		detail = cmp.Or(x.cause, detail)
+	}
 	for i, v := range []model.Value{
-		model.Int64(int64(len(x.series))), model.Int64(x.samples), model.Int64(x.rejected), model.String(x.detail),
+		model.Int64(int64(len(x.series))), model.Int64(x.samples), model.Int64(x.rejected), model.String(detail),
 		model.Int64(int64(x.active)), model.Int64(int64(len(x.leftOut))), model.String(string(x.leftOutMetrics())),
 	} {
 		was, _ := x.cfg.Tree.Read(model.Address{Path: c.Path, Name: schema.Variables[i].Name})

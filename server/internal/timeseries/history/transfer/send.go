@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive"
@@ -131,7 +132,7 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 				samples[i].Value = point.Number(p.key.Type)
 			}
 		}
-		all = append(all, prompb.TimeSeries{Labels: classicLabels(set), Samples: samples})
+		all = append(all, prompb.TimeSeries{Labels: classicLabels(set, p.context.Schema.Kind == archive.KindReceived), Samples: samples})
 	}
 	// A crash must not take back samples that were sent: the store would refuse the gap before them.
 	if len(all) > 0 && !pages[0].key.IsCopy() {
@@ -154,13 +155,21 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 	return err
 }
 
+// classicName encodes a pushed name beyond ASCII, since underscores would make those of one length equal.
+func classicName(name string, pushed bool) string {
+	if pushed && utf8.RuneCountInString(name) < len(name) {
+		return names.EscapeName(name, names.ValueEncodingEscaping)
+	}
+	return names.EscapeName(name, names.UnderscoreEscaping)
+}
+
 // classicLabels replaces the characters in names that Remote-Write 1.0 does not allow.
-func classicLabels(set labels.Labels) (list []prompb.Label) {
+func classicLabels(set labels.Labels, pushed bool) (list []prompb.Label) {
 	set.Range(func(l labels.Label) {
 		if l.Name == names.MetricNameLabel {
-			l.Value = names.EscapeName(l.Value, names.UnderscoreEscaping)
+			l.Value = classicName(l.Value, pushed)
 		}
-		list = append(list, prompb.Label{Name: names.EscapeName(l.Name, names.UnderscoreEscaping), Value: l.Value})
+		list = append(list, prompb.Label{Name: classicName(l.Name, pushed), Value: l.Value})
 	})
 	slices.SortStableFunc(list, func(a, b prompb.Label) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(list, func(a, b prompb.Label) bool { return a.Name == b.Name })

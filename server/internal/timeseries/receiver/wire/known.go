@@ -22,6 +22,7 @@ type Known struct {
 type knownSeries struct {
 	key    Key
 	naming *Naming
+	folded *Folded
 }
 
 func (k *Known) learn(keys map[string]knownSeries) {

@@ -1,9 +1,12 @@
 package wire
 
 import (
+	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"banyan/internal/clip"
+	"banyan/server/internal/timeseries/buckets"
 
 	"github.com/prometheus/otlptranslator"
 	metrics "go.opentelemetry.io/proto/otlp/metrics/v1"
@@ -63,13 +66,13 @@ func metadataOf(m *metrics.Metric) *Metric {
 		sent.Unit = m.GetUnit()
 	}
 
-	described := &Metric{Name: plainMetric(sent.Name), Type: "histogram", Help: helpOf(m.GetDescription())}
+	described := &Metric{Name: buckets.StoredMetric(sent.Name), Type: "histogram", Help: helpOf(m.GetDescription())}
 	switch {
 	case m.GetGauge() != nil:
 		described.Type, sent.Type = "gauge", otlptranslator.MetricTypeGauge
 	case m.GetSum().GetIsMonotonic():
 		described.Type, sent.Type = "counter", otlptranslator.MetricTypeMonotonicCounter
-		described.Name = plainMetric(suffixed(sent.Name, "_total"))
+		described.Name = buckets.StoredMetric(suffixed(sent.Name, "_total"))
 	case m.GetSum() != nil:
 		described.Type = "gauge"
 	case m.GetSummary() != nil:
@@ -78,12 +81,30 @@ func metadataOf(m *metrics.Metric) *Metric {
 
 	described.Standard = described.Name
 	if len(sent.Name) <= maxNameBytes { // or else it is rejected
-		namer := otlptranslator.MetricNamer{WithMetricSuffixes: true}
-		if name, err := namer.Build(sent); err == nil {
+		if name, err := standardName(sent); err == nil {
 			described.Standard = name
 		}
 	}
 	return described
+}
+
+// standardName hides the characters beyond ASCII from the translator, which would drop them.
+func standardName(m otlptranslator.Metric) (string, error) {
+	namer := otlptranslator.MetricNamer{WithMetricSuffixes: true}
+	if isASCII(m.Name) {
+		return namer.Build(m)
+	}
+
+	var escapes []string
+	for _, r := range buckets.StoredMetric(m.Name) {
+		if r >= utf8.RuneSelf {
+			escape := fmt.Sprintf("BanyanU%06x", r)
+			m.Name = strings.ReplaceAll(m.Name, string(r), escape)
+			escapes = append(escapes, escape, string(r))
+		}
+	}
+	name, err := namer.Build(m)
+	return strings.NewReplacer(escapes...).Replace(name), err
 }
 
 // metadataOfScope describes the metrics of a scope. Those that would share a standard name, like wait
@@ -113,7 +134,7 @@ func (b *Batch) family(message []byte) {
 		case field == 1 && number < uint64(len(remoteTypes)):
 			m.Type = remoteTypes[number]
 		case field == 2 && len(content) <= maxNameBytes:
-			m.Name = plainMetric(string(content))
+			m.Name = buckets.StoredMetric(string(content))
 		case field == 4:
 			m.Help = helpOf(string(content))
 		}

@@ -31,6 +31,7 @@ type Naming struct {
 	// Gauge is set for a gauge, and for a cumulative sum that can fall.
 	Gauge bool
 
+	name       string // of an OTLP metric
 	sentAs     string
 	metric     *Metric
 	origin     *origin
@@ -70,24 +71,31 @@ func (n *Naming) apart(key Key, standard bool) (Key, error) {
 	for name, value := range all {
 		labels = append(labels, Label{name, value})
 	}
-	return KeyOf(name, labels)
+	return ExactKeyOf(name, labels)
 }
 
 // Twins returns the keys that an OTLP series can have if standard names are switched the other way.
-// The first is the usual one.
+// The first is the usual one, and the last is the most specific.
 func (n *Naming) Twins(key Key) []Key {
 	if n.Sender() == nil {
 		return nil
 	}
 
 	name, all := key.Split()
+	if sent := buckets.StoredMetric(n.name); strings.HasPrefix(name, plainMetric(sent)) { // the key may be folded
+		name = sent + name[len(plainMetric(sent)):]
+	}
 	other := n.metric == nil
 	steps := []Label{{"le", all["le"]}, {"quantile", all["quantile"]}, {buckets.Label, all[buckets.Label]}, {buckets.LabelBound, all[buckets.LabelBound]}}
-	twin, err := KeyOf(name, n.origin.complete(name, append(steps, pointLabels(n.attributes, other)...), other))
+	twin, folded, err := KeysOf(name, n.origin.complete(name, append(steps, pointLabels(n.attributes, other)...), other))
 	if err != nil {
 		return nil
 	}
 	apart, _ := n.apart(twin, other) // no series has the empty key
+	if folded != nil && !other {
+		foldedApart, _ := n.apart(folded.Key, other)
+		return []Key{folded.Key, foldedApart, twin, apart}
+	}
 	return []Key{twin, apart}
 }
 

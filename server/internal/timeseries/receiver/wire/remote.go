@@ -70,15 +70,16 @@ func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, e
 		encoded, rest := splitLabels(series)
 		more, plain := appendSamples(samples, rest)
 		if s, known := k.keys[string(encoded)]; known && plain && len(more) > len(samples) {
-			b.Series = append(b.Series, Series{Key: s.key, Naming: s.naming, Samples: slices.Clip(more[len(samples):])})
+			b.Series = append(b.Series, Series{Key: s.key, Naming: s.naming, Folded: s.folded, Samples: slices.Clip(more[len(samples):])})
 			b.Named = b.Named || s.naming != nil
+			b.HasFolded = b.HasFolded || s.folded != nil
 			b.samples, b.keyBytes, samples = b.samples+len(more)-len(samples), b.keyBytes+len(s.key), more
 			return !b.full()
 		}
 		before := len(b.Series)
 		valid := b.timeSeries(series, labels)
 		if valid && plain && len(b.Series) > before {
-			learned[string(encoded)] = knownSeries{b.Series[before].Key, b.Series[before].Naming}
+			learned[string(encoded)] = knownSeries{b.Series[before].Key, b.Series[before].Naming, b.Series[before].Folded}
 		}
 		return valid && !b.full()
 	})

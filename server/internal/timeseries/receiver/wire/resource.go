@@ -58,6 +58,7 @@ type labelSet struct{ whole, short []Label }
 type resource struct {
 	sender        *Sender
 	all, promoted labelSet
+	info          []Label // of target_info
 	process       []Label // what tells apart two processes with the same promoted labels
 	hasInfo       bool    // it sends target_info itself
 	ended         int64   // when its metric up ended
@@ -91,11 +92,13 @@ func resourceOf(attributes []*common.KeyValue) *resource {
 	sent := labelsUpTo(attributes, len(attributes))
 	job := strings.TrimPrefix(valueOf(sent, "service.namespace")+"/"+valueOf(sent, serviceName), "/")
 	id := valueOf(sent, instanceID)
-	all := slices.Concat(sent, []Label{{"job", job}, {"instance", cmp.Or(id, valueOf(sent, "host.name"))}})
+	target := []Label{{"job", job}, {"instance", cmp.Or(id, valueOf(sent, "host.name"))}}
+	all := slices.Concat(sent, target)
+	info := slices.Concat(yieldToTarget(sent, target), target)
 
-	r := &resource{sender: &Sender{Job: job, Versions: map[string]string{}}, all: labelSet{whole: all}, promoted: labelSet{whole: all}}
+	r := &resource{sender: &Sender{Job: job, Versions: map[string]string{}}, all: labelSet{whole: all}, promoted: labelSet{whole: info}, info: info}
 	if id != "" {
-		r.promoted.whole = without(all, func(name string) bool { return slices.Contains(ofProcess, name) })
+		r.promoted.whole = without(info, func(name string) bool { return slices.Contains(ofProcess, name) })
 		r.process = []Label{{processID, shortened(valueOf(sent, processID))}}
 	}
 	r.sender.identify(sent, r.promoted.whole)
@@ -182,7 +185,7 @@ var targetMetric = &Metric{Name: TargetInfo, Standard: TargetInfo, Type: "gauge"
 
 // targetInfo adds that series for a resource whose points have been added.
 func (b *Batch) targetInfo(r *resource) {
-	labels, s := r.all.whole, r.sender
+	labels, s := r.info, r.sender
 	if r.hasInfo || s.Job+valueOf(labels, "instance") == "" {
 		return
 	}

@@ -6,6 +6,8 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"banyan/server/internal/timeseries/buckets"
+
 	common "go.opentelemetry.io/proto/otlp/common/v1"
 	metrics "go.opentelemetry.io/proto/otlp/metrics/v1"
 	"google.golang.org/protobuf/proto"
@@ -81,7 +83,7 @@ func scopeLabels(sent *metrics.ScopeMetrics) []Label {
 func (o *origin) complete(name string, own []Label, standard bool) []Label {
 	shared := &o.resource.all
 	if standard {
-		own, shared = slices.Concat(own, o.scope), &o.resource.promoted
+		own, shared = slices.Concat(yieldToTarget(own, o.resource.promoted.whole), o.scope), &o.resource.promoted
 	}
 	return slices.Concat(own, shared.fitting(name, own))
 }
@@ -103,10 +105,11 @@ func pointLabels(attributes []*common.KeyValue, standard bool) []Label {
 	}
 
 	slices.SortStableFunc(labels, byName)
-	joined := labels[:0]
+	joined, names := labels[:0], make([]string, 0, len(labels))
 	for _, l := range labels {
-		l.Name = plain(l.Name)
-		if i := slices.IndexFunc(joined, func(other Label) bool { return other.Name == l.Name }); i < 0 {
+		name := buckets.StoredLabel(l.Name)
+		if i := slices.Index(names, name); i < 0 {
+			names = append(names, name)
 			joined = append(joined, l)
 		} else if joined[i].Value != l.Value {
 			joined[i].Value += ";" + l.Value
@@ -127,6 +130,7 @@ func (o *origin) naming(m *metrics.Metric, p dataPoint) *Naming {
 
 	n := &Naming{metric: o.metric, origin: o, attributes: p.GetAttributes()}
 	if len(m.GetName()) <= maxNameBytes { // or else it is rejected
+		n.name = m.GetName()
 		n.sentAs = spell(m.GetName(), labelsOf(n.attributes), composite...)
 	}
 	n.Spelling = maphash.String(spellingSeed, n.sentAs) + o.spelling

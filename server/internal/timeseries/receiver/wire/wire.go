@@ -72,6 +72,10 @@ func (k Key) AsVariable() Key {
 // KeyOf validates a series. Names are reduced to letters, digits, underscores and, in that of the
 // metric, colons. Empty labels are dropped. Of two labels with one name the first counts. It reorders labels.
 func KeyOf(name string, labels []Label) (Key, error) {
+	return keyOf(name, labels, plainMetric, plain)
+}
+
+func keyOf(name string, labels []Label, metricName, labelName func(string) string) (Key, error) {
 	if name == "" || len(name) > maxNameBytes {
 		return "", fmt.Errorf("a metric needs a name of at most %d bytes", maxNameBytes)
 	}
@@ -79,7 +83,7 @@ func KeyOf(name string, labels []Label) (Key, error) {
 	labels = slices.DeleteFunc(labels, func(l Label) bool { return l.Name == "" || l.Value == "" })
 	for i := range labels {
 		l := &labels[i]
-		if l.Name = plain(l.Name); l.Name == "__name__" {
+		if l.Name = labelName(l.Name); l.Name == "__name__" {
 			l.Name = "exported_" + l.Name
 		}
 		if size += len(l.Name) + len(l.Value) + 2; size > maxLabelBytes || i == maxLabels {
@@ -89,7 +93,7 @@ func KeyOf(name string, labels []Label) (Key, error) {
 			return "", fmt.Errorf("the label %s of %q is not UTF-8", l.Name, name)
 		}
 	}
-	return join(plainMetric(name), labels, size), nil
+	return join(metricName(name), labels, size), nil
 }
 
 func plainMetric(name string) string {
@@ -132,8 +136,17 @@ type Series struct {
 	Quality model.Quality // of all its samples; only recording rules give one that is not good
 	Samples []Sample
 	Naming  *Naming
+	Folded  *Folded // nil if that is Key
 
 	point *Point // set if it stands for a part of one
+}
+
+// SharesPoint reports whether two series are parts of one data point.
+func (s *Series) SharesPoint(other *Series) bool {
+	if s.point != nil {
+		return s.point == other.point
+	}
+	return s.Naming != nil && s.Naming == other.Naming
 }
 
 // Options are the settings of a receiver that affect decoding.
@@ -152,6 +165,7 @@ type Batch struct {
 	Families []Metric // the metadata of remote write
 	Named    bool     // some series has a Naming
 
+	HasFolded bool
 	HasDeltas bool
 	Senders   map[uint64]int64 // the latest time of each OTLP sender, by a hash of its labels
 
@@ -159,6 +173,9 @@ type Batch struct {
 	restriction                    string // as in Options
 	hasPoints                      bool
 }
+
+// NewBatch returns an empty batch.
+func NewBatch(options Options) *Batch { return &Batch{restriction: options.Restriction} }
 
 // Reject counts samples that cannot be stored.
 func (b *Batch) Reject(samples int, reason string) {
@@ -191,11 +208,15 @@ func (b *Batch) addNamed(name, unit string, labels []Label, samples []Sample, na
 	if b.samples += len(samples); len(samples) == 0 || b.full() {
 		return
 	}
-	key, err := KeyOf(name, labels)
+	key, folded, err := KeysOf(name, labels)
+	if err != nil && folded != nil && b.IsRestricted() { // release 0.4.0 has room for it
+		key, folded, err = folded.Key, nil, nil
+	}
 	if err != nil {
 		b.Reject(len(samples), err.Error())
 		return
 	}
-	b.Series, b.keyBytes = append(b.Series, Series{Key: key, Unit: unit, Samples: samples, Naming: naming}), b.keyBytes+len(key)
+	b.Series, b.keyBytes = append(b.Series, Series{Key: key, Unit: unit, Samples: samples, Naming: naming, Folded: folded}), b.keyBytes+len(key)
 	b.Named = b.Named || naming != nil
+	b.HasFolded = b.HasFolded || folded != nil
 }

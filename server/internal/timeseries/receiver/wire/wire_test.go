@@ -105,7 +105,7 @@ func FuzzDecode(f *testing.F) {
 				for name, value := range set {
 					labels = append(labels, Label{name, value})
 				}
-				if again, err := KeyOf(name, labels); again != b.Series[i].Key {
+				if again, err := ExactKeyOf(name, labels); again != b.Series[i].Key {
 					t.Fatalf("%q became %q: %v", b.Series[i].Key, again, err)
 				}
 			}
