@@ -239,7 +239,9 @@ func (c *Consumer) receive(frame *linkv1.ProviderFrame, size int, now model.Time
 	case *linkv1.ProviderFrame_Farewell:
 		c.over = true
 		c.mirror.takeNotice(body.Farewell.GetNotice())
-		return readFarewell(body.Farewell)
+		err := readFarewell(body.Farewell)
+		c.mirror.restarting.Store(announcesRestart(err))
+		return err
 	default:
 		return model.Errorf(model.KindUnsupported, "received a frame that this version does not know")
 	}

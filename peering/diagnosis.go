@@ -296,6 +296,9 @@ func (h *Hub) Inspect(ctx context.Context, request *linkv1.InspectRequest) (*lin
 		l.mu.Lock()
 		l.consumer = heard
 		l.mu.Unlock()
+		if told.GetState() == restartState {
+			l.expectRestart()
+		}
 		l.heardUptake(ctx, told)
 	}
 	report := l.own()

@@ -92,9 +92,13 @@ func (f *feed) run(ctx context.Context, sc *sharedConn) {
 		began := f.link.hub.now()
 		err := sc.carries(f)
 		if err == nil {
+			f.mount.Mirror.restarting.Store(false)
 			err = f.follow(ctx, sc)
 			if o, broken := err.(violation); broken { //nolint:errorlint // as in endsWith
 				f.link.recordViolation(o.error)
+			}
+			if announcesRestart(err) {
+				f.link.expectRestart()
 			}
 			if limitedHere(err) {
 				f.overflowed(err)

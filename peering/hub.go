@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"banyan/doorstep"
@@ -130,6 +131,8 @@ type Hub struct {
 
 	// reconciling lets one Reconcile run at a time: a mirror must not be in use by an old link and a new one.
 	reconciling sync.Mutex
+
+	restarting atomic.Bool // the coming stop is planned
 
 	notices sync.Map // the latest Notice of each link, by its name
 
@@ -308,6 +311,9 @@ func (r *running) stop() {
 func (h *Hub) reason(name string) *linkv1.Farewell {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.ctx.Err() != nil && h.restarting.Load() {
+		return &linkv1.Farewell{Link: true, Error: proto.FromError(model.Errorf(model.KindUnavailable, "%s", h.cfg.Self.Name+restartFarewell))}
+	}
 	if h.ctx.Err() != nil {
 		return &linkv1.Farewell{Link: true, Error: proto.FromError(model.Errorf(model.KindUnavailable, "%s shut down; waiting for it to come back", h.cfg.Self.Name))}
 	}

@@ -37,7 +37,8 @@ type LinkConfig struct {
 	Exports []Export // provider only
 	Mounts  []Mount  // consumer only
 
-	Known model.Chain // stored chain of the last accepted consumer; provider only, read at start
+	Known model.Chain   // stored chain of the last accepted consumer; provider only, read at start
+	Grace time.Duration // as in Status, after this node's own restart; read at start
 }
 
 // Export is one view that a provider offers over a link.
@@ -115,6 +116,7 @@ type link struct {
 	tries    int            // number of connection failures
 	hurry    chan struct{}  // capacity 1: skip the current backoff
 	news     chan struct{}  // capacity 1: send an updated report to the peer
+	grace    gracePeriods   // of planned restarts
 	blocked  penalty        // backoff after a protocol violation
 
 	offered []string // the addresses that the peer last announced
@@ -157,6 +159,7 @@ func newLink(hub *Hub, cfg LinkConfig) *link {
 	if cfg.Refused {
 		l.status.State, l.status.Detail = StateDisabled, cfg.Refusal.String()
 	}
+	l.grace.begin(hub.now(), cfg.Grace)
 	l.due.Store(int64(never))
 	l.begin(&cfg)
 	return l

@@ -48,6 +48,8 @@ type Status struct {
 	Feeds    []FeedStatus  // sorted by name; read-only
 
 	Transport string // how the newest connection is carried: TransportDirect or TransportWebSocket, and any remark
+
+	Grace time.Duration // how much longer a planned restart explains that the link is down
 }
 
 // FeedStatus is the status of one feed: a mount on a consumer, or a subscribed export on a
@@ -211,6 +213,7 @@ func (l *link) statusAsOf(now model.Time) Status {
 		l.sum(l.carried())
 	}
 	status := l.status
+	status.Grace = l.grace.left(now)
 	l.status = told // so that the next tick still sees the change and reports it
 	return status
 }
@@ -218,7 +221,9 @@ func (l *link) statusAsOf(now model.Time) Status {
 func (l *link) statusNow() Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.status
+	status := l.status
+	status.Grace = l.grace.left(l.hub.now())
+	return status
 }
 
 // setState sets the link's state and reports whether it changed. The caller holds mu.
@@ -228,6 +233,7 @@ func (l *link) setState(state State, detail string) bool {
 		l.status.Since = l.hub.clock()
 		if state == StateUp {
 			l.hub.traffic.ups.Add(1)
+			l.grace.end(l.hub.now())
 		}
 	}
 	l.status.State, l.status.Detail = state, detail

@@ -113,6 +113,8 @@ type Mirror struct {
 	revoked     atomic.Uint32 // a revocation
 	notice      atomic.Uint64
 	mute        atomic.Pointer[[]MuteNode]
+
+	restarting atomic.Bool // the last session ended for a planned restart of the provider
 }
 
 // comparison is a resynchronisation that is in progress or was interrupted.
@@ -243,7 +245,13 @@ func (m *Mirror) all(visit func(model.ContextID, *mirrored)) {
 	}
 }
 
-func (m *Mirror) hop() string { return m.cfg.Self.Name + " > " + m.cfg.Peer.Name }
+func (m *Mirror) hop() string {
+	hop := m.cfg.Self.Name + " > " + m.cfg.Peer.Name
+	if m.restarting.Load() {
+		hop += restartHop
+	}
+	return hop
+}
 
 func (m *Mirror) ends() tree.Ends { return tree.Ends{m.cfg.Self.Node, m.cfg.Peer.Node} }
 

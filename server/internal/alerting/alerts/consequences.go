@@ -57,12 +57,12 @@ func (e *engine) causeAt(device model.Path) (active *lifecycle.Record, coming bo
 	return nil, slices.ContainsFunc(e.byPath[device], func(in *instance) bool { return in.def.rootCause })
 }
 
-// Waits reports whether an alert that is due may yet turn out to be a consequence, or a single
-// failed poll.
+// Waits reports whether an alert that is due may yet turn out to be a consequence, a single
+// failed poll or a planned restart.
 func (h host) Waits() bool {
 	e, in := h.e, h.in
 	cause, doubt := e.explain(in, in.Timer.Since)
-	unconfirmed := e.awaitsSecondPoll(in)
+	unconfirmed := e.awaitsSecondPoll(in) || e.awaitsRestart(in)
 	if _, coming := e.causeAt(cause); !coming && !doubt && !unconfirmed {
 		return false
 	}

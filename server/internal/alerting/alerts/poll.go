@@ -35,6 +35,8 @@ type poll struct {
 	due     model.Time
 	running bool
 	waiting map[string]model.Time // since when each series waits for the alert of its root cause
+
+	restarting map[string]model.Time // since when each series waits for a planned restart
 }
 
 func (c *Config) rangeOf(who access.Principal, text string) series.Range {
@@ -127,6 +129,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 
 	judged := map[*instance]*series.Sample{}
 	deferred := e.deferPremature(d, p, &o)
+	e.deferDuringRestart(d, p, &o)
 	e.deferUntilCause(d, p, &o)
 	for i := range o.Samples {
 		s := &o.Samples[i]

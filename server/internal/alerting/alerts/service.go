@@ -39,6 +39,8 @@ type Config struct {
 	Topology Topology
 	// Unconfirmed reports whether a device is down by a single failed poll.
 	Unconfirmed func(model.ContextID) bool
+	// Restarting reports whether a link is within the grace period of a planned restart.
+	Restarting func(link string) bool
 	// API returns the node's API, which is made after this module.
 	API func() API
 	// Explainer says who was notified of an alert.

@@ -7,6 +7,7 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
+	"banyan/peering"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/template"
@@ -127,6 +128,15 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		}
 	}
 	return o
+}
+
+// restarting is Tracker.Restarting.
+func (d *dispatcher) restarting(a *Alert, lost time.Duration) bool {
+	if lost >= peering.RestartGrace {
+		return false
+	}
+	path, err := model.ParsePath(a.Path)
+	return err == nil && peering.StoppedForRestart(d.cfg.Tree, path)
 }
 
 // lostAt returns when the link or device of an active root cause was lost, or zero.

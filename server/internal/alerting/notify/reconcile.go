@@ -123,6 +123,7 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 		r.tracker.Ended = d.ended
 		r.tracker.Unsent = func(alert string, why paging.Grounds) { d.noteUnsent(r, alert, why) }
 		r.tracker.ReachesPeople = d.reachesPeople
+		r.tracker.Restarting = d.restarting
 		r.tracker.IsPager = d.isPager
 		r.tracker.Unreached = d.unreached
 		r.tracker.Escalated = func(alert, target string) { r.escalated = append(r.escalated, escalation{alert, target}) }

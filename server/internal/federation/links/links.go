@@ -57,6 +57,8 @@ type Links struct {
 	published uint64
 	// lastAnnounced is /links:announce as of the last reconcile.
 	lastAnnounced []string
+	// expected says by when each link should be back after a planned restart. It is read at the start.
+	expected map[string]time.Time
 
 	Rehearsed *Rehearsals
 
@@ -161,6 +163,7 @@ func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.N
 	}
 	roots[peer] = append(roots[peer], root)
 	cfg.Known, cfg.ServerName = knownEpoch(c), c.SettingNamed(SettingServerName).Bool()
+	cfg.Grace = l.graceAtStart(cfg.Name)
 	cfg.FollowMembers, cfg.Members = c.SettingNamed(SettingFollowMembers).Bool(), controller.SplitList(c.SettingNamed(SettingPeerMembers).Text())
 	cfg.Peer, cfg.Role, cfg.Proxy, cfg.Beat = peer, RoleOf(c), l.ProxyOf(ctx, c), c.SettingNamed(SettingBeat).Duration()
 	switch {

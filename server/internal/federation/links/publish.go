@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -75,6 +76,9 @@ func (l *Links) publish(name string, status peering.Status) {
 func detailOf(c *tree.Context, status *peering.Status) string {
 	if c.SettingNamed(SettingRevoked).Bool() {
 		return pki.Revoked.String()
+	}
+	if status.Grace > 0 && !isConnected(status.State) && !strings.Contains(status.Detail, DetailRestart) {
+		return DetailRestart + controller.Because(status.Detail)
 	}
 	waits := status.State == peering.StateConnecting && !c.SettingNamed(SettingDials).Bool()
 	if !waits || status.Detail != "" {

@@ -20,6 +20,7 @@ const withdrawnTime = 20 * time.Second
 func (l *Links) Run(ctx context.Context) error {
 	inner, cancel := context.WithCancel(ctx)
 	defer cancel()
+	l.loadExpected(ctx)
 	l.Reconcile(ctx) // before listening, so that no peer is wrongly told its link is unknown
 	var work sync.WaitGroup
 	work.Go(func() { _ = l.Leaf.Run(inner) })

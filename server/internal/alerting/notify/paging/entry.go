@@ -110,7 +110,8 @@ func inputOf(a *message.Alert) Input {
 
 // watch is not stored, so its timers count only the time for which this process has watched.
 type watch struct {
-	unknownSince     time.Time
+	inputLost        time.Time
+	unknownSince     time.Time // inputLost, or the end of the planned restart that explains it
 	causeEnded       time.Time // in AwaitingInput
 	repeatAfterCause bool      // a reminder is due when it is Shown again
 	holdEnds         time.Time // of a hold that a stale mirror no longer shows
@@ -167,7 +168,7 @@ func (e *Entry) outdate(why Reason) {
 
 // followClock restarts the timers that began in what is now the future.
 func (e *Entry) followClock(now time.Time) {
-	for _, past := range []*time.Time{&e.Sent.First, &e.Sent.Last, &e.Doubted, &e.unknownSince, &e.causeEnded} {
+	for _, past := range []*time.Time{&e.Sent.First, &e.Sent.Last, &e.Doubted, &e.inputLost, &e.unknownSince, &e.causeEnded} {
 		*past = UnlessAhead(*past, now)
 	}
 	e.holdEnds = UnlessAhead(e.holdEnds, now.Add(confirmWithin))

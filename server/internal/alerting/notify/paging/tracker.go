@@ -28,6 +28,8 @@ type Tracker struct {
 	Resolve Resolver
 	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
 	MayGather func() bool
+	// Restarting reports whether a planned restart explains that an input has been lost for so long. It may be nil.
+	Restarting func(a *message.Alert, lost time.Duration) bool
 	// Unsent hears once of an alert that ends unsent, or whose raising is kept from people. It may be nil.
 	Unsent func(id string, why Grounds)
 
@@ -131,6 +133,19 @@ func (t *Tracker) Scan(now time.Time) {
 	t.settleFlaps(now)
 }
 
+// watchInput notes since when the input of an alert counts as unknown.
+func (t *Tracker) watchInput(e *Entry, now time.Time) {
+	switch {
+	case !e.Alert.Unknown:
+		e.unknownSince = time.Time{}
+	case e.unknownSince.IsZero():
+		e.inputLost = now
+		e.unknownSince = now
+	case t.Restarting != nil && t.Restarting(&e.Alert, now.Sub(e.inputLost)):
+		e.unknownSince = now
+	}
+}
+
 // review puts an entry into its group if it has something to report, and drops it once it is over.
 func (t *Tracker) review(e *Entry, s Situation) {
 	if !e.holdEnds.IsZero() && s.Now.After(e.holdEnds) {
@@ -140,11 +155,7 @@ func (t *Tracker) review(e *Entry, s Situation) {
 		t.touch(e)
 	}
 	t.updateHiding(e, s.Now)
-	if !e.Alert.Unknown {
-		e.unknownSince = time.Time{}
-	} else if e.unknownSince.IsZero() {
-		e.unknownSince = s.Now
-	}
+	t.watchInput(e, s.Now)
 
 	if e.Told() && !e.Finished() {
 		t.noteRecovery(e, s.Now) // before its group is due, so that it gathers from now on
