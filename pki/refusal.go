@@ -66,8 +66,8 @@ var refusals = [...]struct {
 		"ask for a new invitation, and say that this one was used already"},
 	InvitationExpired: {"invitation-expired", model.KindDenied, "make a new invitation", "ask for a new invitation"},
 	InvitationForeign: {"invitation-unknown", model.KindDenied, "make a new invitation", "check that the token comes from the node that you are joining, or ask for a new one"},
-	Cloned: {"clone", model.KindDenied, "stop the unwanted node; `banyan call /links/NAME:readmit` accepts whichever connects next",
-		"stop this node, or the other one with the same ID; the administrator of the other end decides which of the two is accepted"},
+	Cloned: {"clone", model.KindDenied, "compare the machines with `banyan links clones NAME`, and keep one with `banyan links choose`",
+		"if it is the copy, stop this node and run `banyan identity reset`; if it is the original, ask the administrator of the other end to run `banyan links choose`"},
 	Withdrawn: {"withdrawn", model.KindDenied, "", "ask the other node's administrator to export it over this link, or remove the mount"},
 }
 

@@ -220,7 +220,8 @@ func (l *Enrolment) checkSecond(peer model.NodeID, role string, except model.Pat
 		if of && c.Path != except && !c.SettingNamed(links.SettingRevoked).Bool() {
 			return &model.Error{
 				Kind: model.KindExists, Node: l.Self.Name, Detail: l.Self.Name + " is linked with that node already, by its link " + c.Path.Base(),
-				Remedy: "if both nodes still have that link, repair it with a token from `banyan invite --again LINK`; to replace it, run `banyan links revoke " +
+				Remedy: "if the joining machine is a copy of a linked one, give it its own ID with `banyan identity reset`; " +
+					"if both nodes still have that link, repair it with a token from `banyan invite --again LINK`; to replace it, run `banyan links revoke " +
 					c.Path.Base() + "` at " + l.Self.Name + " first",
 			}
 		}
