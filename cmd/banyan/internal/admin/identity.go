@@ -62,7 +62,7 @@ root they know is still valid.`,
 			return nil
 		},
 	}
-	cmd.AddCommand(newRotate(c))
+	cmd.AddCommand(newRotate(c), newIdentityReset(c))
 	return cmd
 }
 

@@ -32,7 +32,7 @@ something on the way ends TLS. REHEARSAL shows any fault injection in progress.
 To save traffic on a metered link, raise the mount's interval and the link's heartbeat
 interval (beat).`,
 		"  banyan links\n  banyan set /mounts/berlin:interval 10m\n  banyan set /links/berlin:beat 1m\n  banyan links revoke berlin")
-	cmd.AddCommand(newRevoke(c), newPurge(c), newAnnounce(c))
+	cmd.AddCommand(newRevoke(c), newPurge(c), newAnnounce(c), newClones(c), newChoose(c))
 	return cmd
 }
 
