@@ -77,6 +77,8 @@ type HubConfig struct {
 	// Meet accepts or rejects the peer's epoch on a new connection; nil accepts all. Restores lists
 	// this node's own restores from backup.
 	Meet func(ctx context.Context, m Meeting) error
+	// Cloned reports whether Meet has seen several machines on a link. Optional.
+	Cloned func(ctx context.Context, link string) bool
 	// Confirm is asked before this node tells its epoch to a peer, and fails if another member of its
 	// cluster has taken over: the peer would take the old epoch for a clone. Nil on a single node.
 	Confirm func(ctx context.Context) error

@@ -108,6 +108,7 @@ type link struct {
 	named    time.Duration  // clock skew last reported; 0 if negligible
 	over     bool           // no more connections are accepted
 	known    model.Chain    // chain of the peer's last accepted epoch
+	knownAt  string         // the address of that epoch
 	heard    model.Time     // when the peer was last confirmed alive, before this start
 	arrivals []arrival      // recent connections whose source differed from the previous one
 	extra    chan *peerConn // connections that the peer dialled

@@ -32,6 +32,9 @@ type Meeting struct {
 	Known   model.Chain // last accepted chain; empty if none
 	Heard   model.Time  // when the last accepted epoch was last confirmed alive
 	Live    bool        // the last accepted epoch is still connected
+
+	KnownAddress string // where that epoch connected from; empty if not since this node's start
+	Answers      bool   // it has answered since Told was presented, so there are two machines; consumer only
 }
 
 const (
@@ -65,7 +68,9 @@ func (l *link) meet(ctx context.Context, conn *peerConn, live bool) (version uin
 	}
 	l.mu.Lock()
 	m := Meeting{Link: l.cfg.Name, Address: conn.peer.Address, Told: told, Known: l.known, Heard: max(l.heard, l.status.Heard), Live: live}
+	m.KnownAddress = l.knownAt
 	l.mu.Unlock()
+	m.Answers = l.answersBeside(ctx, told.Chain.Last().Epoch)
 	if err := l.hub.cfg.Meet(ctx, m); err != nil {
 		if _, refused := pki.RefusalOf(err); refused {
 			_, _ = client.Meet(ctx, &linkv1.MeetRequest{Refused: proto.FromError(err)}) // best effort: the refusal stands either way
@@ -74,6 +79,7 @@ func (l *link) meet(ctx context.Context, conn *peerConn, live bool) (version uin
 	}
 	l.mu.Lock()
 	l.known = told.Chain
+	l.knownAt = conn.peer.Address
 	l.mu.Unlock()
 	l.learnMembers(ctx, conn, response.GetMembers())
 	return version, nil

@@ -29,6 +29,7 @@ func (l *link) checkEpoch(ctx context.Context, conn *peerConn, request *linkv1.M
 	live := l.servesBeside(conn)
 	l.mu.Lock()
 	m := Meeting{Link: l.cfg.Name, Address: conn.peer.Address, Told: told, Known: l.known, Heard: max(l.heard, l.status.Heard), Live: live}
+	m.KnownAddress = l.knownAt
 	l.mu.Unlock()
 	if err := l.hub.cfg.Meet(ctx, m); err != nil {
 		conn.refused.Store(true)
@@ -37,6 +38,7 @@ func (l *link) checkEpoch(ctx context.Context, conn *peerConn, request *linkv1.M
 	}
 	l.mu.Lock()
 	l.known, l.heard = told.Chain, l.hub.clock()
+	l.knownAt = conn.peer.Address
 	l.mu.Unlock()
 	return nil
 }

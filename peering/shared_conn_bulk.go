@@ -55,6 +55,12 @@ func (b *bulkConns) open(spare *peerConn) {
 			}
 			return
 		}
+		if len(wanting) > 0 && spare != nil && sc.fromClone(spare) {
+			spare.abandon()
+			spare = nil
+			wait = retryDelay(failed, sc.link.hub.cfg.Reconnect)
+			failed++
+		}
 		if len(wanting) > 0 && spare != nil {
 			b.bulk, spare, b.used = spare, nil, append(b.used, spare)
 			sc.receiveBackups(b.bulk)

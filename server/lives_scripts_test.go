@@ -62,6 +62,7 @@ type script struct {
 	heard    model.Time
 	restores []peering.RestoreID // of the life that was taken last
 	given    map[model.Epoch]bool
+	copies   []model.Epoch // those that were refused
 	mirror   *peering.Mirror
 	tree     *tree.Tree
 	rows     map[model.Path]peering.Row
@@ -230,7 +231,9 @@ func (s *script) connect(l *life) {
 		if !refused || reason != pki.Cloned || !strings.Contains(s.shown(links.VariableClone), l.name) {
 			s.fail("%s is refused by %v, and the link says %q", l.name, err, s.shown(links.VariableClone))
 		}
-		if onward && !givenUp && slices.Equal(l.restores, s.restores) {
+		seenBeside := slices.ContainsFunc(l.chain[l.chain.Index(last)+1:], func(b model.Begin) bool { return slices.Contains(s.copies, b.Epoch) })
+		s.copies = append(s.copies, l.chain.Last().Epoch)
+		if barred := givenUp || seenBeside; onward && !barred && slices.Equal(l.restores, s.restores) {
 			s.fail("%s goes on from what was taken, and is refused: %v", l.name, err)
 		}
 		if s.stored() != before {
@@ -357,10 +360,10 @@ func TestProvidersThatRollBack(t *testing.T) {
 			s.mirror = peering.NewMirror(peering.MirrorConfig{
 				Tree: s.tree, Mount: model.MustPath("/m"), Self: tree.Hop{Node: model.NodeID{1}, Name: "hq"}, Peer: tree.Hop{Node: lifeNode, Name: "berlin"}, Keeper: s,
 			}, nil, peering.Place{})
-			if _, err := hq.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: controller.Target(s.context()), Settings: []store.Setting{
+			if err := hq.peers.ForgetClones(t.Context(), s.context(), store.Set{Target: controller.Target(s.context()), Settings: []store.Setting{
 				{Name: links.SettingPeer, Value: model.String(lifeNode.String())}, {Name: links.SettingPeerName, Value: model.String("berlin")},
 				{Name: links.SettingPeerRestores}, {Name: links.SettingPeerLeft}, {Name: links.SettingPeerEpoch},
-			}}}}); err != nil {
+			}}); err != nil {
 				t.Fatal(err)
 			}
 			s.begin(&life{name: "nothing", puts: map[string]tree.Put{}, head: 0}, false)

@@ -280,7 +280,7 @@ func TestCloneIsFenced(t *testing.T) {
 	if took := time.Since(began); took > 10*time.Second {
 		t.Errorf("the clone was noticed after %s", took)
 	}
-	hq.explains("berlin", true, "The link is up. ", "a node with the ID of berlin at ", "was refused", "stop the copy", "banyan call /links/berlin:readmit")
+	hq.explains("berlin", true, "The link is up. ", "several machines have the ID of berlin", "either machine may be the original", "banyan links choose berlin")
 	for range 30 {
 		<-time.After(100 * time.Millisecond)
 		if got := hq.read("/sites/berlin/system:epoch"); got != epoch {

@@ -235,6 +235,7 @@ var topics = map[string]string{
 	"alert/incident-policy-failing": "reference/incidents#policies",
 	"alert/incident-waiting":        "reference/incidents#paging",
 	"alert/link-down":               "reference/federation#troubleshooting-links",
+	"alert/node-cloned":             "reference/clones#choose-a-machine",
 	"alert/uplink-down":             "reference/federation#troubleshooting-links",
 	"alert/nobody-on-call":          "reference/on-call#who-is-notified",
 	"alert/pagerduty-failing":       "reference/service-desks#acknowledging-in-pagerduty",

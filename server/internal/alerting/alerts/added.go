@@ -101,10 +101,12 @@ func (e *engine) isFreshOutage(in *instance) bool {
 	return in.kind == devices.KindAvailability && e.latest(in.path, devices.VariableWasSteady).Value.Equal(model.Bool(true))
 }
 
-// noveltyOf returns the record in spaceAdded for a check, an MQTT device, or a user's definition from before the start,
+// noveltyOf returns the record in spaceAdded for a clone, a check, an MQTT device, or a user's definition from before the start,
 // that could not raise its alert in release 0.4.0. It is empty for all others.
 func (e *engine) noveltyOf(in *instance) string {
 	switch when := in.def.when; {
+	case in.def.builtin == builtin.NodeCloned:
+		return builtin.NodeCloned
 	case in.kind == devices.KindAvailability:
 		return devices.KindAvailability
 	case in.check != nil && in.check.Detected:

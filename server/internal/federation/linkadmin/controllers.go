@@ -143,6 +143,8 @@ func (k linkController) Call(ctx context.Context, at *tree.Context, function str
 		return k.RecoverToken(at, controller.ArgumentsOf(arguments))
 	case enrolment.FunctionInviteAgain:
 		return k.InviteAgain(ctx, at, controller.ArgumentsOf(arguments), by.Chain.String())
+	case links.FunctionChoose:
+		return nil, k.Choose(ctx, at, int(controller.ArgumentsOf(arguments)[links.ParameterMachine].Int64()))
 	case links.FunctionReadmit:
 		return nil, k.Readmit(ctx, at)
 	}

@@ -193,15 +193,24 @@ const copyGone = 5 * time.Minute
 func (e *linkExplainer) copied() {
 	r, there := e.Tree.Read(model.Address{Path: e.c.Path, Name: links.VariableClone})
 	what := pki.Printable(strings.TrimPrefix(r.Sample.Value.Text(), "clone: "), 600)
+	undecided := e.Config.Variable(e.c.Path, links.VariableCloneProblem).Text()
 	switch {
+	case undecided != "":
+		e.say("copy", doctor.Warning, e.cloneRemedy(), "several machines have the ID of %s: %s", e.peer, undecided)
+		return
 	case !there || what == "":
 		return
 	case e.now.Sub(r.Received.Std()) > copyGone:
 		e.say("copy", doctor.OK, "", "%s; none has come since", what)
 		return
 	}
-	e.say("copy", doctor.Warning, "stop the copy and delete its directory; to keep the copy instead, stop the other one and run `banyan call "+e.c.Path.String()+":readmit`, which also clears this warning",
-		"%s", what)
+	e.say("copy", doctor.Warning, e.cloneRemedy(), "%s", what)
+}
+
+// cloneRemedy does not say which machine is the copy: the one that connected first may be.
+func (e *linkExplainer) cloneRemedy() string {
+	return "either machine may be the original: compare them with `banyan links clones " + e.name + "`, keep one with `banyan links choose " + e.name +
+		" MACHINE`, and turn the other into a new node with `banyan identity reset`"
 }
 
 func (e *linkExplainer) rehearsed() {

@@ -14,6 +14,7 @@ import (
 	"banyan/pki"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/links"
 )
 
 const setClock = "set the clock that is wrong, and have chrony, systemd-timesyncd or another NTP client keep it right"
@@ -174,6 +175,10 @@ func (e *linkExplainer) answered() {
 	case pki.Plaintext, pki.WrongProtocol, pki.WrongClass, pki.NoCertificate, pki.WrongFingerprint:
 		if e.d.Config.Dials {
 			return // already reported for the address
+		}
+	case pki.Cloned:
+		if !e.Config.Variable(e.c.Path, links.VariableMachines).IsNone() {
+			remedy = e.cloneRemedy()
 		}
 	case pki.ExpiredLeaf, pki.NotYetValid:
 		remedy = "set the clock that is wrong, at this node or at " + e.peer + ", and have an NTP client keep it right"

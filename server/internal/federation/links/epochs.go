@@ -61,6 +61,7 @@ type epochVerdict struct {
 	refused string        // why the epoch was rejected; empty if it was accepted
 	left    []model.Epoch // epochs that it supersedes
 	note    bool          // the peer's list of restores must be stored
+	final   bool          // it is a known clone, which a renewed invitation does not let in
 }
 
 // judgeEpoch decides on the epoch presented on a new connection. restores is the peer's list of
@@ -77,7 +78,7 @@ func judgeEpoch(m *peering.Meeting, restores []peering.RestoreID, left []model.E
 			return epochVerdict{refused: fmt.Sprintf("another instance of it was accepted after epoch %s", begin.Epoch)}
 		}
 	}
-	newer := len(told) > len(restores) && slices.Equal(told[:len(restores)], restores)
+	newer := isRestored(m, restores)
 	known := m.Known.Last().Epoch
 	onward := known.IsZero() || m.Told.Chain.Index(known) >= 0
 	switch {
@@ -104,39 +105,69 @@ func (l *Links) Meet(ctx context.Context, m peering.Meeting) error {
 	if !ok {
 		return model.Errorf(model.KindUnavailable, "the link no longer exists")
 	}
-	now := l.Config.Now()
-	l.Mu.RLock()
-	readmitted := now.Before(l.Readmitted[m.Link])
-	l.Mu.RUnlock()
-	restores, left := readHistory(&c)
-	verdict := judgeEpoch(&m, restores, left, now)
-	if verdict.refused != "" && readmitted {
-		verdict = epochVerdict{note: true}
-		if known := m.Known.Last().Epoch; !known.IsZero() && m.Told.Chain.Index(known) < 0 {
-			verdict.left = []model.Epoch{known}
-		}
+	record, err := l.clonesOf(ctx, &c)
+	if err != nil {
+		return err
 	}
+	record.mu.Lock()
+	defer record.mu.Unlock()
+
+	now, seen := l.Config.Now(), *record.seen.Load()
+	if m.Live || RoleOf(&c) == pki.RoleConsumer { // otherwise Heard may only be this node's start
+		seen = seen.aliveAt(m.Heard.Std())
+	}
+	if !seen.Accepted.Epoch.IsZero() { // the mirror knows of no choice, and a failover loses it
+		m.Known = model.Chain{{Epoch: seen.Accepted.Epoch, First: 1}}
+	}
+
+	restores, left := readHistory(&c)
+	verdict := l.applyReadmission(&m, seen.judge(&m, restores, left, now), now)
 	if verdict.refused != "" {
+		l.noteMachines(ctx, &c, record, seen.refuse(&m, now))
 		return l.refuseClone(&c, &m, verdict.refused, now)
 	}
-	if readmitted {
-		l.Mu.Lock()
-		delete(l.Readmitted, m.Link)
-		l.Mu.Unlock()
+	if err := l.acceptEpoch(ctx, &c, &m, verdict, left); err != nil {
+		return err
 	}
+	l.noteMachines(ctx, &c, record, seen.accept(&m, now))
+	return nil
+}
+
+// applyReadmission overrules a refusal if the link is to accept whichever epoch connects next.
+func (l *Links) applyReadmission(m *peering.Meeting, verdict epochVerdict, now time.Time) epochVerdict {
+	l.Mu.Lock()
+	defer l.Mu.Unlock()
+	if verdict.final || !now.Before(l.Readmitted[m.Link]) {
+		return verdict
+	}
+
+	delete(l.Readmitted, m.Link)
+	if verdict.refused == "" {
+		return verdict
+	}
+	verdict = epochVerdict{note: true}
+	if known := m.Known.Last().Epoch; !known.IsZero() && m.Told.Chain.Index(known) < 0 {
+		verdict.left = []model.Epoch{known}
+	}
+	return verdict
+}
+
+// acceptEpoch stores what has changed with an accepted epoch. left holds the epochs abandoned before.
+func (l *Links) acceptEpoch(ctx context.Context, c *tree.Context, m *peering.Meeting, verdict epochVerdict, left []model.Epoch) error {
 	if !verdict.note && len(verdict.left) == 0 {
-		if m.Told.Chain.Last().Epoch == m.Known.Last().Epoch || RoleOf(&c) == pki.RoleConsumer {
+		if m.Told.Chain.Last().Epoch == m.Known.Last().Epoch || RoleOf(c) == pki.RoleConsumer {
 			return nil // a consumer's mirror already records the epoch
 		}
-		l.noteEpoch(ctx, &c, m.Told.Chain.Last().Epoch)
+		l.noteEpoch(ctx, c, m.Told.Chain.Last().Epoch)
 		return nil
 	}
 	l.Log.Warn("a peer came back with a different history; resynchronising",
 		"link", m.Link, "address", m.Address, "epoch", m.Told.Chain.Last().Epoch, "before", m.Known.Last().Epoch, "restores", len(m.Told.Restores))
 	if len(verdict.left) > 0 {
-		l.PublishValues(&c, map[string]model.Value{VariableRolledBack: model.String(rolledBack(&c, &m, now))})
+		l.PublishValues(c, map[string]model.Value{VariableRolledBack: model.String(rolledBack(c, m, l.Config.Now()))})
 	}
-	return l.noteHistory(ctx, &c, &m, append(left, verdict.left...))
+	left = slices.DeleteFunc(left, func(e model.Epoch) bool { return m.Told.Chain.Index(e) >= 0 })
+	return l.noteHistory(ctx, c, m, append(left, verdict.left...))
 }
 
 // rolledBack describes a peer that came back with an older history, and what happens to its data.
@@ -245,11 +276,10 @@ func (l *Links) acceptAnyEpoch(at *tree.Context) {
 	l.PublishValues(at, map[string]model.Value{VariableClone: model.String("")})
 }
 
-// Readmit forgets the peer's stored history, so that the next epoch to connect is accepted.
+// Readmit forgets the peer's stored history and its clones, so that the next epoch to connect is accepted.
 func (l *Links) Readmit(ctx context.Context, at *tree.Context) error {
 	l.acceptAnyEpoch(at)
-	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.Set{Target: store.ByID(at.ID), Settings: []store.Setting{
+	return l.ForgetClones(ctx, at, store.Set{Target: store.ByID(at.ID), Settings: []store.Setting{
 		{Name: SettingPeerRestores, Value: model.Value{}}, {Name: SettingPeerLeft, Value: model.Value{}}, {Name: SettingPeerEpoch, Value: model.Value{}},
-	}}}})
-	return err
+	}})
 }

@@ -60,6 +60,8 @@ type Links struct {
 	// expected says by when each link should be back after a planned restart. It is read at the start.
 	expected map[string]time.Time
 
+	clones sync.Map // the *cloneRecord of each link, by its ID
+
 	Rehearsed *Rehearsals
 
 	redeeming sync.Mutex // held while an invitation is checked and redeemed

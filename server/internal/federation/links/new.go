@@ -90,6 +90,7 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Meet, hub.Succeed, hub.Twins, hub.Permitted = l.Meet, l.succeed, l.twins, l.Permitted
 	hub.Members, hub.Learned, hub.Stored = l.OwnAddresses, l.storeMembers, l.storedMembers
 	hub.Authors = l.serveAuthors
+	hub.Cloned = l.hasClones
 	hub.Mute = cfg.Mute
 	hub.Wished = func() { controller.Signal(l.Interests.wake) }
 	if cfg.Cluster != nil {

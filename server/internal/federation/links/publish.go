@@ -47,6 +47,7 @@ func (l *Links) publish(name string, status peering.Status) {
 	}
 	maps.Copy(values, l.hooks.Values(&c))
 	maps.Copy(values, l.trafficValues(&c))
+	maps.Copy(values, l.cloneValues(&c, &status))
 	l.PublishValues(&c, values)
 	if RoleOf(&c) != pki.RoleConsumer {
 		return

@@ -21,6 +21,7 @@ func (l *Links) Run(ctx context.Context) error {
 	inner, cancel := context.WithCancel(ctx)
 	defer cancel()
 	l.loadExpected(ctx)
+	l.sweepClones(ctx)
 	l.Reconcile(ctx) // before listening, so that no peer is wrongly told its link is unknown
 	var work sync.WaitGroup
 	work.Go(func() { _ = l.Leaf.Run(inner) })

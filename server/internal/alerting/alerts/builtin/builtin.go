@@ -27,6 +27,9 @@ const (
 // DeviceDown is the definition for devices that do not work. Each tenant has one of that name too.
 const DeviceDown = "device-down"
 
+// NodeCloned is the definition for a peer that runs on several machines.
+const NodeCloned = "node-cloned"
+
 // Received reports whether a definition's alerts are handed to it, with their own texts.
 func Received(name string) bool {
 	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem}, name)
@@ -49,9 +52,9 @@ var ReportKinds = []string{"table", "availability-report", "alert-report", "cons
 // state of every other context need not be watched.
 var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
 
-// Added are the definitions that release 0.4.0 lacks. Each but SenderProblem has at most one alert for a
-// node, which sums it up.
-var Added = []string{"history-overwritten", NotStored, SenderProblem}
+// Added are the definitions that release 0.4.0 lacks. Each but SenderProblem and NodeCloned has at most
+// one alert for a node, which sums it up.
+var Added = []string{"history-overwritten", NotStored, SenderProblem, NodeCloned}
 
 // Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
 // watched value that holds only such findings. They too have at most one alert.
@@ -71,6 +74,10 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/links/*:state"), "when": model.String(`settings.role == "provider" && ` + linkDown),
 		"severity": model.String("error"), "message": model.String("the link to {name} is down"),
 		"delay": model.Duration(time.Minute), "local": model.Bool(true), "close_after": model.Duration(0),
+	},
+	NodeCloned: {
+		"watch": model.String("/links/*:clone_problem"), "when": model.String(`value != ""`), "severity": model.String("error"),
+		"message": model.String("several machines have the ID of {name}: {value}"), "close_after": model.Duration(0),
 	},
 	DeviceDown: {
 		"watch": model.String("/devices/**:state"), "when": model.String(`device && value in ["no-response", "failed", "misconfigured"]`),
@@ -210,9 +217,11 @@ func CauseLead(name string) string {
 	return before[strings.LastIndex(before, "}")+1:]
 }
 
-// QuotesProblem reports whether a built-in definition watches a text about its cluster that changes only
+// QuotesProblem reports whether a built-in definition watches a text that changes only
 // when the problem does. The message of its alert follows that text.
-func QuotesProblem(name string) bool { return name == "cluster-degraded" || name == "cluster-diverged" }
+func QuotesProblem(name string) bool {
+	return name == "cluster-degraded" || name == "cluster-diverged" || name == NodeCloned
+}
 
 // Setting names the built-in definition that a definition is. Only the node writes it.
 const Setting = "builtin"

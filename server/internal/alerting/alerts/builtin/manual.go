@@ -5,6 +5,7 @@ package builtin
 // not settings: nodes do not store them, and they can be reworded freely.
 var RaisedWhen = map[string]string{
 	"link-down":            "A link to a provider is down.",
+	NodeCloned:             "[Several machines](clones.md) have the ID of a linked node, and no administrator has chosen one.",
 	"uplink-down":          "A link to a consumer is down. The alert is listed only on this node.",
 	DeviceDown:             "A device is misconfigured, or [two polls in a row](devices.md#one-failed-poll) fail or get no response, or an MQTT device is [offline](mqtt-availability.md).",
 	DeviceAlarm:            "A device reports [an alarm of its own](alerts.md#device-alarms).",
