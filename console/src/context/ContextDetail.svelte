@@ -2,7 +2,7 @@
 <script lang="ts">
   import { Problem } from '../api/http';
   import { Resource } from '../api/resource.svelte';
-  import { children as list, describe, isListed } from '../api/tree';
+  import { children as list, describe, isListed, isTable } from '../api/tree';
   import { Faults } from '../device/faults.svelte';
   import { areRows, hasProfile, isBacnet, isDevice, isPlain, PORT_KIND, PORTS } from '../device/layout';
   import { base, segments, within } from '../format/paths';
@@ -57,10 +57,13 @@
       ? inside.filter((c) => c.kind === 'folder' && c.path !== ports)
       : [],
   );
+  const ofLink = (name: string) => context?.kind === 'link' && context.variables.find((v) => v.name === name)?.value;
+  const machines = $derived(ofLink('machines'));
   const tabs = $derived.by(() => {
     const listedElsewhere = context?.kind === 'alert' || isBacnet(context);
     return [
       { id: 'overview', label: 'Overview', shown: device || isBacnet(context) },
+      { id: 'machines', label: 'Machines', shown: isTable(machines) },
       { id: 'ports', label: 'Ports', shown: device && ports },
       { id: 'tables', label: 'Tables', shown: folders.length },
       {
@@ -113,6 +116,17 @@
     {:else if tab === 'checks'}
       <Lazy load={() => import('../views/checks/Checks.svelte')}>
         {#snippet children(Checks)}<Checks {path} />{/snippet}
+      </Lazy>
+    {:else if tab === 'machines' && isTable(machines)}
+      <Lazy load={() => import('./Clones.svelte')}>
+        {#snippet children(Clones)}
+          <Clones
+            {path}
+            table={machines}
+            undecided={Boolean(ofLink('clone_problem'))}
+            stale={Boolean(context?.stale)}
+          />
+        {/snippet}
       </Lazy>
     {:else if tab === 'neighbours'}
       <Lazy load={() => import('./Neighbours.svelte')}>
