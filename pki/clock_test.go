@@ -154,3 +154,15 @@ func TestOwnAPICertificateDoesNotPreventAStart(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeCreatedWithItsClockAheadJoinsOnceItIsSet(t *testing.T) {
+	s := newScene(t, "join")
+	early, err := Create(t.TempDir(), "shop", testNow.Add(30*day))
+	if err != nil {
+		t.Fatal(err)
+	}
+	runAt(t, &s.connect, early, testNow)
+	if a, d := s.meet(); a.err != nil || d.err != nil {
+		t.Fatal(a.err, d.err)
+	}
+}

@@ -150,8 +150,9 @@ func (c *Config) identify(state tls.ConnectionState) (peer Peer, known bool, err
 			claimed.Node.Short(), claimed.Class, peer.Protocol, wanted))
 	}
 	root := peer.Root
-	if peer.Pinned && peer.Succeeds == nil {
-		// It was valid when it was pinned, so only a clock that is behind can find it too young.
+	if peer.Succeeds == nil {
+		// A root is trusted by its pin or its fingerprint, so only a wrong clock makes it too young:
+		// this node's now, or the peer's when it first booted.
 		begun := *root
 		begun.NotBefore = time.Unix(0, 0)
 		root = &begun

@@ -29,7 +29,11 @@ const (
 	InvitationForeign                // the invitation was not issued here, or was withdrawn
 	Cloned                           // another epoch of this node was accepted, and this one does not descend from it
 	Withdrawn                        // the requested export is not, or no longer, granted over the link
+	Unapproved                       // the peer joined with a reusable invitation, and waits for approval
 )
+
+// AwaitsApproval is the detail of the refusal Unapproved, and so part of a waiting link's own detail.
+const AwaitsApproval = "the probe is waiting for approval"
 
 // renewed is the hint for a node whose certificate the other end no longer accepts.
 const renewed = "ask for `banyan invite --again LINK` at the other node, and run `banyan join TOKEN` here: the link keeps its settings"
@@ -69,6 +73,8 @@ var refusals = [...]struct {
 	Cloned: {"clone", model.KindDenied, "stop the unwanted node; `banyan call /links/NAME:readmit` accepts whichever connects next",
 		"stop this node, or the other one with the same ID; the administrator of the other end decides which of the two is accepted"},
 	Withdrawn: {"withdrawn", model.KindDenied, "", "ask the other node's administrator to export it over this link, or remove the mount"},
+	Unapproved: {"awaiting-approval", model.KindDenied, "`banyan probes` lists the probes to approve or reject",
+		"ask the other node's administrator to run `banyan probes approve`; the link then comes up by itself"},
 }
 
 // String returns the refusal's stable name.

@@ -53,11 +53,14 @@ func (a *Authority) rootState() rootState {
 	return a.held
 }
 
+// ClockIsSet reports whether a time can be the true one, which is after Banyan's first release.
+func ClockIsSet(now time.Time) bool { return now.Year() >= 2026 }
+
 // Create generates a node's root in dir, creating dir if needed. It fails with model.KindExists if
 // there is a root already. It also fails if the clock was never set, because the root would expire
 // before the first link. name is only a label in the certificate; the node's ID is the fingerprint.
 func Create(dir, name string, now time.Time) (*Authority, error) {
-	if now.Year() < 2026 {
+	if !ClockIsSet(now) {
 		return nil, &model.Error{Kind: model.KindInvalid, Op: "create root", Detail: "this machine's clock says " + date(now),
 			Remedy: "set the clock first: certificates made now would already have expired"}
 	}

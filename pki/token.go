@@ -18,12 +18,13 @@ import (
 
 // Limits of an invitation.
 const (
-	TokenLifetime    = 15 * time.Minute
-	MaxTokenLifetime = 30 * 24 * time.Hour
-	MaxAddresses     = 8
-	maxAddressBytes  = 255
-	maxTokenText     = 4 << 10
-	maxSeconds       = 1 << 38 // the latest time allowed in a document: the year 10680
+	TokenLifetime       = 15 * time.Minute
+	MaxTokenLifetime    = 30 * 24 * time.Hour
+	MaxReusableLifetime = 2 * 365 * 24 * time.Hour
+	MaxAddresses        = 8
+	maxAddressBytes     = 255
+	maxTokenText        = 4 << 10
+	maxSeconds          = 1 << 38 // the latest time allowed in a document: the year 10680
 )
 
 // Token is the part of an invitation that the joining node needs. The rest, such as the link's name
@@ -49,10 +50,20 @@ func NewToken(t Token, now time.Time) (Token, error) {
 	if t.Expires.IsZero() {
 		t.Expires = now.Add(TokenLifetime)
 	}
+	return newToken(t, now, MaxTokenLifetime)
+}
+
+// NewReusableToken returns a token for many probes, which dial the inviter and provide to it. Only the
+// inviter knows that it is reusable, so probes of any release can redeem it.
+func NewReusableToken(inviter model.NodeID, addresses []string, now time.Time, lifetime time.Duration) (Token, error) {
+	return newToken(Token{Addresses: addresses, Node: inviter, Expires: now.Add(lifetime), Inviter: RoleConsumer, JoinDials: true}, now, MaxReusableLifetime)
+}
+
+func newToken(t Token, now time.Time, maxLifetime time.Duration) (Token, error) {
 	t.Expires = t.Expires.UTC().Truncate(time.Second)
 	t.Secret = newSecret()
-	if life := t.Expires.Sub(now); life <= 0 || life > MaxTokenLifetime {
-		return Token{}, model.Errorf(model.KindInvalid, "an invitation cannot be valid for %s: use more than zero and at most %s", life, MaxTokenLifetime)
+	if life := t.Expires.Sub(now); life <= 0 || life > maxLifetime {
+		return Token{}, model.Errorf(model.KindInvalid, "an invitation cannot be valid for %s: use more than zero and at most %s", life, maxLifetime)
 	}
 	if err := t.check(); err != nil {
 		return Token{}, err
