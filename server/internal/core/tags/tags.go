@@ -19,6 +19,7 @@ type Reader struct {
 	tree   controller.View
 	sees   func(*tree.Context) bool
 	passed map[level]resolved
+	mounts map[model.Path]map[string]model.Path // by the root of their node, and their mount point there
 }
 
 // level is a path, as seen from a context whose owner is so many hops away.
@@ -89,6 +90,9 @@ func (r *Reader) passedDown(at level) resolved {
 	}
 	if system, there := r.systemAt(at.path); there && len(system.Route) == at.hops {
 		all = r.add(all, &system)
+		if r.sees(&system) {
+			all = r.addSiteTags(all, at.path)
+		}
 	}
 	if c, there := r.tree.Lookup(at.path); there {
 		all = r.add(all, &c)
@@ -108,11 +112,19 @@ func (r *Reader) add(above resolved, c *tree.Context) resolved {
 	if len(own) == 0 || !r.sees(c) {
 		return above
 	}
+	return above.with(own, c.Path)
+}
+
+// with returns the tags overridden by those that are set at a path.
+func (r resolved) with(own model.Tags, from model.Path) resolved {
+	if len(own) == 0 {
+		return r
+	}
 	all := resolved{model.Tags{}, map[string]string{}}
-	maps.Copy(all.tags, above.tags)
-	maps.Copy(all.from, above.from)
+	maps.Copy(all.tags, r.tags)
+	maps.Copy(all.from, r.from)
 	for key, value := range own {
-		all.tags[key], all.from[key] = value, c.Path.String()
+		all.tags[key], all.from[key] = value, from.String()
 	}
 	return all
 }

@@ -59,7 +59,12 @@ func (l *Enrolment) ListInvitations(ctx context.Context) ([]model.Argument, erro
 	t := &model.Table{Columns: []model.Column{
 		{Name: "link", Type: model.TypeString}, {Name: "role", Type: model.TypeString}, {Name: "by", Type: model.TypeString}, {Name: "until", Type: model.TypeTime},
 		{Name: "state", Type: model.TypeString}, {Name: "peer", Type: model.TypeString}, {Name: "again", Type: model.TypeBool},
+		{Name: "used", Type: model.TypeInt64}, {Name: "uses", Type: model.TypeInt64}, {Name: "approval", Type: model.TypeString},
 	}}
+	var err error
+	if t.Rows, err = l.reusableRows(ctx); err != nil {
+		return nil, err
+	}
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
 		state, err := l.invitation(ctx, &c)
 		if err != nil {
@@ -71,13 +76,17 @@ func (l *Enrolment) ListInvitations(ctx context.Context) ([]model.Argument, erro
 		t.Rows = append(t.Rows, []model.Value{
 			model.String(c.Path.Base()), c.SettingNamed(links.SettingRole), model.String(c.SettingNamed(links.SettingInvitedBy).Text()), c.SettingNamed(links.SettingInvitedTill),
 			model.String(state), model.String(c.SettingNamed(links.SettingPeerName).Text()), model.Bool(state != invitationUsed && c.SettingNamed(links.SettingPeer).Text() != ""),
+			{}, {}, {}, // only a reusable invitation has these
 		})
 	}
 	return []model.Argument{{Name: "invitations", Value: model.TableValue(t)}}, nil
 }
 
-// Withdraw cancels an unused invitation.
+// Withdraw cancels an unused invitation, or revokes a reusable one.
 func (l *Enrolment) Withdraw(ctx context.Context, g controller.Arguments) error {
+	if found, err := l.revokeReusable(ctx, g.Text("name", "")); err != nil || found {
+		return err
+	}
 	c, there := l.LinkNamed(g.Text("name", ""))
 	if !there {
 		return &model.Error{Kind: model.KindNotFound, Detail: "there is no link of that name", Remedy: "`banyan invitations` shows those that were made here"}

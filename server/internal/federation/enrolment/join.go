@@ -43,6 +43,9 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if c, there := l.LinkNamed(name); there {
 		return nil, linkExists(&c)
 	}
+	if err := l.checkNotReusable(ctx, name); err != nil {
+		return nil, err
+	}
 	role, dials := g.Text("role", ""), g.Text("dials", "joiner")
 	if role != links.RoleConsumer && role != links.RoleProvider {
 		return nil, model.Errorf(model.KindInvalid, "role %q: use consumer or provider", role)
@@ -220,7 +223,7 @@ func (l *Enrolment) checkSecond(peer model.NodeID, role string, except model.Pat
 		if of && c.Path != except && !c.SettingNamed(links.SettingRevoked).Bool() {
 			return &model.Error{
 				Kind: model.KindExists, Node: l.Self.Name, Detail: l.Self.Name + " is linked with that node already, by its link " + c.Path.Base(),
-				Remedy: "if both nodes still have that link, repair it with a token from `banyan invite --again LINK`; to replace it, run `banyan links revoke " +
+				Remedy: copyRemedy + "; if both nodes still have that link, repair it with a token from `banyan invite --again LINK`; only if no machine uses it any more, run `banyan links revoke " +
 					c.Path.Base() + "` at " + l.Self.Name + " first",
 			}
 		}
@@ -244,10 +247,11 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	if token.Recovery {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "this is a recovery token, not an invitation", Remedy: "use it with `banyan restore`, on the new machine"}
 	}
-	if err := token.CheckExpiry(l.Config.Now()); err != nil {
-		return nil, err
-	}
+	expired := token.CheckExpiry(l.Config.Now())
 	if token.Again {
+		if expired != nil {
+			return nil, expired
+		}
 		return l.joinAgain(ctx, token, g)
 	}
 	if token.Node == l.Self.Node {
@@ -268,6 +272,8 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 		return nil, err
 	case there:
 		return []model.Argument{{Name: "link", Value: model.String(c.Path.Base())}, {Name: "peer", Value: c.SettingNamed(links.SettingPeerName)}}, nil
+	case expired != nil: // only now, so that a playbook can repeat a join for years
+		return nil, expired
 	}
 	// Run all local checks before the invitation is used up.
 	if err := l.checkSecond(token.Node, role, model.Root); err != nil {

@@ -3,6 +3,7 @@ package enrolment
 import (
 	"context"
 
+	"banyan/model"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/offsite"
 )
@@ -14,6 +15,11 @@ type Enrolment struct {
 	succeedRoot func(ctx context.Context, who, why string) error
 	recoveries  recoveries
 	hashes      invitedHashes
+	cached      reusableCache
+
+	// HasHistory reports whether this node has copied history from below a path. It must be set
+	// before the node runs.
+	HasHistory func(ctx context.Context, below model.Path) (bool, error)
 }
 
 // New returns the enrolment part of a node's federation module. rotateRoot replaces the node's root

@@ -18,8 +18,8 @@ import (
 	"banyan/tree"
 )
 
-// Joining returns nil if join attempts are accepted: some link has an invitation, or a recovery
-// token is open.
+// Joining returns nil if join attempts are accepted: there is an invitation, even an ended one
+// whose holders should learn why, or a recovery token is open.
 func (l *Enrolment) Joining() error {
 	if l.recoveries.any(l.Config.Reached()) {
 		return nil
@@ -28,6 +28,9 @@ func (l *Enrolment) Joining() error {
 		if c.SettingNamed(links.SettingInvitedTill).Time() != 0 {
 			return nil
 		}
+	}
+	if all, err := l.reusables(context.Background()); err != nil || len(all) > 0 {
+		return err
 	}
 	return pki.Refuse(pki.InvitationForeign, "there is no open invitation")
 }
@@ -56,6 +59,12 @@ func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request 
 	}
 	if err := links.CheckAddresses(strings.Join(request.GetAddresses(), ",")); err != nil {
 		return nil, err
+	}
+	switch invitation, err := l.reusableFor(ctx, request.GetSecret()); {
+	case err != nil:
+		return nil, err
+	case invitation != "":
+		return l.redeemReusable(ctx, candidate, request, invitation)
 	}
 	for range redeemTries {
 		c, err := l.invited(ctx, request.GetSecret())

@@ -1,0 +1,201 @@
+package enrolment
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"banyan/model"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/tags"
+	"banyan/server/internal/federation/links"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// maxListed keeps the table of probes below the size limit of a value.
+const maxListed = 1000
+
+// withApproval returns the unrevoked links in one state of approval.
+func (l *Enrolment) withApproval(state string) []tree.Context {
+	return slices.DeleteFunc(controller.DirectlyBelow(l.Tree, controller.LinksPath), func(c tree.Context) bool {
+		return links.ApprovalOf(&c) != state || c.SettingNamed(links.SettingRevoked).Bool()
+	})
+}
+
+// waiting returns the links of an invitation's waiting probes; of all invitations for "".
+func (l *Enrolment) waiting(invitation string) []tree.Context {
+	return slices.DeleteFunc(l.withApproval(links.ApprovalWaiting), func(c tree.Context) bool {
+		return invitation != "" && c.SettingNamed(links.SettingJoinedWith).Text() != invitation
+	})
+}
+
+// ListProbes implements /links:probes.
+func (l *Enrolment) ListProbes() []model.Argument {
+	t := &model.Table{Columns: []model.Column{
+		{Name: "link", Type: model.TypeString}, {Name: "state", Type: model.TypeString}, {Name: "invitation", Type: model.TypeString},
+		{Name: "mount", Type: model.TypeString}, {Name: "address", Type: model.TypeString}, {Name: "joined", Type: model.TypeTime}, {Name: "id", Type: model.TypeString},
+	}}
+	points := map[string]model.Value{}
+	for _, mount := range controller.DirectlyBelow(l.Tree, controller.MountsPath) {
+		points[mount.SettingNamed(controller.SettingLink).Text()] = mount.SettingNamed(controller.SettingPath)
+	}
+
+	all := append(l.waiting(""), l.withApproval(links.ApprovalAutomatic)...)
+	for _, c := range all[:min(len(all), maxListed)] {
+		point, mounted := points[c.Path.Base()]
+		if !mounted {
+			point = c.SettingNamed(links.SettingPendingMount)
+		}
+		t.Rows = append(t.Rows, []model.Value{
+			model.String(c.Path.Base()), c.SettingNamed(links.SettingApproval), c.SettingNamed(links.SettingJoinedWith),
+			point, c.SettingNamed(links.SettingJoinedFrom), c.SettingNamed(links.SettingJoinedAt), c.SettingNamed(links.SettingPeer),
+		})
+	}
+	return []model.Argument{{Name: "probes", Value: model.TableValue(t)}, {Name: "more", Value: model.Int64(int64(len(all) - len(t.Rows)))}}
+}
+
+// selected returns the links that a call of approve or reject means, and the names that match none.
+func (l *Enrolment) selected(ctx context.Context, g controller.Arguments) (found []tree.Context, unknown []string, err error) {
+	names, invitation := controller.SplitList(g.Text("probes", "")), g.Text("invitation", "")
+	all, err := l.reusables(ctx)
+	switch _, known := all[invitation]; {
+	case err != nil:
+		return nil, nil, err
+	case g["all"].Bool() == (len(names) > 0), len(names) > 0 && invitation != "":
+		return nil, nil, model.Errorf(model.KindInvalid, "either name the probes, or choose all that are waiting")
+	case invitation != "" && !known:
+		return nil, nil, model.Errorf(model.KindNotFound, "there is no reusable invitation %.80q", invitation)
+	case len(names) == 0:
+		return l.waiting(invitation), nil, nil
+	}
+
+	unknown = slices.Clone(names)
+	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
+		link, peer := c.Path.Base(), c.SettingNamed(links.SettingPeer).Text()
+		means := func(name string) bool { return name == link || name == peer }
+		if slices.ContainsFunc(names, means) {
+			found = append(found, c)
+			unknown = slices.DeleteFunc(unknown, means)
+		}
+	}
+	return found, unknown, nil
+}
+
+// Approve implements /links:approve.
+func (l *Enrolment) Approve(ctx context.Context, g controller.Arguments, by string) ([]model.Argument, error) {
+	defer l.Settle(ctx)
+	defer l.HoldJoins()()
+	probes, unknown, err := l.selected(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	if len(unknown) > 0 {
+		return nil, &model.Error{Kind: model.KindNotFound, Detail: "there is no probe " + controller.Clip(unknown[0], audit.MostShown), Remedy: "`banyan probes` lists them"}
+	}
+	all, err := l.reusables(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return l.decide(ctx, probes, FunctionApprove, by, func(c *tree.Context) ([]store.Change, error) {
+		return l.approval(c, all[c.SettingNamed(links.SettingJoinedWith).Text()].Tags)
+	})
+}
+
+// approval returns the changes that approve a probe; none if it needs no approval.
+func (l *Enrolment) approval(c *tree.Context, siteTags string) ([]store.Change, error) {
+	set := store.Set{Target: store.ByID(c.ID), Settings: []store.Setting{{Name: links.SettingApproval, Value: model.String(links.ApprovalGiven)}}}
+	switch {
+	case c.SettingNamed(links.SettingRevoked).Bool():
+		return nil, model.Errorf(model.KindUnsupported, "the link %s was revoked", c.Path.Base())
+	case links.ApprovalOf(c) == links.ApprovalAutomatic:
+		return []store.Change{set}, nil
+	case links.ApprovalOf(c) != links.ApprovalWaiting:
+		return nil, nil
+	}
+
+	set.Settings = append(set.Settings, store.Setting{Name: auth.SettingEnabled}, store.Setting{Name: links.SettingPendingMount})
+	commit := store.Commit{Changes: []store.Change{set}}
+	point, err := model.ParsePath(c.SettingNamed(links.SettingPendingMount).Text())
+	if err == nil {
+		err = l.addProbeMount(&commit, c.Path.Base(), point, siteTags)
+	}
+	if err != nil {
+		return nil, &model.Error{
+			Kind: model.KindOf(err), Detail: c.Path.Base() + " cannot be mounted: " + err.Error(),
+			Remedy: "to mount it elsewhere, set " + c.Path.String() + ":" + links.SettingPendingMount,
+		}
+	}
+	return commit.Changes, nil
+}
+
+// addProbeMount adds a probe's mount to a commit. The mount accepts no nodes from behind the probe,
+// which nobody would have approved.
+func (l *Enrolment) addProbeMount(commit *store.Commit, link string, point model.Path, siteTags string) error {
+	if err := l.checkFolder(point.Parent()); err != nil {
+		return err
+	}
+	if err := links.CheckMount(l.Tree, point.String(), model.Root); err != nil {
+		return err
+	}
+	if err := l.CheckEnrol(point); err != nil {
+		return err
+	}
+
+	path, _ := controller.MountsPath.Child(link) // it is the name of a link
+	l.addContext(commit, controller.KindMount, path, []store.Setting{
+		{Name: controller.SettingLink, Value: model.String(link)}, {Name: controller.SettingPath, Value: model.String(point.String())},
+		{Name: links.SettingEnrol, Value: model.Bool(false)},
+		{Name: tags.SettingIgnoreTags, Value: model.Bool(true)}, {Name: tags.SettingSiteTags, Value: model.String(siteTags)},
+	})
+	return nil
+}
+
+// Reject implements /links:reject. A name without a link is no error, so that it can be repeated.
+func (l *Enrolment) Reject(ctx context.Context, g controller.Arguments, by string) ([]model.Argument, error) {
+	defer l.Settle(ctx)
+	defer l.HoldJoins()()
+	probes, _, err := l.selected(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+
+	return l.decide(ctx, probes, FunctionReject, by, func(c *tree.Context) ([]store.Change, error) {
+		if links.ApprovalOf(c) != links.ApprovalWaiting {
+			return nil, &model.Error{Kind: model.KindUnsupported, Detail: c.Path.Base() + " is not waiting for approval", Remedy: "remove a mounted site with `banyan retire`"}
+		}
+		return []store.Change{store.Remove{Target: store.ByID(c.ID)}}, nil
+	})
+}
+
+// decide commits the changes for each probe with an audit record. One that fails does not hold up the rest.
+func (l *Enrolment) decide(ctx context.Context, probes []tree.Context, operation, by string, plan func(*tree.Context) ([]store.Change, error)) ([]model.Argument, error) {
+	var changed []string
+	var failures []error
+	for i := range probes {
+		c := &probes[i]
+		changes, err := plan(c)
+		if len(changes) > 0 {
+			row := store.Audit{
+				Who: audit.Text(by), Operation: operation, Path: c.Path.String(), What: "node " + c.SettingNamed(links.SettingPeer).Text(), Outcome: audit.OutcomeDone,
+			}
+			_, err = l.Commits.Do(ctx, store.Commit{Changes: append(changes, row)})
+		}
+		if err != nil {
+			failures = append(failures, err)
+		} else if len(changes) > 0 {
+			changed = append(changed, c.Path.Base())
+		}
+	}
+
+	switch {
+	case len(failures) == 0:
+		return []model.Argument{{Name: "changed", Value: model.String(strings.Join(changed, ","))}}, nil
+	case len(probes) == 1:
+		return nil, failures[0]
+	}
+	return nil, model.Errorf(model.KindOf(failures[0]), "%d of %d probes failed, and the rest are done; the first: %w", len(failures), len(probes), failures[0])
+}

@@ -1,0 +1,182 @@
+package enrolment
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/links"
+	"banyan/store"
+)
+
+// Limits of reusable invitations.
+const (
+	maxReusable    = 100
+	maxUses        = 10_000
+	defaultWaiting = 100
+	maxWaiting     = 1000
+)
+
+// InviteMany implements /links:invite_many.
+func (l *Enrolment) InviteMany(ctx context.Context, g controller.Arguments, by string) ([]model.Argument, error) {
+	if err := l.checkClusterVersion(); err != nil {
+		return nil, err
+	}
+	wanted, err := termsOf(g)
+	if err != nil {
+		return nil, err
+	}
+
+	defer l.HoldJoins()()
+	all, err := l.reusables(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r, exists := all[wanted.Name]
+	switch {
+	case !exists:
+		if r, err = l.createReusable(ctx, &wanted, g, by); err != nil {
+			return nil, err
+		}
+	case r.Revoked: // a playbook that runs again must not undo that
+		return nil, &model.Error{Kind: model.KindExists, Detail: "the invitation " + r.Name + " was revoked", Remedy: "give another name"}
+	case r.terms != wanted:
+		return nil, &model.Error{Kind: model.KindExists, Detail: "an invitation called " + r.Name + " exists with other terms", Remedy: "give another name"}
+	}
+
+	token, err := l.Config.Sealer.Open(r.Token, model.ContextID{}, spaceReusable)
+	if err != nil {
+		return nil, err
+	}
+	return []model.Argument{
+		{Name: "token", Value: model.String(string(token))}, {Name: "expires", Value: model.Instant(model.TimeOf(r.Until))},
+		{Name: "state", Value: model.String(r.state(l.Config.Reached()))}, {Name: "created", Value: model.Bool(!exists)},
+	}, nil
+}
+
+// checkClusterVersion refuses while a member could become the leader that knows no approvals, and
+// would send secrets to any probe.
+func (l *Enrolment) checkClusterVersion() error {
+	if l.Config.Storable(controller.KindLink, links.SettingApproval) {
+		return nil
+	}
+	return &model.Error{Kind: model.KindConflict, Detail: "reusable invitations are newer than the cluster version", Remedy: "upgrade all members first"}
+}
+
+func termsOf(g controller.Arguments) (terms, error) {
+	t := terms{
+		Name: g.Text("name", ""), Uses: g["uses"].Int64(), MaxWaiting: defaultWaiting, Lifetime: pki.TokenLifetime,
+		AutoApprove: g["auto_approve"].Bool(), Addresses: g.Text("addresses", ""),
+	}
+	if v := g["max_waiting"]; !v.IsNone() {
+		t.MaxWaiting = v.Int64()
+	}
+	if v := g["expires"]; !v.IsNone() {
+		t.Lifetime = v.Duration()
+	}
+
+	folder, isTemplate := strings.CutSuffix(g.Text("mount", ""), "/{name}")
+	switch {
+	case !validName.MatchString(t.Name):
+		return t, model.Errorf(model.KindInvalid, "the name of an invitation has %s", nameRule)
+	case t.Uses < 1 || t.Uses > maxUses:
+		return t, model.Errorf(model.KindInvalid, "uses must be from 1 to %d", maxUses)
+	case t.MaxWaiting < 1 || t.MaxWaiting > maxWaiting:
+		return t, model.Errorf(model.KindInvalid, "max_waiting must be from 1 to %d", maxWaiting)
+	case !isTemplate || strings.Trim(folder, "/") == "": // at the root, a probe could take a name such as "tenants"
+		return t, &model.Error{Kind: model.KindInvalid, Detail: "the mount of a reusable invitation is a folder followed by {name}", Remedy: "write it like '/sites/{name}'"}
+	}
+
+	tags, err := mergeTags("", g.Text("tags", ""))
+	if err != nil {
+		return t, err
+	}
+	t.Tags = tags
+	t.Folder, err = model.ParsePath(folder)
+	return t, err
+}
+
+func (l *Enrolment) createReusable(ctx context.Context, wanted *terms, g controller.Arguments, by string) (reusable, error) {
+	if _, there := l.LinkNamed(wanted.Name); there {
+		return reusable{}, &model.Error{Kind: model.KindExists, Detail: "a link called " + wanted.Name + " exists already", Remedy: "give another name"}
+	}
+	if err := l.checkFolder(wanted.Folder); err != nil {
+		return reusable{}, err
+	}
+	addresses, err := l.ownAddresses(g)
+	if err != nil {
+		return reusable{}, err
+	}
+	forgotten, err := l.evictReusable(ctx)
+	if err != nil {
+		return reusable{}, err
+	}
+
+	now := l.Config.Reached()
+	token, err := pki.NewReusableToken(l.Self.Node, addresses, now, wanted.Lifetime)
+	if err != nil {
+		return reusable{}, err
+	}
+	r := reusable{
+		terms: *wanted, Hash: token.Secret.Hash(), By: by, Until: token.Expires, Restore: l.latestRestore(),
+		Token: l.Config.Sealer.Seal([]byte(token.Reveal()), model.ContextID{}, spaceReusable),
+	}
+	return r, l.saveReusable(ctx, &r, forgotten...)
+}
+
+// evictReusable returns the change that forgets an ended invitation, if the node has its maximum.
+func (l *Enrolment) evictReusable(ctx context.Context) ([]store.Change, error) {
+	all, err := l.reusables(ctx)
+	if err != nil || len(all) < maxReusable {
+		return nil, err
+	}
+	for _, r := range slices.SortedFunc(maps.Values(all), func(a, b reusable) int { return a.Until.Compare(b.Until) }) {
+		if r.state(l.Config.Reached()) != invitationOpen && len(l.waiting(r.Name)) == 0 {
+			return []store.Change{store.DeleteRecord{Space: spaceReusable, Key: r.Name}}, nil
+		}
+	}
+	return nil, &model.Error{Kind: model.KindExhausted, Detail: "a node has at most 100 reusable invitations", Remedy: "revoke one, and approve or reject its probes"}
+}
+
+// revokeReusable revokes the reusable invitation of a name, and reports whether there is one.
+func (l *Enrolment) revokeReusable(ctx context.Context, name string) (bool, error) {
+	defer l.HoldJoins()()
+	all, err := l.reusables(ctx)
+	r, there := all[name]
+	if !there || r.Revoked {
+		return there, err
+	}
+	r.Revoked, r.Token = true, nil
+	return true, l.saveReusable(ctx, &r)
+}
+
+// checkNotReusable refuses the name of a reusable invitation for another one, since both are
+// revoked by name.
+func (l *Enrolment) checkNotReusable(ctx context.Context, name string) error {
+	all, err := l.reusables(ctx)
+	if _, there := all[name]; there {
+		return &model.Error{Kind: model.KindExists, Detail: "a reusable invitation is called " + name, Remedy: "give another name"}
+	}
+	return err
+}
+
+// reusableRows returns the reusable invitations as rows of /links:invitations.
+func (l *Enrolment) reusableRows(ctx context.Context) (rows [][]model.Value, err error) {
+	all, err := l.reusables(ctx)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		r, approval := all[name], "manual"
+		if l.approvesItself(&r) {
+			approval = links.ApprovalAutomatic
+		}
+		rows = append(rows, []model.Value{
+			model.String(name), model.String(links.RoleConsumer), model.String(r.By), model.Instant(model.TimeOf(r.Until)),
+			model.String(r.state(l.Config.Reached())), model.String(""), model.Bool(false),
+			model.Int64(r.Used), model.Int64(r.Uses), model.String(approval),
+		})
+	}
+	return rows, err
+}

@@ -1,0 +1,136 @@
+package links
+
+import (
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/tree"
+)
+
+// The settings of a link whose probe joined with a reusable invitation.
+const (
+	SettingApproval     = "approval"
+	SettingJoinedWith   = "joined_with"
+	SettingJoinedFrom   = "joined_from"
+	SettingJoinedAt     = "joined_at"
+	SettingPendingMount = "pending_mount"
+)
+
+// Values of SettingApproval. Other links have none, since a person made each one's invitation.
+const (
+	ApprovalWaiting   = "waiting"   // it cannot connect, and has no mount
+	ApprovalAutomatic = "automatic" // it is mounted, but gets no secrets
+	ApprovalGiven     = "approved"
+)
+
+// SecretWithheld is part of the refusal to send a secret to such a probe.
+const SecretWithheld = "is a secret, and no person has approved the probe"
+
+// ApprovalSettings declares those settings.
+var ApprovalSettings = []model.Setting{
+	{Name: SettingApproval, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+		Description: "For a probe that joined with a reusable invitation: waiting, automatic (it gets no secrets) or approved."},
+	{Name: SettingJoinedWith, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Name of the reusable invitation that the probe used."},
+	{Name: SettingJoinedFrom, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Network address from which it used that invitation."},
+	{Name: SettingJoinedAt, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When it used that invitation."},
+	{Name: SettingPendingMount, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Where a waiting probe will be mounted once it is approved."},
+}
+
+// ApprovalOf returns a link's SettingApproval.
+func ApprovalOf(link *tree.Context) string { return link.SettingNamed(SettingApproval).Text() }
+
+// CheckApproval refuses changes to what the node records about a probe's approval.
+func CheckApproval(p *controller.Proposal) error {
+	for _, name := range []string{SettingApproval, SettingJoinedWith, SettingJoinedFrom, SettingJoinedAt} {
+		if _, given := p.Given(name); given {
+			return &model.Error{Kind: model.KindUnsupported, Detail: name + " is set by the node", Remedy: "use `banyan probes approve` or `banyan probes reject`"}
+		}
+	}
+	return nil
+}
+
+// namedHere reports whether a link's peer goes by the name that this node gave it. Probes from one
+// image may all call themselves the same.
+func (l *Links) namedHere(link string) bool {
+	c, there := l.LinkNamed(link)
+	return there && ApprovalOf(&c) != ""
+}
+
+// withholdSecrets refuses a request that carries a secret to a probe that no person has approved.
+// Every request for a provider passes here, including those from the tiers above.
+func (l *Links) withholdSecrets(link string, q *router.Request) error {
+	c, there := l.LinkNamed(link)
+	if !there || ApprovalOf(&c) == "" || ApprovalOf(&c) == ApprovalGiven {
+		return nil
+	}
+	secret := l.secretIn(q)
+	if secret == "" {
+		return nil
+	}
+	return &model.Error{
+		Kind: model.KindDenied, Node: l.Self.Name, Detail: secret + " " + SecretWithheld + " " + link,
+		Remedy: "check that the probe is yours, then run `banyan probes approve " + link + "` at " + l.Self.Name,
+	}
+}
+
+// secretIn returns the name of a secret setting or parameter that a request has a value for, or "".
+func (l *Links) secretIn(q *router.Request) string {
+	function, given := "", q.Arguments
+	switch q.Op {
+	case controller.OpCall:
+		function = q.Name
+	case controller.OpSet:
+		given = []model.Argument{{Name: q.Name, Value: q.Value}}
+	}
+
+	for _, e := range append([]router.Edit{{Path: q.Path, Kind: q.Kind, Settings: given}}, q.Edits...) {
+		claimed := &model.Schema{Kind: e.Kind}
+		if c, there := l.Tree.Lookup(e.Path); there && e.Kind == "" {
+			claimed = c.Schema
+		}
+		for _, a := range e.Settings {
+			if !a.Value.IsNone() && l.maybeSecret(claimed, function, a.Name) {
+				return a.Name
+			}
+		}
+	}
+	return ""
+}
+
+// maybeSecret reports whether a setting, or a parameter of a function, counts as a secret. The probe
+// declares its own schemas, so only this node's can say that one is not. If the kind lacks the name
+// here, it is a secret if it is one in any kind.
+func (l *Links) maybeSecret(claimed *model.Schema, function, name string) bool {
+	if secret, _ := secrecyOf(claimed, function, name); secret {
+		return true
+	}
+
+	if own, known := l.Kinds[claimed.Kind]; known {
+		if secret, declared := secrecyOf(own.Schema, function, name); declared {
+			return secret
+		}
+	}
+	for _, other := range l.Kinds {
+		if secret, _ := secrecyOf(other.Schema, function, name); secret {
+			return true
+		}
+	}
+	return false
+}
+
+// secrecyOf looks up a parameter of a function, or a setting if function is empty.
+func secrecyOf(schema *model.Schema, function, name string) (secret, declared bool) {
+	if function == "" {
+		at := schema.SettingIndex(name)
+		return at >= 0 && schema.Settings[at].Secret, at >= 0
+	}
+	f := schema.FunctionIndex(function)
+	if f < 0 {
+		return false, false
+	}
+	parameters := schema.Functions[f].Parameters
+	at := slices.IndexFunc(parameters, func(p model.Field) bool { return p.Name == name })
+	return at >= 0 && parameters[at].Secret, at >= 0
+}
