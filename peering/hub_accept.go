@@ -191,6 +191,8 @@ func refuse(reason pki.Refusal) *model.Error {
 		return pki.Refuse(reason, "the link was revoked")
 	case pki.Disabled:
 		return pki.Refuse(reason, "the link is disabled")
+	case pki.Unapproved:
+		return pki.Refuse(reason, pki.AwaitsApproval)
 	default:
 		return pki.Refuse(reason, "the link was changed")
 	}

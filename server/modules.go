@@ -217,7 +217,7 @@ func (n *Node) compose(context.Context) error {
 			Quotas: func() links.Quotas { return n.tenants }, PurgedAll: n.withdrawal.PurgedAll,
 			Mute: func() []peering.MuteNode { return n.mute.Nodes() },
 		},
-		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve, Purges: n.withdrawal,
+		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve, Purges: n.withdrawal, HasHistory: n.history.HasCopies,
 		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.SucceedRoot(ctx, who, why) },
 	})
 	if err != nil {

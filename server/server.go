@@ -73,11 +73,19 @@ func (s *Server) Alive(ctx context.Context) bool {
 // Call runs a function as the first administrator, for the program that owns the data directory.
 // It may be used once Config.Serving has been called. On a follower it fails as unavailable.
 func (s *Server) Call(ctx context.Context, function model.Address, arguments []model.Argument) error {
+	return s.execute(ctx, Request{Op: OpCall, Path: function.Path, Name: function.Name, Arguments: arguments})
+}
+
+// Set changes a setting, under the same conditions as Call.
+func (s *Server) Set(ctx context.Context, setting model.Address, value model.Value) error {
+	return s.execute(ctx, Request{Op: OpSet, Path: setting.Path, Name: setting.Name, Value: value})
+}
+
+func (s *Server) execute(ctx context.Context, request Request) error {
 	n := s.node.Load()
 	if n == nil {
 		return model.Errorf(model.KindUnavailable, "the node is not running in this process")
 	}
-	request := Request{Op: OpCall, Path: function.Path, Name: function.Name, Arguments: arguments}
 	_, err := n.router.Execute(ctx, auth.Principal(AdminName, s.cfg.Name), request)
 	return err
 }

@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
 	"banyan/store"
 	"banyan/tree"
@@ -183,6 +184,7 @@ func (s *Service) retire(ctx context.Context, path model.Path, found *site, dele
 		changes = append(changes, store.Remove{Target: store.ByID(c.ID), Below: true})
 	}
 	changes = append(changes, s.changesOf(found.meters)...)
+	changes = append(changes, enrolment.Retired(found.points)...)
 	for i := range found.shared {
 		export := &found.shared[i]
 		others := store.Setting{Name: controller.SettingLinks, Value: model.String(strings.Join(found.otherLinks(export), ","))}

@@ -58,6 +58,8 @@ func (f *Fleet) Module() controller.Module {
 				switch changed[i].Schema.Kind {
 				case controller.KindNode:
 					controller.Signal(f.describeNow)
+				case controller.KindLink:
+					f.retryApproved(&changed[i])
 				case kindAssignment:
 					controller.Signal(f.wake)
 				}

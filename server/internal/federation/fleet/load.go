@@ -72,7 +72,7 @@ func (f *Fleet) sitesOf(a *assignment) []*site {
 	slices.SortFunc(all, func(a, b *site) int { return a.root.Compare(b.root) })
 	reader := tags.NewReader(f.cfg.Tree, d, a.author.Principal)
 	for _, s := range all {
-		if other := found[s.Node]; (other == nil || s.hops < other.hops) && a.tags.Matches(reader.At(s.root)) {
+		if other := found[s.Node]; (other == nil || s.hops < other.hops) && a.tags.Matches(reader.ForAssignments(s.root)) {
 			found[s.Node] = s
 		}
 	}

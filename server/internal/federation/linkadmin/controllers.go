@@ -52,6 +52,16 @@ func (m linksController) Call(ctx context.Context, at *tree.Context, function st
 		return m.ListInvitations(ctx)
 	case enrolment.FunctionWithdraw:
 		return nil, m.Withdraw(ctx, controller.ArgumentsOf(arguments))
+	case enrolment.FunctionInviteMany:
+		return m.InviteMany(ctx, controller.ArgumentsOf(arguments), by.Chain.String())
+	case enrolment.FunctionProbes:
+		return m.ListProbes(), nil
+	case enrolment.FunctionApprove:
+		return m.Approve(ctx, controller.ArgumentsOf(arguments), by.Chain.String())
+	case enrolment.FunctionReject:
+		return m.Reject(ctx, controller.ArgumentsOf(arguments), by.Chain.String())
+	case enrolment.FunctionTagSite:
+		return nil, m.TagSite(ctx, controller.ArgumentsOf(arguments), by)
 	case uptake.FunctionName:
 		return m.uptake.List(ctx, controller.ArgumentsOf(arguments)["check"].Bool()), nil
 	case links.FunctionListening:
@@ -93,6 +103,9 @@ func (k linkController) Check(ctx context.Context, p *controller.Proposal) error
 		}
 		if _, given := p.Given(links.SettingPeerMembers); given {
 			return &model.Error{Kind: model.KindUnsupported, Detail: links.SettingPeerMembers + " is set by the node", Remedy: "set addresses, or follow_members to false"}
+		}
+		if err := links.CheckApproval(p); err != nil {
+			return err
 		}
 		if err := offsite.CheckKeep(p); err != nil {
 			return err
@@ -191,6 +204,9 @@ func (k mountController) Check(_ context.Context, p *controller.Proposal) error 
 		return err
 	}
 	if err := isolation.AdmitMount(p); err != nil {
+		return err
+	}
+	if err := enrolment.CheckSiteTags(p); err != nil {
 		return err
 	}
 	if err := links.CheckPaceSettings(p); err != nil {

@@ -169,6 +169,9 @@ func (e *linkExplainer) settings() bool {
 	case e.c.SettingNamed(links.SettingRevoked).Bool():
 		e.say("settings", doctor.Failed, administrator, "the link was revoked at this node")
 		return false
+	case e.c.SettingNamed(links.SettingApproval).Text() == links.ApprovalWaiting:
+		e.say("settings", doctor.Failed, "if it is yours, run `banyan probes approve "+e.c.Path.Base()+"`", "the probe is waiting for approval")
+		return false
 	case !e.c.SettingNamed(auth.SettingEnabled).Bool():
 		e.say("settings", doctor.Failed, "banyan set "+e.c.Path.String()+":enabled true", "the link is disabled on this node")
 		return false

@@ -6,6 +6,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/tags"
 	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/links/uptake"
@@ -55,7 +56,7 @@ var LinksSchema = model.Schema{
 				{Name: "link", Type: model.TypeString, Description: "Name of the link here."},
 				{Name: "peer", Type: model.TypeString, Description: "Name of the other node."},
 			}},
-	}),
+	}, enrolment.ReusableFunctions),
 }
 
 var linkSchema = model.Schema{
@@ -75,7 +76,7 @@ var linkSchema = model.Schema{
 		{Name: links.SettingInvitedTill, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When the invitation expires."},
 		{Name: links.SettingInvitedBy, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Who made the invitation."},
 		{Name: links.SettingAttempt, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "Identifies the attempt that redeemed the invitation, so that it can be retried."},
-	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings, []model.Setting{links.ServerNameSetting}),
+	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings, []model.Setting{links.ServerNameSetting}, links.ApprovalSettings),
 	Variables: slices.Concat([]model.Variable{
 		{Name: links.VariableState, Type: model.TypeString, Description: "One of invited, connecting, starting, up, partial (some mounts or exports are not up), idle (none is in use), stalled, stale, refused, withdrawn, disabled and revoked."},
 		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},
@@ -130,7 +131,7 @@ var mountSchema = model.Schema{
 		{Name: links.SettingExport, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the other node's export. Empty means its only export, or the one created with the link."},
 		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightAdminister, Description: "Where to mount the tree. This node must have no contexts of its own there."},
 		links.PaceSettings[0], links.PaceSettings[1], links.MemorySetting, replication.CopySetting, replication.CopyWhereSetting,
-	}, links.PermitSettings),
+	}, links.PermitSettings, tags.MountSettings),
 	Variables: []model.Variable{
 		{Name: links.VariableState, Type: model.TypeString, Description: "One of good, stale, withdrawn (no longer exported), refused and loop (this node's own data came back and was rejected)."},
 		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},

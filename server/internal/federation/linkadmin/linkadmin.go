@@ -53,6 +53,8 @@ type Config struct {
 	// History answers the requests of consumers for past values.
 	History func(ctx context.Context, link string, request *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error)
 	Purges  Purges
+	// HasHistory is as in enrolment.Enrolment.
+	HasHistory func(ctx context.Context, below model.Path) (bool, error)
 	// RotateRoot replaces the node's root CA.
 	RotateRoot func(ctx context.Context, who, why string) error
 }
@@ -65,6 +67,7 @@ func New(cfg Config) (*Federation, error) {
 	}
 	f := &Federation{Links: l, Replication: replication.New(l, cfg.Logs, cfg.Searcher), Shelf: offsite.NewKeptShelf(l), sent: offsite.NewSent(cfg.Backups, l)}
 	f.Enrolment = enrolment.New(l, f.Shelf, cfg.RotateRoot)
+	f.HasHistory = cfg.HasHistory
 	f.uptake, f.purges = &uptake.Tracker{Links: l}, cfg.Purges
 	events := f.ExportsOfEvents
 	l.Connect(peering.HubConfig{
@@ -96,7 +99,7 @@ func (f *Federation) Module() controller.Module {
 	return controller.Module{
 		Name: "links",
 		Kinds: []controller.Declaration{
-			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true, links.FunctionListening: true, uptake.FunctionName: true}}},
+			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, enrolment.FunctionProbes: true, links.FunctionNodes: true, links.FunctionListening: true, uptake.FunctionName: true}}},
 			{Schema: linkSchema, Kind: controller.Kind{Controller: linkController{f}, Folder: controller.LinksPath, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
 			{
 				Schema: ExportSchema, Defaults030: links.NoConsent(),

@@ -166,6 +166,8 @@ func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.N
 	switch {
 	case c.SettingNamed(SettingRevoked).Bool():
 		cfg.Refused, cfg.Refusal, cfg.Purged = true, pki.Revoked, l.Config.PurgedAll(ctx, c.ID)
+	case ApprovalOf(c) == ApprovalWaiting:
+		cfg.Refused, cfg.Refusal = true, pki.Unapproved
 	case !c.SettingNamed(auth.SettingEnabled).Bool():
 		cfg.Refused, cfg.Refusal = true, pki.Disabled
 	}

@@ -158,7 +158,7 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 	m.mirror = peering.NewMirror(peering.MirrorConfig{
 		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: keeper{kept, l},
 		Room: l.contextsLeft, KeepOutages: kept.KeepOutages, Outages: kept.Outages(),
-		Admit: l.admitterOf(at.Path, peer), FixedName: l.InTenant(at.Path),
+		Admit: l.admitterOf(at.Path, peer), FixedName: l.InTenant(at.Path) || l.namedHere(at.Link),
 	}, rows, place)
 	go func() {
 		defer close(m.done)

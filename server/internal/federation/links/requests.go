@@ -42,6 +42,9 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 	if !mounted {
 		return router.Response{}, model.Errorf(model.KindUnavailable, "there is no link to the owner")
 	}
+	if err := l.withholdSecrets(p.Link, &q); err != nil {
+		return router.Response{}, err
+	}
 	if l.InTenant(p.Path) && !q.Look {
 		if err := l.Config.Quotas().AdmitForwarded(p.Path, &q); err != nil {
 			return router.Response{}, err

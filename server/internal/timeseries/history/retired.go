@@ -141,3 +141,9 @@ func (h *History) Retire(ctx context.Context, site model.Path, deleteCopies bool
 	}
 	return h.archive.Erase(ctx, keys)
 }
+
+// HasCopies reports whether any series was copied from below a path.
+func (h *History) HasCopies(ctx context.Context, below model.Path) (bool, error) {
+	keys, err := h.archive.Copies(ctx, below)
+	return len(keys) > 0, err
+}
