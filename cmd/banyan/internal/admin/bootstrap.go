@@ -24,6 +24,7 @@ type Bootstrap struct {
 	dir, config, recipient  string
 	passwordFile, tokenFile string
 	password, token         string
+	acceptFleet             bool
 	node                    newNode
 	link                    firstLink
 	Cluster                 firstCluster
@@ -57,6 +58,7 @@ lost its data replaces its earlier self.`,
 	flags.StringVar(&b.passwordFile, "password-file", "", "`FILE` with the password to give the user admin")
 	flags.StringVar(&b.tokenFile, "token-file", "", "`FILE` with an invitation to redeem")
 	flags.StringVar(&b.recipient, "recovery-recipient", "", "public half (age1...) of the recovery key for backups")
+	flags.BoolVar(&b.acceptFleet, "accept-fleet", false, acceptFleetUsage)
 	b.node.add(cmd, "0.0.0.0")
 	b.link.add(cmd)
 	b.Cluster.add(cmd)
@@ -66,12 +68,28 @@ lost its data replaces its earlier self.`,
 // flagsFromEnvironment sets the command's own flags that were not given.
 func flagsFromEnvironment(cmd *cobra.Command) (err error) {
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		name := bootstrapPrefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+		name := variableOf(f)
 		if value := os.Getenv(name); value != "" && !f.Changed && f.Value.Set(value) != nil {
 			err = cli.Usagef(cmd, "%s: %q is not a valid %s", name, value, f.Value.Type())
 		}
 	})
 	return err
+}
+
+// warnOfUnknownVariables names the variables that have the prefix but no meaning. It never shows a
+// value, which may be a secret under a misspelled name.
+func (b *Bootstrap) warnOfUnknownVariables(cmd *cobra.Command) {
+	known := map[string]bool{bootstrapPrefix + "PASSWORD": true, bootstrapPrefix + "TOKEN": true}
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { known[variableOf(f)] = true })
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, bootstrapPrefix) && !known[name] {
+			b.Note("Warning: %s is unknown, and is ignored. `banyan bootstrap --help` lists the options.", cli.Clean(name))
+		}
+	}
+}
+
+func variableOf(f *pflag.Flag) string {
+	return bootstrapPrefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
 }
 
 // secretFrom returns the content of a file, or else a variable's value.
@@ -91,6 +109,7 @@ func secretFrom(file, variable string) (string, error) {
 }
 
 func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
+	b.warnOfUnknownVariables(cmd)
 	if err := flagsFromEnvironment(cmd); err != nil {
 		return err
 	}
@@ -116,7 +135,7 @@ func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 	b.Cluster.Invite = b.InviteSelf
 	first := &setup.FirstStart{
 		File: b.file, Hosts: b.node.hosts, Password: b.password, Recipient: b.recipient, Token: b.token, Join: b.link.texts(), Secrets: b.link.secrets,
-		Cluster: b.Cluster.Cluster, Log: server.NewLogger(b.file.Log, b.file.Name).Named("bootstrap"),
+		AcceptFleet: b.acceptFleet, Cluster: b.Cluster.Cluster, Log: server.NewLogger(b.file.Log, b.file.Name).Named("bootstrap"),
 	}
 	if err := first.CreateNode(ctx); err != nil {
 		if ctx.Err() != nil {
@@ -149,5 +168,6 @@ func (b *Bootstrap) check(cmd *cobra.Command) (err error) {
 			return err
 		}
 	}
+	b.link.nodeExists = b.file.Data != "" && setup.HoldsNode(b.file.Data)
 	return cmp.Or(b.node.check(cmd), b.link.check(cmd, b.token, cmp.Or(b.file.Listeners.Links, b.node.links)), b.Cluster.check(cmd))
 }

@@ -16,6 +16,8 @@ type firstLink struct {
 	mount, right string
 	exports      []string
 	secrets      bool
+
+	nodeExists bool // it may have joined already, so it judges the token's expiry itself
 }
 
 func (l *firstLink) add(cmd *cobra.Command) {
@@ -57,6 +59,9 @@ func (l *firstLink) check(cmd *cobra.Command, text, links string) error {
 	}
 	if _, err := model.ParseRight(l.right); l.right != "" && err != nil {
 		return cli.Usagef(cmd, "--right: %v", err)
+	}
+	if l.nodeExists {
+		return nil
 	}
 	return token.CheckExpiry(time.Now())
 }

@@ -22,6 +22,8 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
+const acceptFleetUsage = "let the nodes above apply their fleet assignments, as far as --export and --right allow"
+
 // setupRun is one run of `banyan setup`.
 type setupRun struct {
 	*cli.Invocation
@@ -58,7 +60,7 @@ the cause and run the command again: an existing node keeps its name, addresses 
 	s.link.add(cmd)
 	s.proxy.Add(cmd)
 	cmd.Flags().StringVar(&s.label, "label", "", "display name of the site (any Unicode text)")
-	cmd.Flags().BoolVar(&s.acceptFleet, "accept-fleet", false, "let the nodes above apply their fleet assignments, as far as --export and --right allow")
+	cmd.Flags().BoolVar(&s.acceptFleet, "accept-fleet", false, acceptFleetUsage)
 	return cmd
 }
 
@@ -75,6 +77,7 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	links := s.node.links
 	if file, err := server.LoadFile(filepath.Join(s.service.Dir, configName)); err == nil {
 		links = file.Listeners.Links
+		s.link.nodeExists = setup.HoldsNode(file.Data)
 	}
 	if err := cmp.Or(s.node.check(cmd), s.link.check(cmd, token, links)); err != nil {
 		return err
@@ -233,6 +236,10 @@ func (s *setupRun) joinInviter(ctx context.Context, at *cli.Client, given cli.Na
 		if got, _ := at.Trees.Get(at.Prove(ctx), state); got.GetValue().GetStringValue() == "up" {
 			break
 		}
+		detail, _ := at.Trees.Get(at.Prove(ctx), &apiv1.GetRequest{Address: cli.LinksPath.String() + "/" + link + ":detail"})
+		if strings.Contains(detail.GetValue().GetStringValue(), pki.AwaitsApproval) {
+			return s.printWaiting(link, peer)
+		}
 		select {
 		case <-time.After(200 * time.Millisecond):
 		case <-ctx.Done():
@@ -243,4 +250,12 @@ func (s *setupRun) joinInviter(ctx context.Context, at *cli.Client, given cli.Na
 		return s.PrintJSON(map[string]string{"link": link, "peer": peer})
 	}
 	return s.Printf("linked with %s, and the link is up\n", cli.Clean(peer))
+}
+
+// printWaiting reports success, since nothing is left to do on this machine.
+func (s *setupRun) printWaiting(link, peer string) error {
+	if s.JSON {
+		return s.PrintJSON(map[string]string{"link": link, "peer": peer, "approval": "waiting"})
+	}
+	return s.Printf("joined %s, and waiting for `banyan probes approve` there\n", cli.Clean(peer))
 }

@@ -62,12 +62,12 @@ func (c *Invocation) PrintInvitation(answer *apiv1.CallResponse, purpose, use st
 	}
 	ends := Result(answer, "expires")
 	c.Note("%s. It works once, until %s (%s). %s", purpose, Clean(ends), Clean(Span(time.Second-AgeOf(ends))), use)
-	c.noteAddresses(Result(answer, "token"))
+	c.NoteAddresses(Result(answer, "token"))
 	return c.Printf("%s\n", Clean(Result(answer, "token")))
 }
 
-// noteAddresses says where a token leads, since a wrong address shows only at the other machine.
-func (c *Invocation) noteAddresses(text string) {
+// NoteAddresses says where a token leads, since a wrong address shows only at the other machine.
+func (c *Invocation) NoteAddresses(text string) {
 	token, err := pki.ParseToken(text)
 	if err != nil {
 		return // not a token for a link

@@ -18,8 +18,11 @@ func newTags(c *cli.Invocation) *cobra.Command {
 		Short: "Show or change the tags of a context",
 		Long: `Show the tags of a context and where each comes from, or set and remove some. Tags are
 inherited downwards, and the nearest value wins. The tags of /system apply to everything the node
-owns. Tags are labels in queries, and select alerts in routes.`,
+owns. Tags are labels in queries, and select alerts in routes.
+
+The tags of a mount point are stored at this node, and override those of the site's /system.`,
 		Example: `  banyan tags /system site=berlin env=prod
+  banyan tags /sites/berlin region=east
   banyan tags /sites/berlin/devices/pump
   banyan tags /devices/hall --remove floor`,
 		Args:              cobra.MinimumNArgs(1),
@@ -59,6 +62,9 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 			}
 			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Tags: change}}}
 			done, err := cli.Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			if err != nil && isSite(ctx, at, path) {
+				return tagSite(ctx, c, at, path, change)
+			}
 			if err != nil {
 				return err
 			}
@@ -67,6 +73,21 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 	}
 	cmd.Flags().StringSliceVar(&remove, "remove", nil, "remove the context's own tags with these `KEYS`")
 	return cmd
+}
+
+// isSite reports whether a path is where a node is mounted, which is not a context.
+func isSite(ctx context.Context, at *cli.Client, path model.Path) bool {
+	info, err := at.Trees.Describe(at.Prove(ctx), &apiv1.DescribeRequest{Path: path.String() + cli.SystemPath.String()})
+	return err == nil && info.GetKind() == "node"
+}
+
+// tagSite stores tags in the site's mount, where the site cannot change them.
+func tagSite(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path, change model.Tags) error {
+	given := cli.Named{Texts: cli.Texts("site", path.String(), "tags", change.Encode())}
+	if _, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "tag_site"}, given); err != nil {
+		return err
+	}
+	return c.PrintDone("changed the tags of "+path.String(), cli.DoneJSON{Mirrored: true})
 }
 
 // checkOwnTags refuses to remove a tag that a context only inherits, since it would keep it.

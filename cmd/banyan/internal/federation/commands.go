@@ -12,7 +12,7 @@ import (
 // Commands returns the top-level commands of this package.
 func Commands(c *cli.Invocation) []*cobra.Command {
 	return cli.InGroup(cli.GroupAccess,
-		newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newNodes(c),
+		newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newProbes(c), newNodes(c),
 		newExports(c), newMounts(c), newFleet(c), newRehearse(c),
 	)
 }

@@ -28,10 +28,11 @@ that is not up. A mount's enrol settings limit which indirect nodes are accepted
 // newInvitations shows and withdraws invitations.
 func newInvitations(c *cli.Invocation) *cobra.Command {
 	cmd := linksTable(c, "invitations", "invitations", "List and revoke invitations", `List the invitations created on this node, with their link, creator, expiry and state. An
-expired invitation is removed after a day, together with its unused link.`,
-		"  banyan invitations\n  banyan invitations revoke berlin", "link", "role", "by", "until", "state", "peer", "again")
-	cmd.AddCommand(revokeBelow(c, linksDo(c, "revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "Revoke an unused invitation",
-		"Revoke an unused invitation and remove the link that was created with it.", "  banyan invitations revoke berlin\n  banyan invitations revoke kiel --below /regions/north")))
+expired invitation is removed after a day, together with its unused link. A reusable one
+stays listed, with how many of its uses are gone.`,
+		"  banyan invitations\n  banyan invitations revoke berlin", "link", "role", "by", "until", "state", "peer", "again", "used", "uses", "approval")
+	cmd.AddCommand(revokeBelow(c, linksDo(c, "revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "Revoke an invitation",
+		"Revoke an unused invitation and remove the link that was created with it. A reusable\ninvitation admits no more probes; those that have joined stay.", "  banyan invitations revoke berlin\n  banyan invitations revoke kiel --below /regions/north")))
 	return cmd
 }
 
@@ -48,6 +49,9 @@ func linksTable(c *cli.Invocation, use, function, short, long, example string, c
 			return err
 		}
 		list := cli.TableOf(answer, function)
+		if more := cli.Result(answer, "more"); more != "" && more != "0" {
+			c.Note("%s more are not listed.", cli.Clean(more))
+		}
 		if !c.JSON {
 			t := list.Print(columns...)
 			for _, row := range t.Rows {

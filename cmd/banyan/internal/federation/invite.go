@@ -21,9 +21,10 @@ func newInvite(c *cli.Invocation) *cobra.Command {
 	var expires time.Duration
 	var secrets bool
 	var proxy cli.ProxyFlags
+	var many manyFlags
 	cmd := &cobra.Command{
 		Use:   "invite NAME --as consumer|provider | invite --again LINK",
-		Short: "Create a link and a one-time invitation to it",
+		Short: "Invite another node, or many probes",
 		Long: `Create the link NAME and a one-time token that another node redeems with "banyan join". As
 consumer, this node mounts the peer's tree at --mount. As provider, it exports its own tree
 according to --export and --right. The peer supplies its side when it joins. The token goes
@@ -32,6 +33,10 @@ to standard output, the instructions to standard error. For a customer's site, s
 
 --address may be the address in your browser. A peer that reaches the console then reaches
 this node too, through any reverse proxy or firewall that passes WebSockets.
+
+--uses makes one invitation for many probes, which may last up to two years instead of 30
+days. Each probe gets a link of its own, and waits for "banyan probes approve". Repeating
+the command prints the same token.
 
 --below has a mounted node, such as a region, invite a probe of its own. You need administer
 on its /links, in your rules and in every export on the way.
@@ -43,6 +48,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
   banyan invite berlin --as consumer --mount /sites/berlin --address https://hq.example.org
   banyan invite hq --as provider --export '/devices/**,/sites/**' --right operate --dials inviter
   banyan invite kiel --below /regions/north --mount /regions/north/sites/kiel
+  banyan invite shops --as consumer --uses 500 --expires 2160h --mount '/sites/{name}'
   banyan invite --again berlin
   banyan --profile north invite berlin --as consumer --mount /sites/berlin | ssh berlin banyan join -`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -52,6 +58,9 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			return cobra.ExactArgs(1)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if many.wanted(cmd, mount) {
+				return many.invite(c, cmd, args, cli.Texts("mount", mount, "addresses", strings.Join(addresses, ","), "expires", expires.String()))
+			}
 			if cmd.Flags().Changed("below") {
 				if again != "" || as != "" && as != "consumer" {
 					return cli.Usagef(cmd, "--below invites a new probe, so it takes neither --again nor --as provider")
@@ -106,6 +115,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
 	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT or https://HOST at which the peer reaches this node (default the announced addresses and the listen address, or this host's names and addresses if it listens on all interfaces)")
 	proxy.Add(cmd)
+	many.add(cmd)
 	cli.CompleteWords(cmd, "as", "consumer", "provider")
 	_ = cmd.RegisterFlagCompletionFunc("again", c.CompleteChild(cli.LinksPath))
 	_ = cmd.RegisterFlagCompletionFunc("below", c.CompletePath)

@@ -3,11 +3,13 @@ package federation
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/backoff"
 	"banyan/model"
+	"banyan/pki"
 	"banyan/proto/apiv1"
 )
 
@@ -38,8 +40,12 @@ func noteLinkDown(ctx context.Context, c *cli.Invocation, at *cli.Client, link s
 		if err != nil || slices.Contains([]string{"up", "idle"}, state) {
 			return
 		}
+		detail, _ := read("detail") // the state says enough
+		if strings.Contains(detail, pki.AwaitsApproval) {
+			c.Note("This probe is waiting for approval. The link comes up after `banyan probes approve` at the other node.")
+			return
+		}
 		if state == "disabled" || time.Now().After(end) {
-			detail, _ := read("detail") // the state says enough
 			c.Note("The link is not up. It is %s: %s. `banyan explain link %s` says what to do.", cli.Clean(state), cli.Clean(cli.OrDash(detail)), cli.Clean(link))
 			return
 		}

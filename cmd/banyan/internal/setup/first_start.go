@@ -12,6 +12,7 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/peering"
+	"banyan/pki"
 	"banyan/server"
 
 	"github.com/hashicorp/go-hclog"
@@ -23,15 +24,16 @@ const UnfinishedFile = ".bootstrap"
 
 // FirstStart creates a node unattended. Call CreateNode, run the node, and then call Finish.
 type FirstStart struct {
-	File      server.File
-	Hosts     []string          // further names for the API certificate
-	Password  string            // the administrator's password
-	Recipient string            // public half of the recovery key; optional
-	Token     string            // an invitation to redeem; optional
-	Join      map[string]string // further text arguments of /links:join
-	Secrets   bool              // the consumer may write secret settings
-	Cluster   Cluster
-	Log       hclog.Logger
+	File        server.File
+	Hosts       []string          // further names for the API certificate
+	Password    string            // the administrator's password
+	Recipient   string            // public half of the recovery key; optional
+	Token       string            // an invitation to redeem; optional
+	Join        map[string]string // further text arguments of /links:join
+	Secrets     bool              // the consumer may write secret settings
+	AcceptFleet bool              // the nodes above may apply their assignments
+	Cluster     Cluster
+	Log         hclog.Logger
 }
 
 // Finished reports whether a data directory holds a node whose first start is complete.
@@ -54,6 +56,9 @@ func (b *FirstStart) CreateNode(ctx context.Context) error {
 	case b.Cluster.joins(ctx):
 		return b.joinMembers(ctx)
 	}
+	if err := b.awaitClock(ctx); err != nil {
+		return err
+	}
 	made, err := server.InitNode(ctx, server.InitConfig{
 		Dir: b.File.Data, Name: b.File.Name, Hosts: CertificateHosts(b.File.Listeners.API, b.Hosts), Password: b.Password,
 	})
@@ -69,8 +74,26 @@ func (b *FirstStart) CreateNode(ctx context.Context) error {
 	return backup.SetRecipient(b.File.Data, b.Recipient)
 }
 
+// awaitClock waits until an identity can be made. A machine without a battery boots in 1970, and
+// learns the time only once it has a network.
+func (b *FirstStart) awaitClock(ctx context.Context) error {
+	for !HoldsNode(b.File.Data) && !pki.ClockIsSet(time.Now()) {
+		b.Log.Warn("waiting for the clock to be set", "clock", time.Now().UTC().Format(time.RFC3339))
+		if !backoff.Sleep(ctx, 10*time.Second) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
 // Finish takes the steps that need the node to run.
 func (b *FirstStart) Finish(ctx context.Context, node *server.Server) error {
+	if b.AcceptFleet && !b.isMember() { // a member gets it from the founder
+		if err := node.Set(ctx, model.Address{Path: model.MustPath("/system"), Name: "accept_fleet"}, model.Bool(true)); err != nil {
+			return err
+		}
+	}
+
 	var err error
 	if b.Token != "" {
 		err = b.retry(ctx, "cannot redeem the invitation yet", peering.JoinTimeout, func(ctx context.Context) error {
@@ -108,13 +131,12 @@ func textArguments(given map[string]string, arguments ...model.Argument) []model
 // retry repeats a step, with exponential backoff, for as long as waiting may help. Each attempt has a
 // time limit.
 func (b *FirstStart) retry(ctx context.Context, message string, limit time.Duration, step func(context.Context) error) error {
-	temporary := []model.ErrorKind{model.KindUnavailable, model.KindTimeout, model.KindUnknownFate, model.KindConflict, model.KindExhausted}
 	for failures := 1; ; failures++ {
 		attempt, cancel := context.WithTimeout(ctx, limit)
 		err := step(attempt)
 		late := attempt.Err() != nil
 		cancel()
-		if err == nil || ctx.Err() != nil || !late && !slices.Contains(temporary, model.KindOf(err)) {
+		if err == nil || ctx.Err() != nil || !late && !isTemporary(err) {
 			return err
 		}
 		wait := backoff.Policy{First: 250 * time.Millisecond, Max: 10 * time.Second}.Delay(failures)
@@ -123,4 +145,14 @@ func (b *FirstStart) retry(ctx context.Context, message string, limit time.Durat
 			return ctx.Err()
 		}
 	}
+}
+
+// isTemporary reports whether waiting may help. It does with the dates of certificates, since a new
+// machine's clock is often wrong until NTP has set it.
+func isTemporary(err error) bool {
+	if reason, _ := pki.RefusalOf(err); reason == pki.NotYetValid || reason == pki.ExpiredLeaf {
+		return true
+	}
+	temporary := []model.ErrorKind{model.KindUnavailable, model.KindTimeout, model.KindUnknownFate, model.KindConflict, model.KindExhausted}
+	return slices.Contains(temporary, model.KindOf(err))
 }
