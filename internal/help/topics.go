@@ -98,6 +98,7 @@ var topics = map[string]string{
 	"form/maintenance":         "reference/maintenance#in-the-console",
 	"form/move-site":           "reference/when-things-change#move-a-site",
 	"form/password":            "reference/security#users-and-sessions",
+	"form/many-probes":         "guides/many-probes",
 	"form/probe":               "guides/remote-site",
 	"form/quiet-checks":        "reference/checks#switching-notifications-on",
 	"form/remove-devices":      "reference/device-list#copying-and-removing",

@@ -14,7 +14,9 @@
   import Report from '../admin/Report.svelte';
   import { add, type CollectionSpec } from '../admin/sections';
   import Addresses from './Addresses.svelte';
+  import Approvals from './Approvals.svelte';
   import Certificates from './Certificates.svelte';
+  import InviteMany from './InviteMany.svelte';
   import Nodes from './Nodes.svelte';
   import { mayAddProbe } from './probes';
   import ProbeWizard from './ProbeWizard.svelte';
@@ -59,6 +61,7 @@
     ...(admin
       ? [
           { id: 'invitations', label: 'Invitations' },
+          { id: 'approvals', label: 'Approvals' },
           { id: 'addresses', label: 'Addresses' },
           { id: 'certificates', label: 'Certificates' },
         ]
@@ -95,6 +98,9 @@
         Join a network
       </button>
     {/if}
+    {#if section === 'invitations' || section === 'approvals'}
+      <button class="button" onclick={() => openDialog(InviteMany, {})}>Invite many probes</button>
+    {/if}
     {#if mayAddProbe(sites.remote.map((one) => one.path))}
       <button class="button primary" onclick={() => openDialog(ProbeWizard, {})}><Icon name="add" />Add a probe</button>
     {/if}
@@ -113,7 +119,7 @@
     <Report
       address="/links:invitations"
       result="invitations"
-      only={['link', 'state', 'role', 'by', 'until', 'peer']}
+      only={['link', 'state', 'role', 'by', 'until', 'peer', 'used', 'uses', 'approval']}
       empty="No invitations were made at this node."
       action={{
         label: 'Withdraw',
@@ -121,6 +127,8 @@
         texts: (row) => (row.state === 'open' ? { name: row.link ?? '' } : undefined),
       }}
     />
+  {:else if section === 'approvals'}
+    <Approvals />
   {:else if section === 'addresses'}
     <Addresses />
   {:else if section === 'certificates'}
