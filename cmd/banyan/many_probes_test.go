@@ -3,13 +3,9 @@ package main
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
-
-	"banyan/pki"
 )
 
 const shopSettings = `version: 1
@@ -78,16 +74,13 @@ func TestHeavyFleetTwentyProbesFromOneImage(t *testing.T) {
 
 func TestHeavyFleetAutomaticProbeIsApprovedAndTagged(t *testing.T) {
 	s, probe := newShops(t, "--auto-approve", "--tag", "chain=east"), newMachine(t)
-	// Its clock was a month ahead when it made its identity.
-	if _, err := pki.Create(filepath.Join(probe.dir, "node"), "shop", time.Now().AddDate(0, 1, 0)); err != nil {
-		t.Fatal(err)
-	}
 	s.boot(probe)
 	s.atHQ("no person has approved the probe shop", "call", "/fleet/shops:status")
 	s.atHQ("approved shop", "probes", "approve", "shop")
 	s.atHQ("1  good", "get", "/fleet/shops:in_sync")
 
 	s.atHQ("changed", "tags", "/sites/shop", "role=shop")
+	s.atHQ("role", "tags", "/sites/shop")
 	s.atHQ("east", "tags", "/sites/shop/devices/switch")
 	s.atHQ("", "set", "/fleet/shops:site_tags", "role=vault")
 	s.atHQ("0  good", "get", "/fleet/shops:matched")

@@ -75,6 +75,22 @@ The tags of a mount point are stored at this node, and override those of the sit
 	return cmd
 }
 
+// tagged is the part of a context's description that is about its tags.
+type tagged interface {
+	GetTags() map[string]string
+	GetTagSources() map[string]string
+}
+
+// tagsAt describes a context. For a site it describes its /system, which has the same tags.
+func tagsAt(ctx context.Context, at *cli.Client, path model.Path) (tagged, error) {
+	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	if model.KindOf(err) == model.KindNotFound && isSite(ctx, at, path) {
+		system, _ := path.Join(cli.SystemPath) // it exists
+		return tagsAt(ctx, at, system)
+	}
+	return info, err
+}
+
 // isSite reports whether a path is where a node is mounted, which is not a context.
 func isSite(ctx context.Context, at *cli.Client, path model.Path) bool {
 	info, err := at.Trees.Describe(at.Prove(ctx), &apiv1.DescribeRequest{Path: path.String() + cli.SystemPath.String()})
@@ -95,7 +111,7 @@ func checkOwnTags(ctx context.Context, at *cli.Client, path model.Path, keys []s
 	if len(keys) == 0 {
 		return nil
 	}
-	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	info, err := tagsAt(ctx, at, path)
 	if err != nil {
 		return err
 	}
@@ -108,7 +124,7 @@ func checkOwnTags(ctx context.Context, at *cli.Client, path model.Path, keys []s
 }
 
 func printTags(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) error {
-	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	info, err := tagsAt(ctx, at, path)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func TestProbeCannotTagItselfForAssignments(t *testing.T) {
 		add("/sites/shop/inner/system", node, 1, "env=prod")
 
 		r := NewNodeReader(all)
-		if got := r.At(model.MustPath(root + "/sites/shop")).String(); got != "env=prod, role=shop, team=a" {
+		if got := r.At(model.MustPath(root + "/sites/shop/system")).String(); got != "env=prod, role=shop, team=a" {
 			t.Errorf("below %q the site has %s", root, got)
 		}
 		for _, site := range []string{"/sites/shop", "/sites/shop/inner"} {

@@ -67,7 +67,11 @@ func (r *Reader) Sources(path model.Path) map[string]string { return r.resolve(p
 
 func (r *Reader) resolve(path model.Path) resolved {
 	if c, there := r.tree.Lookup(path); there {
-		return r.add(r.passedDown(level{path.Parent(), len(c.Route)}), &c)
+		all := r.add(r.passedDown(level{path.Parent(), len(c.Route)}), &c)
+		if c.Schema.Kind == controller.KindNode && r.sees(&c) { // the mount's tags win here too
+			return r.addSiteTags(all, path.Parent())
+		}
+		return all
 	}
 	if system, there := r.systemAt(path); there { // a mount point stands for its node
 		return r.passedDown(level{path, len(system.Route)})
