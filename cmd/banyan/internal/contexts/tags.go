@@ -18,8 +18,11 @@ func newTags(c *cli.Invocation) *cobra.Command {
 		Short: "Show or change the tags of a context",
 		Long: `Show the tags of a context and where each comes from, or set and remove some. Tags are
 inherited downwards, and the nearest value wins. The tags of /system apply to everything the node
-owns. Tags are labels in queries, and select alerts in routes.`,
+owns. Tags are labels in queries, and select alerts in routes.
+
+The tags of a mount point are stored at this node, and override those of the site's /system.`,
 		Example: `  banyan tags /system site=berlin env=prod
+  banyan tags /sites/berlin region=east
   banyan tags /sites/berlin/devices/pump
   banyan tags /devices/hall --remove floor`,
 		Args:              cobra.MinimumNArgs(1),
@@ -59,6 +62,9 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 			}
 			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Tags: change}}}
 			done, err := cli.Ask(ctx, at, "set", model.Address{Path: path}, at.Trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			if err != nil && isSite(ctx, at, path) {
+				return tagSite(ctx, c, at, path, change)
+			}
 			if err != nil {
 				return err
 			}
@@ -69,12 +75,43 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 	return cmd
 }
 
+// tagged is the part of a context's description that is about its tags.
+type tagged interface {
+	GetTags() map[string]string
+	GetTagSources() map[string]string
+}
+
+// tagsAt describes a context. For a site it describes its /system, which has the same tags.
+func tagsAt(ctx context.Context, at *cli.Client, path model.Path) (tagged, error) {
+	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	if model.KindOf(err) == model.KindNotFound && isSite(ctx, at, path) {
+		system, _ := path.Join(cli.SystemPath) // it exists
+		return tagsAt(ctx, at, system)
+	}
+	return info, err
+}
+
+// isSite reports whether a path is where a node is mounted, which is not a context.
+func isSite(ctx context.Context, at *cli.Client, path model.Path) bool {
+	info, err := at.Trees.Describe(at.Prove(ctx), &apiv1.DescribeRequest{Path: path.String() + cli.SystemPath.String()})
+	return err == nil && info.GetKind() == "node"
+}
+
+// tagSite stores tags in the site's mount, where the site cannot change them.
+func tagSite(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path, change model.Tags) error {
+	given := cli.Named{Texts: cli.Texts("site", path.String(), "tags", change.Encode())}
+	if _, err := at.Call(ctx, model.Address{Path: cli.LinksPath, Name: "tag_site"}, given); err != nil {
+		return err
+	}
+	return c.PrintDone("changed the tags of "+path.String(), cli.DoneJSON{Mirrored: true})
+}
+
 // checkOwnTags refuses to remove a tag that a context only inherits, since it would keep it.
 func checkOwnTags(ctx context.Context, at *cli.Client, path model.Path, keys []string) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	info, err := tagsAt(ctx, at, path)
 	if err != nil {
 		return err
 	}
@@ -87,7 +124,7 @@ func checkOwnTags(ctx context.Context, at *cli.Client, path model.Path, keys []s
 }
 
 func printTags(ctx context.Context, c *cli.Invocation, at *cli.Client, path model.Path) error {
-	info, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	info, err := tagsAt(ctx, at, path)
 	if err != nil {
 		return err
 	}
