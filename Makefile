@@ -71,7 +71,7 @@ package: ## build a deb, an rpm and a tarball for each of ARCHES (amd64 arm64 ar
 	@tools/package dist $(ARCHES)
 
 .PHONY: release
-release: bin/tools/cyclonedx-gomod ## build the packages into dist, with the chart, the changelog, SBOMs and checksums
+release: bin/tools/cyclonedx-gomod ## build the packages into dist, with the chart, the changelog, SBOMs, checksums, and a manifest that RELEASE_KEY signs
 	@tools/release dist $(ARCHES)
 
 .PHONY: package-check chart-check install-check

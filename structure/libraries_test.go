@@ -29,6 +29,8 @@ var confined = []struct {
 		"a single node and a cluster are one interface to everything above"},
 	{"github.com/danielgtaylor/huma", []string{"rest"},
 		"it is set up by variables of its own that hold for the whole program, so that one package alone may use it"},
+	{"aead.dev/minisign", []string{"internal/release"},
+		"what may run on a node is decided in one place"},
 	{"filippo.io/age", []string{"backup"},
 		"what is sealed to a recovery key has one form, and whatever opens it is checked in one place"},
 	{"github.com/xuri/excelize", []string{"yamlfile", "server/internal/reporting/reports/document"},

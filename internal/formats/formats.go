@@ -1,0 +1,29 @@
+// Package formats keeps a version that is on trial to the storage formats of the version before it,
+// which may have to open the data again. It does not know what a format means.
+package formats
+
+import "sync/atomic"
+
+// Set is what a version can read. Later versions read it as JSON, so fields are only added.
+type Set struct {
+	Program string              `json:"program"`
+	Layouts map[string]int      `json:"layouts"` // the newest of each type of file
+	Kinds   map[string][]string `json:"kinds"`   // with their settings
+}
+
+// held applies to the whole process, because a trial ends with a restart.
+var held atomic.Pointer[Set]
+
+// Hold restricts the process to a set. It must be called before any data is opened.
+func Hold(s *Set) { held.Store(s) }
+
+// Held returns the formats of the version before, or nil outside a trial.
+func Held() *Set { return held.Load() }
+
+// Newest returns the layout to write for a type of file, of which this version knows those up to own.
+func Newest(file string, own int) int {
+	if s := Held(); s != nil && s.Layouts[file] > 0 {
+		return min(own, s.Layouts[file])
+	}
+	return own
+}

@@ -1,0 +1,101 @@
+package release
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"banyan/durable"
+	"banyan/internal/formats"
+	"banyan/model"
+)
+
+// Folder is where a node stores its downloaded programs. The version that the system has installed reads
+// it at each start, however old it is, so its layout is only ever extended.
+type Folder string
+
+// FolderIn returns the folder of a data directory.
+func FolderIn(data string) Folder { return Folder(filepath.Join(data, "upgrades")) }
+
+// Path returns the path of something in the folder.
+func (f Folder) Path(names ...string) string {
+	return filepath.Join(append([]string{string(f)}, names...)...)
+}
+
+const stateFile = "state.json"
+
+// State says which program is to run.
+type State struct {
+	Current string   `json:"current,omitempty"` // the version that has passed its trial
+	Trial   *Trial   `json:"trial,omitempty"`
+	Failed  *Failure `json:"failed,omitempty"`
+}
+
+// Trial is a version that has yet to prove itself.
+type Trial struct {
+	Version string      `json:"version"`
+	Rollout string      `json:"rollout"`
+	Starts  int         `json:"starts"` // that did not end with an orderly stop
+	Roles   []string    `json:"roles"`  // of the links that were up before
+	Formats formats.Set `json:"formats"`
+}
+
+// Failure is the last trial that was rolled back.
+type Failure struct {
+	Rollout string `json:"rollout"`
+	Cause   string `json:"cause"`
+}
+
+// Load returns the zero State if nothing was ever installed.
+func (f Folder) Load() (s State, err error) {
+	raw, err := os.ReadFile(f.Path(stateFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(raw, &s)
+	}
+	if err != nil {
+		return State{}, model.Errorf(model.KindCorrupt, "%s cannot be read: %w", f.Path(stateFile), err)
+	}
+	return s, nil
+}
+
+// Save stores a state atomically, and then deletes the programs that it does not name.
+func (f Folder) Save(s State) error {
+	raw, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	if err := durable.Replace(f.Path(stateFile), raw, 0o600); err != nil {
+		return err
+	}
+	f.Prune(s)
+	return nil
+}
+
+// Prune deletes the programs that a state does not name. What it cannot delete is left for the next time.
+func (f Folder) Prune(s State) {
+	versions, _ := os.ReadDir(f.Path(programsFolder))
+	for _, v := range versions {
+		onTrial := s.Trial != nil && v.Name() == s.Trial.Version
+		if !onTrial && v.Name() != s.Current {
+			_ = os.RemoveAll(f.Path(programsFolder, v.Name()))
+		}
+	}
+}
+
+// Host is what the program around a node does for upgrades.
+type Host struct {
+	// Refusal says why the node cannot be upgraded here, and Problem why it does not run its downloaded version.
+	Refusal, Problem string
+	// Restart stops the node, and has the program started that the State names.
+	Restart func()
+
+	// The rest is set during a trial only. The node calls Report every second, and restarts on a signal from Ended.
+	Trial  *Trial
+	Report func(linked bool)
+	Ended  <-chan os.Signal
+}
