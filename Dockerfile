@@ -13,7 +13,7 @@ COPY --from=build /image /
 COPY --from=build --chown=65532:65532 /volume /var/lib/banyan
 USER 65532:65532
 # The node takes a folder inside the volume, because it must own its directory and close it to others.
-ENV PATH=/usr/bin BANYAN_INIT_DIR=/var/lib/banyan/node BANYAN_CONFIG=/tmp/profiles
+ENV PATH=/usr/bin BANYAN_INIT_DIR=/var/lib/banyan/node BANYAN_CONFIG=/tmp/profiles BANYAN_CONTAINER=1
 VOLUME /var/lib/banyan
 EXPOSE 8443 7443
 ENTRYPOINT ["/usr/bin/banyan"]

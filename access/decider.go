@@ -97,8 +97,7 @@ type Entity struct {
 	lacksParts bool // see HasSummaries
 }
 
-// healthChecks reports whether the entity is a node's function doctor. It changes nothing, and is
-// the one function of /system that peers may call.
+// healthChecks reports whether the entity is a node's function doctor. It changes nothing, so peers may call it.
 func (e *Entity) healthChecks() bool {
 	return e.Sort == model.EntryFunction && e.Kind == "node" && e.Name == "doctor"
 }
@@ -106,6 +105,16 @@ func (e *Entity) healthChecks() bool {
 // namesNode reports whether the action only labels a node or places it on the map. Its tags are
 // another matter, since they select routes and fleet assignments.
 func (e *Entity) namesNode() bool { return e.Cosmetic && e.Kind == "node" && e.Name == "" }
+
+// offersRelease reports whether the entity is one of the functions that upgrade a node. They install only
+// what a key in the node's own configuration file has signed.
+func (e *Entity) offersRelease() bool {
+	switch e.Name {
+	case "check_release", "receive_release", "forward_release", "install_release":
+		return e.Sort == model.EntryFunction && e.Kind == "node"
+	}
+	return false
+}
 
 // The functions of /links that a peer may call if it is granted administer. They concern only new
 // links on which this node is the consumer, and such a link grants nothing.
@@ -203,7 +212,7 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 	case e.Local:
 		out.Cause = CauseLocal
 		return
-	case e.healthChecks(), e.namesNode():
+	case e.healthChecks(), e.namesNode(), e.offersRelease():
 		out.Need = model.RightConfigure // the highest right that a link gives on ordinary contexts
 	case e.enrolsProbe():
 		out.Need = model.RightAdminister

@@ -33,6 +33,7 @@ type (
 	APIFiles     = config.APIFiles
 	ACME         = config.ACME
 	Certificates = config.Certificates
+	Upgrades     = config.Upgrades
 	LogOptions   = config.LogOptions
 	Ceilings     = config.Ceilings
 	Door         = config.Door

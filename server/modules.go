@@ -44,6 +44,7 @@ import (
 	"banyan/server/internal/federation/linkadmin"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/storedprofiles"
+	"banyan/server/internal/federation/upgrades"
 	"banyan/server/internal/federation/withdrawal"
 	"banyan/server/internal/reporting/dashboards"
 	"banyan/server/internal/reporting/displays"
@@ -157,6 +158,7 @@ func (n *Node) list() []controller.Module {
 		n.status.Module(),
 		n.tasks.Module(),
 		n.fleet.Module(),
+		n.upgrades.Module(),
 		n.tenants.Module(),
 		coverageService.Module(),
 		sinks.Module(sinks.Config{Env: n.env(), Router: n.router, Logs: n.logs, Searcher: n.searcher, History: n.history}),
@@ -255,10 +257,12 @@ func (n *Node) compose(context.Context) error {
 		Announce: func() { n.peers.Hub.AnnounceMembers() }, HistoryBehind: n.replica.Behind,
 	})
 	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill})
+	n.upgrades = upgrades.New(upgrades.Config{Env: env, Router: n.router, Links: n.peers.Links, Fleet: n.fleet, Keys: n.cfg.Upgrades.Keys, Host: n.cfg.Host})
 	n.tasks = tasks.New(tasks.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Alerts: n.alerts})
 	calls := n.cluster.Calls()
 	maps.Copy(calls, n.tasks.Calls())
 	maps.Copy(calls, n.fleet.Calls())
+	maps.Copy(calls, n.upgrades.Calls())
 	maps.Copy(calls, n.topology.Calls())
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,

@@ -35,6 +35,7 @@ import (
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/fleet"
 	"banyan/server/internal/federation/linkadmin"
+	"banyan/server/internal/federation/upgrades"
 	"banyan/server/internal/federation/withdrawal"
 	"banyan/server/internal/serving/acme"
 	"banyan/server/internal/serving/api"
@@ -100,6 +101,7 @@ type Node struct {
 	status      *status.Service
 	mute        *mutenodes.Service
 	fleet       *fleet.Fleet
+	upgrades    *upgrades.Service
 	tasks       *tasks.Service
 	tenants     *tenants.Service
 	topology    *cabling.Topology

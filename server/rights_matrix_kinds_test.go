@@ -114,7 +114,11 @@ var matrixArguments = map[string][]string{
 	"comment": {"id={id}", "comment=seen"}, "clear": {"id={id}"}, "escalate": {"id={id}"},
 	"add_override": {"user=admin", "for=1h"}, "remove_override": {"id=none"},
 	"incidents:open": {"title=without an alert"}, "incident:add": {`entry={"id":"u1","kind":"note","text":"seen"}`},
-	"link:choose":  {"machine=1"},
+	"link:choose": {"machine=1"},
+
+	"check_release": {"manifest=m", "signature=s", "rollout=r"}, "install_release": {"manifest=m", "signature=s", "rollout=r"},
+	"receive_release": {"sha256=0", "size=1"}, "forward_release": {"sha256=0", "size=1", "to=/system"}, "upgrade_fleet": {"manifest=m", "signature=s"},
+
 	"incident:run": {"command=call /devices/pump:poll_now"},
 	"put":          {"body=a"}, "ack": {"receipt=r"}, "release": {"receipt=r"}, "extend": {"receipt=r", "timeout=1s"}, "purge": {"state=dead"},
 	"fleet-assignment:prune": {"digest=0"}, "mqtt-broker:end_session": {"client=a"}, "clear_retained": {"filter=a"},

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"banyan/fault"
+	"banyan/internal/formats"
 	"banyan/model"
 
 	"github.com/mattn/go-sqlite3"
@@ -174,10 +175,21 @@ func migrate(ctx context.Context, conn *sql.Conn, kind string) error {
 	return nil
 }
 
-// newestLayout returns the newest layout number for a type of file.
+// newestLayout returns the newest layout number for a type of file. During an upgrade's trial it is that
+// of the version before, so the code must work without a new script.
 func newestLayout(kind string) (int, error) {
 	entries, err := fs.ReadDir(migrations, path.Join("sql", kind))
-	return len(entries), err
+	return formats.Newest(kind, len(entries)), err
+}
+
+// Layouts returns the layout that this version writes for each type of file.
+func Layouts() map[string]int {
+	all := map[string]int{}
+	kinds, _ := fs.ReadDir(migrations, "sql") // they are embedded
+	for _, kind := range kinds {
+		all[kind.Name()], _ = newestLayout(kind.Name())
+	}
+	return all
 }
 
 // isDamaged reports whether an error means that the file is corrupt, rather than a fault of the

@@ -62,6 +62,11 @@ suites:
   - name: firefox
     command: make console-firefox
 
+  # Many probes from one image, clones, moves, and upgrades through links.
+  - name: fleet
+    tests:
+      - .* TestHeavyFleet.*
+
   - name: cluster
     tests:
       - topologies TestHeavyCluster.*|TestHeavySingleNode.*|TestHeavy.*(Failovers?|KilledLeaders)

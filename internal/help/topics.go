@@ -91,6 +91,7 @@ var topics = map[string]string{
 	"form/discover":            "reference/devices#discovery",
 	"form/drill":               "reference/drills",
 	"form/event-export":        "reference/events#exporting-results",
+	"form/fleet-upgrade":       "reference/fleet-upgrades#roll-it-out",
 	"form/fleet-prune":         "reference/fleet#removing-what-is-no-longer-assigned",
 	"form/handover":            "reference/when-things-change#hand-a-device-to-another-probe",
 	"form/import":              "reference/devices#adding-many-devices",
@@ -242,6 +243,7 @@ var topics = map[string]string{
 	"alert/pagerduty-failing":       "reference/service-desks#acknowledging-in-pagerduty",
 	"alert/report-failing":          "reference/reports#retries-and-expiry",
 	"alert/route-failing":           "reference/notifications#routes",
+	"alert/upgrade-failed":          "reference/fleet-upgrades#when-it-stops",
 	"alert/sender-problem":          "reference/senders#the-alert",
 	"alert/sink-set-aside":          "reference/sinks#refused-records",
 }

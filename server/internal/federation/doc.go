@@ -15,4 +15,5 @@
 //   - storedprofiles: Device profiles that are contexts rather than files.
 //   - fleet: The inventory of nodes, and a reconciler that compares assignments with the mirrors of
 //     sites and sends the difference as a batch.
+//   - upgrades: Rolls out signed releases to the sites in rings, and installs those that this node is offered.
 package federation

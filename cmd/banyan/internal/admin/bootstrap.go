@@ -117,12 +117,16 @@ func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 		return cli.Usagef(cmd, "give --dir DIR or --config FILE")
 	}
 	ctx := cmd.Context()
-	b.file, err = server.LoadFile(cmp.Or(b.config, filepath.Join(b.dir, configName)))
+	config := cmp.Or(b.config, filepath.Join(b.dir, configName))
+	b.file, err = server.LoadFile(config)
 	if err != nil && (b.config != "" || setup.HoldsNode(b.dir)) {
 		return err
 	}
+	if err == nil && b.node.lacksKeys(&b.file) {
+		b.Note(keysIgnored)
+	}
 	if err == nil && setup.Finished(b.file.Data) {
-		return serve(ctx, b.Version, b.file)
+		return serve(ctx, b.Version, config, b.file, nil)
 	}
 	if err := b.check(cmd); err != nil {
 		return err
@@ -143,7 +147,7 @@ func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 		}
 		return err
 	}
-	return serveAnd(ctx, b.Version, b.file, first.Finish)
+	return serve(ctx, b.Version, config, b.file, first.Finish)
 }
 
 func (b *Bootstrap) check(cmd *cobra.Command) (err error) {

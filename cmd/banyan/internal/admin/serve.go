@@ -3,13 +3,17 @@ package admin
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/cmd/banyan/internal/launch"
 	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/console"
 	"banyan/internal/help"
+	"banyan/internal/release"
 	"banyan/server"
 
 	"github.com/spf13/cobra"
@@ -22,7 +26,8 @@ func newServe(c *cli.Invocation) *cobra.Command {
 		Short: "Run a node",
 		Long: `Run a node in the foreground. SIGTERM or SIGINT shuts it down cleanly within ten seconds.
 --dir DIR is short for --config DIR/node.yaml, the file that "banyan init" writes. The log
-goes to standard error.`,
+goes to standard error. A node that was upgraded through its link runs the downloaded version,
+unless this one is newer.`,
 		Example: `  banyan serve --dir /var/lib/banyan
   banyan serve --config /etc/banyan/node.yaml`,
 		Args: cobra.NoArgs,
@@ -37,7 +42,7 @@ goes to standard error.`,
 			if err != nil {
 				return err
 			}
-			return serve(cmd.Context(), c.Version, file)
+			return serve(cmd.Context(), c.Version, config, file, nil)
 		},
 	}
 	cmd.Flags().StringVar(&config, "config", "", "node configuration file")
@@ -45,24 +50,41 @@ goes to standard error.`,
 	return cmd
 }
 
-// serve runs a node, and reports its state to the service manager.
-func serve(ctx context.Context, version string, file server.File) error {
-	return serveAnd(ctx, version, file, nil)
+var errRestart = errors.New("the node has stopped for an upgrade")
+
+// firstStep is called once the node answers. If it fails, the node is stopped.
+type firstStep func(context.Context, *server.Server) error
+
+// serve runs a node with the newest program that it has. then may be nil.
+func serve(ctx context.Context, version, config string, file server.File, then firstStep) error {
+	l := &launch.Launcher{Version: version, Config: config, File: file, Environment: os.Environ(), Log: server.NewLogger(file.Log, file.Name)}
+	l.Service = sdnotify.FromEnvironment()
+	host, err := l.Choose(ctx)
+	if err != nil || ctx.Err() != nil {
+		return err
+	}
+
+	switch err := runNode(ctx, l, host, then); {
+	case !errors.Is(err, errRestart):
+		return err
+	case ctx.Err() != nil, host.Trial != nil: // a trial's supervisor starts the next version
+		return nil
+	}
+	return l.Restart()
 }
 
-// serveAnd is serve, and calls then once the node answers. If that fails, the node is stopped.
-func serveAnd(ctx context.Context, version string, file server.File, then func(context.Context, *server.Server) error) error {
+// runNode reports the node's state to the service manager. It also returns when the node asks for a restart.
+func runNode(ctx context.Context, l *launch.Launcher, host *release.Host, then firstStep) error {
+	file, log, service := l.File, l.Log, l.Service
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
-	log := server.NewLogger(file.Log, file.Name)
-	service := sdnotify.FromEnvironment()
 	tell := func(state ...string) {
 		if err := service.Notify(state...); err != nil {
 			log.Warn("cannot notify the service manager", "error", err)
 		}
 	}
 	serving := make(chan struct{})
-	node, err := server.NewServer(server.Config{File: file, Version: version, Logger: log, Console: help.Beside(console.Handler()), Serving: func() {
+	node, err := server.NewServer(server.Config{File: file, Version: l.Version, Logger: log, Host: host, Console: help.Beside(console.Handler()), Serving: func() {
 		tell("READY=1", "STATUS=serving")
 		close(serving)
 	}})
@@ -70,7 +92,12 @@ func serveAnd(ctx context.Context, version string, file server.File, then func(c
 		return err
 	}
 	defer context.AfterFunc(ctx, func() { tell("STOPPING=1", "STATUS=stopping") })()
+	var restarts atomic.Bool
 	living, stop := context.WithCancel(ctx)
+	host.Restart = func() {
+		restarts.Store(true)
+		stop()
+	}
 	var work sync.WaitGroup
 	work.Go(func() { service.Watchdog(living, node.Alive) })
 	work.Go(func() { server.KeepThrift(living) })
@@ -92,6 +119,9 @@ func serveAnd(ctx context.Context, version string, file server.File, then func(c
 	work.Wait()
 	if failed != nil {
 		return errors.Join(failed, err)
+	}
+	if err == nil && restarts.Load() {
+		return errRestart
 	}
 	return err
 }

@@ -144,6 +144,9 @@ func (s *setupRun) startNode(ctx context.Context) (file server.File, password st
 	if file, err = setup.Configure(s.service.Dir, s.node.file()); err != nil {
 		return file, "", err
 	}
+	if s.node.lacksKeys(&file) {
+		s.Note(keysIgnored)
+	}
 	if setup.HoldsNode(file.Data) {
 		s.Note("Node %s already exists in %s, and keeps its name, addresses and data.", cli.Clean(file.Name), cli.Clean(file.Data))
 	} else if password, err = s.createNode(ctx, file); err != nil {

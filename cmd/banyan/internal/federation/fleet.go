@@ -53,7 +53,7 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 		},
 	}
 	c.Sortable(cmd)
-	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetPrune(c))
+	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetPrune(c), newFleetUpgrade(c))
 	return cmd
 }
 

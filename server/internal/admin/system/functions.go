@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
+	"banyan/server/internal/federation/upgrades"
 	"banyan/tree"
 )
 
@@ -34,6 +35,12 @@ func (n *System) SystemCalls() map[string]controller.SystemCall {
 var systemShows = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true,
 	cluster.FunctionStatus: true, cluster.FunctionDifference: true, auth.FunctionSignInMethods: true, backups.FunctionPlan: true}
 
+func unaudited() map[string]bool {
+	all := maps.Clone(systemShows)
+	maps.Copy(all, upgrades.Unaudited)
+	return all
+}
+
 // Call runs a function of /system.
 func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	run, known := c.calls[function]
@@ -48,7 +55,16 @@ type nodes struct {
 	controller.Passive
 	calls   map[string]controller.SystemCall
 	backups *backups.Backups
+	decider func() *access.Decider
 }
+
+// Screen checks a call of any node's /system, at each node on its way.
+func (c *nodes) Screen(who access.Principal, _ *tree.Context, function string, _ []model.Argument) error {
+	return upgrades.Screen(c.decider(), who, function)
+}
+
+// Unaudited reports whether a call is forwarded without a row in the audit log.
+func (*nodes) Unaudited(function string) bool { return upgrades.Unaudited[function] }
 
 // Check validates changes to the settings of /system.
 func (c *nodes) Check(_ context.Context, p *controller.Proposal) error {

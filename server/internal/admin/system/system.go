@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/fleet"
+	"banyan/server/internal/federation/upgrades"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
 	"banyan/server/internal/workflows/tasks"
@@ -31,7 +32,7 @@ var NodeSchema = model.Schema{
 	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
 		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
-		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions),
+		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions, upgrades.SystemFunctions),
 	Variables: slices.Concat([]model.Variable{
 		variableName:       {Name: "name", Type: model.TypeString, Description: "Name of the node."},
 		variableVersion:    {Name: "version", Type: model.TypeString, Description: "Version of Banyan that the node runs."},
@@ -51,7 +52,7 @@ var NodeSchema = model.Schema{
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "Last row of the audit log, as NUMBER:HASH. Save it elsewhere to verify later that the log has not been altered."},
 	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables, cabling.SystemVariables,
-		history.SystemVariables, writeVariables),
+		history.SystemVariables, writeVariables, upgrades.SystemVariables),
 }
 
 // The variables of a node.

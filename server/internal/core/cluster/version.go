@@ -25,14 +25,7 @@ type version struct {
 }
 
 func (c *Cluster) ownVersion() *version {
-	v := &version{Program: c.cfg.Version, Kinds: map[string][]string{}}
-	for name, kind := range c.cfg.Kinds {
-		v.Kinds[name] = []string{}
-		for _, s := range kind.Schema.Settings {
-			v.Kinds[name] = append(v.Kinds[name], s.Name)
-		}
-	}
-	return v
+	return &version{Program: c.cfg.Version, Kinds: c.cfg.Kinds.SettingNames()}
 }
 
 // loadVersion fails if the cluster uses a kind that this program lacks. As the leader, it would
@@ -102,6 +95,9 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 		return nil // a part of a device
 	}
 	refuse := func(name, what string) error {
+		if c.cfg.Term == nil {
+			return onTrial(name, what+" is newer than version "+v.Program+", to which the node may still go back")
+		}
 		return &model.Error{
 			Kind: model.KindConflict, Name: name,
 			Detail: what + " is newer than the cluster version " + v.Program,
@@ -121,6 +117,10 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 		}
 	}
 	return nil
+}
+
+func onTrial(name, detail string) error {
+	return &model.Error{Kind: model.KindConflict, Name: name, Detail: detail, Remedy: "try again when the upgrade's trial has ended"}
 }
 
 const related = "related"

@@ -11,6 +11,7 @@ import (
 
 	"banyan/devices"
 	"banyan/fault"
+	"banyan/internal/release"
 	"banyan/model"
 	"banyan/peering/dialing"
 	"banyan/pki"
@@ -32,6 +33,7 @@ type File struct {
 	Ceilings       Ceilings
 	// Certificates sets the lifetimes of the node's own certificates.
 	Certificates Certificates
+	Upgrades     Upgrades
 	Source       string // the file's text, for backups; empty if it was not read from a file
 }
 
@@ -198,6 +200,8 @@ type Config struct {
 	Drivers []devices.Driver
 	// Console serves the browser application and /help. When nil the node has no routes for browsers.
 	Console http.Handler
+	// Host lets the nodes above upgrade this one. Only `banyan serve` sets it.
+	Host *release.Host
 	// StopWithin is the shutdown timeout for services, default 6 s. That leaves 4 s of a 10 s grace
 	// period for closing files.
 	StopWithin time.Duration

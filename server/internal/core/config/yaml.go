@@ -54,6 +54,7 @@ func parseFile(name string, raw []byte) (File, error) {
 			"connections": count(&f.Ceilings.Connections),
 		}),
 		"certificates": section("certificates", fields{"root": span(&f.Certificates.Root), "link": span(&f.Certificates.Link)}),
+		"upgrades":     f.Upgrades.section(),
 		"log":          section("log", fields{"level": text(&f.Log.Level), "format": text(&f.Log.Format)}),
 	})
 	if err == nil && f.Name == "" {

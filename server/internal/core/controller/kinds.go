@@ -164,3 +164,15 @@ func (k Kinds) Declare(kinds []Declaration) error {
 	}
 	return nil
 }
+
+// SettingNames lists the settings of each kind, which is what a version can store.
+func (k Kinds) SettingNames() map[string][]string {
+	all := map[string][]string{}
+	for name, kind := range k {
+		all[name] = []string{}
+		for _, s := range kind.Schema.Settings {
+			all[name] = append(all[name], s.Name)
+		}
+	}
+	return all
+}

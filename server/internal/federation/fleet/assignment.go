@@ -12,7 +12,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
-	"banyan/server/internal/core/tags"
 	"banyan/server/internal/federation/storedprofiles"
 	"banyan/settings"
 	"banyan/tree"
@@ -68,8 +67,8 @@ var schema = model.Schema{
 	Functions: []model.Function{
 		{
 			Name: functionStatus, Right: model.RightConfigure, Idempotent: true, Description: "Lists its sites with their state and differences.",
-			Parameters: []model.Field{offsetField},
-			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail, differences and the number of leftovers."}, nextField},
+			Parameters: []model.Field{OffsetField},
+			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail, differences and the number of leftovers."}, NextField},
 		},
 		{
 			Name: functionSync, Right: model.RightConfigure, Idempotent: true, Description: "Applies it again at sites that have drifted or failed.",
@@ -91,10 +90,9 @@ var schema = model.Schema{
 
 // assignment is the parsed settings of an assignment. It is immutable.
 type assignment struct {
+	Selection
 	id               model.ContextID
 	path             model.Path
-	sites            []model.Pattern
-	tags             tags.Selector
 	enforce, enabled bool
 	author           *runas.Author
 	secrets          map[string]string
@@ -118,20 +116,9 @@ func noFiles(string) ([]byte, error) {
 // newAssignment reads the settings, with secrets in the clear, and the profiles that they name.
 func newAssignment(t controller.View, d *access.Decider, path model.Path, get func(string) model.Value, secrets string) (*assignment, error) {
 	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
-	const sitesHint = "write patterns like /sites/* or /regions/*/sites/*"
-	for _, text := range controller.SplitList(get(settingSites).Text()) {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return nil, invalid.Setting(settingSites, sitesHint, "%s", err.Error())
-		}
-		a.sites = append(a.sites, pattern)
-	}
-	if len(a.sites) == 0 {
-		return nil, invalid.Setting(settingSites, sitesHint, "no sites are named")
-	}
 	var err error
-	if a.tags, err = tags.ParseSelector(get(settingTags).Text()); err != nil {
-		return nil, invalid.Setting(settingTags, "", "%s", err.Error())
+	if a.Selection, err = NewSelection(get(settingSites).Text(), get(settingTags).Text()); err != nil {
+		return nil, err
 	}
 	if a.author, err = runas.Parse(get(runas.SettingPrincipal).Text()); err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ func (c assignments) Call(ctx context.Context, at *tree.Context, function string
 	problem := f.variable(by, at, "problem")
 	switch {
 	case function == functionStatus:
-		return paged("sites", f.statusTable(outcomes, by), given), nil
+		return Paged("sites", f.statusTable(outcomes, by), given), nil
 	case changesSites && !at.SettingNamed(settingEnabled).Bool():
 		return nil, invalid.Setting("", "set enabled to true", "the assignment is paused")
 	case function == functionSync:

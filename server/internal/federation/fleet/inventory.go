@@ -42,8 +42,8 @@ var (
 	}
 	SystemFunctions = []model.Function{{
 		Name: functionInventory, Right: model.RightView, Local: true, Idempotent: true, Description: "Lists this node and all nodes below it.",
-		Parameters: []model.Field{offsetField},
-		Results:    []model.Field{{Name: "nodes", Type: model.TypeTable, Description: "One row for each node, in path order. What an export or a right hides is empty."}, nextField},
+		Parameters: []model.Field{OffsetField},
+		Results:    []model.Field{{Name: "nodes", Type: model.TypeTable, Description: "One row for each node, in path order. What an export or a right hides is empty."}, NextField},
 	}}
 )
 
@@ -163,7 +163,7 @@ func (f *Fleet) inventory(ctx context.Context, who access.Principal, given contr
 			model.Int64(int64(entries[i].GetDown())), model.Int64(int64(entries[i].GetAlerts())), read(variableManaged, model.TypeBool),
 		})
 	}
-	return paged("nodes", table, given), nil
+	return Paged("nodes", table, given), nil
 }
 
 // maxPageBytes keeps a table well below the limit of a value.
@@ -171,12 +171,12 @@ const maxPageBytes = 512 << 10
 
 // The fields of a function that returns its table in pages.
 var (
-	offsetField = model.Field{Name: "offset", Type: model.TypeInt64, Optional: true, Description: "next of the previous page."}
-	nextField   = model.Field{Name: "next", Type: model.TypeInt64, Description: "The offset of the next page; 0 on the last."}
+	OffsetField = model.Field{Name: "offset", Type: model.TypeInt64, Optional: true, Description: "next of the previous page."}
+	NextField   = model.Field{Name: "next", Type: model.TypeInt64, Description: "The offset of the next page; 0 on the last."}
 )
 
-// paged returns the rows of a table from an offset, as many as fit.
-func paged(name string, table *model.Table, given controller.Arguments) []model.Argument {
+// Paged returns the rows of a table from an offset, as many as fit.
+func Paged(name string, table *model.Table, given controller.Arguments) []model.Argument {
 	from := int(min(max(given["offset"].Int64(), 0), int64(len(table.Rows))))
 	rows, next, size := table.Rows[from:], 0, 0
 	for i, row := range rows {

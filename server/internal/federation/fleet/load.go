@@ -3,14 +3,10 @@ package fleet
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
-	"strings"
 
 	"banyan/access"
-	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/tags"
 	"banyan/server/internal/federation/storedprofiles"
 	"banyan/tree"
 )
@@ -45,36 +41,4 @@ func (r *reconciler) load(ctx context.Context, c *tree.Context) loaded {
 		now.err = errors.New("its author no longer has access; assign it again to take it over")
 	}
 	return now
-}
-
-// tenantsProbe matches the paths at which tenants' probes are mounted, on any tier.
-var tenantsProbe = regexp.MustCompile(`/tenants/[^/]+/sites/`)
-
-// selectsSite reports whether a pattern selects the site at root. A tenant's probe would get the
-// assignment's settings and secrets, so a wildcard alone does not reach it.
-func selectsSite(pattern model.Pattern, root model.Path) bool {
-	return pattern.Matches(root) && (!tenantsProbe.MatchString(root.String()) || strings.Contains(pattern.String(), "/tenants/"))
-}
-
-// sitesOf lists the sites that an assignment matches.
-func (f *Fleet) sitesOf(a *assignment) []*site {
-	d, found := f.cfg.Router.Decider(), map[model.NodeID]*site{}
-	var all []*site
-	for _, pattern := range a.sites {
-		f.cfg.Tree.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {
-			isSite := isSystem(c) && !controller.Own(c)
-			if isSite && selectsSite(pattern, c.Path.Parent()) && controller.Sees(d, a.author.Principal, c) {
-				all = append(all, &site{Hop: c.Route[len(c.Route)-1], root: c.Path.Parent(), system: *c, hops: len(c.Route)})
-			}
-			return true
-		})
-	}
-	slices.SortFunc(all, func(a, b *site) int { return a.root.Compare(b.root) })
-	reader := tags.NewReader(f.cfg.Tree, d, a.author.Principal)
-	for _, s := range all {
-		if other := found[s.Node]; (other == nil || s.hops < other.hops) && a.tags.Matches(reader.ForAssignments(s.root)) {
-			found[s.Node] = s
-		}
-	}
-	return slices.DeleteFunc(all, func(s *site) bool { return found[s.Node] != s })
 }

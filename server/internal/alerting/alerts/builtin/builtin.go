@@ -54,7 +54,7 @@ var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing"
 
 // Added are the definitions that release 0.4.0 lacks. Each but SenderProblem and NodeCloned has at most
 // one alert for a node, which sums it up.
-var Added = []string{"history-overwritten", NotStored, SenderProblem, NodeCloned}
+var Added = []string{"history-overwritten", "upgrade-failed", NotStored, SenderProblem, NodeCloned}
 
 // Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
 // watched value that holds only such findings. They too have at most one alert.
@@ -126,6 +126,10 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/history/*:left_out, /sinks/*:left_out, /metrics/*:left_out"), "when": model.String("value > 0"),
 		"message": model.String("{path} leaves out {value} variables: {vars.detail}"), "delay": model.Duration(time.Minute),
 		"clear_delay": model.Duration(2 * time.Minute), // after a start, sinks and receivers count from 0
+	},
+	"upgrade-failed": {
+		"watch": model.String("/system:upgrade_problem"), "when": model.String(`value != ""`),
+		"severity": model.String("error"), "message": model.String("{node}: {value}"),
 	},
 	"sink-set-aside": {
 		"watch": model.String("/sinks/*:set_aside"), "when": model.String("value > 0"),

@@ -1,0 +1,157 @@
+// Package launch chooses which version of the program runs a node, and supervises a new one during its
+// trial. It does not download programs.
+package launch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+
+	"banyan/cmd/banyan/internal/sdnotify"
+	"banyan/internal/release"
+	"banyan/model"
+	"banyan/server"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// Launcher is one start of `banyan serve`.
+type Launcher struct {
+	Version     string
+	Config      string // the path of File
+	File        server.File
+	Environment []string // with the service manager's variables
+	Service     sdnotify.Manager
+	Log         hclog.Logger
+}
+
+func (l *Launcher) folder() release.Folder { return release.FolderIn(l.File.Data) }
+
+// Choose returns if this process is to run the node, or if ctx ends. Otherwise it becomes a newer program.
+func (l *Launcher) Choose(ctx context.Context) (*release.Host, error) {
+	state, err := l.folder().Load()
+	if os.Getenv(trialVariable) != "" {
+		return l.beginTrial(state.Trial)
+	}
+
+	host := &release.Host{Refusal: l.refusal()}
+	switch {
+	case err != nil:
+		host.Problem = err.Error()
+		return host, nil
+	case state.Current == "" && state.Trial == nil:
+		return host, nil
+	case !l.isServiceUser():
+		return nil, &model.Error{
+			Kind: model.KindDenied, Detail: "this node runs a downloaded version, which only the owner of its files may start",
+			Remedy: "start the service, or run the command as its user",
+		}
+	}
+
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	go l.Service.Watchdog(waiting, func(context.Context) bool { return true }) // a trial has its own timeouts
+
+	l.dropSuperseded(&state)
+	if l.isNewer(state.Current) && state.Current != versionOf(state.Trial) { // a damaged version can be on trial again
+		host.Problem = l.become(state.Current)
+	}
+	if state.Trial == nil {
+		return host, nil
+	}
+
+	passed, err := l.try(ctx, state)
+	if passed && ctx.Err() == nil {
+		host.Problem = l.become(state.Trial.Version)
+	}
+	return host, err
+}
+
+func versionOf(t *release.Trial) string {
+	if t == nil {
+		return ""
+	}
+	return t.Version
+}
+
+func (l *Launcher) isNewer(version string) bool { return release.Compare(version, l.Version) > 0 }
+
+// dropSuperseded forgets the downloads that a package of the system has overtaken.
+func (l *Launcher) dropSuperseded(state *release.State) {
+	before := *state
+	if release.Compare(state.Current, l.Version) < 0 {
+		state.Current = ""
+	}
+	if !l.isNewer(versionOf(state.Trial)) {
+		state.Trial = nil
+	}
+	if *state != before {
+		l.save(*state)
+	}
+}
+
+// save goes on without the record, because a node on a full disk must still start.
+func (l *Launcher) save(state release.State) {
+	if err := l.folder().Save(state); err != nil {
+		l.Log.Warn("the state of upgrades cannot be stored", "error", err)
+	}
+}
+
+// become replaces this process with a downloaded program, or returns why it cannot.
+func (l *Launcher) become(version string) (problem string) {
+	program, err := l.folder().Verified(version, l.File.Upgrades.Keys)
+	if err == nil {
+		l.Log.Info("starting the downloaded version", "version", version)
+		err = l.exec(program)
+	}
+	l.Log.Error("the downloaded version is not used", "version", version, "error", err)
+	return fmt.Sprintf("it runs %s instead of the downloaded %s: %v", l.Version, version, err)
+}
+
+// Restart starts this program again in the same process, so the service manager sees no exit.
+func (l *Launcher) Restart() error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	return l.exec(program)
+}
+
+func (l *Launcher) arguments() []string { return []string{"serve", "--config", l.Config} }
+
+func (l *Launcher) exec(program string) error {
+	return syscall.Exec(program, append([]string{program}, l.arguments()...), l.Environment)
+}
+
+func (l *Launcher) refusal() string {
+	switch {
+	case os.Getpid() == 1, os.Getenv("BANYAN_CONTAINER") != "":
+		return "it runs in a container: upgrade it by replacing its image"
+	case !l.isServiceUser():
+		return "it does not run as the owner of its data directory and configuration file"
+	}
+	return ""
+}
+
+// isServiceUser reports whether no other user but root decides what this process would run.
+func (l *Launcher) isServiceUser() bool {
+	if owner, _ := ownerOf(l.Config); owner != 0 && owner != os.Geteuid() {
+		return false
+	}
+	for _, path := range []string{l.File.Data, l.folder().Path()} {
+		if owner, err := ownerOf(path); owner != os.Geteuid() && !errors.Is(err, os.ErrNotExist) {
+			return false
+		}
+	}
+	return true
+}
+
+func ownerOf(path string) (int, error) {
+	var status syscall.Stat_t
+	if err := syscall.Stat(path, &status); err != nil {
+		return -1, err
+	}
+	return int(status.Uid), nil
+}

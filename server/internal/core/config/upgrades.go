@@ -1,0 +1,23 @@
+package config
+
+import (
+	"cmp"
+	"time"
+
+	"banyan/internal/release"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// Upgrades lets the nodes above upgrade this one. It is in the file, so that no request can change it.
+type Upgrades struct {
+	Keys  string        // the minisign public keys of releases, separated by commas; without one there are no upgrades
+	Trial time.Duration // how long a new version must be linked; default 10 minutes
+}
+
+// TrialLength returns Trial or its default.
+func (u Upgrades) TrialLength() time.Duration { return cmp.Or(u.Trial, 10*time.Minute) }
+
+func (u *Upgrades) section() func(*yaml.Node) error {
+	return section("upgrades", fields{"keys": list(&u.Keys, release.CheckKey), "trial": span(&u.Trial)})
+}

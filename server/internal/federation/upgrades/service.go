@@ -1,0 +1,110 @@
+// Package upgrades rolls out signed releases to the nodes below this one, and installs those that this
+// node is offered. It does not run programs: the launcher of `banyan serve` does.
+package upgrades
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"banyan/access"
+	"banyan/internal/release"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/fleet"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/upgrades/files"
+)
+
+// Config is what the module needs of a node.
+type Config struct {
+	controller.Env
+	Router *router.Router
+	Links  *links.Links
+	Fleet  *fleet.Fleet
+	Keys   string        // upgrades.keys of the configuration file
+	Host   *release.Host // nil unless `banyan serve` runs the node
+}
+
+// Service is the module.
+type Service struct {
+	Config
+	folder release.Folder
+	files  *files.Store
+
+	installing sync.Mutex    // guards the folder's programs and state
+	installed  chan struct{} // the node is to restart
+
+	wake      chan struct{} // the roll-out's loop
+	receivers sync.Map      // a mutex for each node that is sent files, by its ID
+	offered   atomic.Pointer[release.Manifest]
+
+	mu      sync.Mutex // guards the roll-out and its sites
+	rollout *rollout   // nil before the first
+}
+
+// New makes the module.
+func New(cfg Config) *Service {
+	cfg.Log = cfg.Log.Named("upgrades")
+	cfg.Host = cmp.Or(cfg.Host, &release.Host{Refusal: "it is not run by `banyan serve`"})
+	s := &Service{Config: cfg, folder: release.FolderIn(cfg.Dir), installed: make(chan struct{}, 1), wake: make(chan struct{}, 1)}
+	s.files = &files.Store{Dir: s.folder.Path("files"), Needed: s.isOffered}
+	return s
+}
+
+// Module registers it with a node.
+func (s *Service) Module() controller.Module {
+	return controller.Module{
+		Name: "upgrades", Start: s.load,
+		Tasks: []controller.Task{{Name: "roll-out", Run: s.run}, {Name: "own upgrade", Run: s.awaitRestart}},
+	}
+}
+
+// Calls implements SystemFunctions.
+func (s *Service) Calls() map[string]controller.SystemCall {
+	return map[string]controller.SystemCall{
+		functionStart: s.start, functionStatus: s.status, functionStop: s.stop,
+		functionCheck: s.check, functionReceive: s.receive, functionForward: s.forward, functionInstall: s.install,
+	}
+}
+
+// Screen refuses the functions that upgrade any node to this node's confined users. A site cannot do so
+// itself, because its export gives the same right to all users above it.
+func Screen(d *access.Decider, who access.Principal, function string) error {
+	switch function {
+	case functionStart, functionStop, functionCheck, functionReceive, functionForward, functionInstall:
+		if who.Link == "" && d.CanGrant(who, []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}) != nil {
+			return model.Errorf(model.KindDenied, "upgrades need the right administer on /**")
+		}
+	}
+	return nil
+}
+
+func (s *Service) isOffered(sum string) bool {
+	if m := s.offered.Load(); m != nil {
+		for _, p := range m.Programs {
+			if p.Gzip.SHA256 == sum {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// call runs a function of another node's /system.
+func (s *Service) call(ctx context.Context, who access.Principal, system model.Path, function string, arguments []model.Argument) (controller.Arguments, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	done, err := s.Router.Execute(ctx, who, router.Request{Op: controller.OpCall, Path: system, Name: function, Arguments: arguments})
+	return controller.ArgumentsOf(done.Results), err
+}
+
+func named(name, value string) model.Argument {
+	return model.Argument{Name: name, Value: model.String(value)}
+}
+
+func counted(name string, value int64) model.Argument {
+	return model.Argument{Name: name, Value: model.Int64(value)}
+}
