@@ -1,4 +1,7 @@
 import { expect } from '@playwright/test';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BERLIN, button, fill, go, submit, test } from './fixtures';
 
@@ -47,4 +50,24 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
   await expect(leftover).toContainText('Removed');
   expect(await net.at('berlin', 'ls', '/')).not.toContain('assigned');
   await net.at('hq', 'remove', '/fleet/folders');
+});
+
+test('upload a release, see why a site refuses it, and end the roll-out', async ({ visit }, { outputDir }) => {
+  const [folder, key, program] = [join(outputDir, 'dist'), join(outputDir, 'key'), join(outputDir, 'program')];
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(program, randomBytes(700_000));
+  execFileSync('minisign', ['-G', '-W', '-s', key, '-p', `${key}.pub`]);
+  execFileSync('env', [`RELEASE_KEY=${key}`, '../tools/manifest', folder, '99.0.0', `amd64=${program}`]);
+
+  const page = await visit('fleet?section=upgrade');
+  await button(page, 'Upgrade the sites…').click();
+  await page.getByLabel('Release folder').setInputFiles(folder);
+  await page.screenshot({ path: join(outputDir, 'start.png') });
+  await submit(page, 'Start the roll-out');
+  await expect(page.getByRole('row').filter({ hasText: BERLIN })).toContainText('not opted in', { timeout: 20_000 });
+
+  await button(page, 'End the roll-out…').click();
+  await submit(page, 'End it');
+  await expect(page.getByText('an administrator has stopped it')).toBeVisible();
+  await page.screenshot({ path: join(outputDir, 'progress.png') });
 });

@@ -2,14 +2,12 @@
 import { apply, children, create } from '../../api/tree';
 import { base } from '../../format/paths';
 import { resolve, type Dashboard, type Widget } from './model';
+import { base64 } from '../../format/base64';
 
 const MAX_BYTES = 512 * 1024;
 const MAX_SIDE = 4096;
 /** The names of the images that the editor has uploaded, and may remove again. */
 const UPLOADED = /^plan-[0-9a-f]{8}$/;
-
-const base64 = async (blob: Blob) =>
-  btoa(Array.from(new Uint8Array(await blob.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(''));
 
 /** A plan's file in base64. SVG goes to the node as it is, which sanitises it. */
 export async function encodedPlan(file: File): Promise<string> {

@@ -8,6 +8,7 @@
   import { add, type CollectionSpec } from '../admin/sections';
   import Assignments from './Assignments.svelte';
   import Inventory from './Inventory.svelte';
+  import Upgrade from './Upgrade.svelte';
 
   const ASSIGNMENTS: CollectionSpec = {
     folder: '/fleet',
@@ -31,6 +32,7 @@
     { id: 'nodes', label: 'Inventory' },
     ...(session.can('/fleet', 'configure') ? [{ id: 'assignments', label: 'Assignments' }] : []),
     ...(session.can('/profiles', 'configure') ? [{ id: 'profiles', label: 'Device profiles' }] : []),
+    { id: 'upgrade', label: 'Upgrade' },
   ]);
   const section = $derived(tabs.find((t) => t.id === route.params.section)?.id ?? 'nodes');
   const collection = $derived({ assignments: ASSIGNMENTS, profiles: PROFILES }[section]);
@@ -46,6 +48,7 @@
   <Tabs label="Fleet" {tabs} current={section} link={(id) => route.to('fleet', { section: id })} />
   {#if section === 'assignments'}<Assignments empty={ASSIGNMENTS.empty} />
   {:else if section === 'profiles'}<Collection spec={PROFILES} folder="/profiles" />
+  {:else if section === 'upgrade'}<Upgrade />
   {:else}<Inventory />{/if}
 </div>
 
