@@ -148,6 +148,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 	controller.Signal(l.Interests.wake)
 	l.hooks.Reconciled(ctx, rows)
 	l.PublishChanged(rows, mounts)
+	l.publishUnlinked(mounts)
 	l.published = head
 }
 

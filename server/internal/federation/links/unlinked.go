@@ -1,0 +1,29 @@
+package links
+
+import (
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// publishUnlinked publishes the state of the mounts whose link was removed, since no feed does any more.
+func (l *Links) publishUnlinked(mounts map[string][]tree.Context) {
+	for link, list := range mounts {
+		if l.hasLink(link) {
+			continue
+		}
+
+		detail := model.String("its link " + link + " was removed; remove the mount, or give it another link")
+		for i := range list {
+			c, there := l.Tree.Lookup(list[i].Path)
+			shown, _ := l.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableDetail})
+			if !there || shown.Sample.Value.Equal(detail) && shown.Sample.Quality == model.QualityGood {
+				continue
+			}
+			l.PublishValues(&c, map[string]model.Value{
+				VariableState: model.String("stale"), controller.VariableDetail: detail, VariableSince: model.Instant(model.TimeOf(l.Config.Now())),
+				VariableMounted: model.Int64(0), VariableLagChanges: {}, VariableLagSamples: {}, variableWanted: model.String(""), VariableRefused: model.String(""),
+			})
+		}
+	}
+}
