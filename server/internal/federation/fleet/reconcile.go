@@ -201,11 +201,7 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, claims ma
 	if !managed.Value.Bool() {
 		return say(stateUnmanaged, "to opt in, run at the site: banyan set /system:accept_fleet true")
 	}
-	has, changed := records[t.key()]
-	if !changed {
-		has = r.applied[t.key()]
-	}
-	fresh := has != a.version
+	fresh := !r.hasVersion(a, s, records)
 	if err := r.replan(a, s, p, fresh, claims); err != nil {
 		return say(stateFailed, err.Error())
 	}

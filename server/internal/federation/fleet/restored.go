@@ -1,0 +1,47 @@
+package fleet
+
+import (
+	"fmt"
+	"time"
+
+	"banyan/model"
+)
+
+const (
+	// arrivalSuffix ends the key of a target's second record: when the site got its version, and when
+	// it had last been restored by then.
+	arrivalSuffix = " arrival"
+	// clockMargin allows for a site's clock being ahead when it made a backup.
+	clockMargin = 5 * time.Minute
+)
+
+// hasVersion reports whether a site has got an assignment's current version, and has not lost it since
+// by being restored from an earlier backup. Such a loss is no drift: nobody at the site has chosen it.
+func (r *reconciler) hasVersion(a *assignment, s *site, records map[string]string) bool {
+	key := target{a.id, s.Node}.key()
+	version, changed := records[key]
+	if !changed {
+		version = r.applied[key]
+	}
+	if version != a.version {
+		records[key+arrivalSuffix] = ""
+		return false
+	}
+
+	restored := r.variable(a.author.Principal, &s.system, "restored")
+	backup := r.variable(a.author.Principal, &s.system, "restored_backup")
+	var arrived, restoredBefore int64
+	_, unrecorded := fmt.Sscan(r.applied[key+arrivalSuffix], &arrived, &restoredBefore)
+	restoredSince := restored.Quality.Level == model.Good && int64(restored.Value.Time()) != restoredBefore
+
+	switch {
+	case restored.Source == 0: // it is hidden, or has yet to arrive
+	case unrecorded != nil:
+		records[key+arrivalSuffix] = fmt.Sprint(int64(model.TimeOf(r.cfg.Now())), int64(restored.Value.Time()))
+	case restoredSince && backup.Value.Time() < model.Time(arrived)+model.Time(clockMargin):
+		records[key] = ""
+		records[key+arrivalSuffix] = ""
+		return false
+	}
+	return true
+}
