@@ -23,6 +23,9 @@ const (
 	TagChange    Outcome = "tag"     // an inherited one
 	Unknown      Outcome = "unknown" // the report is incomplete
 
+	// Of a move below a region.
+	Shared Outcome = "shared" // a further node gets the site
+
 	// Of a handover.
 	Carried Outcome = "carried" // it goes to the new node with the device
 	Queued  Outcome = "queued"  // the old node removes it when it is reachable

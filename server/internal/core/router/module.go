@@ -37,6 +37,8 @@ type Explainer interface {
 // New makes a router with its durable request queue. Connect must be called before it is used.
 func New(cfg Config) *Router {
 	r := &Router{
+		siteMoves: new(siteMoves),
+
 		node: cfg.Name, tree: cfg.Tree, policies: cfg.Auth.Policies, rules: cfg.Auth.Policies, Kinds: cfg.Kinds, part: cfg.Part,
 		Commits: cfg.Commits, pulse: cfg.Commits.Pulse, Now: cfg.Now, audit: cfg.Audit, log: cfg.Log.Named("router"), sealer: cfg.Sealer,
 		gate: cfg.Gate, authors: cfg.Authors, locks: &requestLocks{}, followUps: newFollowUps(),

@@ -68,11 +68,16 @@ func (b *batch) moveMounts(ctx context.Context, mounts []tree.Context) error {
 
 		from := pointOf(mount)
 		to, fits := b.moved.NewPath(from)
+		region, belowRegion := controller.MountPoints(b.base.tree).At(to)
 		switch {
 		case !fits:
 			return model.Errorf(model.KindInvalid, "the new path of %s would be too long", from)
 		case from.Parent() == isolation.Workers:
 			return model.Errorf(model.KindUnsupported, "%s is a worker, and its tenants are found by this path", from)
+		case belowRegion && !b.moved.From.Contains(region):
+			return &model.Error{
+				Kind: model.KindExists, Detail: to.String() + " overlaps with another node's tree", Remedy: "to link the site to that node, use banyan move --relink",
+			}
 		case len(r.Ledger.OpenFor(from)) > 0:
 			return &model.Error{
 				Kind: model.KindConflict, Detail: "requests are queued for " + from.String(), Remedy: "wait until they are done, or cancel them; banyan requests lists them",

@@ -62,11 +62,15 @@ func (b *batch) forwardMove(ctx context.Context) (Response, error) {
 
 // Follow rewrites this node's references to contexts that other requests have given a new path.
 func (r *Router) Follow(ctx context.Context, who access.Principal, moved *references.Move, rights, dryRun bool) []references.Note {
+	return r.following(who, moved, rights, dryRun).followAfter(ctx)
+}
+
+func (r *Router) following(who access.Principal, moved *references.Move, rights, dryRun bool) *batch {
 	q := &Request{Op: controller.OpApply, DryRun: dryRun, Edits: []Edit{{Op: controller.OpMove, Path: moved.From, To: moved.To, Rights: rights}}}
 	q.Draw()
 	b := newBatch(r, who, q, false)
 	b.moved = moved
-	return b.followAfter(ctx)
+	return b
 }
 
 // followAfter commits the settings that follow a move which has been made, and returns the report.

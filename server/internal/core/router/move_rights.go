@@ -17,7 +17,11 @@ import (
 func (f *follower) compareRights(c *tree.Context) {
 	if c.Schema.Kind == controller.KindUser {
 		user := access.Principal{Chain: access.Chain{Person: access.Person{Name: c.Path.Base()}}}
-		if path, before, after := f.changedRight(user); before != after {
+		for _, differs := range []func(before, after model.Right) bool{isLost, isGained} { // a loss must not hide a gain
+			path, before, after := f.changedRight(user, differs)
+			if before == after {
+				continue
+			}
 			f.note(c, references.Note{
 				Setting: auth.SettingRules, Outcome: references.RightsChange, Before: before.String(), After: after.String(), Detail: "on " + path.String(),
 			})
@@ -28,7 +32,7 @@ func (f *follower) compareRights(c *tree.Context) {
 	if err != nil || !f.rewritten[c.Path] || author.Principal.Link != "" {
 		return
 	}
-	if path, before, after := f.changedRight(author.Principal); after < before {
+	if path, before, after := f.changedRight(author.Principal, isLost); after < before {
 		f.note(c, references.Note{
 			Setting: runas.SettingAuthor, Outcome: references.RightsChange, Before: before.String(), After: after.String(),
 			Detail: "it runs with the rights of " + author.Principal.Chain.Person.Name + " on " + path.String(),
@@ -36,9 +40,12 @@ func (f *follower) compareRights(c *tree.Context) {
 	}
 }
 
+func isLost(before, after model.Right) bool   { return after < before }
+func isGained(before, after model.Right) bool { return after > before }
+
 // changedRight returns the new path of the first moved context on which a user's right changes,
 // among those that the caller sees. The two rights are equal if there is none.
-func (f *follower) changedRight(user access.Principal) (path model.Path, before, after model.Right) {
+func (f *follower) changedRight(user access.Principal, differs func(before, after model.Right) bool) (path model.Path, before, after model.Right) {
 	was, will := f.base.policies.For(f.base.tree, user), f.base.policies.For(f.staged, user)
 	rulesAt := func(d *access.Decider, at model.Path) *access.Restriction {
 		return d.Restrict(user, []access.Mount{{Path: at}})
@@ -53,7 +60,7 @@ func (f *follower) changedRight(user access.Principal) (path model.Path, before,
 	for _, old := range f.moved.Contexts {
 		path, _ = f.moved.NewPath(old)
 		before, after = right(was, user, old), right(will, user, path)
-		if before != after && right(f.base.Decider(), f.who, old) >= model.RightView {
+		if differs(before, after) && right(f.base.Decider(), f.who, old) >= model.RightView {
 			return path, before, after
 		}
 	}

@@ -48,6 +48,7 @@ type Router struct {
 	tree      controller.View
 	policies  rights
 	rules     *auth.Policies // the users and roles behind the rights
+	siteMoves *siteMoves
 	Kinds     controller.Kinds
 	part      func(*tree.Context) (controller.Kind, bool) // finds the controller of a device's child, whatever its kind
 	Commits   *controller.Commits

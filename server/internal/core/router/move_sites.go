@@ -1,0 +1,52 @@
+package router
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/store"
+)
+
+// FollowWith is Follow, but commits further changes with the settings, so that all or none are made.
+func (r *Router) FollowWith(ctx context.Context, who access.Principal, moved *references.Move, rights bool, with []store.Change) error {
+	b := r.following(who, moved, rights, false)
+	f := b.follow(ctx)
+	if err := r.keep(ctx, store.Commit{Changes: slices.Concat(f.changes, with), Conditions: b.q.Relied}); err != nil {
+		return err
+	}
+
+	b.runDone()
+	f.announceLosses(ctx)
+	return nil
+}
+
+type siteMoves = atomic.Pointer[[]references.Move]
+
+// SetSiteMoves announces the sites that are moving below a region, and so may be mounted twice.
+func (r *Router) SetSiteMoves(moves []references.Move) {
+	if before := r.siteMoves.Swap(&moves); before != nil || len(moves) > 0 {
+		r.rules.Changed() // has definitions select their contexts anew
+	}
+}
+
+// IsStandby reports whether a path is the one of a moving site's two that does not count: the new one
+// while the old mount exists, and after that the old one, whose mirror is about to go.
+func (r *Router) IsStandby(path model.Path) bool {
+	moves := r.siteMoves.Load()
+	if moves == nil {
+		return false
+	}
+
+	for _, m := range *moves {
+		isNew := m.To.Contains(path)
+		if isNew || m.From.Contains(path) {
+			return isNew == controller.MountPoints(r.tree)[m.From]
+		}
+	}
+	return false
+}
