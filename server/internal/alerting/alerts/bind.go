@@ -264,7 +264,7 @@ func (d *definition) covers(c *tree.Context) bool {
 
 // bind attaches the variables of a context that a watch names, and evaluates their latest samples.
 func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
-	if !d.covers(c) || e.leftToTenant(d, c) {
+	if !d.covers(c) || e.leftToTenant(d, c) || e.isStandby(c) {
 		return
 	}
 	for i := range c.Schema.Variables {

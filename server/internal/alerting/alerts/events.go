@@ -103,7 +103,7 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 	var matches []match
 	for i := range page.Events {
 		event := &page.Events[i]
-		c, there := e.Tree.Lookup(cmp.Or(e.Tree.ByID(event.Context)...))
+		c, there := e.Tree.Lookup(cmp.Or(e.pathsOf(event.Context)...))
 		subject, kind := &condition.Subject{KeptEvent: event, Shown: template.Opaque}, ""
 		if there {
 			subject.Path = c.Path.String()

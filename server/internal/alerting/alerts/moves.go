@@ -21,7 +21,8 @@ const moveWithin = 10 * time.Second
 // followMoves lets alerts follow their subjects, if a change of the tree has moved any. Subjects are
 // found by ID, so it makes no difference on which node the move was made, or whether this one was running.
 func (e *engine) followMoves(delta *tree.Delta, always bool) {
-	if always || slices.ContainsFunc(delta.Tombstones, func(t tree.Tombstone) bool { return len(e.Tree.ByID(t.ID)) > 0 }) {
+	mayBeMove := func(t tree.Tombstone) bool { return t.Kind == controller.KindMount || len(e.Tree.ByID(t.ID)) > 0 }
+	if always || slices.ContainsFunc(delta.Tombstones, mayBeMove) {
 		e.followSubjects()
 	}
 	if slices.ContainsFunc(delta.Contexts, func(c tree.Context) bool { return c.Schema.Kind == controller.KindMount && controller.Own(&c) }) {
@@ -34,10 +35,24 @@ func (e *engine) followSubjects() {
 		if in.Record == nil || in.Record.Subject.IsZero() {
 			continue
 		}
-		if paths := e.Tree.ByID(in.Record.Subject); len(paths) == 1 && paths[0] != in.path {
+		if paths := e.pathsOf(in.Record.Subject); len(paths) == 1 && paths[0] != in.path {
 			e.relocate(in, paths[0])
 		}
 	}
+}
+
+// isStandby reports whether a context of a moving site is watched at its other path instead.
+func (e *engine) isStandby(c *tree.Context) bool {
+	return e.Router.IsStandby(c.Path) && len(e.Tree.ByID(c.ID)) > 1
+}
+
+// pathsOf returns where a context is. A site that is moving below a region is at one path at a time.
+func (e *engine) pathsOf(id model.ContextID) []model.Path {
+	paths := e.Tree.ByID(id)
+	if len(paths) > 1 {
+		paths = slices.DeleteFunc(slices.Clone(paths), e.Router.IsStandby)
+	}
+	return paths
 }
 
 // relocate gives an instance its subject's new path, and the key that its inputs will have there.
@@ -132,7 +147,7 @@ func (e *engine) isMoving(in *instance) bool {
 
 // isDisplaced reports whether a mounted subject is at another path than its alert, or its mount is.
 func (e *engine) isDisplaced(in *instance) bool {
-	paths := e.Tree.ByID(in.Record.Subject)
+	paths := e.pathsOf(in.Record.Subject)
 	if len(paths) != 1 {
 		return false
 	}

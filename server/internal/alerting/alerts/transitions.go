@@ -25,7 +25,7 @@ func (e *engine) eventOf(t *transition) model.Event {
 // subject that is neither.
 func (e *engine) anchorOf(r *lifecycle.Record) string {
 	subject := r.Path
-	if paths := e.Tree.ByID(r.Subject); len(paths) == 1 {
+	if paths := e.pathsOf(r.Subject); len(paths) == 1 {
 		subject = paths[0]
 	}
 	device, there := e.deviceOf(subject)
