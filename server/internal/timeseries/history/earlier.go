@@ -67,6 +67,7 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, rules copyRules) (found []source, err error) {
 	orphans := &orphanList{}
 	if rules.of(of.key.Address) != nil {
+		found = r.beforeRerouting(ctx, of)
 		orphans, err = r.listOrphans(ctx)
 	}
 	for _, o := range orphans.at(of.key.Address) {

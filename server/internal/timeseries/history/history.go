@@ -60,9 +60,12 @@ type History struct {
 	orphans orphanCache
 	owners  ownerRecords
 	places  copyPlaces
-	handed  handovers
-	former  formerContexts
-	origin  origin // only startOrigin and then runOrigin use it
+
+	rerouted sync.Map // the records of spaceRerouted
+
+	handed handovers
+	former formerContexts
+	origin origin // only startOrigin and then runOrigin use it
 
 	withheld        *withdrawal.Holds // copies that are hidden; see spaceWithheld
 	holdsAfterSweep int               // only FollowWithdrawals uses it
@@ -128,7 +131,7 @@ func (h *History) Module() controller.Module {
 		},
 		Observe: h.observe,
 		Start: func(ctx context.Context) error {
-			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx), h.withheld.Load(ctx, h.cfg.Store))
+			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx), h.loadRerouted(ctx), h.withheld.Load(ctx, h.cfg.Store))
 		},
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},

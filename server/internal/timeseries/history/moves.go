@@ -68,20 +68,25 @@ func (h *History) moveCopies(ctx context.Context) error {
 	defer h.places.mu.Unlock()
 	for _, m := range h.cfg.Links().AllMounts() {
 		if from, known := h.places.of[m.ID]; known && from != m.Path {
-			move := &references.Move{From: from, To: m.Path}
-			err := h.archive.MoveCopies(ctx, m.Peer(), from, m.Path)
-			if err == nil {
-				err = h.moveHandovers(ctx, move)
-			}
-			if err == nil {
-				err = h.moveNames(ctx, move)
-			}
-			h.orphans.stale.Store(true)
-			if err != nil {
+			if err := h.moveSite(ctx, m.Peer(), &references.Move{From: from, To: m.Path}); err != nil {
 				return err
 			}
 		}
 		h.places.of[m.ID] = m.Path
 	}
 	return nil
+}
+
+// moveSite gives all that is stored of a peer its new path, with the sites that were moved behind it.
+func (h *History) moveSite(ctx context.Context, peer model.NodeID, move *references.Move) error {
+	defer h.orphans.stale.Store(true)
+	for _, sender := range append(h.reroutedBehind(peer), peer) {
+		if err := h.archive.MoveCopies(ctx, sender, move.From, move.To); err != nil {
+			return err
+		}
+	}
+	if err := h.moveHandovers(ctx, move); err != nil {
+		return err
+	}
+	return h.moveNames(ctx, move)
 }

@@ -105,7 +105,7 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 		if rules.of(key.Address) == nil || !hasPast(key.Kind) || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
 			continue
 		}
-		if i := slices.IndexFunc(mounts, func(m *links.Mount) bool { return m.Path.Contains(key.Path) && m.Peer().String() == key.Via }); i >= 0 {
+		if i := slices.IndexFunc(mounts, func(m *links.Mount) bool { return m.Path.Contains(key.Path) && h.answersFor(m, key) }); i >= 0 {
 			behind[mounts[i]] = append(behind[mounts[i]], key)
 		} else {
 			unlinked = append(unlinked, key)

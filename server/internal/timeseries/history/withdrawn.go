@@ -53,7 +53,7 @@ func (h *History) followCopies(ctx context.Context, round *withdrawal.Round) err
 	}
 	keys = slices.DeleteFunc(keys, func(key archive.Key) bool { // a provider has no say in what another has sent
 		m := round.MountOf(key.Path)
-		return m == nil || m.Peer().String() != key.Via
+		return m == nil || !h.answersFor(m, key)
 	})
 	verdicts := withdrawal.Judge(ctx, round, keys, h.storedEntry)
 

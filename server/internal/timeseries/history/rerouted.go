@@ -1,0 +1,82 @@
+package history
+
+import (
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/references"
+	"banyan/server/internal/federation/links"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/store"
+)
+
+// spaceRerouted has, for each former peer that was moved below a region, the peer through which it
+// arrives now. A copy is stored under the peer that sent it, so such a site has an old and a new one.
+const spaceRerouted = "history-rerouted"
+
+func (h *History) loadRerouted(ctx context.Context) error {
+	return h.cfg.Store.Records(ctx, spaceRerouted, "", func(site string, peer []byte) error {
+		h.rerouted.Store(site, string(peer))
+		return nil
+	})
+}
+
+// Reroute has what was copied from a site follow it behind another peer. It may be repeated.
+func (h *History) Reroute(ctx context.Context, site, peer model.NodeID, move *references.Move) error {
+	record := store.PutRecord{Space: spaceRerouted, Key: site.String(), Value: []byte(peer.String())}
+	if _, err := h.cfg.Commits.Do(ctx, store.Commit{Changes: []store.Change{record}}); err != nil {
+		return err
+	}
+	h.rerouted.Store(site.String(), peer.String())
+
+	h.places.mu.Lock()
+	defer h.places.mu.Unlock()
+	return h.moveSite(ctx, site, move)
+}
+
+// answersFor reports whether a mount's provider decides about a copy: it has sent it, or has taken over
+// the site that did.
+func (h *History) answersFor(m *links.Mount, key archive.Key) bool {
+	peer := m.Peer().String()
+	return peer == key.Via || h.isBehind(key.Via, peer)
+}
+
+// isBehind reports whether a site was moved behind a peer, or behind a region that then was.
+func (h *History) isBehind(site, peer string) bool {
+	var at any = site
+	for range access.MaxHops {
+		if at, _ = h.rerouted.Load(at); at == nil || at == peer {
+			break
+		}
+	}
+	return at == peer
+}
+
+func (h *History) reroutedBehind(peer model.NodeID) (sites []model.NodeID) {
+	for key := range h.rerouted.Range {
+		text, _ := key.(string)
+		if site, err := model.ParseNodeID(text); err == nil && h.isBehind(text, peer.String()) {
+			sites = append(sites, site)
+		}
+	}
+	return sites
+}
+
+// beforeRerouting returns the copy that a variable had while its site was linked with this node.
+func (h *History) beforeRerouting(ctx context.Context, of *source) (found []source) {
+	c, _ := h.cfg.Tree.Lookup(of.key.Path)
+	route := c.Route
+	if c.ID != of.key.Context { // it was removed
+		route = routeOf(of.key)
+	}
+
+	for _, hop := range route {
+		key := of.key
+		key.Via = hop.Node.String()
+		if h.isBehind(key.Via, of.key.Via) && h.hasCopy(ctx, key) {
+			found = append(found, source{key: key, unit: of.unit, orphan: true})
+		}
+	}
+	return found
+}
