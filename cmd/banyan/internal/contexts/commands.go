@@ -15,7 +15,7 @@ import (
 func Commands(c *cli.Invocation) []*cobra.Command {
 	return cli.InGroup(cli.GroupTree,
 		newTree(c), newLs(c), newGet(c), newFreshness(c), newWatch(c), newFind(c), newDevices(c), newKinds(c),
-		newSet(c), newCall(c), newCreate(c), newRemove(c), newMove(c), newPosition(c), newTags(c),
+		newSet(c), newCall(c), newCreate(c), newRemove(c), newMove(c), newMoves(c), newPosition(c), newTags(c),
 		newRequests(c), newExport(c), newDiff(c), newApply(c),
 	)
 }

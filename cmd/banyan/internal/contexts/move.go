@@ -20,6 +20,7 @@ type moveJSON struct {
 func newMove(c *cli.Invocation) *cobra.Command {
 	var q apiv1.MoveRequest
 	var dryRun bool
+	var relink relinking
 	cmd := &cobra.Command{
 		Use:   "move PATH NEW_PATH",
 		Short: "Rename or move a context or a site",
@@ -28,8 +29,13 @@ events, history and open alerts are kept. A moved device reconnects.
 
 Routes, definitions, dashboards and other settings that name the old path are rewritten, if you
 may change them. Access rules and exports are rewritten only with --rights. The command lists
-what it has rewritten, what it has not, and whose rights change.`,
+what it has rewritten, what it has not, and whose rights change.
+
+With --relink, a site moves below a region, which invites it. The command prints a token for
+"banyan join" at the site. The old link stays until the site has arrived through the region,
+and only then are settings rewritten. "banyan moves" shows the progress.`,
 		Example: `  banyan move /sites/kiel /regions/north/kiel --dry-run
+  banyan move /sites/kiel /regions/north/sites/kiel --relink --rights
   banyan move /sites/berlin/devices/pump /sites/berlin/devices/hall/pump --rights`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: c.CompletePath,
@@ -42,6 +48,9 @@ what it has rewritten, what it has not, and whose rights change.`,
 			if err != nil {
 				return err
 			}
+			if err := relink.check(cmd); err != nil {
+				return err
+			}
 			ctx, at, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err
@@ -49,6 +58,9 @@ what it has rewritten, what it has not, and whose rights change.`,
 			defer stop()
 
 			q.Path, q.To = path.String(), to.String()
+			if relink.chosen {
+				return relink.run(ctx, c, at, &q, dryRun)
+			}
 			done, err := askMove(ctx, at, path, &q, dryRun)
 			if err != nil {
 				return err
@@ -59,6 +71,7 @@ what it has rewritten, what it has not, and whose rights change.`,
 	cmd.Flags().StringVar(&q.Expected, "expected", "", "fail unless this is the current revision")
 	cmd.Flags().BoolVar(&q.Rights, "rights", false, "also rewrite the access rules and exports that name the old path")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "list what refers to it and what would be rewritten, and change nothing")
+	relink.addFlags(cmd)
 	return cmd
 }
 

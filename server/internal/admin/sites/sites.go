@@ -1,5 +1,5 @@
-// Package sites retires a site, and hands a device over from one node to another. Both touch links,
-// settings and history at once, so it sits above those modules. It holds no state of its own.
+// Package sites retires a site, moves one below a region, and hands a device over to another node. These
+// touch links, settings and history at once, so it sits above those modules. It stores only unfinished moves.
 package sites
 
 import (
@@ -47,16 +47,20 @@ type Config struct {
 type Service struct {
 	cfg     Config
 	handing sync.Map // the IDs of the devices that are being handed over
+	moves   siteMoves
 }
 
 var _ apiv1connect.SiteServiceHandler = (*Service)(nil)
 
 // New makes the module.
-func New(cfg Config) *Service { return &Service{cfg: cfg} }
+func New(cfg Config) *Service {
+	return &Service{cfg: cfg, moves: siteMoves{wake: make(chan struct{}, 1), byPath: map[model.Path]siteMove{}}}
+}
 
 // Module registers the service with a node.
 func (s *Service) Module() controller.Module {
-	return controller.Module{Name: "sites", Services: []controller.Service{{
+	tasks := []controller.Task{{Name: "site moves", Run: s.runMoves}}
+	return controller.Module{Name: "sites", Start: s.loadMoves, Tasks: tasks, Services: []controller.Service{{
 		Name: apiv1connect.SiteServiceName,
 		Methods: access.Methods{
 			apiv1connect.SiteServiceRetireProcedure:   {Who: access.Entitled, Right: model.RightAdminister, Field: "path"},
