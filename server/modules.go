@@ -95,6 +95,7 @@ func (n *Node) list() []controller.Module {
 		Assignment: n.fleet.Containing, Incidents: incidentService.Index,
 	})
 	n.api.Sites = siteService
+	n.peers.MoveSite = siteService.MoveSite
 	coverageService := coverage.New(coverage.Config{
 		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
 	})
@@ -126,6 +127,8 @@ func (n *Node) list() []controller.Module {
 		n.peers.Module(),
 		{Name: "last values", Tasks: []controller.Task{{Name: "last values", Run: n.restoreRest}}},
 		n.backups.Module(),
+		siteService.Module(), // before alerts, which must know the sites that are moving
+
 		n.topology.Module(), // before alerts, which ask it about those that they restore
 		n.checks.Module(),   // before alerts, which evaluate them
 		n.alerts.Module(),
@@ -145,7 +148,6 @@ func (n *Node) list() []controller.Module {
 		}).Module(),
 		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),
-		siteService.Module(),
 		notifier.Module(),
 		onCall.Module(), // after notify, which must know a channel before users are reached through it
 		reporter.Module(),

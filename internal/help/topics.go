@@ -96,6 +96,7 @@ var topics = map[string]string{
 	"form/import":              "reference/devices#adding-many-devices",
 	"form/limit":               "reference/forms#limits",
 	"form/maintenance":         "reference/maintenance#in-the-console",
+	"form/relink-site":         "reference/when-things-change#move-a-site-below-a-region",
 	"form/move-site":           "reference/when-things-change#move-a-site",
 	"form/password":            "reference/security#users-and-sessions",
 	"form/many-probes":         "guides/many-probes",

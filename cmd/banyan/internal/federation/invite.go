@@ -226,6 +226,9 @@ The command waits a few seconds for the link to come up, and says why if it does
 			if related := cmd.Flags().Lookup("related"); related.Changed {
 				given.Texts["related"] = related.Value.String()
 			}
+			if replaces := cmd.Flags().Lookup("replaces"); replaces.Changed {
+				given.Texts["replaces"] = replaces.Value.String()
+			}
 			if err := proxy.Give(c, cmd, &given); err != nil {
 				return err
 			}
@@ -257,6 +260,7 @@ The command waits a few seconds for the link to come up, and says why if it does
 		},
 	}
 	flags := cmd.Flags()
+	flags.String("replaces", "", "as provider: grant the new peer what this link grants, and remove this link once its peer has ended it")
 	flags.StringVar(&name, "name", "", "local name of the link (default the peer's name)")
 	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
 	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")

@@ -145,6 +145,9 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 	if err := l.checkLeft(role, name); err != nil {
 		return err
 	}
+	if g.Text(ReplacesParameter.Name, "") != "" {
+		return l.addReplacement(commit, role, name, g)
+	}
 	if role == links.RoleConsumer {
 		point := g.Text("mount", "")
 		if point == "" {

@@ -64,6 +64,8 @@ func (m linksController) Call(ctx context.Context, at *tree.Context, function st
 		return nil, m.TagSite(ctx, controller.ArgumentsOf(arguments), by)
 	case uptake.FunctionName:
 		return m.uptake.List(ctx, controller.ArgumentsOf(arguments)["check"].Bool()), nil
+	case FunctionMoveSite, FunctionPreviewMove, FunctionCancelMove, FunctionMoves:
+		return m.MoveSite(ctx, function, controller.ArgumentsOf(arguments), by)
 	case links.FunctionListening:
 		return m.Listening(), nil
 	case links.FunctionNodes:

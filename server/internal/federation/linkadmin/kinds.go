@@ -51,12 +51,13 @@ var LinksSchema = model.Schema{
 				{Name: "mount", Type: model.TypeString, Optional: true, Description: "As consumer: where to mount the other node's tree."},
 				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the inviter can reach this node, if the inviter dials."},
 				links.ProxyParameters[0], links.ProxyParameters[1], links.ProxyParameters[2],
+				enrolment.ReplacesParameter,
 			},
 			Results: []model.Field{
 				{Name: "link", Type: model.TypeString, Description: "Name of the link here."},
 				{Name: "peer", Type: model.TypeString, Description: "Name of the other node."},
 			}},
-	}, enrolment.ReusableFunctions),
+	}, enrolment.ReusableFunctions, moveFunctions),
 }
 
 var linkSchema = model.Schema{

@@ -30,6 +30,8 @@ type Federation struct {
 	Shelf *offsite.KeptShelf // backups of providers
 	sent  *offsite.Sent      // backups for consumers
 
+	MoveSite SiteMover // set before the node runs
+
 	uptake *uptake.Tracker
 	purges Purges
 }
@@ -84,6 +86,7 @@ func New(cfg Config) (*Federation, error) {
 }
 
 func (f *Federation) reconciled(ctx context.Context, rows []tree.Context) {
+	f.SweepReplaced(ctx, rows)
 	f.Copies.Settle(ctx)
 	f.SweepInvitations(ctx, rows)
 }
@@ -99,7 +102,7 @@ func (f *Federation) Module() controller.Module {
 	return controller.Module{
 		Name: "links",
 		Kinds: []controller.Declaration{
-			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, enrolment.FunctionProbes: true, links.FunctionNodes: true, links.FunctionListening: true, uptake.FunctionName: true}}},
+			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, enrolment.FunctionProbes: true, links.FunctionNodes: true, links.FunctionListening: true, uptake.FunctionName: true, FunctionMoves: true, FunctionPreviewMove: true}}},
 			{Schema: linkSchema, Kind: controller.Kind{Controller: linkController{f}, Folder: controller.LinksPath, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
 			{
 				Schema: ExportSchema, Defaults030: links.NoConsent(),
