@@ -13,6 +13,7 @@
   import CreateDialog from '../forms/CreateDialog.svelte';
   import HandoverDialog from '../forms/HandoverDialog.svelte';
   import MoveSiteDialog from '../forms/MoveSiteDialog.svelte';
+  import RelinkSiteDialog from '../forms/RelinkSiteDialog.svelte';
   import RenameDialog from '../forms/RenameDialog.svelte';
   import RetireDialog from '../forms/RetireDialog.svelte';
   import MaintenanceButton from '../maintenance/MaintenanceButton.svelte';
@@ -140,6 +141,7 @@
     if (site?.path === path && site.via?.length === 1 && session.can('/mounts', 'administer'))
       list.push(
         { label: 'Move site…', icon: 'edit', run: () => openDialog(MoveSiteDialog, { path, name }) },
+        { label: 'Move below a region…', icon: 'link', run: () => openDialog(RelinkSiteDialog, { path, name }) },
         { label: 'Retire site…', icon: 'remove', run: () => openDialog(RetireDialog, { path, name }) },
       );
     if (drills) list.push({ label: 'Start a drill…', icon: 'alerts', run: drill });

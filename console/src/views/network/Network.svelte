@@ -63,6 +63,7 @@
           { id: 'invitations', label: 'Invitations' },
           { id: 'approvals', label: 'Approvals' },
           { id: 'addresses', label: 'Addresses' },
+          { id: 'moves', label: 'Moves' },
           { id: 'certificates', label: 'Certificates' },
         ]
       : []),
@@ -131,6 +132,18 @@
     <Approvals />
   {:else if section === 'addresses'}
     <Addresses />
+  {:else if section === 'moves'}
+    <Report
+      address="/links:moves"
+      result="moves"
+      every={2000}
+      empty="No site is moving. Open a site in the tree, and choose Move below a region."
+      action={{
+        label: 'Cancel move',
+        address: '/links:cancel_move',
+        texts: (row) => (row.state === 'finishing' ? undefined : { path: row.path ?? '' }),
+      }}
+    />
   {:else if section === 'certificates'}
     <Certificates />
   {:else}
