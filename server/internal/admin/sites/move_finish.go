@@ -29,15 +29,17 @@ func (s *Service) learnAuthors(ctx context.Context, m *siteMove) {
 
 // finish has history and the site's definitions follow the switch, and reports whether they all have.
 func (s *Service) finish(ctx context.Context, m *siteMove) bool {
-	if !m.rerouted {
+	if !m.Rerouted {
 		s.cfg.Links.Settle(ctx)
 		if err := s.cfg.History.Reroute(ctx, m.Site, m.Via, &references.Move{From: m.From, To: m.To}); err != nil {
 			m.status = moveStatus{state: stateFinishing, detail: "its history cannot follow yet: " + router.ReasonOf(err)}
 			return false
 		}
-		m.rerouted = true
-		s.moves.put(m)
-		s.announceMoves()
+		m.Rerouted = true
+		if s.saveMove(ctx, m) != nil {
+			m.Rerouted = false
+			return false
+		}
 	}
 	if s.isCutOff(m.To) {
 		m.status, m.retry = moveStatus{state: stateFinishing, detail: "the way through the region is not up"}, time.Time{}

@@ -41,11 +41,11 @@ type siteMove struct {
 	// Authors are those of the site's definitions, as Links.AuthorsAt returns them.
 	Authors  map[string]string `json:"authors,omitempty"`
 	Switched bool              `json:"switched,omitempty"`
+	Rerouted bool              `json:"rerouted,omitempty"` // its history has followed
 
-	status   moveStatus
-	rerouted bool // its history has followed
-	tries    int  // of saving its definitions again
-	retry    time.Time
+	status moveStatus
+	tries  int // of saving its definitions again
+	retry  time.Time
 }
 
 // moveStatus is what a move waits for. If that is a context, the detail continues its path.
@@ -134,7 +134,7 @@ func (s *Service) forgetMove(ctx context.Context, m *siteMove) error {
 func (s *Service) announceMoves() {
 	var moves []references.Move
 	for _, m := range s.moves.all() {
-		if !m.rerouted { // by then its old path is free for another site
+		if !m.Rerouted { // by then its old path is free for another site
 			moves = append(moves, references.Move{From: m.From, To: m.To})
 		}
 	}

@@ -1,5 +1,5 @@
 // Package sites retires a site, moves one below a region, and hands a device over to another node. These
-// touch links, settings and history at once, so it sits above those modules. It stores only unfinished moves.
+// touch links, settings and history at once, so it sits above those modules. It holds no state but unfinished moves.
 package sites
 
 import (
