@@ -171,7 +171,10 @@ func TestSiteMoveIsCancelledAndRepeated(t *testing.T) {
 		token, _ = n.moveLaboe()
 		n.refusesLinks("does not name one link", "laboe", "join", token, "replaces=south")
 		n.refusesLinks("is copied", "laboe", "join", token, "replaces=hq", "right=administer")
+		n.set("hq", "/mounts/laboe:site_tags", "ring=canary")
 		n.callLinks("laboe", "join", token) // as 0.4.0 does
+		n.expectMoves("would lose its tag ring")
+		n.set("north", "/mounts/laboe:site_tags", "ring=canary")
 		n.expectMoves("grants view instead of configure")
 		n.contains("what is left", n.callLinks("hq", "cancel_move", "path="+laboeBefore)["left"], "mounted twice")
 		n.same("the old link", n.get("hq", "/links/laboe:state"), "up")

@@ -69,6 +69,8 @@ func (s *Service) movableAt(who access.Principal, path model.Path) (link, mount 
 		err = denied
 	case path.Parent() == isolation.Workers, s.cfg.Links.InTenant(path):
 		err = model.Errorf(model.KindUnsupported, "a worker or a tenant's probe cannot move below a region")
+	case links.ApprovalOf(&link) == links.ApprovalAutomatic: // the region's link would let secrets through
+		err = &model.Error{Kind: model.KindConflict, Detail: "no person has approved this probe", Remedy: "run `banyan probes approve " + point.Link + "` first"}
 	case len(mounts) > 1:
 		err = &model.Error{Kind: model.KindUnsupported, Detail: "its link has several mounts, and only one can follow", Remedy: "remove the others first"}
 	default:
