@@ -99,9 +99,6 @@ func Sign(p *controller.Proposal) error {
 	return nil
 }
 
-// Encode returns a local user in the form that Parse reads, for an author that is not stored in a setting.
-func Encode(t controller.View, who access.Principal) string { return storedOf(t, who).encode() }
-
 // Parse reads the setting principal.
 func Parse(text string) (*Author, error) {
 	var s stored
