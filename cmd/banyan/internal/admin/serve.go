@@ -57,14 +57,17 @@ type firstStep func(context.Context, *server.Server) error
 
 // serve runs a node with the newest program that it has. then may be nil.
 func serve(ctx context.Context, version, config string, file server.File, then firstStep) error {
-	l := &launch.Launcher{Version: version, Config: config, File: file, Environment: os.Environ(), Log: server.NewLogger(file.Log, file.Name)}
+	l := &launch.Launcher{
+		Version: version, Config: config, Data: file.Data, Keys: file.Upgrades.Keys, TrialLength: file.Upgrades.TrialLength(),
+		Environment: os.Environ(), Log: server.NewLogger(file.Log, file.Name),
+	}
 	l.Service = sdnotify.FromEnvironment()
 	host, err := l.Choose(ctx)
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
 
-	switch err := runNode(ctx, l, host, then); {
+	switch err := runNode(ctx, l, file, host, then); {
 	case !errors.Is(err, errRestart):
 		return err
 	case ctx.Err() != nil, host.Trial != nil: // a trial's supervisor starts the next version
@@ -74,8 +77,8 @@ func serve(ctx context.Context, version, config string, file server.File, then f
 }
 
 // runNode reports the node's state to the service manager. It also returns when the node asks for a restart.
-func runNode(ctx context.Context, l *launch.Launcher, host *release.Host, then firstStep) error {
-	file, log, service := l.File, l.Log, l.Service
+func runNode(ctx context.Context, l *launch.Launcher, file server.File, host *release.Host, then firstStep) error {
+	log, service := l.Log, l.Service
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
 	tell := func(state ...string) {

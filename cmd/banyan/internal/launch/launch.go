@@ -8,26 +8,33 @@ import (
 	"fmt"
 	"os"
 	"syscall"
+	"time"
 
-	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/internal/release"
 	"banyan/model"
-	"banyan/server"
 
 	"github.com/hashicorp/go-hclog"
 )
 
+// Manager is the service manager, such as systemd.
+type Manager interface {
+	Notify(state ...string) error
+	Watchdog(ctx context.Context, alive func(context.Context) bool)
+}
+
 // Launcher is one start of `banyan serve`.
 type Launcher struct {
 	Version     string
-	Config      string // the path of File
-	File        server.File
+	Config      string // the path of the configuration file, which gives the next three
+	Data        string
+	Keys        string
+	TrialLength time.Duration
 	Environment []string // with the service manager's variables
-	Service     sdnotify.Manager
+	Service     Manager
 	Log         hclog.Logger
 }
 
-func (l *Launcher) folder() release.Folder { return release.FolderIn(l.File.Data) }
+func (l *Launcher) folder() release.Folder { return release.FolderIn(l.Data) }
 
 // Choose returns if this process is to run the node, or if ctx ends. Otherwise it becomes a newer program.
 func (l *Launcher) Choose(ctx context.Context) (*release.Host, error) {
@@ -101,7 +108,7 @@ func (l *Launcher) save(state release.State) {
 
 // become replaces this process with a downloaded program, or returns why it cannot.
 func (l *Launcher) become(version string) (problem string) {
-	program, err := l.folder().Verified(version, l.File.Upgrades.Keys)
+	program, err := l.folder().Verified(version, l.Keys)
 	if err == nil {
 		l.Log.Info("starting the downloaded version", "version", version)
 		err = l.exec(program)
@@ -140,7 +147,7 @@ func (l *Launcher) isServiceUser() bool {
 	if owner, _ := ownerOf(l.Config); owner != 0 && owner != os.Geteuid() {
 		return false
 	}
-	for _, path := range []string{l.File.Data, l.folder().Path()} {
+	for _, path := range []string{l.Data, l.folder().Path()} {
 		if owner, err := ownerOf(path); owner != os.Geteuid() && !errors.Is(err, os.ErrNotExist) {
 			return false
 		}

@@ -44,13 +44,13 @@ func TestATrialEndsAfterTenLinkedMinutes(t *testing.T) {
 
 func TestRootRunsNoProgramOfAnotherUser(t *testing.T) {
 	l := &Launcher{Version: "1.0.0", Config: t.TempDir()}
-	l.File.Data = t.TempDir()
+	l.Data = t.TempDir()
 	if err := os.Mkdir(l.folder().Path(), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	l.save(release.State{Current: "1.1.0"})
 
-	for _, path := range []string{l.Config, l.File.Data, l.folder().Path()} {
+	for _, path := range []string{l.Config, l.Data, l.folder().Path()} {
 		if os.Chown(path, 12345, -1) != nil {
 			t.Skip("only root can give a file away")
 		}

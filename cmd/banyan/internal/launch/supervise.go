@@ -32,7 +32,7 @@ func (l *Launcher) try(ctx context.Context, state release.State) (passed bool, e
 	}
 	defer lock.Close()
 	if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
-		return false, model.Errorf(model.KindConflict, "another process runs the node in %s", l.File.Data)
+		return false, model.Errorf(model.KindConflict, "another process runs the node in %s", l.Data)
 	}
 
 	t := state.Trial
@@ -64,7 +64,7 @@ func (l *Launcher) startUntilJudged(ctx context.Context, state release.State) er
 	t := state.Trial
 	cause := errors.New("the service was killed, or the machine went down")
 	for t.Starts < maxStarts {
-		program, err := l.folder().Verified(t.Version, l.File.Upgrades.Keys)
+		program, err := l.folder().Verified(t.Version, l.Keys)
 		if err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func (l *Launcher) supervise(ctx context.Context, program, version string) error
 
 	reports := make(chan bool)
 	go relayReports(running, lines, version, reports)
-	verdict := judge(ctx, l.File.Upgrades.TrialLength(), reports)
+	verdict := judge(ctx, l.TrialLength, reports)
 
 	stop()
 	_ = child.Wait() // ProcessState has the outcome
