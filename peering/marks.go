@@ -51,16 +51,21 @@ func (m *Marks) resume(number uint64) (position uint64, known bool) {
 	if at < len(m.told) && m.told[at].number == number && m.told[at].position > 0 {
 		return m.told[at].position, true
 	}
-	m.told, m.stale = []mark{{0, max(number, m.told[len(m.told)-1].number) + markAhead}}, nil
+	m.forget(number)
 	return 0, false
 }
 
-// again is called when samples are resent from an earlier position. The limits of staleness markers
-// then get new numbers, in order with the resent samples.
+// forget drops all marks. Future numbers are greater than theirs, and than least.
+func (m *Marks) forget(least uint64) {
+	m.told, m.stale = []mark{{0, max(least, m.told[len(m.told)-1].number) + markAhead}}, nil
+}
+
+// again is called when samples are resent from the start. All positions then get new numbers, because
+// the old ones leave too little room between them.
 func (m *Marks) again() {
 	m.mu.Lock()
-	m.stale = nil
-	m.mu.Unlock()
+	defer m.mu.Unlock()
+	m.forget(0)
 }
 
 // ahead returns a number for the ring's head, which is announced before the samples leading to it.
@@ -111,6 +116,7 @@ func (m *Marks) between(at int, position uint64) (uint64, error) {
 	before, after := m.told[at-1].number, m.told[at].number
 	step := max(1, min(markStep, (after-before)/markStep))
 	if before+step >= after {
+		m.forget(0) // or the next session would resume, and fail here again
 		return 0, model.Errorf(model.KindUnavailable, "too many updates between two heartbeats; resynchronising")
 	}
 	m.told = append(m.told, mark{})
@@ -130,8 +136,8 @@ func (m *Marks) before(stale []follow.Stale, through, at, reached uint64) (numbe
 	defer m.mu.Unlock()
 	numbers = make([]uint64, len(stale))
 	next := make(map[staleAt]uint64, len(stale))
-	for i, s := range stale {
-		position, key := s.Before, staleAt{s.Path, s.Before}
+	for _, i := range byPosition(stale, at) {
+		position, key := stale[i].Before, staleAt{stale[i].Path, stale[i].Before}
 		number, known := m.stale[key]
 		switch {
 		case position == 0:
@@ -151,6 +157,17 @@ func (m *Marks) before(stale []follow.Stale, through, at, reached uint64) (numbe
 	}
 	m.stale = next
 	return numbers, passed, nil
+}
+
+// byPosition returns the indexes of markers in the order in which a follower at a position reaches them.
+// They are numbered in that order, because a number leaves much room after it and little before.
+func byPosition(stale []follow.Stale, at uint64) []int {
+	order := make([]int, len(stale))
+	for i := range order {
+		order[i] = i
+	}
+	sort.SliceStable(order, func(a, b int) bool { return max(stale[order[a]].Before, at) < max(stale[order[b]].Before, at) })
+	return order
 }
 
 // numberAhead gives a position not yet reached a number above those of all positions up to it.
