@@ -142,7 +142,7 @@ func (s *Server) runMember(ctx context.Context) error {
 	defer s.forwardResets(ctx)()
 	return failover.Run(ctx, failover.GroupConfig{
 		Store: files, Logger: s.cfg.Logger.Named("cluster"), Version: s.cfg.Version, Listen: s.cfg.Listen, Dial: s.cfg.Dial, Listeners: listeners,
-		Copied: []string{pki.APIFile, "rules.state", "kept"}, Lead: lead, Companion: history, Started: s.cfg.Serving, Reached: s.cfg.Reached,
+		Copied: []string{pki.APIFile, "rules.state", "kept", "upgrades/files"}, Lead: lead, Companion: history, Started: s.cfg.Serving, Reached: s.cfg.Reached,
 		TailEntries: s.cfg.LogTail, Refuse: (&cluster.Refuser{Options: &s.cfg}).Refuse, Answer: s.serveReset,
 	})
 }

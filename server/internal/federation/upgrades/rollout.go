@@ -142,7 +142,7 @@ func (s *Service) advance(ctx context.Context, r *rollout, at *site, next progre
 	}
 
 	if next.hasFailed() && r.Stopped == "" { // also if that cannot be stored
-		r.Stopped = "a site has failed its trial" // its readers may not see which
+		r.Stopped = "a site has failed its trial, because " + next.Detail // its readers may not see which
 		r.cancelWorkers()
 	}
 	if next.hasFailed() {

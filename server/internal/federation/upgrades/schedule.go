@@ -36,7 +36,7 @@ func (s *Service) run(ctx context.Context) error {
 			again = time.After(passEvery)
 			s.pass(ctx, r, &workers)
 			if why := s.obstacle(r); why != "" && why != stoppedByUser {
-				problem = fmt.Sprintf("the roll-out of %s has stopped: %s", r.manifest.Version, why)
+				problem = fmt.Sprintf("the roll-out of %s has stopped: %s (Fleet in the console, or banyan fleet upgrade, shows the sites)", r.manifest.Version, why)
 			}
 		}
 		s.mu.Unlock()

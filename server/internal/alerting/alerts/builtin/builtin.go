@@ -129,7 +129,7 @@ var Definitions = map[string]map[string]model.Value{
 	},
 	"upgrade-failed": {
 		"watch": model.String("/system:upgrade_problem"), "when": model.String(`value != ""`),
-		"severity": model.String("error"), "message": model.String("{node}: {value}"),
+		"severity": model.String("error"), "message": model.String("{node} reports a failed upgrade: {value}"),
 	},
 	"sink-set-aside": {
 		"watch": model.String("/sinks/*:set_aside"), "when": model.String("value > 0"),

@@ -70,7 +70,7 @@ func (s *Store) Receive(d release.Digest, offset int64, chunk []byte) (int64, er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.Has(d) {
-		_ = os.Chtimes(s.Path(d), time.Time{}, time.Now()) // or else it expires sooner
+		touch(s.Path(d))
 		return d.Size, nil
 	}
 
@@ -94,6 +94,13 @@ func (s *Store) Receive(d release.Digest, offset int64, chunk []byte) (int64, er
 		return 0, err
 	}
 	return d.Size, os.Rename(part, s.Path(d))
+}
+
+// touch postpones a file's expiry. It does so once a day, because a cluster's members then copy it again.
+func touch(path string) {
+	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
+		_ = os.Chtimes(path, time.Time{}, time.Now()) // or else it expires sooner
+	}
 }
 
 // append does not sync: a file that a power cut has damaged fails its check, and is sent again.
