@@ -259,7 +259,9 @@ func (n *Node) compose(context.Context) error {
 		Announce: func() { n.peers.Hub.AnnounceMembers() }, HistoryBehind: n.replica.Behind,
 	})
 	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill})
-	n.upgrades = upgrades.New(upgrades.Config{Env: env, Router: n.router, Links: n.peers.Links, Fleet: n.fleet, Keys: n.cfg.Upgrades.Keys, Host: n.cfg.Host})
+	n.upgrades = upgrades.New(upgrades.Config{
+		Env: env, Router: n.router, Links: n.peers.Links, Fleet: n.fleet, Keys: n.cfg.Upgrades.Keys, TrialLength: n.cfg.Upgrades.TrialLength(), Host: n.cfg.Host,
+	})
 	n.tasks = tasks.New(tasks.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Alerts: n.alerts})
 	calls := n.cluster.Calls()
 	maps.Copy(calls, n.tasks.Calls())

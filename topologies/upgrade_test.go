@@ -147,6 +147,12 @@ func TestHeavyFleetUpgradeRefusals(t *testing.T) {
 	// The program is verified at each start, and the roll-out repairs it.
 	u.banyan("hq", "fleet", "upgrade", good)
 	u.reaches("upgraded:", "far1")
+	if left, _ := os.ReadDir(u.folder("far1").Path("files")); len(left) != 1 {
+		t.Errorf("only the file of the refused release should be left: %v", left)
+	}
+	if out, _ := u.try("hq", "fleet", "upgrade", good, "--sites", "/typo"); !strings.Contains(out, "no site matches") {
+		t.Error(out)
+	}
 	u.kill("far1", 0)
 	u.kill("hq", 0)
 	u.run("truncate", "-s", "+1", u.folder("far1").Path("programs/1.1.0/banyan"))

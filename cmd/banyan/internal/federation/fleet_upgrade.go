@@ -182,7 +182,7 @@ func (u *fleetUpgrade) show(ctx context.Context) error {
 		t.Add(site["site"], cli.OrDash(site["version"]), site["state"], cli.OrDash(site["detail"]))
 	}
 
-	summary := fmt.Sprintf("%d of %d sites have version %s.", upgraded, len(sites), result("version"))
+	summary := fmt.Sprintf("%d of %d sites have finished the upgrade to %s.", upgraded, len(sites), result("version"))
 	switch {
 	case u.JSON:
 		return u.PrintJSON(map[string]any{"version": result("version"), "stopped": result("stopped"), "sites": sites})

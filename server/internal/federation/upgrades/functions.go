@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"fmt"
+	"time"
 
 	"banyan/access"
 	"banyan/internal/invalid"
@@ -42,6 +44,10 @@ func (s *Service) start(ctx context.Context, by access.Principal, given controll
 	if err := s.Tree.AwaitLoaded(ctx); err != nil {
 		return nil, err
 	}
+	matches := len(s.Fleet.Sites(by, r.selection))
+	if matches == 0 { // a mistyped pattern must not replace a running roll-out
+		return nil, invalid.Input("check the patterns and tags, and that the sites export their /system", "no site matches")
+	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,9 +58,8 @@ func (s *Service) start(ctx context.Context, by access.Principal, given controll
 
 	s.rollout = r
 	s.offered.Store(r.manifest)
-	s.list(r)
 	controller.Signal(s.wake)
-	return []model.Argument{named("version", r.manifest.Version), counted("sites", int64(len(r.matched)))}, nil
+	return []model.Argument{named("version", r.manifest.Version), counted("sites", int64(matches))}, nil
 }
 
 // succeed takes over what still holds of the roll-out before, and returns the deletion of the rest. Repeating
@@ -129,6 +134,8 @@ func (s *Service) detailOf(at *site, stopped bool) string {
 		return s.ailmentOf(at)
 	case at.State == stateTrial && offline:
 		return "it is restarting, or has not linked again"
+	case at.State == stateTrial && !at.began.IsZero():
+		return fmt.Sprintf("for %d min; %s", int(time.Since(at.began).Minutes()), cmp.Or(at.Detail, "it is restarting"))
 	case at.State != stateTrial && stopped:
 		return "the roll-out has stopped"
 	case offline:

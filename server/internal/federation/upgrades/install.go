@@ -56,8 +56,11 @@ func (s *Service) consider(o *offer) (state, detail string) {
 	case err != nil:
 		return stateRefused, err.Error()
 	case m.Version == s.Version && s.Host.Trial != nil:
-		return stateTrial, ""
+		return stateTrial, fmt.Sprintf("it must be linked for %.4g min", s.TrialLength.Minutes())
 	case m.Version == s.Version:
+		if len(controller.DirectlyBelow(s.Tree, controller.MountsPath)) == 0 { // no site below needs the file
+			s.files.Drop(m.Programs[release.Platform].Gzip)
+		}
 		return stateUpgraded, ""
 	case s.Cluster != nil:
 		return stateRefused, "it is a cluster: install the package on one member at a time"

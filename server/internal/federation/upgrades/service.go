@@ -7,6 +7,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"banyan/access"
 	"banyan/internal/release"
@@ -21,11 +22,12 @@ import (
 // Config is what the module needs of a node.
 type Config struct {
 	controller.Env
-	Router *router.Router
-	Links  *links.Links
-	Fleet  *fleet.Fleet
-	Keys   string        // upgrades.keys of the configuration file
-	Host   *release.Host // nil unless `banyan serve` runs the node
+	Router      *router.Router
+	Links       *links.Links
+	Fleet       *fleet.Fleet
+	Keys        string        // upgrades.keys of the configuration file
+	TrialLength time.Duration // its upgrades.trial
+	Host        *release.Host // nil unless `banyan serve` runs the node
 }
 
 // Service is the module.

@@ -124,6 +124,13 @@ func (s *Store) append(part string, chunk []byte, missing int64) error {
 // DropIfDamaged checks a complete file again.
 func (s *Store) DropIfDamaged(d release.Digest) {
 	if s.Has(d) && model.KindOf(d.Check(s.Path(d))) == model.KindCorrupt {
+		s.Drop(d)
+	}
+}
+
+// Drop deletes a complete file.
+func (s *Store) Drop(d release.Digest) {
+	if s.Has(d) {
 		_ = os.Remove(s.Path(d)) // or else the next attempt does
 	}
 }
