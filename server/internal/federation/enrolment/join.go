@@ -164,9 +164,13 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 		if err := l.CheckEnrol(hangs); err != nil {
 			return err
 		}
-		l.addContext(commit, controller.KindMount, path, []store.Setting{
+		terms, err := l.mountTerms(g)
+		if err != nil {
+			return err
+		}
+		l.addContext(commit, controller.KindMount, path, append([]store.Setting{
 			{Name: controller.SettingLink, Value: model.String(name)}, {Name: controller.SettingPath, Value: model.String(point)},
-		})
+		}, terms...))
 		return nil
 	}
 	settings := map[string]model.Value{
@@ -270,10 +274,16 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	}
 	secret := token.Secret.Reveal()
 	attempt := sha256.Sum256(append(append([]byte("attempt"), l.Self.Node[:]...), secret...))
+	request := &linkv1.RedeemRequest{
+		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:], Addresses: addresses,
+	}
 	switch c, there, err := l.joinedBefore(ctx, attempt[:]); {
 	case err != nil:
 		return nil, err
 	case there:
+		if err := l.confirmJoin(ctx, &c, token, request); err != nil {
+			return nil, err
+		}
 		return []model.Argument{{Name: "link", Value: model.String(c.Path.Base())}, {Name: "peer", Value: c.SettingNamed(links.SettingPeerName)}}, nil
 	case expired != nil: // only now, so that a playbook can repeat a join for years
 		return nil, expired
@@ -288,9 +298,6 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	proxy, settings, err := links.ProxyGiven(g)
 	if err != nil {
 		return nil, err
-	}
-	request := &linkv1.RedeemRequest{
-		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:], Addresses: addresses,
 	}
 	response, who, _, err := l.Hub.Join(ctx, token, proxy, request)
 	if err != nil {

@@ -15,12 +15,12 @@ import (
 var ProbeFunctions = []model.Function{
 	{Name: access.FunctionInviteProbe, Right: model.RightAdminister,
 		Description: "Invites a probe that connects to this node and is mounted here. It also works over a link whose export grants administer.",
-		Parameters: []model.Field{
+		Parameters: append([]model.Field{
 			{Name: "name", Type: model.TypeString, Description: "The link's name."},
 			{Name: "mount", Type: model.TypeString, Description: "Where to mount the probe's tree, as a path of this node."},
 			{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
 			{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the probe can reach this node, as host:port or https://host, separated by commas. By default its own."},
-		},
+		}, mountTermParameters()...),
 		Results: []model.Field{
 			{Name: "token", Type: model.TypeString, Secret: true, Description: "To be pasted at the probe. It is shown once."},
 			{Name: "expires", Type: model.TypeTime, Description: "When the token expires."},

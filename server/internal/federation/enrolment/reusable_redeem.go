@@ -49,7 +49,10 @@ func (l *Enrolment) admitProbe(ctx context.Context, candidate pki.Peer, request 
 		return "", err
 	}
 	r := all[invitation]
-	if r.Revoked || !r.Hash.Matches(request.GetSecret()) {
+	isCandidate := func(c tree.Context) bool { return c.SettingNamed(links.SettingPeer).Text() == candidate.Node.String() }
+	rows := controller.DirectlyBelow(l.Tree, controller.LinksPath)
+	at := slices.IndexFunc(rows, isCandidate)
+	if r.Revoked && at < 0 || !r.Hash.Matches(request.GetSecret()) {
 		return "", pki.RefusedBy(pki.InvitationForeign, "the invitation was revoked")
 	}
 	if err := l.checkKnown(candidate); err != nil {
@@ -58,10 +61,8 @@ func (l *Enrolment) admitProbe(ctx context.Context, candidate pki.Peer, request 
 	if err := l.CheckRevoked(candidate.Node); err != nil {
 		return "", err
 	}
-	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
-		if c.SettingNamed(links.SettingPeer).Text() == candidate.Node.String() {
-			return c.Path.Base(), l.checkRepeat(&c, invitation)
-		}
+	if at >= 0 {
+		return rows[at].Path.Base(), l.checkRepeat(&rows[at], invitation)
 	}
 
 	if err := l.checkOpen(&r); err != nil {

@@ -1,0 +1,31 @@
+package topologies
+
+import (
+	"testing"
+	"time"
+)
+
+func TestRejectedProbeWaitsAgainOrIsRefused(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		token := "token=" + n.callLinks("hq", "invite_many", "name=shops", "mount=/shops/{name}", "uses=9", "expires=24h", "addresses="+linksAddress("hq"))["token"]
+		n.callLinks("spare", "join", token)
+		pauses := []time.Duration{0, 2 * time.Minute} // before and after the probe has dialled again
+		for _, pause := range pauses {
+			time.Sleep(2 * time.Minute)
+			n.callLinks("hq", "reject", "all=true")
+			time.Sleep(pause)
+			n.same("the probes after a rejection", n.callLinks("hq", "probes")["probes"], "[]")
+			n.callLinks("spare", "join", token)
+			n.contains("the probes", n.callLinks("hq", "probes")["probes"], "spare waiting")
+		}
+
+		time.Sleep(2 * time.Minute)
+		n.callLinks("hq", "withdraw", "name=shops")
+		n.callLinks("spare", "join", token) // it is still waiting
+		n.callLinks("hq", "reject", "all=true")
+		for _, pause := range pauses {
+			time.Sleep(pause)
+			n.refusesLinks("the invitation was revoked", "spare", "join", token)
+		}
+	})
+}
