@@ -75,7 +75,7 @@ func (s *Service) prepareMove(ctx context.Context, who access.Principal, m *site
 	if addresses, chosen := given["addresses"]; chosen {
 		arguments = append(arguments, model.Argument{Name: "addresses", Value: addresses})
 	}
-	invited, err := s.callRegion(ctx, who, m, access.FunctionInviteProbe, arguments...)
+	invited, err := s.callRegion(ctx, who, m, access.FunctionInviteProbe, append(arguments, s.carriedTerms(m)...)...)
 	if err != nil {
 		if !controller.Unknown(err) {
 			_ = s.forgetMove(ctx, m) // otherwise it is listed, and can be cancelled

@@ -184,10 +184,12 @@ func (s *Service) tagChanges(who access.Principal, m *siteMove) []references.Not
 			maps.Copy(after, proto.TagsOf(c.Extra))
 		}
 	}
+	given, _ := model.ParseTags(controller.ArgumentsOf(s.carriedTerms(m)).Text(tags.SettingSiteTags, "")) // checked when they were set
+	maps.Copy(after, given)
 	return references.TagChanges(references.Note{Node: s.cfg.Name, Path: m.From}, reader.At(m.From), after)
 }
 
-// settingsLeft lists what was tuned on the old link and mount. No request over a link can set that at the region.
+// settingsLeft lists what was tuned on the old link and mount, and that the region's invitation does not carry.
 func (s *Service) settingsLeft(who access.Principal, m *siteMove) (notes []references.Note) {
 	link, mount, err := s.movableAt(who, m.From)
 	if err != nil {
@@ -205,7 +207,7 @@ func (s *Service) settingsLeft(who access.Principal, m *siteMove) (notes []refer
 
 	note(&link, func(name string) bool { return name == links.SettingBeat || name == offsite.SettingKeepBackups })
 	note(&mount, func(name string) bool {
-		return name != controller.SettingLink && name != controller.SettingPath && name != links.SettingExport
+		return !slices.Contains([]string{controller.SettingLink, controller.SettingPath, links.SettingExport}, name) && !s.carries(m, name)
 	})
 	return notes
 }

@@ -19,6 +19,7 @@ import (
 const (
 	advanceEvery = 2 * time.Second
 	orForce      = "; widen the exports on the way, or repeat the move with --force"
+	orSetThere   = "; set it at the region, which must export /system and /mounts, or repeat the move with --force"
 )
 
 var awaitingJoin = moveStatus{state: stateWaiting, detail: "the site has not arrived through the region yet"}
@@ -122,7 +123,10 @@ func (s *Service) obstacle(ctx context.Context, who access.Principal, m *siteMov
 		return blocked("the old link is down, so the two ways cannot be compared; wait, or repeat the move with --force"), true
 	}
 	if tag := s.lostSiteTag(who, m); tag != "" {
-		return blocked("the site would lose its tag " + tag + "; tag it at the region, or repeat the move with --force"), true
+		return blocked("the site would lose its tag " + tag + orSetThere), true
+	}
+	if setting := s.lostRestriction(m); setting != "" {
+		return blocked("the site's mount would lose its setting " + setting + orSetThere), true
 	}
 	return s.compareWays(ctx, who, m)
 }
