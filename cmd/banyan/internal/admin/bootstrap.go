@@ -38,7 +38,8 @@ func newBootstrap(c *cli.Invocation) *cobra.Command {
 		Short: "Run a node, creating it unattended on the first start",
 		Long: `Run a node like "banyan serve". If its data directory is empty, first create it, and then
 redeem an invitation or form a cluster. This is the entry point for containers. An interrupted
-first start is resumed; later starts use only --dir or --config.
+first start is resumed; later starts use only --dir or --config. After "banyan identity reset",
+the new node redeems the invitation too.
 
 Every flag can be set in the environment: --password-file is BANYAN_INIT_PASSWORD_FILE, and
 lists are separated by commas. BANYAN_INIT_PASSWORD and BANYAN_INIT_TOKEN give those secrets
@@ -126,7 +127,7 @@ func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 		b.Note(keysIgnored)
 	}
 	if err == nil && setup.Finished(b.file.Data) {
-		return serve(ctx, b.Version, config, b.file, nil)
+		return serve(ctx, b.Version, config, b.file, b.afterReset())
 	}
 	if err := b.check(cmd); err != nil {
 		return err

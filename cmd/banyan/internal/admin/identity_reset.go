@@ -76,6 +76,9 @@ func resetIdentity(c *cli.Invocation, cmd *cobra.Command, cfg server.InitConfig)
 	if err := durable.Replace(path, content, 0o600); err != nil {
 		return err
 	}
+	if err := setup.MarkReset(cfg.Dir); err != nil {
+		return err
+	}
 
 	cfg.Hosts = setup.CertificateHosts(file.Listeners.API, cfg.Hosts)
 	return initNode(c, cmd, cfg, "", content)

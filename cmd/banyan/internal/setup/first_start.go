@@ -88,28 +88,42 @@ func (b *FirstStart) awaitClock(ctx context.Context) error {
 
 // Finish takes the steps that need the node to run.
 func (b *FirstStart) Finish(ctx context.Context, node *server.Server) error {
-	if b.AcceptFleet && !b.isMember() { // a member gets it from the founder
-		if err := node.Set(ctx, model.Address{Path: model.MustPath("/system"), Name: "accept_fleet"}, model.Bool(true)); err != nil {
-			return err
-		}
+	if err := b.optIn(ctx, node); err != nil {
+		return err
 	}
 
 	var err error
 	if b.Token != "" {
-		err = b.retry(ctx, "cannot redeem the invitation yet", peering.JoinTimeout, func(ctx context.Context) error {
-			arguments := textArguments(b.Join, model.Argument{Name: "token", Value: model.String(b.Token)})
-			if b.Secrets {
-				arguments = append(arguments, model.Argument{Name: "secrets", Value: model.Bool(true)})
-			}
-			return node.Call(ctx, model.Address{Path: model.MustPath("/links"), Name: "join"}, arguments)
-		})
+		err = b.redeem(ctx, node)
 	} else if len(b.Cluster.Members) > 0 && !b.isMember() {
 		err = b.foundCluster(ctx, node)
 	}
 	if err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(b.File.Data, UnfinishedFile)); err != nil {
+	return b.complete(UnfinishedFile)
+}
+
+func (b *FirstStart) optIn(ctx context.Context, node *server.Server) error {
+	if !b.AcceptFleet || b.isMember() { // a member gets it from the founder
+		return nil
+	}
+	return node.Set(ctx, model.Address{Path: model.MustPath("/system"), Name: "accept_fleet"}, model.Bool(true))
+}
+
+func (b *FirstStart) redeem(ctx context.Context, node *server.Server) error {
+	return b.retry(ctx, "cannot redeem the invitation yet", peering.JoinTimeout, func(ctx context.Context) error {
+		arguments := textArguments(b.Join, model.Argument{Name: "token", Value: model.String(b.Token)})
+		if b.Secrets {
+			arguments = append(arguments, model.Argument{Name: "secrets", Value: model.Bool(true)})
+		}
+		return node.Call(ctx, model.Address{Path: model.MustPath("/links"), Name: "join"}, arguments)
+	})
+}
+
+// complete removes the file that marks the start as unfinished.
+func (b *FirstStart) complete(marker string) error {
+	if err := os.Remove(filepath.Join(b.File.Data, marker)); err != nil {
 		return err
 	}
 	if err := durable.SyncDir(b.File.Data); err != nil {
