@@ -3,6 +3,8 @@ package topologies
 import (
 	"testing"
 	"time"
+
+	"banyan/proto/apiv1"
 )
 
 func TestRejectedProbeWaitsAgainOrIsRefused(t *testing.T) {
@@ -20,6 +22,10 @@ func TestRejectedProbeWaitsAgainOrIsRefused(t *testing.T) {
 		}
 
 		time.Sleep(2 * time.Minute)
+		checked, err := n.at("hq").Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/system", Function: "doctor"})
+		n.must(err)
+		n.contains("the findings", checked.String(), "1 waiting for approval")
+
 		n.callLinks("hq", "withdraw", "name=shops")
 		n.callLinks("spare", "join", token) // it is still waiting
 		n.callLinks("hq", "reject", "all=true")

@@ -33,6 +33,9 @@ test('an administrator chooses between a probe and its copy', async ({ browser }
     await go(page, 'network');
     await page.getByRole('link', { name: 'Details of the link to kiel' }).click();
     await expect(button(page, 'Keep machine 2')).toBeInViewport({ ratio: 1 });
+    await expect(page.getByRole('columnheader', { name: 'epoch' })).toBeVisible();
+    expect(await network.at('north', 'get', '/links/kiel:detail')).toContain('cloned');
+    await expect(network.at('hq', 'links', 'choose', '/north/links/kiel', '1')).rejects.toThrow('sign in at the node');
     await page.screenshot({ path: join(outputDir, 'machines.png') });
     await button(page, 'Keep machine 2').click();
     await submit(page, 'Keep this machine');

@@ -83,6 +83,9 @@ func (m *manyFlags) invite(c *cli.Invocation, cmd *cobra.Command, args []string,
 	default:
 		c.Note("This token admits up to %d probes, until %s. Give it to `banyan bootstrap`, `setup` or `join` on each.", m.uses, cli.Clean(expires))
 		c.Note("`banyan probes` lists them for your approval. Until then they %s.", map[bool]string{false: "are not mounted", true: "get no secrets"}[m.autoApprove])
+		if !cmd.Flags().Changed("expires") {
+			c.Note("Warning: it ends in 15 minutes. For an image, create another with a lifetime such as --expires 2160h.")
+		}
 		c.NoteAddresses(token)
 	}
 	return c.Printf("%s\n", cli.Clean(token))

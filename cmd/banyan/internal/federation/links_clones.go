@@ -21,10 +21,7 @@ or compare EPOCH with "banyan get /system:epoch" on each. PATH names the link of
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteChild(cli.LinksPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.LinksPath.Child(args[0])
-			if strings.HasPrefix(args[0], "/") {
-				path, err = model.ParsePath(args[0])
-			}
+			path, err := linkPathOf(args[0])
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
@@ -45,6 +42,14 @@ or compare EPOCH with "banyan get /system:epoch" on each. PATH names the link of
 			return model.Errorf(model.KindUnsupported, "%s is not a link, or its node is too old to list clones", path)
 		},
 	}
+}
+
+// linkPathOf accepts a link's name or its path.
+func linkPathOf(text string) (model.Path, error) {
+	if strings.HasPrefix(text, "/") {
+		return model.ParsePath(text)
+	}
+	return cli.LinksPath.Child(text)
 }
 
 func printMachines(c *cli.Invocation, list cli.ResultTable, quality string) error {
@@ -79,9 +84,12 @@ has the link.`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: c.CompleteChild(cli.LinksPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.LinksPath.Child(args[0])
+			path, err := linkPathOf(args[0])
 			if err != nil {
 				return cli.Usagef(cmd, "NAME must be a link of this node: %v", err)
+			}
+			if path.Parent() != cli.LinksPath {
+				return cli.Usagef(cmd, "a machine cannot be chosen over a link: sign in at the node that has %s, and choose for %s there", path, path.Base())
 			}
 			if _, err := strconv.Atoi(args[1]); err != nil {
 				return cli.Usagef(cmd, "MACHINE must be a number from `banyan links clones %s`", path.Base())

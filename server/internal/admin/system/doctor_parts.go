@@ -117,7 +117,7 @@ func (n *System) behindFound() []doctor.Finding {
 // linksFound reports the links that are not up, and the peers whose clock is skewed.
 func (n *System) linksFound(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
-	up, all := 0, 0
+	up, all, waiting := 0, 0, 0
 	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
 		if c.Schema.Kind != controller.KindLink || n.withheld(by, &c) {
 			continue
@@ -134,7 +134,11 @@ func (n *System) linksFound(by access.Principal) []doctor.Finding {
 			if f, off := doctor.Skew("link "+name, n.Variable(c.Path, links.VariableSkew).Duration()); off {
 				found = append(found, f)
 			}
-		case string(peering.StateDisabled), "revoked", "invited":
+		case string(peering.StateDisabled):
+			if links.ApprovalOf(&c) == links.ApprovalWaiting {
+				waiting++
+			}
+		case "revoked", "invited":
 		default:
 			all++
 			badness := doctor.Warning
@@ -148,6 +152,9 @@ func (n *System) linksFound(by access.Principal) []doctor.Finding {
 			found = append(found, doctor.Found("links", badness, "run `banyan links` on both nodes", "%s is %s since %s", name, state,
 				strings.TrimSuffix(fmt.Sprint(n.Variable(c.Path, links.VariableSince).Time(), ": ", detail), ": ")))
 		}
+	}
+	if waiting > 0 {
+		found = append(found, doctor.Found("probes", doctor.Warning, "approve or reject them with `banyan probes`", "%d waiting for approval", waiting))
 	}
 	if all == up {
 		found = append(found, doctor.Good("links", "%d of %d are up", up, all))

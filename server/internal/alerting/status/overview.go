@@ -49,8 +49,9 @@ type overview struct {
 	total    tally
 	sites    map[string]*site // by route
 	problems []problem
-	planned  subtrees // devices and links whose outages are in maintenance
-	cut      subtrees // what is mounted over those links
+	mounts   []problem // stale ones, which their links usually explain
+	planned  subtrees  // devices and links whose outages are in maintenance
+	cut      subtrees  // what is mounted over those links
 
 	route tree.Route // of the previous context, which is nearly always that of the next
 	site  *site
@@ -85,6 +86,21 @@ func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
 	}
 	if (r == roleDevice || r == roleLink) && (l == levelDown || l == levelUnknown) && s.Unreachable == 0 {
 		o.problems = append(o.problems, problem{*c, r, l, s.State})
+	}
+	if c.Schema.Kind == controller.KindMount && s.State == "stale" && s.Unreachable == 0 {
+		o.mounts = append(o.mounts, problem{*c, r, l, s.State})
+	}
+}
+
+// addUnlinked lists the stale mounts that have no link to be listed in their place.
+func (o *overview) addUnlinked(in controller.View) {
+	for i := range o.mounts {
+		c := &o.mounts[i].context
+		link, _ := controller.LinksPath.Child(c.SettingNamed(controller.SettingLink).Text())
+		link, _ = c.Path.Parent().Parent().Join(link) // it is a path of the mount's owner
+		if _, there := in.Lookup(link); !there {
+			o.problems = append(o.problems, o.mounts[i])
+		}
 	}
 }
 
@@ -205,6 +221,7 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 		m.MaintenanceVia = v.maintenanceVia(at)
 		out.Sites = append(out.Sites, m)
 	}
+	o.addUnlinked(s.cfg.Tree)
 	slices.SortFunc(o.problems, func(a, b problem) int {
 		return cmp.Or(cmp.Compare(b.level, a.level), a.context.Path.Compare(b.context.Path))
 	})
@@ -231,7 +248,7 @@ func (s *Service) describe(p *problem) *apiv1.StatusProblem {
 		return ""
 	}
 	since, detail := devices.VariableStateSince, devices.VariableLastError
-	if p.role == roleLink {
+	if p.role != roleDevice {
 		since, detail = "since", "detail"
 	}
 	return &apiv1.StatusProblem{

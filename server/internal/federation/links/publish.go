@@ -48,6 +48,9 @@ func (l *Links) publish(name string, status peering.Status) {
 	maps.Copy(values, l.hooks.Values(&c))
 	maps.Copy(values, l.trafficValues(&c))
 	maps.Copy(values, l.cloneValues(&c, &status))
+	if values[controller.VariableDetail].Text() == "" && values[VariableCloneProblem].Text() != "" {
+		values[controller.VariableDetail] = model.String("cloned: several machines have the other node's ID")
+	}
 	l.PublishValues(&c, values)
 	if RoleOf(&c) != pki.RoleConsumer {
 		return
