@@ -44,7 +44,7 @@
 <DataTable
   {table}
   label="machines"
-  only={['machine', 'state', 'address', 'epoch', 'last_seen']}
+  only={['machine', 'state', 'address', 'epoch']}
   actions={own && session.can(path, 'administer') ? actions : undefined}
 />
 
