@@ -26,7 +26,7 @@ func TestFullDiskTakesTheConsumer(t *testing.T) {
 	}
 	full := &controller.Commits{Now: time.Now, Room: func([]store.Change) error { return model.Errorf(model.KindExhausted, "the disk is full") }}
 	running := berlin.peers
-	l := &links.Links{Config: running.Config, Tree: running.Tree, Log: running.Log, Commits: full}
+	l := &links.Links{Config: running.Config, Store: running.Store, Tree: running.Tree, Log: running.Log, Commits: full}
 	m := peering.Meeting{Link: "hq", Told: peering.Life{Chain: model.Chain{first, second}}, Known: model.Chain{first}}
 	if err := l.Meet(t.Context(), m); err != nil {
 		t.Errorf("with a full disk the consumer is answered %v", err)
