@@ -35,3 +35,17 @@ func TestRejectedProbeWaitsAgainOrIsRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestRepeatedJoinSucceedsForALinkThatHasWorked(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		token := "token=" + n.callLinks("hq", "invite_many", "name=shops", "mount=/shops/{name}", "uses=9", "expires=24h", "addresses="+linksAddress("hq"))["token"]
+		n.callLinks("spare", "join", token)
+		n.callLinks("hq", "approve", "all=true")
+		time.Sleep(5 * time.Minute)
+
+		_, err := n.at("hq").Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/links/spare", Function: "revoke"})
+		n.must(err)
+		time.Sleep(2 * time.Minute)
+		n.same("the link", n.callLinks("spare", "join", token)["link"], "hq")
+	})
+}

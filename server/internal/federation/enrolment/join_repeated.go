@@ -17,13 +17,16 @@ import (
 const confirmWithin = 5 * time.Second
 
 // confirmJoin redeems a link's invitation again if the inviter is turning the link away. A rejected
-// probe then waits for approval again, or learns why it cannot.
+// probe then waits for approval again, or learns why it cannot. For a link that has worked, a repeated join
+// succeeds whatever its state, which scripts rely on.
 func (l *Enrolment) confirmJoin(ctx context.Context, link *tree.Context, token pki.Token, request *linkv1.RedeemRequest) error {
 	name := link.Path.Base()
 	status, _ := l.Hub.Status(name)
 	waits := strings.Contains(status.Detail, pki.AwaitsApproval) // it may have been rejected since it last dialled
 	isTurnedAway := waits || status.State == peering.StateRefused
-	if !isTurnedAway || link.SettingNamed(links.SettingRevoked).Bool() {
+	hasWorked := link.SettingNamed(links.SettingPeerEpoch).Text() != ""
+	mayBeRejected := links.RoleOf(link) == pki.RoleProvider && isTurnedAway && !hasWorked
+	if !mayBeRejected || link.SettingNamed(links.SettingRevoked).Bool() {
 		return nil
 	}
 
