@@ -148,9 +148,9 @@ func (b *FirstStart) retry(ctx context.Context, message string, limit time.Durat
 	for failures := 1; ; failures++ {
 		attempt, cancel := context.WithTimeout(ctx, limit)
 		err := step(attempt)
-		late := attempt.Err() != nil
+		waitingMayHelp := err != nil && (attempt.Err() != nil || isTemporary(err))
 		cancel()
-		if err == nil || ctx.Err() != nil || !late && !isTemporary(err) {
+		if !waitingMayHelp || ctx.Err() != nil {
 			return err
 		}
 		wait := backoff.Policy{First: 250 * time.Millisecond, Max: 10 * time.Second}.Delay(failures)

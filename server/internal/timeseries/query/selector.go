@@ -117,7 +117,8 @@ func (s *selector) pickOf(schema *model.Schema, v *model.Variable) (p pick, matc
 	metric, released := metricOf(schema, v.Name)
 	name := queryName(schema.Kind, v.Name)
 	p = pick{Variable: v, asVariable: released && s.mode != asRenamed && matchAll(s.name, name)}
-	if metric != "" && (s.mode == asMetrics || s.mode == asRenamed && metric != name) && matchAll(s.name, metric) {
+	wantsMetric := s.mode == asMetrics || s.mode == asRenamed && metric != name
+	if metric != "" && wantsMetric && matchAll(s.name, metric) {
 		p.metric = metric
 	} else if alias := s.aliasOf(schema, metric); s.mode == asMetrics || alias != name {
 		p.metric = alias
