@@ -12,15 +12,14 @@
 
 <script lang="ts">
   import { Resource } from '../api/resource.svelte';
-  import References from './References.svelte';
+  import MovePreview, { typingPause } from './MovePreview.svelte';
 
   let { from, to = $bindable(), rights = $bindable() }: { from: string; to: string; rights: boolean } = $props();
 
-  const TYPING_PAUSE = 400;
   const preview = new Resource(async (signal) => {
     const asked = [from, to, rights] as const;
     if (to === from) return undefined;
-    await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE));
+    await typingPause();
     return (await previewMove(...asked, signal)).references ?? [];
   });
 </script>
@@ -31,16 +30,5 @@
   </span>
 </label>
 {#if to !== from}
-  <label class="row">
-    <input type="checkbox" bind:checked={rights} /> Rights follow: rewrite access rules and exports
-  </label>
-  <div aria-live="polite">
-    {#if preview.problem}
-      <p class="small toned wrap" data-tone="warning">{preview.problem.message}</p>
-    {:else if preview.value}
-      <References references={preview.value} />
-    {:else}
-      <p class="hint">Looking for settings that refer to it…</p>
-    {/if}
-  </div>
+  <MovePreview {preview} bind:rights />
 {/if}

@@ -7,12 +7,13 @@
 
   let { references }: { references: Reference[] } = $props();
 
-  const follows = (r: Reference) => r.outcome === 'rewritten' || r.outcome === 'carried';
+  const follows = (r: Reference) => ['rewritten', 'extended', 'carried'].includes(r.outcome);
   const sorted = $derived(references.toSorted((a, b) => Number(follows(a)) - Number(follows(b))));
 
   function sentence({ outcome, setting, before, after, detail }: Reference): string {
     const sentences: Record<string, string | undefined> = {
       rewritten: after ? `${before} becomes ${after}` : detail,
+      extended: `${after} is added beside ${before}`,
       carried: setting ? `goes ${detail} with the device` : `keeps ${before} ${detail}`,
       tag: before ? `its inherited tag ${before} ${after ? `becomes ${after}` : 'is lost'}` : `it inherits ${after}`,
       'not-rewritten': before ? `keeps ${before}: ${detail}` : detail,

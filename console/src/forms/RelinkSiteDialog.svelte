@@ -8,12 +8,11 @@
   import Dialog from '../ui/Dialog.svelte';
   import ProbeCommand from '../views/network/ProbeCommand.svelte';
   import { mayInviteAt } from '../views/network/probes';
-  import References from './References.svelte';
+  import MovePreview, { typingPause } from './MovePreview.svelte';
   import SitePicker from './SitePicker.svelte';
 
   let { path, name, close }: { path: string; name: string; close: () => void } = $props();
 
-  const TYPING_PAUSE = 400;
   const sites = useSites();
   const isRegion = (root: string) => root !== '/' && !within(root, path) && mayInviteAt(root);
 
@@ -27,7 +26,7 @@
   const preview = new Resource(async (signal) => {
     if (!region || prepared) return undefined;
     const asked = { path, to, rights: String(rights) };
-    await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE));
+    await typingPause();
     return records((await ask('/links:preview_move', asked, signal)).references).map((row) => ({
       ...row,
       node: row.node ?? '',
@@ -75,20 +74,9 @@
       <input class="input mono" placeholder="By default the region’s own" bind:value={addresses} />
     </label>
     <label class="row">
-      <input type="checkbox" bind:checked={rights} /> Rights follow: rewrite access rules and exports
+      <input type="checkbox" bind:checked={force} /> Finish even if less of the site arrives, or settings stop covering it
     </label>
-    <label class="row">
-      <input type="checkbox" bind:checked={force} /> Finish even if less of the site arrives, or with a lower right
-    </label>
-    <div aria-live="polite">
-      {#if preview.problem}
-        <p class="small toned wrap" data-tone="warning">{preview.problem.message}</p>
-      {:else if preview.value}
-        <References references={preview.value} />
-      {:else}
-        <p class="hint">Looking for settings that refer to it…</p>
-      {/if}
-    </div>
+    <MovePreview {preview} bind:rights />
   {:else if ended}
     <p role="status">{moved ? `${name} has moved to ${to}.` : 'The move has ended.'}</p>
   {:else}
