@@ -32,7 +32,7 @@ type relinkJSON struct {
 func (r *relinking) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.BoolVar(&r.chosen, "relink", false, "link the site to the region that the new path is in")
-	flags.BoolVar(&r.force, "force", false, "with --relink: finish even if less of the site arrives through the region")
+	flags.BoolVar(&r.force, "force", false, "with --relink: finish even if less of the site arrives through the region, or settings stop covering it")
 	flags.DurationVar(&r.expires, "expires", 24*time.Hour, "with --relink: how long the invitation is valid")
 	flags.StringSliceVar(&r.addresses, "address", nil, "with --relink: HOST:PORT or https://HOST at which the site reaches the region")
 }

@@ -2,7 +2,9 @@ package sites
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/access"
@@ -13,8 +15,12 @@ import (
 	"banyan/server/internal/federation/linkadmin"
 )
 
-// invitedFor leaves time to reach the site's administrator.
-const invitedFor = 24 * time.Hour
+const (
+	// invitedFor leaves time to reach the site's administrator.
+	invitedFor = 24 * time.Hour
+	// maxNamed is how many contexts the state of a move names.
+	maxNamed = 20
+)
 
 // MoveSite is the linkadmin.SiteMover.
 func (s *Service) MoveSite(ctx context.Context, function string, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
@@ -140,15 +146,24 @@ func (s *Service) listMoves(who access.Principal) []model.Argument {
 	return []model.Argument{{Name: "moves", Value: model.TableValue(table)}}
 }
 
-// detailFor names the context that a move waits for only to those who may see it.
+// detailFor names the contexts that a move waits for only to those who may see them.
 func (s *Service) detailFor(who access.Principal, status *moveStatus) string {
-	switch {
-	case status.about == nil:
-		return status.detail
-	case !s.sees(who, status.about):
-		return "it waits for a context that you may not see"
+	var paths []string
+	for i := range status.about {
+		if s.sees(who, &status.about[i]) {
+			paths = append(paths, status.about[i].Path.String())
+		}
 	}
-	return status.about.Path.String() + " " + status.detail
+
+	switch {
+	case len(status.about) == 0:
+		return status.detail
+	case len(paths) == 0:
+		return "it waits for a context that you may not see"
+	case len(paths) > maxNamed:
+		return fmt.Sprintf("%s and %d more %s", strings.Join(paths[:maxNamed], ", "), len(paths)-maxNamed, status.detail)
+	}
+	return strings.Join(paths, ", ") + " " + status.detail
 }
 
 func (s *Service) administers(who access.Principal, path model.Path, kind string) bool {

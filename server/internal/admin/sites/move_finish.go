@@ -47,7 +47,7 @@ func (s *Service) finish(ctx context.Context, m *siteMove) bool {
 	}
 
 	left := runas.SavedOver(s.cfg.Tree, m.To, s.cfg.ID, m.Site)
-	isOutdated := m.status.about != nil && !slices.ContainsFunc(left, func(c tree.Context) bool { return c.ID == m.status.about.ID })
+	isOutdated := len(m.status.about) > 0 && !slices.ContainsFunc(left, func(c tree.Context) bool { return c.ID == m.status.about[0].ID })
 	if isOutdated || !time.Now().Before(m.retry) {
 		m.status = s.resaveAll(ctx, m, left)
 		m.tries++
@@ -60,7 +60,7 @@ func (s *Service) resaveAll(ctx context.Context, m *siteMove, definitions []tree
 	status := moveStatus{state: stateFinishing, detail: "the site's definitions are being saved through the region"}
 	for i := range definitions {
 		if err := s.resave(ctx, m, &definitions[i]); err != nil {
-			status.about = &definitions[i]
+			status.about = []tree.Context{definitions[i]}
 			status.detail = "still depends on the old link (" + router.ReasonOf(err) + "); save it again to become its author, or remove it"
 		}
 	}

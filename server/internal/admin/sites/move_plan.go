@@ -133,7 +133,7 @@ func (s *Service) hasArrived(m *siteMove) bool {
 }
 
 func (s *Service) subtreeOf(m *siteMove) *references.Move {
-	move := &references.Move{From: m.From, To: m.To, Contexts: []model.Path{m.From}}
+	move := &references.Move{From: m.From, To: m.To, Contexts: []model.Path{m.From}, Extends: true}
 	s.cfg.Tree.Walk(m.From, nil, func(c *tree.Context) bool {
 		move.Contexts = append(move.Contexts, c.Path)
 		return true

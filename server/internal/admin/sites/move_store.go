@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"
+	"banyan/server/internal/timeseries/history/transfer"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -48,10 +49,10 @@ type siteMove struct {
 	retry  time.Time
 }
 
-// moveStatus is what a move waits for. If that is a context, the detail continues its path.
+// moveStatus is what a move waits for. If that is some contexts, the detail continues their paths.
 type moveStatus struct {
 	state, detail string
-	about         *tree.Context
+	about         []tree.Context
 }
 
 // atRegion returns the new path as the region has it.
@@ -133,11 +134,14 @@ func (s *Service) forgetMove(ctx context.Context, m *siteMove) error {
 
 func (s *Service) announceMoves() {
 	var moves []references.Move
+	var arriving []transfer.Arrival
 	for _, m := range s.moves.all() {
 		if !m.Rerouted { // by then its old path is free for another site
 			moves = append(moves, references.Move{From: m.From, To: m.To})
+			arriving = append(arriving, transfer.Arrival{Site: m.Site, At: m.To})
 		}
 	}
 	s.cfg.Router.SetSiteMoves(moves)
+	s.cfg.History.SetArriving(arriving)
 	controller.Signal(s.moves.wake)
 }

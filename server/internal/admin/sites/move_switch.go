@@ -19,6 +19,7 @@ import (
 const (
 	advanceEvery = 2 * time.Second
 	orForce      = "; widen the exports on the way, or repeat the move with --force"
+	orExtend     = "; --dry-run says why. Extend the patterns or their authors' rights, or repeat the move with --force"
 	orSetThere   = "; set it at the region, which must export /system and /mounts, or repeat the move with --force"
 )
 
@@ -128,6 +129,9 @@ func (s *Service) obstacle(ctx context.Context, who access.Principal, m *siteMov
 	if setting := s.lostRestriction(m); setting != "" {
 		return blocked("the site's mount would lose its setting " + setting + orSetThere), true
 	}
+	if behind := s.cfg.Router.LeftBehind(ctx, who, s.subtreeOf(m), m.Rights); len(behind) > 0 {
+		return moveStatus{stateBlocked, "would no longer cover the site" + orExtend, behind}, true
+	}
 	return s.compareWays(ctx, who, m)
 }
 
@@ -160,9 +164,9 @@ func (s *Service) compareWays(ctx context.Context, who access.Principal, m *site
 	for i := range contexts {
 		old := &contexts[i]
 		if twin := twinOf(old); twin.ID != old.ID {
-			return moveStatus{stateBlocked, "does not arrive through the region" + orForce, new(*old)}, true
+			return moveStatus{stateBlocked, "does not arrive through the region" + orForce, []tree.Context{*old}}, true
 		} else if entriesOf(twin.Schema) < entriesOf(old.Schema) {
-			return moveStatus{stateBlocked, "arrives through the region without its secrets or other entries" + orForce, new(*old)}, true
+			return moveStatus{stateBlocked, "arrives through the region without its secrets or other entries" + orForce, []tree.Context{*old}}, true
 		}
 	}
 

@@ -14,7 +14,9 @@ type Form struct {
 	// MustExist means that the controller refuses a path where nothing is, as the new one is before a move.
 	MustExist bool
 	// code means a query, a condition, a script or JSON, where only quoted text is a path.
-	code  bool
+	code bool
+	// list means patterns that are separated by commas, to which one can be added without giving a right.
+	list  bool
 	below reach
 }
 
@@ -33,11 +35,15 @@ var (
 	covering = Form{below: belowAll}
 	code     = Form{code: true, below: belowPaths}
 	grants   = Form{Grants: true}
+
+	patternList  = Form{list: true}
+	subtreeList  = Form{list: true, below: belowPaths}
+	coveringList = Form{list: true, below: belowAll}
 )
 
 var (
-	report = map[string]Form{"paths": patterns}
-	sink   = map[string]Form{"path": subtrees, "where": code, "paths": patterns}
+	report = map[string]Form{"paths": patternList}
+	sink   = map[string]Form{"path": subtrees, "where": code, "paths": patternList}
 	rules  = map[string]Form{"rules": grants}
 )
 
@@ -46,26 +52,26 @@ var (
 // cannot move.
 var Forms = map[string]map[string]Form{
 	"alert": {
-		"watch": patterns, "when": code, "clear": code, "query": code, "on_raise": patterns, "on_clear": patterns, "on_escalate": patterns,
+		"watch": patternList, "when": code, "clear": code, "query": code, "on_raise": patterns, "on_clear": patterns, "on_escalate": patterns,
 	},
-	"maintenance":         {"paths": covering},
+	"maintenance":         {"paths": coveringList},
 	"accepted-hole":       {"paths": covering},
-	"desk":                {"paths": subtrees},
-	"route":               {"paths": subtrees, "definitions": subtrees},
-	"incident-policy":     {"paths": subtrees, "definitions": subtrees},
+	"desk":                {"paths": subtreeList},
+	"route":               {"paths": subtreeList, "definitions": subtreeList},
+	"incident-policy":     {"paths": subtreeList, "definitions": subtreeList},
 	"procedure":           {"steps": patterns},
 	"rule":                {"when": code, "then": code, "unless": code},
-	"processor":           {"when": code, "contexts": patterns},
+	"processor":           {"when": code, "contexts": patternList},
 	"search":              {"path": subtrees, "where": code},
 	"dashboard":           {"widgets": code, "variables": code},
 	"display":             {"paths": covering, "playlist": subtrees},
 	"model":               {"formulas": code, "records": code},
-	"task":                {"script": code, "on_event": code, "on_alert": patterns, "on_alert_clear": patterns},
+	"task":                {"script": code, "on_event": code, "on_alert": patternList, "on_alert_clear": patternList},
 	"history-policy":      {"paths": patterns},
 	"history-unit":        {"paths": patterns},
-	"history-copy":        {"paths": patterns},
-	"remote-write":        {"paths": patterns},
-	"fleet-assignment":    {"sites": patterns},
+	"history-copy":        {"paths": patternList},
+	"remote-write":        {"paths": patternList},
+	"fleet-assignment":    {"sites": patternList},
 	"node":                {"attached_to": patterns},
 	"table":               {"paths": patterns, "where": code},
 	"alert-report":        report,

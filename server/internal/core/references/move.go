@@ -3,10 +3,12 @@
 //
 // A path or pattern that names the moved context, or something below it, follows the context. A
 // pattern that only selects it, such as /devices/lab/**, stands for a place, so it stays: a device
-// that leaves the lab must also leave the lab's maintenance window.
+// that leaves the lab must also leave the lab's maintenance window. A site that moves below a region
+// is still the same place, so lists of patterns are extended for it.
 package references
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +21,8 @@ type Move struct {
 	From, To model.Path
 	// Contexts are the paths in the subtree before the move, From included.
 	Contexts []model.Path
+	// Extends has lists of patterns keep selecting the subtree, unless they give rights.
+	Extends bool
 }
 
 // NewPath returns where a path will be. It returns false for one that does not move, or would be too long.
@@ -38,6 +42,7 @@ type Replacement struct{ Before, After string }
 type Edit struct {
 	Value    model.Value // with the replacements made
 	Replaced []Replacement
+	Added    []Replacement // each with the pattern that it stands in for
 	// Unclear lists text that begins like the old path, but may be only a part of another path.
 	Unclear []string
 	// Lost is a pattern that selects a moved context only at its old path, and Gained one that does
@@ -53,12 +58,16 @@ func (m *Move) Edit(form Form, value model.Value) Edit {
 	var before, after []selector
 	e.Value = mapText(value, func(text string) string {
 		rewritten := m.rewrite(form, text, &e)
+		if m.Extends && form.list {
+			rewritten = m.extend(form, rewritten, &e)
+		}
 		before, after = append(before, form.selectors(text)...), append(after, form.selectors(rewritten)...)
 		return rewritten
 	})
 
 	e.Others = slices.ContainsFunc(after, func(s selector) bool { return s.regexp != nil || !m.To.Contains(s.pattern.Prefix()) })
-	e.Lost, e.Gained = m.compare(before, after)
+	lost, gained := m.compare(before, after)
+	e.Lost, e.Gained = cmp.Or(lost, e.Lost), gained
 	return e
 }
 

@@ -24,7 +24,8 @@ const (
 	Unknown      Outcome = "unknown" // the report is incomplete
 
 	// Of a move below a region.
-	Shared Outcome = "shared" // a further node gets the site
+	Shared   Outcome = "shared"   // a further node gets the site
+	Extended Outcome = "extended" // a list gets a pattern for the new path
 
 	// Of a handover.
 	Carried Outcome = "carried" // it goes to the new node with the device
@@ -40,6 +41,17 @@ type Note struct {
 	Outcome       Outcome
 	Before, After string
 	Detail        string
+}
+
+// Notes returns a line for each change that an edit makes to a setting.
+func (e *Edit) Notes(setting string) (notes []Note) {
+	for _, r := range e.Replaced {
+		notes = append(notes, Note{Setting: setting, Outcome: Rewritten, Before: r.Before, After: r.After})
+	}
+	for _, r := range e.Added {
+		notes = append(notes, Note{Setting: setting, Outcome: Extended, Before: r.Before, After: r.After})
+	}
+	return notes
 }
 
 // TagChanges returns a note about a context for each tag that differs.

@@ -96,6 +96,7 @@ type follower struct {
 	rewritten map[model.Path]bool
 	notes     []references.Note
 	losses    map[model.ContextID]references.Note // see noteHidden
+	behind    []tree.Context                      // see LeftBehind
 }
 
 func (b *batch) follow(ctx context.Context) *follower {
@@ -112,6 +113,7 @@ func (b *batch) follow(ctx context.Context) *follower {
 
 	for i := range own {
 		f.examine(ctx, &own[i])
+		f.compareRoot(&own[i])
 	}
 	for i := range own {
 		f.compareRights(&own[i])
@@ -141,15 +143,16 @@ func (f *follower) examine(ctx context.Context, c *tree.Context) {
 		edit := f.moved.Edit(form, value)
 		f.noteSelection(c, name, &edit)
 		outcome, detail := f.mayRewrite(c, name, form)
-		for _, r := range edit.Replaced {
-			note := references.Note{Setting: name, Outcome: outcome, Before: r.Before, After: r.After, Detail: detail}
+		notes := edit.Notes(name)
+		for _, note := range notes {
 			if outcome == references.Rewritten {
 				pending = append(pending, note)
 			} else {
+				note.Outcome, note.Detail = outcome, detail
 				f.note(c, note)
 			}
 		}
-		if len(edit.Replaced) > 0 && outcome == references.Rewritten {
+		if len(notes) > 0 && outcome == references.Rewritten {
 			texts = append(texts, model.Argument{Name: name, Value: edit.Value})
 		}
 	}
@@ -236,6 +239,8 @@ func (f *follower) noteSelection(c *tree.Context, name string, edit *references.
 
 // note adds a line to the report, unless the caller may not see what it is about.
 func (f *follower) note(c *tree.Context, n references.Note) {
+	f.noteBehind(c, &n)
+
 	entry, _ := Settable(c.Schema, n.Setting)
 	sees := func(e access.Entity) bool { return f.base.Decide(f.who, e, model.RightView, false).Allowed }
 	if !sees(access.Entity{Path: c.Path, Kind: c.Schema.Kind}) || !sees(entry.Entity(c, n.Setting)) {

@@ -29,14 +29,14 @@ func (f *follower) compareRights(c *tree.Context) {
 	}
 
 	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
-	if err != nil || !f.rewritten[c.Path] || author.Principal.Link != "" {
+	if err != nil || author.Principal.Link != "" {
+		return
+	}
+	if f.compareSight(c, author.Principal) || !f.rewritten[c.Path] {
 		return
 	}
 	if path, before, after := f.changedRight(author.Principal, isLost); after < before {
-		f.note(c, references.Note{
-			Setting: runas.SettingAuthor, Outcome: references.RightsChange, Before: before.String(), After: after.String(),
-			Detail: "it runs with the rights of " + author.Principal.Chain.Person.Name + " on " + path.String(),
-		})
+		f.noteAuthor(c, author.Principal, path, before, after)
 	}
 }
 

@@ -34,7 +34,7 @@ var moveFunctions = []model.Function{
 		Description: "Has a region invite a site of this node. Once the site arrives through the region, settings and history follow, and its old link is removed. Repeating it replaces the invitation.",
 		Parameters: []model.Field{
 			movedPath, movedTo, movedRights,
-			{Name: "force", Type: model.TypeBool, Optional: true, Description: "Finish even if less of the site arrives through the region, or with a lower right."},
+			{Name: "force", Type: model.TypeBool, Optional: true, Description: "Finish even if less of the site arrives through the region, or settings stop covering it."},
 			{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 24h."},
 			{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the site can reach the region, separated by commas. By default the region's own."},
 		},

@@ -62,6 +62,7 @@ type History struct {
 	places  copyPlaces
 
 	rerouted sync.Map // the records of spaceRerouted
+	arriving atomic.Pointer[[]transfer.Arrival]
 
 	handed handovers
 	former formerContexts

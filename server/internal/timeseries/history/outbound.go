@@ -45,6 +45,8 @@ func (h *History) newOutbound() *transfer.Node {
 		Env: h.cfg.Env, Archive: h.archive, Router: h.cfg.Router, Owner: h.Owner, Fetch: h.fetchForJob, Changes: h.changesForJob,
 		CopiedUntil: func() int64 { return h.archive.Replica().CopiedUntil() },
 		Holes:       func() []runs.Hole { return h.archive.Replica().Holes() },
+		Arriving:    h.arrivingSites,
+		FirstVia:    h.firstVia,
 		PointOf:     func(path model.Path) (router.MountPoint, bool) { return h.cfg.Links().PointOf(path) },
 	}
 }

@@ -8,7 +8,9 @@ import (
 	"banyan/server/internal/core/references"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/transfer"
 	"banyan/store"
+	"banyan/tree"
 )
 
 // spaceRerouted has, for each former peer that was moved below a region, the peer through which it
@@ -20,6 +22,28 @@ func (h *History) loadRerouted(ctx context.Context) error {
 		h.rerouted.Store(site, string(peer))
 		return nil
 	})
+}
+
+// SetArriving announces the sites that are moving below a region. One is left out only after Reroute,
+// or if its move is cancelled.
+func (h *History) SetArriving(sites []transfer.Arrival) { h.arriving.Store(&sites) }
+
+func (h *History) arrivingSites() []transfer.Arrival {
+	if sites := h.arriving.Load(); sites != nil {
+		return *sites
+	}
+	return nil
+}
+
+// firstVia returns the site on a context's route that was once this node's peer, or "". Of several, the
+// one nearest to the owner moved first.
+func (h *History) firstVia(c *tree.Context) string {
+	for i := len(c.Route) - 1; i > 0; i-- {
+		if site := c.Route[i].Node.String(); h.isBehind(site, c.Route[0].Node.String()) {
+			return site
+		}
+	}
+	return ""
 }
 
 // Reroute has what was copied from a site follow it behind another peer. It may be repeated.

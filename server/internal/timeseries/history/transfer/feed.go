@@ -93,7 +93,7 @@ func (*Feed) settle(context.Context, *source) error { return nil }
 func (f *Feed) begin(_ context.Context, series []*followed) error {
 	for _, one := range series {
 		one.from = f.start()
-		if sent, known := f.positionOf(one.key()); known {
+		if sent, known := f.positionOf(one.context, one.key()); known {
 			one.from, one.continued = sent+1, true
 		}
 	}
@@ -156,7 +156,7 @@ func (f *Feed) take(ctx context.Context, pages []page) error {
 		return err
 	}
 	for i, s := range series {
-		f.positions.raise(s.key().Identity(), cursors[i])
+		f.positions.raise(s.identity(), cursors[i])
 		s.from = cursors[i] + 1
 	}
 	return nil
@@ -164,7 +164,7 @@ func (f *Feed) take(ctx context.Context, pages []page) error {
 
 // deletionMarks name the number of the last deletion in a series, and the latest end of any.
 func deletionMarks(s *followed) (number, until string) {
-	identity := s.key().Identity()
+	identity := s.identity()
 	return "deletion " + string(identity[:]), "deleted until " + string(identity[:])
 }
 

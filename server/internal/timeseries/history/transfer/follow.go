@@ -254,13 +254,11 @@ func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline ti
 		}
 		if src.asked.Revision != 0 {
 			f.positions.raiseMark(src.markName(), src.asked.Revision)
+			f.positions.raiseMark(src.peerMarkName(), src.asked.Revision)
 		}
 	}
 	return f.sink.settle(ctx, src)
 }
-
-// markName names the last revision of a source that the sink has.
-func (src *source) markName() string { return src.owner.Node.String() + src.point.Path.String() }
 
 // readNew transfers one request's worth of the queue.
 func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure string, err error) {

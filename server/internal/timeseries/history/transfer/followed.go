@@ -28,6 +28,8 @@ type followedContext struct {
 	series  []*followed
 	whole   bool      // max_series kept none of its variables out
 	removed time.Time // when it was found to be gone; zero while it exists
+
+	firstVia string // as Node.FirstVia returns it
 }
 
 // followed is a variable whose history a job transfers. There can be a million, so it is small.
@@ -73,12 +75,17 @@ type selected struct {
 	current bool // until the tree or the sink's rules change
 	head    uint64
 	rules   any
+
+	arriving []Arrival
 }
 
 // reselect brings the followed series up to date with the tree. A series keeps its place when
 // max_series is reached, also over a restart.
 func (f *Job) reselect(ctx context.Context) error {
 	head, rules := f.Tree.ChangeHead(), f.sink.rules()
+	if arriving := f.Arriving(); !slices.Equal(arriving, f.arriving) {
+		f.arriving, f.current = arriving, false
+	}
 	if f.current && head == f.head && rules == f.rules {
 		return nil
 	}
@@ -121,14 +128,23 @@ func (f *Job) notePlaces() {
 	if _, isCopy := f.sink.(*copier); isCopy {
 		for _, c := range f.contexts {
 			for _, s := range c.series {
-				f.positions.raise(s.key().Identity(), markOffset)
+				f.positions.raise(s.identity(), markOffset)
 			}
 		}
 	}
 }
 
-// positionOf returns the cursor of a series, which it may have got with the other type of numbers.
-func (f *Job) positionOf(key seriesKey) (sent int64, known bool) {
+// positionOf returns the cursor of a series. One of a moved site may have it under either peer, if the
+// site was mounted twice before.
+func (f *Job) positionOf(c *followedContext, key seriesKey) (sent int64, known bool) {
+	if sent, known = f.cursorOf(c.positionKey(key)); known || c.firstVia == "" {
+		return sent, known
+	}
+	return f.cursorOf(key)
+}
+
+// cursorOf returns the cursor of a key, which it may have got with the other type of numbers.
+func (f *Job) cursorOf(key seriesKey) (sent int64, known bool) {
 	sent, known = f.positions.get(key.Identity())
 	if other, ok := key.Retyped(); ok {
 		if before, was := f.positions.get(other.Identity()); was {
@@ -138,8 +154,8 @@ func (f *Job) positionOf(key seriesKey) (sent int64, known bool) {
 	return sent, known
 }
 
-func (f *Job) hasPosition(key seriesKey) bool {
-	_, known := f.positionOf(key)
+func (f *Job) hasPosition(c *followedContext, key seriesKey) bool {
+	_, known := f.positionOf(c, key)
 	return known
 }
 
@@ -148,6 +164,9 @@ func (f *Job) hasPosition(key seriesKey) bool {
 func (f *Job) choose(rules any, returning bool) (found []*followedContext, added []*followed, overflow int) {
 	from := max(1, f.Now().Add(-f.Backfill).UnixMilli())
 	f.Tree.Walk(model.Root, f.Reaches, func(c *tree.Context) bool {
+		if f.awaitsMove(c) {
+			return true
+		}
 		old := f.contexts[c.Path]
 		if old != nil && old.Change == c.Change && old.whole && rules == f.rules {
 			found = append(found, old)
@@ -156,7 +175,7 @@ func (f *Job) choose(rules any, returning bool) (found []*followedContext, added
 		if len(c.Schema.Variables) == 0 || old == nil && overflow >= maxCounted {
 			return true
 		}
-		next := followedContext{base: archive.KeyOf(c, &c.Schema.Variables[0]), whole: true}
+		next := followedContext{base: archive.KeyOf(c, &c.Schema.Variables[0]), whole: true, firstVia: f.FirstVia(c)}
 		for i := range c.Schema.Variables {
 			key := next.base
 			key.Name, key.Type = c.Schema.Variables[i].Name, c.Schema.Variables[i].Type
@@ -166,7 +185,7 @@ func (f *Job) choose(rules any, returning bool) (found []*followedContext, added
 			s := &followed{from: from, pending: true}
 			if was := old.named(key.Name, len(next.series)); was != nil && was.key() == key {
 				*s = *was
-			} else if returning && !f.hasPosition(key) {
+			} else if returning && !f.hasPosition(&next, key) {
 				next.whole = false
 				continue
 			} else if f.count+len(added) < f.MaxSeries {

@@ -46,6 +46,8 @@ func newRig(t *testing.T, variables int) *rig {
 		Archive:     archive.New(archive.Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger(), Writable: func() error { return nil }}, &archive.Settings{}),
 		Owner:       func(*tree.Context) tree.Hop { return tree.Hop{Name: "site"} },
 		Fetch:       r.fetch,
+		Arriving:    func() []Arrival { return nil },
+		FirstVia:    func(*tree.Context) string { return "" },
 		CopiedUntil: func() int64 { return math.MaxInt64 },
 		Changes:     func(context.Context, router.MountPoint, bool, ChangesQuery) (*Changes, string) { return r.changes, "" },
 	}

@@ -27,7 +27,7 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	src.began = f.Now()
 	f.rewind(src)
 	if src.asked.Revision == 0 {
-		src.asked.Revision = f.positions.mark(src.markName())
+		src.asked.Revision = f.lastRevision(src)
 	}
 	if src.asked.Revision == 0 && !src.tells && src.continued() {
 		src.asked.Revision = 1 // it was read before its owner listed revisions
@@ -67,7 +67,7 @@ func (f *Job) rewind(src *source) {
 		for _, s := range c.series {
 			if s.from > ahead {
 				s.from, s.pending = corrected.Add(-noticedWithin).UnixMilli(), true
-				f.positions.lower(s.key().Identity(), s.from-1)
+				f.positions.lower(s.identity(), s.from-1)
 			}
 		}
 	}

@@ -57,10 +57,10 @@ func (s *sender) lose(format string, arguments ...any) {
 // begin stores the cursors of new series at once, so that a restart does not move their beginning.
 func (s *sender) begin(ctx context.Context, series []*followed) error {
 	for _, one := range series {
-		if sent, known := s.positionOf(one.key()); known {
+		if sent, known := s.positionOf(one.context, one.key()); known {
 			one.from, one.continued = sent+1, true
 		} else {
-			s.positions.raise(one.key().Identity(), one.from-1)
+			s.positions.raise(one.identity(), one.from-1)
 		}
 	}
 	return s.positions.commit(ctx, 0)
@@ -83,7 +83,7 @@ func (s *sender) take(ctx context.Context, pages []page) error {
 			s.lose("samples of %s from %s on expired before they were sent", p.key.Address, timeText(p.from))
 		}
 		if n := len(p.points); n > 0 {
-			s.positions.raise(p.key.Identity(), p.points[n-1].Time)
+			s.positions.raise(p.identity(), p.points[n-1].Time)
 		}
 	}
 	return s.settle(ctx, nil)

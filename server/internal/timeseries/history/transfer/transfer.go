@@ -41,6 +41,11 @@ type Node struct {
 	CopiedUntil func() int64
 	// Holes returns the times for which the leader of a cluster has no samples.
 	Holes func() []runs.Hole
+	// Arriving returns the sites that are moving below a region. FirstVia knows of one before it is left out.
+	Arriving func() []Arrival
+	// FirstVia returns the peer that sent a context before its site moved below a region, or "". It must
+	// not call the tree.
+	FirstVia func(*tree.Context) string
 
 	open atomic.Int64 // jobs
 }

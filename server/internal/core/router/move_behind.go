@@ -1,0 +1,81 @@
+package router
+
+import (
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/runas"
+	"banyan/tree"
+)
+
+// LeftBehind returns the node's own contexts that would stop covering what moves, including those that
+// are hidden from the caller. It changes nothing.
+func (r *Router) LeftBehind(ctx context.Context, who access.Principal, moved *references.Move, rights bool) []tree.Context {
+	return r.following(who, moved, rights, true).follow(ctx).behind
+}
+
+// noteBehind remembers a context if a line of the report says that it loses what moves. Access rules
+// do not count, since whoever loses access notices; an export does, since the tier above stops paging.
+func (f *follower) noteBehind(c *tree.Context, n *references.Note) {
+	isLoss := n.Outcome == references.Deselected || n.Outcome == references.NotRewritten || n.Outcome == references.NeedsRights
+	isAccessRule := references.Forms[c.Schema.Kind][n.Setting].Grants && c.Schema.Kind != controller.KindExport
+	if isLoss && !isAccessRule {
+		f.leaveBehind(c)
+	}
+}
+
+func (f *follower) leaveBehind(c *tree.Context) {
+	if !slices.ContainsFunc(f.behind, func(other tree.Context) bool { return other.ID == c.ID }) {
+		f.behind = append(f.behind, *c)
+	}
+}
+
+// compareRoot reports an export whose root contains a moving site only at its old path.
+func (f *follower) compareRoot(c *tree.Context) {
+	if !f.moved.Extends || c.Schema.Kind != controller.KindExport {
+		return
+	}
+	root, err := model.ParsePath(c.SettingNamed("root").Text())
+	isAbove := err == nil && root.Contains(f.moved.From.Parent())
+	if isAbove && !root.Contains(f.moved.To) {
+		f.noteSelection(c, "root", &references.Edit{Lost: root.String()})
+	}
+}
+
+// compareSight reports a definition that covers a moving site, but whose author will not see all of it.
+// It returns whether that is so.
+func (f *follower) compareSight(c *tree.Context, author access.Principal) bool {
+	if !f.moved.Extends || !f.covers(c) {
+		return false
+	}
+	path, before, after := f.changedRight(author, func(before, after model.Right) bool { return before >= model.RightView && after < model.RightView })
+	if before == after {
+		return false
+	}
+
+	f.leaveBehind(c)
+	f.noteAuthor(c, author, path, before, after)
+	return true
+}
+
+// covers reports whether a definition selects something that moves, by a pattern or by having none.
+func (f *follower) covers(c *tree.Context) bool {
+	for name, form := range references.Forms[c.Schema.Kind] {
+		if f.moved.Selecting(form, c.SettingNamed(name).Text()) != "" {
+			return true
+		}
+	}
+	namesNoPaths := c.SettingNamed("watch").Text() == "" && c.SettingNamed("paths").Text() == ""
+	return namesNoPaths && slices.Contains(alertingKinds, c.Schema.Kind)
+}
+
+func (f *follower) noteAuthor(c *tree.Context, author access.Principal, path model.Path, before, after model.Right) {
+	f.note(c, references.Note{
+		Setting: runas.SettingAuthor, Outcome: references.RightsChange, Before: before.String(), After: after.String(),
+		Detail: "it runs with the rights of " + author.Chain.Person.Name + " on " + path.String(),
+	})
+}
