@@ -29,7 +29,7 @@ var confined = []struct {
 		"a single node and a cluster are one interface to everything above"},
 	{"github.com/danielgtaylor/huma", []string{"rest"},
 		"it is set up by variables of its own that hold for the whole program, so that one package alone may use it"},
-	{"aead.dev/minisign", []string{"internal/release"},
+	{"aead.dev/minisign", []string{"internal/release", "internal/release/releasetest"},
 		"what may run on a node is decided in one place"},
 	{"filippo.io/age", []string{"backup"},
 		"what is sealed to a recovery key has one form, and whatever opens it is checked in one place"},
