@@ -157,9 +157,9 @@ func TestDiscoveryHidesDevices(t *testing.T) {
 	}
 }
 
-// TestDiscoveryIsBounded: one at a time, cancelled by whoever may, and over before the caller gives up.
+// TestDiscoveryIsBounded: one at a time, cancelled by whoever may, and ended by the caller's deadline.
 func TestDiscoveryIsBounded(t *testing.T) {
-	// Not parallel: it has a time limit of a second or two.
+	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{&radio{}})
 	call := func(ctx context.Context, who access.Principal, function string, arguments ...model.Argument) (map[string]model.Value, error) {
 		response, err := n.Router().Execute(ctx, who, router.Request{Op: controller.OpCall, Path: controller.DevicesPath, Name: function, Arguments: arguments})
@@ -170,11 +170,9 @@ func TestDiscoveryIsBounded(t *testing.T) {
 		return results, err
 	}
 	silent := discoverArguments("10.0.9.0/24,10.0.0.1", model.Argument{Name: "timeout", Value: model.Duration(30 * time.Second)})
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	results, err := call(ctx, administrator, devicehub.FunctionDiscover, silent...)
-	if err != nil || ctx.Err() != nil || results["ended"].Text() != "deadline" || results["total"].Int64() != 255 {
-		t.Errorf("at the deadline: %v, %v (%v)", results, err, ctx.Err())
+	results, err := call(nearDeadline{t.Context()}, administrator, devicehub.FunctionDiscover, silent...)
+	if err != nil || results["ended"].Text() != "deadline" || results["total"].Int64() != 255 {
+		t.Errorf("at the deadline: %v, %v", results, err)
 	}
 
 	ended := make(chan map[string]model.Value, 1)
@@ -215,6 +213,12 @@ func TestDiscoveryIsBounded(t *testing.T) {
 		t.Errorf("profiles: %v, %v", results, err)
 	}
 }
+
+// nearDeadline is a caller whose deadline is always a second away, however slow the machine is. Package
+// devicehub tests in virtual time how long before it the answer comes.
+type nearDeadline struct{ context.Context } //nolint:containedctx // it is a context
+
+func (nearDeadline) Deadline() (time.Time, bool) { return time.Now().Add(time.Second), true }
 
 func hintArgument(name, value string) model.Argument {
 	return model.Argument{Name: "hints", Value: model.TableValue(&model.Table{

@@ -38,8 +38,8 @@ func newDiscover(c *cli.Invocation) *cobra.Command {
 list of prefixes, ranges and addresses, with at most 4096 addresses in total.
 
 --hint gives a setting to use for every address; pass secrets with --stdin to keep them out
-of the process list. --create adds each new device to the tree. When interrupted, or after
---timeout (default 10m), the command ends with the devices found so far.`,
+of the process list. --create adds each new device to the tree. When interrupted, or up to
+2 s before --timeout (default 10m), the command ends with the devices found so far.`,
 		Example: `  banyan discover 10.0.0.0/24 --kinds snmp --hint community=public
   echo "$COMMUNITY" | banyan discover 10.0.0.0/22 --stdin community --create /devices/hall
   banyan discover 10.0.5.0/24 --kinds bacnet

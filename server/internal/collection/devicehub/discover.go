@@ -29,6 +29,13 @@ const (
 // maxDiscoveryTime limits a discovery whose caller set no earlier deadline.
 const maxDiscoveryTime = time.Hour
 
+// The time that is left for the answer before the caller's deadline, unless that is more than half of
+// its time. It must cover the 250 ms that a cancelled driver gets, a busy machine, and the way back.
+const (
+	minAnswerMargin = time.Second
+	maxAnswerMargin = 2 * time.Second
+)
+
 // progressEvery is how often a running discovery publishes its progress.
 const progressEvery = 200 * time.Millisecond
 
@@ -141,11 +148,14 @@ func (k *folderController) discover(ctx context.Context, arguments []model.Argum
 // discoverUntil returns when probing must stop so that the results reach the caller before its
 // deadline.
 func discoverUntil(ctx context.Context, now time.Time) time.Time {
-	until := now.Add(maxDiscoveryTime)
-	if deadline, set := ctx.Deadline(); set {
-		until = slices.MinFunc([]time.Time{until, deadline.Add(-min(deadline.Sub(now)/10, 2*time.Second))}, time.Time.Compare)
+	deadline, set := ctx.Deadline()
+	if !set {
+		return now.Add(maxDiscoveryTime)
 	}
-	return until
+
+	left := deadline.Sub(now)
+	margin := min(max(left/10, minAnswerMargin), maxAnswerMargin, left/2)
+	return now.Add(min(left-margin, maxDiscoveryTime))
 }
 
 // discoveryRequest parses the arguments of discover.
