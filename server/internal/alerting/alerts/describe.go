@@ -46,6 +46,11 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		r.Labels = labels
 	}
 
+	label := cmp.Or(c.Label, in.path.Base())
+	if in.def.builtin == builtin.UpgradeFailed {
+		label, r.Named = e.placeOfFailedUpgrade()
+	}
+
 	quote := func(variable string) { // a summary can name any part of its device
 		if there && access.HasSummaries(c.Schema) && access.IsSummary(c.Schema.Kind, variable) {
 			r.Named = []model.Path{access.NameAllBelow(in.path)}
@@ -66,7 +71,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		case "name":
 			return dependents.Name(e.Tree, in.path, in.def.builtin != "")
 		case "label":
-			return cmp.Or(c.Label, in.path.Base())
+			return label
 		case "variable":
 			return in.variable
 		case "value":
@@ -101,6 +106,14 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	if in.def.limit != "" { // its message is about a value, and would quote one that was in order
 		r.Message = "no data from " + in.key + " for " + in.def.missingFor.String()
 	}
+}
+
+// placeOfFailedUpgrade names the site that has stopped a roll-out, with which the alert is hidden, or else this node.
+func (e *engine) placeOfFailedUpgrade() (label string, named []model.Path) {
+	if system, found := e.FailedUpgrade(); found {
+		return system.Parent().String(), []model.Path{system}
+	}
+	return e.Name, nil
 }
 
 // refreshMessage renders the message of a check's alert anew, without a notification. It does not

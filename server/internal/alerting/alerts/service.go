@@ -41,6 +41,8 @@ type Config struct {
 	Unconfirmed func(model.ContextID) bool
 	// Restarting reports whether a link is within the grace period of a planned restart.
 	Restarting func(link string) bool
+	// FailedUpgrade returns the /system of the site that has stopped a roll-out, if one has.
+	FailedUpgrade func() (model.Path, bool)
 	// API returns the node's API, which is made after this module.
 	API func() API
 	// Explainer says who was notified of an alert.

@@ -94,6 +94,7 @@ func (s *Service) stop(ctx context.Context, _ access.Principal, _ controller.Arg
 	}
 
 	s.rollout.Stopped = stoppedByUser
+	s.rollout.Failed = model.Root
 	s.rollout.cancelWorkers()
 	controller.Signal(s.wake)
 	return nil, s.commit(ctx, record(recordOrder, s.rollout.order))

@@ -28,6 +28,8 @@ type order struct {
 	Tags    string `json:"tags"`
 	First   int    `json:"first"`
 	Stopped string `json:"stopped,omitempty"` // the reason
+	// Failed is the /system of the site whose trial has stopped it, or the root.
+	Failed model.Path `json:"failed,omitzero"`
 }
 
 const stoppedByUser = "an administrator has stopped it"
@@ -143,6 +145,7 @@ func (s *Service) advance(ctx context.Context, r *rollout, at *site, next progre
 
 	if next.hasFailed() && r.Stopped == "" { // also if that cannot be stored
 		r.Stopped = "a site has failed its trial, because " + next.Detail // its readers may not see which
+		r.Failed = at.System.Path
 		r.cancelWorkers()
 	}
 	if next.hasFailed() {

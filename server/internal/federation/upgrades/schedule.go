@@ -35,6 +35,7 @@ func (s *Service) run(ctx context.Context) error {
 		if r := s.rollout; r != nil {
 			again = time.After(passEvery)
 			s.pass(ctx, r, &workers)
+			s.failed.Store(r.Failed)
 			if why := s.obstacle(r); why != "" && why != stoppedByUser {
 				problem = fmt.Sprintf("the roll-out of %s has stopped: %s (Fleet in the console, or banyan fleet upgrade, shows the sites)", r.manifest.Version, why)
 			}

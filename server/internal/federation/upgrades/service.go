@@ -42,6 +42,7 @@ type Service struct {
 	wake      chan struct{} // the roll-out's loop
 	receivers sync.Map      // a mutex for each node that is sent files, by its ID
 	offered   atomic.Pointer[release.Manifest]
+	failed    atomic.Value // the path that FailedSite returns; stored before the problem is published
 
 	mu      sync.Mutex // guards the roll-out and its sites
 	rollout *rollout   // nil before the first
@@ -82,6 +83,13 @@ func Screen(d *access.Decider, who access.Principal, function string) error {
 		}
 	}
 	return nil
+}
+
+// FailedSite returns the /system of the site whose trial has stopped the roll-out, if there is one. The
+// variable upgrade_problem does not name it, because its readers may not see that site.
+func (s *Service) FailedSite() (system model.Path, found bool) {
+	system, _ = s.failed.Load().(model.Path)
+	return system, !system.IsRoot()
 }
 
 func (s *Service) isOffered(sum string) bool {

@@ -30,6 +30,10 @@ const DeviceDown = "device-down"
 // NodeCloned is the definition for a peer that runs on several machines.
 const NodeCloned = "node-cloned"
 
+// UpgradeFailed is the definition for a roll-out that has stopped. Its {label} is the site that has
+// failed, or else the node.
+const UpgradeFailed = "upgrade-failed"
+
 // Received reports whether a definition's alerts are handed to it, with their own texts.
 func Received(name string) bool {
 	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem}, name)
@@ -54,7 +58,7 @@ var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing"
 
 // Added are the definitions that release 0.4.0 lacks. Each but SenderProblem and NodeCloned has at most
 // one alert for a node, which sums it up.
-var Added = []string{"history-overwritten", "upgrade-failed", NotStored, SenderProblem, NodeCloned}
+var Added = []string{"history-overwritten", UpgradeFailed, NotStored, SenderProblem, NodeCloned}
 
 // Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
 // watched value that holds only such findings. They too have at most one alert.
@@ -127,9 +131,9 @@ var Definitions = map[string]map[string]model.Value{
 		"message": model.String("{path} leaves out {value} variables: {vars.detail}"), "delay": model.Duration(time.Minute),
 		"clear_delay": model.Duration(2 * time.Minute), // after a start, sinks and receivers count from 0
 	},
-	"upgrade-failed": {
+	UpgradeFailed: {
 		"watch": model.String("/system:upgrade_problem"), "when": model.String(`value != ""`),
-		"severity": model.String("error"), "message": model.String("{node} reports a failed upgrade: {value}"),
+		"severity": model.String("error"), "message": model.String("the upgrade at {label} has failed: {value}"),
 	},
 	"sink-set-aside": {
 		"watch": model.String("/sinks/*:set_aside"), "when": model.String("value > 0"),
