@@ -20,7 +20,8 @@ func newFleet(c *cli.Invocation) *cobra.Command {
 		Short: "List all nodes below this one, and assign settings to them",
 		Long: `List this node and all nodes below it with their health, version, platform, addresses and
 certificate expiry. Details need an export that includes the node's /system; those of an offline
-node are the last known. MANAGED says whether a site has opted in to assignments.`,
+node are the last known. MANAGED says whether a site has opted in to assignments. A site is
+"unlinked" if its link was removed while its mount stays.`,
 		Example: `  banyan fleet
   banyan fleet assign base --sites '/sites/*' --file base.yaml
   banyan fleet status base --diff`,
@@ -38,6 +39,8 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 			if c.JSON {
 				return c.PrintRows(&rows)
 			}
+
+			var unlinked []string
 			t := &cli.Table{}
 			t.Add("NAME", "PATH", "CONNECTION", "STATUS", "VERSION", "PLATFORM", "CERTIFICATE", "MANAGED", "ADDRESSES")
 			for i := range rows.Rows {
@@ -48,6 +51,13 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 					status = strings.TrimPrefix(cell("down")+" down below", "0 ")
 				}
 				t.Add(cell("name"), cell("path"), cell("connection"), status, cell("version"), cell("platform"), day, cell("managed"), cell("addresses"))
+				if mount := rows.Cell(i, "unlinked_mount"); mount != "" {
+					unlinked = append(unlinked, mount)
+				}
+			}
+
+			if len(unlinked) > 0 {
+				defer c.NoteProblem("these mounts have lost their links: "+strings.Join(unlinked, ", "), "remove each, or give it another link")
 			}
 			return c.PrintListing(cmd, t)
 		},

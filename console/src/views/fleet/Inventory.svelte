@@ -16,6 +16,8 @@
   const nodes = new Resource((signal) => allRows('/system:inventory', 'nodes', signal), 5000);
   const sites = useSites();
   const titleOf = (node: Record<string, string>) => sites.titleOf(node.name ?? '');
+  const contextOf = (node: Record<string, string>) =>
+    node.unlinked_mount || (node.version ? join(node.path ?? '/', 'system') : node.path);
   let filter = $state('');
 
   const matches = (node: Record<string, string>) =>
@@ -43,7 +45,7 @@
     <div class="scroll">
       <SortedTable
         rows={shown}
-        key={(r) => r.id}
+        key={(r) => r.id || r.unlinked_mount}
         columns={[
           { title: 'Node', by: titleOf },
           { title: 'Health', by: (r) => stateKey(r.offline_since ? 'unreachable' : r.status || 'unknown') },
@@ -59,16 +61,15 @@
           {const expires = $derived(Date.parse(node.certificate_expires ?? ''))}
           <tr class={{ stale: node.offline_since }}>
             <th scope="row">
-              <a
-                title={node.name}
-                href={route.panel({ context: node.version ? join(node.path ?? '/', 'system') : node.path })}
-              >
+              <a title={node.name} href={route.panel({ context: contextOf(node) })}>
                 <bdi>{titleOf(node)}</bdi>
               </a>
               <span class="muted">{node.connection === 'local' ? 'This node' : node.path}</span>
             </th>
             <td>
-              {#if node.offline_since}
+              {#if node.unlinked_mount}
+                <Status word="unknown" text="Its link was removed" />
+              {:else if node.offline_since}
                 <Status word="unreachable" /> <span class="muted">for <Time at={node.offline_since} bare /></span>
               {:else}<Status
                   word={node.status || 'unknown'}

@@ -93,17 +93,26 @@ type site struct {
 	root   model.Path   // without a visible /system, the path that contains all its contexts
 	system tree.Context // zero unless it is visible
 	hops   int
+
+	unlinked model.Path // its mount, if that has lost its link
 }
+
+func (s *site) isUnlinked() bool { return !s.unlinked.IsRoot() }
 
 func isSystem(c *tree.Context) bool {
 	return c.Schema.Kind == controller.KindNode && c.Path.Base() == controller.SystemPath.Base()
 }
 
-// nodes lists the nodes of which a principal sees anything. One that is mounted twice is listed by
-// its shortest route.
+// nodes lists the nodes of which a principal sees anything, and the unlinked sites. One that is mounted
+// twice is listed by its shortest route.
 func (f *Fleet) nodes(who access.Principal) []*site {
 	d, found := f.cfg.Router.Decider(), map[model.NodeID]*site{}
+	var mounts []tree.Context
 	f.cfg.Tree.Walk(model.Root, func(at model.Path) bool { return d.MayMatchBelow(who, at) }, func(c *tree.Context) bool {
+		if c.Schema.Kind == controller.KindMount {
+			mounts = append(mounts, *c)
+		}
+
 		owner := tree.Hop{Node: f.cfg.ID, Name: f.cfg.Name}
 		if !controller.Own(c) {
 			owner = c.Route[len(c.Route)-1]
@@ -123,7 +132,10 @@ func (f *Fleet) nodes(who access.Principal) []*site {
 		}
 		return true
 	})
-	return slices.SortedFunc(maps.Values(found), func(a, b *site) int { return a.root.Compare(b.root) })
+
+	all := slices.AppendSeq(f.unlinkedSites(who, mounts), maps.Values(found))
+	slices.SortFunc(all, func(a, b *site) int { return a.root.Compare(b.root) })
+	return all
 }
 
 func (f *Fleet) inventory(ctx context.Context, who access.Principal, given controller.Arguments) ([]model.Argument, error) {
@@ -140,6 +152,7 @@ func (f *Fleet) inventory(ctx context.Context, who access.Principal, given contr
 	table := &model.Table{Columns: slices.Concat(
 		columns(model.TypeString, "name", "path", "id", "connection", "status", "version", "platform", "addresses", "tags"),
 		columns(model.TypeTime, "offline_since", "certificate_expires"), columns(model.TypeInt64, "down", "alerts"), columns(model.TypeBool, "managed"),
+		columns(model.TypeString, "unlinked_mount"),
 	)}
 	reader := tags.NewReader(f.cfg.Tree, f.cfg.Router.Decider(), who)
 	for i, s := range nodes {
@@ -150,17 +163,25 @@ func (f *Fleet) inventory(ctx context.Context, who access.Principal, given contr
 			}
 			return model.Value{}
 		}
+
 		connection, since := "up", f.offlineSince(s.root)
-		if s.hops == 0 {
+		id, status := s.Node.String(), entries[i].GetStatus()
+		var mount model.Value
+		switch {
+		case s.isUnlinked():
+			connection, id, status = "unlinked", "", "unknown"
+			mount = model.String(s.unlinked.String())
+		case s.hops == 0:
 			connection = "local"
-		} else if since != 0 {
+		case since != 0:
 			connection = "offline"
 		}
+
 		table.Rows = append(table.Rows, []model.Value{
-			model.String(s.Name), model.String(s.root.String()), model.String(s.Node.String()), model.String(connection), model.String(entries[i].GetStatus()),
+			model.String(s.Name), model.String(s.root.String()), model.String(id), model.String(connection), model.String(status),
 			read("version", model.TypeString), read(variablePlatform, model.TypeString), read(variableAddresses, model.TypeString), model.String(reader.At(s.root).String()),
 			controller.InstantOrNone(since), read("certificate_not_after", model.TypeTime),
-			model.Int64(int64(entries[i].GetDown())), model.Int64(int64(entries[i].GetAlerts())), read(variableManaged, model.TypeBool),
+			model.Int64(int64(entries[i].GetDown())), model.Int64(int64(entries[i].GetAlerts())), read(variableManaged, model.TypeBool), mount,
 		})
 	}
 	return Paged("nodes", table, given), nil

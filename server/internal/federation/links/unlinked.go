@@ -6,6 +6,12 @@ import (
 	"banyan/tree"
 )
 
+// UnlinkedDetail is the detail of a mount whose link was removed. The tiers above recognize such a
+// mount by it, since an export may hide the links.
+func UnlinkedDetail(link string) string {
+	return "its link " + link + " was removed; remove the mount, or give it another link"
+}
+
 // publishUnlinked publishes the state of the mounts whose link was removed, since no feed does any more.
 func (l *Links) publishUnlinked(mounts map[string][]tree.Context) {
 	for link, list := range mounts {
@@ -13,7 +19,7 @@ func (l *Links) publishUnlinked(mounts map[string][]tree.Context) {
 			continue
 		}
 
-		detail := model.String("its link " + link + " was removed; remove the mount, or give it another link")
+		detail := model.String(UnlinkedDetail(link))
 		for i := range list {
 			c, there := l.Tree.Lookup(list[i].Path)
 			shown, _ := l.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableDetail})
