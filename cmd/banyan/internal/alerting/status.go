@@ -2,6 +2,7 @@ package alerting
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -19,7 +20,8 @@ func newStatus(c *cli.Invocation) *cobra.Command {
 		Short: "Show sites, devices that are down or unknown, and open alerts",
 		Long: `Show on one screen what is wrong on this node and below it: each site, the devices and links
 that are down or whose status is unknown, and the open alerts. The devices of an unreachable
-site are counted and not listed. The last line says how much this node writes to disk, if known.
+site are counted and not listed. Those who may approve probes see how many are waiting at this
+node. The last line says how much this node writes to disk, if known.
 
 From best to worst, a status is ok, warning, unknown, error, critical or down. The exit code is 0
 whatever the status is.`,
@@ -49,16 +51,24 @@ whatever the status is.`,
 				return err
 			}
 			defer c.NoteLeftOut(open.GetLeftOut())
-			cannotWrite := failsHealthCheck(ctx, at)
-			defer noteHealth(ctx, c, at, cannotWrite)
-			return printOverview(c, status, open, limit, cannotWrite, fetchDiskWrites(ctx, at))
+
+			own := ownState{CannotWrite: failsHealthCheck(ctx, at), WaitingProbes: countWaitingProbes(ctx, at), diskWrites: fetchDiskWrites(ctx, at)}
+			defer noteHealth(ctx, c, at, own.CannotWrite)
+			return printOverview(c, status, open, limit, own)
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 15, "maximum number of rows in each section")
 	return cmd
 }
 
-func printOverview(c *cli.Invocation, s *apiv1.StatusResponse, open *apiv1.ListAlertsResponse, limit int, cannotWrite bool, writes diskWrites) error {
+// ownState is what the command adds about the node that it asks.
+type ownState struct {
+	CannotWrite   bool `json:"cannot_write,omitempty"`
+	WaitingProbes int  `json:"waiting_probes,omitempty"`
+	diskWrites
+}
+
+func printOverview(c *cli.Invocation, s *apiv1.StatusResponse, open *apiv1.ListAlertsResponse, limit int, own ownState) error {
 	if c.JSON {
 		list := []rest.Alert{}
 		for _, a := range open.GetAlerts() {
@@ -66,18 +76,17 @@ func printOverview(c *cli.Invocation, s *apiv1.StatusResponse, open *apiv1.ListA
 		}
 		return c.PrintJSON(struct {
 			rest.NetworkStatus
-			OpenAlerts  []rest.Alert `json:"open_alerts"`
-			OpenTotal   int64        `json:"open_total"`
-			CannotWrite bool         `json:"cannot_write,omitempty"`
-			diskWrites
-		}{rest.StatusOf(s), list, open.GetTotal(), cannotWrite, writes})
+			OpenAlerts []rest.Alert `json:"open_alerts"`
+			OpenTotal  int64        `json:"open_total"`
+			ownState
+		}{rest.StatusOf(s), list, open.GetTotal(), own})
 	}
 	headline := &cli.Table{}
 	summary := cli.StatusText(s.GetStatus(), s.GetDown(), s.GetUnknown(), s.GetAlerts())
 	if len(open.GetLeftOut()) > 0 {
 		summary += ", but some alerts are left out"
 	}
-	if cannotWrite {
+	if own.CannotWrite {
 		summary = "cannot write, so what follows may be out of date"
 	}
 	headline.Add(s.GetNode() + ": " + summary)
@@ -101,7 +110,7 @@ func printOverview(c *cli.Invocation, s *apiv1.StatusResponse, open *apiv1.ListA
 		t.Add(a.GetId(), a.GetSeverity(), alertState(a), cli.Age(a.GetSince(), now), a.GetNode(), a.GetMessage(), cli.OrDash(alertNotes(a)))
 	}
 	sections = append(sections, cli.AndMore(t, int(open.GetTotal())-len(open.GetAlerts())))
-	return c.PrintSections(append(sections, writes.sections(s.GetNode())...)...)
+	return c.PrintSections(slices.Concat(sections, probeSections(own.WaitingProbes), own.sections(s.GetNode()))...)
 }
 
 // sitesTable lists the sites. If there are too many, those that are ok are left out first.

@@ -14,7 +14,7 @@ func TestStatusOfANodeThatCannotWrite(t *testing.T) {
 		for _, cannotWrite := range []bool{false, true} {
 			var out strings.Builder
 			c := &cli.Invocation{Out: &out, JSON: asJSON}
-			err := printOverview(c, &apiv1.StatusResponse{Node: "hq", Status: "ok"}, &apiv1.ListAlertsResponse{}, 15, cannotWrite, diskWrites{})
+			err := printOverview(c, &apiv1.StatusResponse{Node: "hq", Status: "ok"}, &apiv1.ListAlertsResponse{}, 15, ownState{CannotWrite: cannotWrite})
 			if err != nil || strings.Contains(out.String(), want) != cannotWrite {
 				t.Errorf("cannot write: %v: %s, %v", cannotWrite, &out, err)
 			}
@@ -36,7 +36,7 @@ func TestStatusShowsOnlyKnownDiskWrites(t *testing.T) {
 		for asJSON, want := range map[bool]string{false: test.text, true: test.json} {
 			var out strings.Builder
 			c := &cli.Invocation{Out: &out, JSON: asJSON}
-			err := printOverview(c, &apiv1.StatusResponse{Node: "hq", Status: "ok"}, &apiv1.ListAlertsResponse{}, 15, false, test.writes)
+			err := printOverview(c, &apiv1.StatusResponse{Node: "hq", Status: "ok"}, &apiv1.ListAlertsResponse{}, 15, ownState{diskWrites: test.writes})
 			if err != nil || !strings.HasSuffix(out.String(), want+"\n") {
 				t.Errorf("got %q and %v, want it to end with %q", &out, err, want)
 			}

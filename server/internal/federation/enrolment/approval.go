@@ -43,7 +43,8 @@ func (l *Enrolment) ListProbes() []model.Argument {
 		points[mount.SettingNamed(controller.SettingLink).Text()] = mount.SettingNamed(controller.SettingPath)
 	}
 
-	all := append(l.waiting(""), l.withApproval(links.ApprovalAutomatic)...)
+	waiting := l.waiting("")
+	all := slices.Concat(waiting, l.withApproval(links.ApprovalAutomatic))
 	for _, c := range all[:min(len(all), maxListed)] {
 		point, mounted := points[c.Path.Base()]
 		if !mounted {
@@ -54,7 +55,10 @@ func (l *Enrolment) ListProbes() []model.Argument {
 			point, c.SettingNamed(links.SettingJoinedFrom), c.SettingNamed(links.SettingJoinedAt), c.SettingNamed(links.SettingPeer),
 		})
 	}
-	return []model.Argument{{Name: "probes", Value: model.TableValue(t)}, {Name: "more", Value: model.Int64(int64(len(all) - len(t.Rows)))}}
+	return []model.Argument{
+		{Name: "probes", Value: model.TableValue(t)}, {Name: "more", Value: model.Int64(int64(len(all) - len(t.Rows)))},
+		{Name: "waiting", Value: model.Int64(int64(len(waiting)))},
+	}
 }
 
 // selected returns the links that a call of approve or reject means, and the names that match none.

@@ -45,6 +45,7 @@ var ReusableFunctions = []model.Function{
 		Results: []model.Field{
 			{Name: "probes", Type: model.TypeTable, Description: "The first 1,000, waiting ones first, each with its link, state, invitation, mount point, address and ID."},
 			{Name: "more", Type: model.TypeInt64, Description: "How many are not listed."},
+			{Name: "waiting", Type: model.TypeInt64, Description: "How many are waiting, listed or not."},
 		}},
 	{Name: FunctionApprove, Right: model.RightAdminister, Local: true, Idempotent: true,
 		Description: "Approves probes: mounts those that are waiting, and lets secrets be sent to them.", Parameters: selectionFields, Results: changedFields},
