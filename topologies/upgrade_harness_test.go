@@ -23,9 +23,12 @@ type upgradeTrial struct {
 }
 
 // upFleet links sites to HQ, or to the node "region" if their names begin with "far".
-func upFleet(t *testing.T, sites ...string) *upgradeTrial {
+func upFleet(t *testing.T, sites ...string) *upgradeTrial { return upFleetBelow(t, "{}", sites...) }
+
+// upFleetBelow is upFleet with a declaration of HQ.
+func upFleetBelow(t *testing.T, hq string, sites ...string) *upgradeTrial {
 	u := &upgradeTrial{work: t.TempDir(), mounts: map[string]string{}}
-	nodes, links := "network: fleet\nnodes:\n  hq: {}\n", "links:\n"
+	nodes, links := "network: fleet\nnodes:\n  hq: "+hq+"\n", "links:\n"
 	for _, site := range sites {
 		u.mounts[site] = "/" + site
 		if above(site) == "region" {

@@ -80,7 +80,9 @@ func TestHeavyFleetUpgradeRollsBack(t *testing.T) {
 		if stopped := u.reaches("rolled-back: "+cause, "far1"); stopped == "" {
 			t.Error("the roll-out goes on")
 		}
-		u.alert("/alerts/upgrade-failed")
+		if a := u.alert("/alerts/upgrade-failed"); !strings.Contains(a.Message, "/region/far1") {
+			t.Errorf("the alert does not name the site: %s", a.Message)
+		}
 		u.crash("hq")
 		u.reaches("the roll-out has stopped", "region", "far2", "near1")
 		u.reads("hq", "/region/far1/system:version", containing("1.0.0"))
@@ -106,6 +108,28 @@ func TestHeavyFleetUpgradeRollsBack(t *testing.T) {
 	u.banyan("region", "set", "/links/far1:enabled", "true")
 	onlyTheFirst("it was not linked for")
 	u.hasAll("far1", written)
+}
+
+// One site is on trial when the leader dies, and the other needs the program from the next leader.
+func TestHeavyFleetUpgradeGoesOnAfterAFailover(t *testing.T) {
+	u := upFleetBelow(t, "{members: 3}", "near1", "near2")
+	folder := u.release("1.1.0", u.build("1.1.0"))
+	leader := u.whole("hq")
+
+	u.kill("near2", 0)
+	u.banyan("hq", "fleet", "upgrade", folder)
+	u.closely("copy of the program at each member", func() bool {
+		copies, _ := filepath.Glob(u.dir("hq", 0) + "*/upgrades/files/" + strings.Repeat("?", 64))
+		return len(copies) == 3
+	})
+	u.awaitState("near1", `"trial"`)
+	u.kill("hq", leader)
+	u.revive("near2")
+
+	if stopped := u.reaches("upgraded:", "near1", "near2"); stopped != "" {
+		t.Errorf("the roll-out has stopped: %s", stopped)
+	}
+	u.reads("hq", "/near2/system:version", containing("1.1.0"))
 }
 
 func TestHeavyFleetUpgradeRefusals(t *testing.T) {
