@@ -7137,7 +7137,9 @@ type HistoryRequest struct {
 	// a request finds whatever is recorded. Unknown to 0.3.0.
 	Snapshot uint64 `protobuf:"fixed64,14,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	// 0: the points as they are stored; 1: a reading holds until the next is due; 2: with holes, for a sum.
-	Cadence       uint32 `protobuf:"varint,15,opt,name=cadence,proto3" json:"cadence,omitempty"`
+	Cadence uint32 `protobuf:"varint,15,opt,name=cadence,proto3" json:"cadence,omitempty"`
+	// The provider may leave out the samples that these steps do not need. Unknown to 0.4.0.
+	Steps         *QuerySteps `protobuf:"bytes,16,opt,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7277,6 +7279,75 @@ func (x *HistoryRequest) GetCadence() uint32 {
 	return 0
 }
 
+func (x *HistoryRequest) GetSteps() *QuerySteps {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// A query looks at a series at the times phase + n * step. It needs the last sample at each, those
+// of the length before, every gap, and two samples on each side of each change of quality.
+type QuerySteps struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          int64                  `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	Phase         int64                  `protobuf:"varint,2,opt,name=phase,proto3" json:"phase,omitempty"`
+	Length        int64                  `protobuf:"varint,3,opt,name=length,proto3" json:"length,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QuerySteps) Reset() {
+	*x = QuerySteps{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QuerySteps) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QuerySteps) ProtoMessage() {}
+
+func (x *QuerySteps) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QuerySteps.ProtoReflect.Descriptor instead.
+func (*QuerySteps) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *QuerySteps) GetStep() int64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *QuerySteps) GetPhase() int64 {
+	if x != nil {
+		return x.Phase
+	}
+	return 0
+}
+
+func (x *QuerySteps) GetLength() int64 {
+	if x != nil {
+		return x.Length
+	}
+	return 0
+}
+
 type HistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Series        []*HistorySeries       `protobuf:"bytes,1,rep,name=series,proto3" json:"series,omitempty"`      // one for each address
@@ -7291,7 +7362,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7303,7 +7374,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7316,7 +7387,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *HistoryResponse) GetSeries() []*HistorySeries {
@@ -7372,7 +7443,7 @@ type WithdrawnRequest struct {
 
 func (x *WithdrawnRequest) Reset() {
 	*x = WithdrawnRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7384,7 +7455,7 @@ func (x *WithdrawnRequest) String() string {
 func (*WithdrawnRequest) ProtoMessage() {}
 
 func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7397,7 +7468,7 @@ func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawnRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WithdrawnRequest) GetEntries() []*StoredEntry {
@@ -7429,7 +7500,7 @@ type StoredEntry struct {
 
 func (x *StoredEntry) Reset() {
 	*x = StoredEntry{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7441,7 +7512,7 @@ func (x *StoredEntry) String() string {
 func (*StoredEntry) ProtoMessage() {}
 
 func (x *StoredEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7454,7 +7525,7 @@ func (x *StoredEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEntry.ProtoReflect.Descriptor instead.
 func (*StoredEntry) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StoredEntry) GetPath() string {
@@ -7513,7 +7584,7 @@ type WithdrawnResponse struct {
 
 func (x *WithdrawnResponse) Reset() {
 	*x = WithdrawnResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7525,7 +7596,7 @@ func (x *WithdrawnResponse) String() string {
 func (*WithdrawnResponse) ProtoMessage() {}
 
 func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7538,7 +7609,7 @@ func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawnResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *WithdrawnResponse) GetEntries() []Retention {
@@ -7601,7 +7672,7 @@ type HistorySeries struct {
 
 func (x *HistorySeries) Reset() {
 	*x = HistorySeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7613,7 +7684,7 @@ func (x *HistorySeries) String() string {
 func (*HistorySeries) ProtoMessage() {}
 
 func (x *HistorySeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7626,7 +7697,7 @@ func (x *HistorySeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySeries.ProtoReflect.Descriptor instead.
 func (*HistorySeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *HistorySeries) GetFailure() string {
@@ -7738,7 +7809,7 @@ type RemovedRequest struct {
 
 func (x *RemovedRequest) Reset() {
 	*x = RemovedRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7750,7 +7821,7 @@ func (x *RemovedRequest) String() string {
 func (*RemovedRequest) ProtoMessage() {}
 
 func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7763,7 +7834,7 @@ func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedRequest.ProtoReflect.Descriptor instead.
 func (*RemovedRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RemovedRequest) GetBelow() string {
@@ -7793,7 +7864,7 @@ type RemovedResponse struct {
 
 func (x *RemovedResponse) Reset() {
 	*x = RemovedResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7805,7 +7876,7 @@ func (x *RemovedResponse) String() string {
 func (*RemovedResponse) ProtoMessage() {}
 
 func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7818,7 +7889,7 @@ func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedResponse.ProtoReflect.Descriptor instead.
 func (*RemovedResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RemovedResponse) GetSeries() []*RemovedSeries {
@@ -7871,7 +7942,7 @@ type RemovedSeries struct {
 
 func (x *RemovedSeries) Reset() {
 	*x = RemovedSeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7883,7 +7954,7 @@ func (x *RemovedSeries) String() string {
 func (*RemovedSeries) ProtoMessage() {}
 
 func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7896,7 +7967,7 @@ func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedSeries.ProtoReflect.Descriptor instead.
 func (*RemovedSeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RemovedSeries) GetAddress() string {
@@ -8010,7 +8081,7 @@ type RemovedAncestor struct {
 
 func (x *RemovedAncestor) Reset() {
 	*x = RemovedAncestor{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8022,7 +8093,7 @@ func (x *RemovedAncestor) String() string {
 func (*RemovedAncestor) ProtoMessage() {}
 
 func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8035,7 +8106,7 @@ func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAncestor.ProtoReflect.Descriptor instead.
 func (*RemovedAncestor) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RemovedAncestor) GetPath() string {
@@ -8077,7 +8148,7 @@ type AggregateRequest struct {
 
 func (x *AggregateRequest) Reset() {
 	*x = AggregateRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8089,7 +8160,7 @@ func (x *AggregateRequest) String() string {
 func (*AggregateRequest) ProtoMessage() {}
 
 func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8102,7 +8173,7 @@ func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateRequest.ProtoReflect.Descriptor instead.
 func (*AggregateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *AggregateRequest) GetAddresses() []string {
@@ -8177,7 +8248,7 @@ type AggregateResponse struct {
 
 func (x *AggregateResponse) Reset() {
 	*x = AggregateResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8189,7 +8260,7 @@ func (x *AggregateResponse) String() string {
 func (*AggregateResponse) ProtoMessage() {}
 
 func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8202,7 +8273,7 @@ func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateResponse.ProtoReflect.Descriptor instead.
 func (*AggregateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *AggregateResponse) GetGroups() []*AggregateGroup {
@@ -8258,7 +8329,7 @@ type AggregateGroup struct {
 
 func (x *AggregateGroup) Reset() {
 	*x = AggregateGroup{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8270,7 +8341,7 @@ func (x *AggregateGroup) String() string {
 func (*AggregateGroup) ProtoMessage() {}
 
 func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8283,7 +8354,7 @@ func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGroup.ProtoReflect.Descriptor instead.
 func (*AggregateGroup) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *AggregateGroup) GetGroup() uint32 {
@@ -8319,7 +8390,7 @@ type AggregateGap struct {
 
 func (x *AggregateGap) Reset() {
 	*x = AggregateGap{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8331,7 +8402,7 @@ func (x *AggregateGap) String() string {
 func (*AggregateGap) ProtoMessage() {}
 
 func (x *AggregateGap) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8344,7 +8415,7 @@ func (x *AggregateGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGap.ProtoReflect.Descriptor instead.
 func (*AggregateGap) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *AggregateGap) GetIndex() uint32 {
@@ -8390,7 +8461,7 @@ type HistoryChangesRequest struct {
 
 func (x *HistoryChangesRequest) Reset() {
 	*x = HistoryChangesRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8402,7 +8473,7 @@ func (x *HistoryChangesRequest) String() string {
 func (*HistoryChangesRequest) ProtoMessage() {}
 
 func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8415,7 +8486,7 @@ func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChangesRequest.ProtoReflect.Descriptor instead.
 func (*HistoryChangesRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *HistoryChangesRequest) GetPath() string {
@@ -8462,7 +8533,7 @@ type HistoryChanges struct {
 
 func (x *HistoryChanges) Reset() {
 	*x = HistoryChanges{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8474,7 +8545,7 @@ func (x *HistoryChanges) String() string {
 func (*HistoryChanges) ProtoMessage() {}
 
 func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8487,7 +8558,7 @@ func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChanges.ProtoReflect.Descriptor instead.
 func (*HistoryChanges) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *HistoryChanges) GetScope() string {
@@ -8558,7 +8629,7 @@ type HistoryChange struct {
 
 func (x *HistoryChange) Reset() {
 	*x = HistoryChange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8570,7 +8641,7 @@ func (x *HistoryChange) String() string {
 func (*HistoryChange) ProtoMessage() {}
 
 func (x *HistoryChange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8583,7 +8654,7 @@ func (x *HistoryChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChange.ProtoReflect.Descriptor instead.
 func (*HistoryChange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *HistoryChange) GetPath() string {
@@ -8623,7 +8694,7 @@ type HistoryRevision struct {
 
 func (x *HistoryRevision) Reset() {
 	*x = HistoryRevision{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8635,7 +8706,7 @@ func (x *HistoryRevision) String() string {
 func (*HistoryRevision) ProtoMessage() {}
 
 func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8648,7 +8719,7 @@ func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRevision.ProtoReflect.Descriptor instead.
 func (*HistoryRevision) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{101}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *HistoryRevision) GetAddress() string {
@@ -9217,7 +9288,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"exactTerms\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\"\xb4\x04\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\xe6\x04\n" +
 	"\x0eHistoryRequest\x127\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x19.banyan.link.v1.PrincipalR\tprincipal\x12\x16\n" +
 	"\x06export\x18\x02 \x01(\tR\x06export\x12\x1c\n" +
@@ -9234,7 +9305,13 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\achanges\x18\f \x01(\v2%.banyan.link.v1.HistoryChangesRequestR\achanges\x12>\n" +
 	"\twithdrawn\x18\r \x01(\v2 .banyan.link.v1.WithdrawnRequestR\twithdrawn\x12\x1a\n" +
 	"\bsnapshot\x18\x0e \x01(\x06R\bsnapshot\x12\x18\n" +
-	"\acadence\x18\x0f \x01(\rR\acadence\"\xdb\x02\n" +
+	"\acadence\x18\x0f \x01(\rR\acadence\x120\n" +
+	"\x05steps\x18\x10 \x01(\v2\x1a.banyan.link.v1.QueryStepsR\x05steps\"N\n" +
+	"\n" +
+	"QuerySteps\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x03R\x04step\x12\x14\n" +
+	"\x05phase\x18\x02 \x01(\x03R\x05phase\x12\x16\n" +
+	"\x06length\x18\x03 \x01(\x03R\x06length\"\xdb\x02\n" +
 	"\x0fHistoryResponse\x125\n" +
 	"\x06series\x18\x01 \x03(\v2\x1d.banyan.link.v1.HistorySeriesR\x06series\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\rR\brevision\x129\n" +
@@ -9427,7 +9504,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 104)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -9520,35 +9597,36 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*CountResponse)(nil),         // 88: banyan.link.v1.CountResponse
 	(*CountedSource)(nil),         // 89: banyan.link.v1.CountedSource
 	(*HistoryRequest)(nil),        // 90: banyan.link.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 91: banyan.link.v1.HistoryResponse
-	(*WithdrawnRequest)(nil),      // 92: banyan.link.v1.WithdrawnRequest
-	(*StoredEntry)(nil),           // 93: banyan.link.v1.StoredEntry
-	(*WithdrawnResponse)(nil),     // 94: banyan.link.v1.WithdrawnResponse
-	(*HistorySeries)(nil),         // 95: banyan.link.v1.HistorySeries
-	(*RemovedRequest)(nil),        // 96: banyan.link.v1.RemovedRequest
-	(*RemovedResponse)(nil),       // 97: banyan.link.v1.RemovedResponse
-	(*RemovedSeries)(nil),         // 98: banyan.link.v1.RemovedSeries
-	(*RemovedAncestor)(nil),       // 99: banyan.link.v1.RemovedAncestor
-	(*AggregateRequest)(nil),      // 100: banyan.link.v1.AggregateRequest
-	(*AggregateResponse)(nil),     // 101: banyan.link.v1.AggregateResponse
-	(*AggregateGroup)(nil),        // 102: banyan.link.v1.AggregateGroup
-	(*AggregateGap)(nil),          // 103: banyan.link.v1.AggregateGap
-	(*HistoryChangesRequest)(nil), // 104: banyan.link.v1.HistoryChangesRequest
-	(*HistoryChanges)(nil),        // 105: banyan.link.v1.HistoryChanges
-	(*HistoryChange)(nil),         // 106: banyan.link.v1.HistoryChange
-	(*HistoryRevision)(nil),       // 107: banyan.link.v1.HistoryRevision
-	nil,                           // 108: banyan.link.v1.AggregateResponse.SameTimesEntry
-	(*modelv1.Epoch)(nil),         // 109: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 110: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 111: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 112: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 113: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 114: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 115: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 116: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 117: banyan.model.v1.Location
-	(*modelv1.CommandReport)(nil), // 118: banyan.model.v1.CommandReport
-	(modelv1.Right)(0),            // 119: banyan.model.v1.Right
+	(*QuerySteps)(nil),            // 91: banyan.link.v1.QuerySteps
+	(*HistoryResponse)(nil),       // 92: banyan.link.v1.HistoryResponse
+	(*WithdrawnRequest)(nil),      // 93: banyan.link.v1.WithdrawnRequest
+	(*StoredEntry)(nil),           // 94: banyan.link.v1.StoredEntry
+	(*WithdrawnResponse)(nil),     // 95: banyan.link.v1.WithdrawnResponse
+	(*HistorySeries)(nil),         // 96: banyan.link.v1.HistorySeries
+	(*RemovedRequest)(nil),        // 97: banyan.link.v1.RemovedRequest
+	(*RemovedResponse)(nil),       // 98: banyan.link.v1.RemovedResponse
+	(*RemovedSeries)(nil),         // 99: banyan.link.v1.RemovedSeries
+	(*RemovedAncestor)(nil),       // 100: banyan.link.v1.RemovedAncestor
+	(*AggregateRequest)(nil),      // 101: banyan.link.v1.AggregateRequest
+	(*AggregateResponse)(nil),     // 102: banyan.link.v1.AggregateResponse
+	(*AggregateGroup)(nil),        // 103: banyan.link.v1.AggregateGroup
+	(*AggregateGap)(nil),          // 104: banyan.link.v1.AggregateGap
+	(*HistoryChangesRequest)(nil), // 105: banyan.link.v1.HistoryChangesRequest
+	(*HistoryChanges)(nil),        // 106: banyan.link.v1.HistoryChanges
+	(*HistoryChange)(nil),         // 107: banyan.link.v1.HistoryChange
+	(*HistoryRevision)(nil),       // 108: banyan.link.v1.HistoryRevision
+	nil,                           // 109: banyan.link.v1.AggregateResponse.SameTimesEntry
+	(*modelv1.Epoch)(nil),         // 110: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 111: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 112: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 113: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 114: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 115: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 116: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 117: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 118: banyan.model.v1.Location
+	(*modelv1.CommandReport)(nil), // 119: banyan.model.v1.CommandReport
+	(modelv1.Right)(0),            // 120: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	10,  // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -9570,11 +9648,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	18,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	28,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	9,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	109, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	110, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	110, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	111, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	15,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	109, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	110, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	110, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	111, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	28,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	13,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -9584,19 +9662,19 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	29,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	20,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	111, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	112, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	26,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	25,  // 35: banyan.link.v1.Beat.mute:type_name -> banyan.link.v1.MuteNode
 	1,   // 36: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	109, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	110, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	29,  // 38: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	28,  // 39: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	30,  // 40: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	32,  // 41: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	34,  // 42: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	33,  // 43: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	112, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	113, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	113, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	114, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	37,  // 46: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	42,  // 47: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	43,  // 48: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -9605,16 +9683,16 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	46,  // 51: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	47,  // 52: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
 	38,  // 53: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
-	114, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	115, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	115, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	116, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
 	39,  // 56: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
 	39,  // 57: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
 	39,  // 58: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
-	112, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	114, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	116, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	116, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	114, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	113, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	115, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	117, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	117, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	115, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	48,  // 64: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	45,  // 65: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	52,  // 66: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -9626,45 +9704,45 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	52,  // 72: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
 	50,  // 73: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
 	52,  // 74: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	117, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	114, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	116, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	114, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	111, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	114, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	116, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	118, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	115, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	117, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	115, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	112, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	115, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	117, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 82: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	114, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	115, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
-	118, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
+	115, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	116, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	119, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
 	55,  // 86: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	119, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	111, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	120, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	112, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	55,  // 89: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	111, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	110, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	111, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	110, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	112, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	111, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	112, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	111, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	60,  // 94: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	61,  // 95: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	111, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	112, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	63,  // 97: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	63,  // 98: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	111, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	112, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	42,  // 100: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	119, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	111, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	120, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	112, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	68,  // 103: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	119, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	119, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	120, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	120, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	70,  // 106: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
 	72,  // 107: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
 	71,  // 108: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
-	119, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	109, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	120, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	110, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
 	74,  // 111: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
 	3,   // 112: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	109, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	110, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
 	76,  // 114: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
 	3,   // 115: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
 	77,  // 116: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
@@ -9672,11 +9750,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	77,  // 118: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
 	3,   // 119: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
 	80,  // 120: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	115, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	116, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
 	77,  // 122: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
 	81,  // 123: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
 	82,  // 124: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	112, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	113, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
 	42,  // 126: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
 	3,   // 127: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
 	84,  // 128: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
@@ -9686,66 +9764,67 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	86,  // 132: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	4,   // 133: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
 	83,  // 134: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	115, // 135: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	116, // 135: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
 	89,  // 136: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
 	86,  // 137: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	28,  // 138: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
 	42,  // 139: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
-	96,  // 140: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
-	100, // 141: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
-	104, // 142: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
-	92,  // 143: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
-	95,  // 144: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
-	97,  // 145: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
-	101, // 146: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
-	105, // 147: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
-	94,  // 148: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
-	93,  // 149: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
-	5,   // 150: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
-	98,  // 151: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
-	99,  // 152: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
-	102, // 153: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
-	103, // 154: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	108, // 155: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
-	106, // 156: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
-	107, // 157: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	6,   // 158: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	6,   // 159: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	38,  // 160: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	38,  // 161: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	57,  // 162: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	66,  // 163: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	69,  // 164: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	73,  // 165: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	78,  // 166: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	83,  // 167: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	87,  // 168: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	90,  // 169: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	40,  // 170: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
-	59,  // 171: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	54,  // 172: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	64,  // 173: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	7,   // 174: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	7,   // 175: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	53,  // 176: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	53,  // 177: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	58,  // 178: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	67,  // 179: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	70,  // 180: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	75,  // 181: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	79,  // 182: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	85,  // 183: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	88,  // 184: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	91,  // 185: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	41,  // 186: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
-	62,  // 187: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	56,  // 188: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	65,  // 189: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	174, // [174:190] is the sub-list for method output_type
-	158, // [158:174] is the sub-list for method input_type
-	158, // [158:158] is the sub-list for extension type_name
-	158, // [158:158] is the sub-list for extension extendee
-	0,   // [0:158] is the sub-list for field type_name
+	97,  // 140: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
+	101, // 141: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
+	105, // 142: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
+	93,  // 143: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
+	91,  // 144: banyan.link.v1.HistoryRequest.steps:type_name -> banyan.link.v1.QuerySteps
+	96,  // 145: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
+	98,  // 146: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
+	102, // 147: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
+	106, // 148: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
+	95,  // 149: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
+	94,  // 150: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
+	5,   // 151: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
+	99,  // 152: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
+	100, // 153: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
+	103, // 154: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
+	104, // 155: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
+	109, // 156: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
+	107, // 157: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
+	108, // 158: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
+	6,   // 159: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	6,   // 160: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	38,  // 161: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	38,  // 162: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	57,  // 163: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	66,  // 164: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	69,  // 165: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	73,  // 166: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	78,  // 167: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	83,  // 168: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	87,  // 169: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	90,  // 170: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	40,  // 171: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
+	59,  // 172: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	54,  // 173: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	64,  // 174: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	7,   // 175: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	7,   // 176: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	53,  // 177: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	53,  // 178: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	58,  // 179: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	67,  // 180: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	70,  // 181: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	75,  // 182: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	79,  // 183: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	85,  // 184: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	88,  // 185: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	92,  // 186: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	41,  // 187: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
+	62,  // 188: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	56,  // 189: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	65,  // 190: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	175, // [175:191] is the sub-list for method output_type
+	159, // [159:175] is the sub-list for method input_type
+	159, // [159:159] is the sub-list for extension type_name
+	159, // [159:159] is the sub-list for extension extendee
+	0,   // [0:159] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -9817,7 +9896,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   103,
+			NumMessages:   104,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -26,7 +26,13 @@ type Ceilings struct {
 	// Connections is the maximum number of authenticated API connections; default 4096. Further
 	// ones are refused. Each takes a file descriptor and about 50 KiB.
 	Connections int
+	// QuerySamples is the maximum number of samples that a PromQL query holds at a time; default
+	// DefaultQuerySamples. A query at the limit takes about 50 bytes for each.
+	QuerySamples int
 }
+
+// DefaultQuerySamples is enough for almost 5,000 series at 1,000 steps.
+const DefaultQuerySamples = 5_000_000
 
 const (
 	defaultContexts    = 2_000_000
@@ -43,6 +49,7 @@ func (c *Ceilings) validate() error {
 		least int
 	}{
 		{"contexts", &c.Contexts, defaultContexts, 100}, {"devices", &c.Devices, defaultDevices, 1}, {"connections", &c.Connections, defaultConnections, 10},
+		{"query_samples", &c.QuerySamples, DefaultQuerySamples, 100_000},
 	} {
 		if *ceiling.at == 0 {
 			*ceiling.at = ceiling.other

@@ -51,7 +51,7 @@ func parseFile(name string, raw []byte) (File, error) {
 		}),
 		"limits": section("limits", fields{
 			"memory": size(&f.Ceilings.Memory), "contexts": count(&f.Ceilings.Contexts), "devices": count(&f.Ceilings.Devices),
-			"connections": count(&f.Ceilings.Connections),
+			"connections": count(&f.Ceilings.Connections), "query_samples": count(&f.Ceilings.QuerySamples),
 		}),
 		"certificates": section("certificates", fields{"root": span(&f.Certificates.Root), "link": span(&f.Certificates.Link)}),
 		"upgrades":     f.Upgrades.section(),

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/cadence"
+	"banyan/server/internal/timeseries/history/archive/steps"
 	"banyan/tree"
 )
 
@@ -49,6 +50,8 @@ type Request struct {
 	Silent bool
 	// Verbatim and Counted ask for those modes of package cadence, in place of Held.
 	Verbatim, Counted bool
+	// Steps asks for only the samples that it needs. A sum of Counted gets all.
+	Steps steps.Grid
 }
 
 func (q *Request) cadence() cadence.Mode {
@@ -79,6 +82,9 @@ func (q *Request) check() error {
 	}
 	if q.Limit < 1 || q.Limit > MaxSamples {
 		return model.Errorf(model.KindInvalid, "the limit must be between 1 and %d", MaxSamples)
+	}
+	if g := &q.Steps; min(g.Step, g.Phase, g.Length) < 0 || max(g.Step, g.Phase, g.Length) > maxTime {
+		return model.Errorf(model.KindInvalid, "the steps of the query are out of range")
 	}
 	for _, from := range q.From {
 		switch {
@@ -128,14 +134,35 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 		wanted[i] = source{key: key, unit: v.Unit, removed: gone, orphan: gone && finder.isOrphan(ctx, key)}
 	}
 
-	out := h.readSources(ctx, who, q, wanted)
+	out := h.readSources(ctx, who, h.forOwners(who, q), wanted)
 	step, err := finder.addEarlier(ctx, q, wanted, out)
 	if err == nil && step > q.Step {
 		coarser := *q
 		coarser.Step = step
 		return h.Fetch(ctx, who, &coarser)
 	}
+
+	// Buffers, copies and owners of 0.4.0 have yet to be thinned.
+	for i := 0; i < len(out) && !q.Counted; i++ {
+		out[i].Points = q.Steps.Thin(out[i].Points)
+	}
 	return out, err
+}
+
+// forOwners returns the request without steps if a series will lose its beginning to another
+// device. Its owner does not know where, and could leave out the first sample that remains.
+func (h *History) forOwners(who access.Principal, q *Request) *Request {
+	if !q.Steps.Sparse() {
+		return q
+	}
+	for i, at := range q.Addresses {
+		if h.vacatedUntil(who, at) > q.From[i] {
+			dense := *q
+			dense.Steps = steps.Grid{}
+			return &dense
+		}
+	}
+	return q
 }
 
 // source is a series to read. The zero value is one that was not found.
@@ -194,7 +221,7 @@ func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, p
 	}
 	wanted, ranges := make([]archive.Key, len(part)), make([]archive.Range, len(part))
 	for n, i := range part {
-		wanted[n], ranges[n] = keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit, Cadence: q.cadence()}
+		wanted[n], ranges[n] = keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit, Cadence: q.cadence(), Steps: q.Steps}
 	}
 	results, err := h.archive.ReadMany(ctx, wanted, ranges, limit)
 	if err != nil && len(part) > 1 && ctx.Err() == nil { // one damaged series must not hide the others

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/cadence"
+	"banyan/server/internal/timeseries/history/archive/steps"
 )
 
 const (
@@ -55,6 +56,9 @@ func addressFrom(root model.Path, text string) (at model.Address, err error) {
 // ask fills in the part of out that lies below one mount.
 func (h *History) ask(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, part []int, limit int, out []Series) {
 	request := &linkv1.HistoryRequest{Until: q.Until, Step: q.Step, Limit: uint32(limit), Zone: zoneName(q.Zone), Cadence: uint32(q.cadence())}
+	if g := &q.Steps; g.Sparse() {
+		request.Steps = &linkv1.QuerySteps{Step: g.Step, Phase: g.Phase, Length: g.Length}
+	}
 	series := make([]Series, len(part))
 	for n, i := range part {
 		request.Addresses = append(request.Addresses, addressBelow(point.Path, q.Addresses[i]))
@@ -191,6 +195,7 @@ func decodeRequest(wire *linkv1.HistoryRequest, root model.Path) (*Request, erro
 	q := &Request{From: wire.GetFrom(), Until: wire.GetUntil(), Step: wire.GetStep(), Limit: int(wire.GetLimit())}
 	mode := cadence.Mode(wire.GetCadence())
 	q.Verbatim, q.Counted = mode == cadence.Verbatim, mode == cadence.Counted
+	q.Steps = steps.Grid{Step: wire.GetSteps().GetStep(), Phase: wire.GetSteps().GetPhase(), Length: wire.GetSteps().GetLength()}
 	for _, text := range wire.GetAddresses() {
 		at, err := addressFrom(root, text)
 		if err != nil {

@@ -22,7 +22,10 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 		if !answered && h.isWithheld(keys[i]) { // an answer shows that it is exported
 			continue
 		}
-		copied, err := h.archive.Read(ctx, keys[i], archive.Range{From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Zone: q.Zone, Limit: left, Cadence: q.cadence()})
+		copied, err := h.archive.Read(ctx, keys[i], archive.Range{
+			From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Zone: q.Zone, Limit: left,
+			Cadence: q.cadence(), Steps: q.Steps.CutAt(s.seams()...),
+		})
 		switch {
 		case err != nil || len(copied.Points)+len(copied.Buckets) == 0:
 			continue
@@ -43,6 +46,16 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 			limit = out[i].trim(q.From[i], limit)
 		}
 	}
+}
+
+// seams returns the times at which a copy may take over from the series, or give way to it.
+func (s *Series) seams() (times []int64) {
+	for i, p := range s.Points {
+		if i == 0 || unknown(p) || unknown(s.Points[i-1]) {
+			times = append(times, p.Time)
+		}
+	}
+	return times
 }
 
 // splice adds a result for the same range where the series knows nothing.

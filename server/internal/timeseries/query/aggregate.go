@@ -26,7 +26,6 @@ const (
 type groups struct {
 	of      []int32 // for each variable
 	metrics []labels.Labels
-	earlier predecessors
 
 	mu     sync.Mutex // guards the fields below, and the source's shortfall and units
 	totals []total
@@ -74,53 +73,67 @@ func groupsOf(found []variable, a *aggregation) *groups {
 func (s *source) aggregate(ctx context.Context, a *aggregation, found []variable) ([]*series, error) {
 	found, earlier := joinTwins(found, a.from, a.until)
 	g := groupsOf(found, a)
-	g.earlier = earlier
 	if s.series += len(g.metrics); s.series > MaxSeries {
 		return nil, errTooManySeries(MaxSeries)
 	}
-	owners, ctx := errgroup.WithContext(ctx)
-	owners.SetLimit(fetchedAtOnce)
-	for _, part := range byOwner(found) {
-		owners.Go(func() error { return s.aggregateOwner(ctx, a, g, found, part) })
+
+	template := batch{question: s.question, operation: a.operation, earlier: earlier}
+	template.question.text = a.expression
+	all := &batches{reader: s.reader, template: template, span: a.until - a.from, found: found, groupOf: g.of}
+	all.collect = func(members []int, numbers []int32, result *batchResult) error {
+		return s.collect(a, g, found, members, numbers, result)
 	}
-	if err := owners.Wait(); err != nil {
+	if err := eachOwner(ctx, found, all.evaluate); err != nil {
 		return nil, err
 	}
 	s.lacks.endSelector()
 	return g.series(a.operation, &s.question), nil
 }
 
-func (s *source) aggregateOwner(ctx context.Context, a *aggregation, g *groups, found []variable, part []int) error {
-	q := s.question
-	q.text = a.expression
-	size := max(1, min(history.MaxAddresses, batchSamples/max(q.steps(), int((a.until-a.from)/usualInterval))))
+// batches evaluates an expression for many variables, a few at a time.
+type batches struct {
+	*reader
+	template batch
+	span     int64 // of the time that is read
+	found    []variable
+	groupOf  []int32
+	// collect takes a result, with the indexes of its variables and the numbers of its groups.
+	collect func(members []int, numbers []int32, result *batchResult) error
+}
+
+// evaluate takes the indexes of the variables of one owner.
+func (all *batches) evaluate(ctx context.Context, part []int) error {
+	steps, samples := all.template.question.steps(), min(batchSamples, all.engine.cfg.MaxSamples/10)
+	size := max(1, min(history.MaxAddresses, samples/max(steps, int(all.span/usualInterval))))
 	state := &ownerState{}
-	batches, ctx := errgroup.WithContext(ctx)
-	batches.SetLimit(batchesAtOnce)
+	running, ctx := errgroup.WithContext(ctx)
+	running.SetLimit(batchesAtOnce)
 	for len(part) > 0 && ctx.Err() == nil {
-		b := &batch{question: q, operation: a.operation, mounted: found[part[0]].mounted, owner: state, earlier: g.earlier}
+		b := all.template
+		b.mounted, b.owner = all.found[part[0]].mounted, state
 		var numbers []int32 // of the batch's groups in the query
 		local := map[int32]uint32{}
 		for _, i := range part[:min(size, len(part))] {
-			if _, known := local[g.of[i]]; !known {
-				if (len(numbers)+1)*q.steps() > maxBatchValues {
+			group := all.groupOf[i]
+			if _, known := local[group]; !known {
+				if (len(numbers)+1)*steps > maxBatchValues {
 					break
 				}
-				local[g.of[i]], numbers = uint32(len(numbers)), append(numbers, g.of[i])
+				local[group], numbers = uint32(len(numbers)), append(numbers, group)
 			}
-			b.groups = append(b.groups, local[g.of[i]])
+			b.groups = append(b.groups, local[group])
 		}
 		members := part[:len(b.groups)]
-		part, b.addresses = part[len(members):], addressesOf(found, members)
-		batches.Go(func() error {
-			result, err := s.evaluateBatch(ctx, b)
+		part, b.addresses = part[len(members):], addressesOf(all.found, members)
+		running.Go(func() error {
+			result, err := all.evaluateBatch(ctx, &b)
 			if err != nil {
 				return err
 			}
-			return s.collect(a, g, found, members, numbers, result)
+			return all.collect(members, numbers, result)
 		})
 	}
-	if err := batches.Wait(); err != nil || len(part) == 0 {
+	if err := running.Wait(); err != nil || len(part) == 0 {
 		return err
 	}
 	return ctx.Err()
@@ -138,8 +151,10 @@ func (s *source) collect(a *aggregation, g *groups, found []variable, members []
 	defer g.mu.Unlock()
 	for n, number := range numbers {
 		part := &result.totals[n]
-		if g.totals[number].counts == nil && s.held.Add(int64(len(part.counts))) > maxSamples {
-			return errTooManySamples()
+		if g.totals[number].counts == nil {
+			if err := s.reserve(len(part.counts)); err != nil {
+				return err
+			}
 		}
 		g.totals[number].merge(a.operation, part)
 	}

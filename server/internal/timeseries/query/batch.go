@@ -22,6 +22,7 @@ type batch struct {
 	groups    []uint32 // for each address, and less than their number
 	earlier   predecessors
 	mounted   bool
+	apart     bool // each address is a group of its own
 	owner     *ownerState
 	// forConsumer leaves out the series whose owner is missing, and skipHoles those with holes: the
 	// consumer may have copies of them.
@@ -52,8 +53,23 @@ func (r *reader) evaluateBatch(ctx context.Context, b *batch) (*batchResult, err
 	joins := len(b.earlier.of(b.addresses)) > 0 // a request cannot say so
 	if answers && !joins && r.askOwner(ctx, b, result) {
 		rest = slices.DeleteFunc(rest, func(i int) bool { return !result.members[i].skipped })
+		if b.apart && r.recent {
+			rest = append(rest, result.takeLost(b)...)
+		}
 	}
 	return result, r.evaluateHere(ctx, b, rest, result)
+}
+
+// takeLost withdraws the results of series whose owner has lost history, and returns their indexes.
+// The recent copy may have it. Each must be a group of its own.
+func (r *batchResult) takeLost(b *batch) (lost []int) {
+	for i := range r.members {
+		if slices.ContainsFunc(r.members[i].gaps, func(g gap) bool { return g.reason == reasonLost }) {
+			r.totals[b.groups[i]] = total{}
+			lost = append(lost, i)
+		}
+	}
+	return lost
 }
 
 // memberLabel tells the series of a batch apart.
@@ -73,15 +89,17 @@ type batchSource struct {
 	batch *batch
 	part  []int
 	all   []series
+	uses  map[*labels.Matcher]*use
 }
 
 func (s *batchSource) Querier(int64, int64) (storage.Querier, error) { return s, nil }
 
-func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectHints, _ ...*labels.Matcher) storage.SeriesSet {
+func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectHints, matchers ...*labels.Matcher) storage.SeriesSet {
 	w, set := windowOf(hints), &seriesSet{}
 	if w.until <= w.from {
 		return set
 	}
+	w.steps = s.uses[matchers[0]].steps(hints)
 	addresses := make([]model.Address, len(s.part))
 	for n, i := range s.part {
 		addresses[n] = s.batch.addresses[i]
@@ -121,12 +139,13 @@ func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result 
 	from := &batchSource{reader: r, batch: b, part: part}
 	prepared, err := r.engine.parseQuery(ctx, from, b.question)
 	if err != nil {
-		return explain(ctx, err)
+		return r.engine.explain(ctx, err)
 	}
 	defer prepared.Close()
+	from.uses = usesOf(prepared)
 	evaluated := prepared.Exec(ctx)
 	if r.release(from.all); evaluated.Err != nil {
-		return explain(ctx, evaluated.Err)
+		return r.engine.explain(ctx, evaluated.Err)
 	}
 	for n, i := range part {
 		result.members[i] = member{empty: true}

@@ -41,10 +41,11 @@ func (s *series) addHoles(w window) {
 }
 
 // withoutMissedPolls removes the short failures that cost a counter's increase nothing, because the
-// window has readings on both sides of them.
-func withoutMissedPolls(page *history.Series, w window) []archive.Point {
+// window has readings on both sides of them. It leaves a failure at the end of a page, which began
+// at from, to the next page.
+func withoutMissedPolls(page *history.Series, from int64, w window) {
 	if w.length == 0 || w.function != "increase" && w.function != "rate" {
-		return page.Points
+		return
 	}
 	longest := w.length / briefShare
 	if w.until-w.from > w.length+1 { // in some step, the failure is at the edge of the range
@@ -67,5 +68,11 @@ func withoutMissedPolls(page *history.Series, w window) []archive.Point {
 			good = -1
 		}
 	}
-	return kept
+
+	undecided := good >= 0 && good < len(kept)-1
+	if undecided && page.Next != 0 && kept[good].Time >= from {
+		page.Next = kept[good+1].Time
+		kept = kept[:good+1]
+	}
+	page.Points = kept
 }

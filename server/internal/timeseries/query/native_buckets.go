@@ -46,8 +46,8 @@ func (p *pending) alignBuckets(families []*family, classic []*series) ([]*series
 		if p.source.series += len(bounds); p.source.series > MaxSeries {
 			return nil, errTooManySeries(MaxSeries)
 		}
-		if p.source.held.Add(int64(len(bounds)*len(f.samples))) > maxSamples {
-			return nil, errTooManySamples()
+		if err := p.source.reserve(len(bounds) * len(f.samples)); err != nil {
+			return nil, err
 		}
 		p.source.coarsened = p.source.coarsened || mixed
 		all = append(all, f.bucketSeries(metric, bounds, p.length > 0 && slices.Contains(counterFunctions, p.function))...)

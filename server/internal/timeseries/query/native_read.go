@@ -216,8 +216,8 @@ func (s *source) fetchParts(ctx context.Context, w window, families []*family, i
 		}
 		for _, i := range indexes[:n] {
 			f := families[i]
-			if s.held.Add(f.restore(read[:len(f.parts)], w)) > maxSamples {
-				return errTooManySamples()
+			if err := s.reserve(f.restore(read[:len(f.parts)], w)); err != nil {
+				return err
 			}
 			read = read[len(f.parts):]
 			silent = silent || f.failure == history.TimedOut
@@ -228,7 +228,7 @@ func (s *source) fetchParts(ctx context.Context, w window, families []*family, i
 }
 
 // restore makes the samples of a family from those of its parts. It returns as how many floats they count.
-func (f *family) restore(read []series, w window) (size int64) {
+func (f *family) restore(read []series, w window) (size int) {
 	var kept int64 // from when no samples were deleted
 	for i := range read {
 		f.failure = cmp.Or(f.failure, read[i].failure)
@@ -251,7 +251,7 @@ func (f *family) restore(read []series, w window) (size int64) {
 
 		const overhead = 12
 		f.samples = append(f.samples, promql.HPoint{T: at, H: h})
-		size += int64(overhead + (len(h.PositiveBuckets)+len(h.NegativeBuckets)+len(h.CustomValues))/2)
+		size += overhead + (len(h.PositiveBuckets)+len(h.NegativeBuckets)+len(h.CustomValues))/2
 	}
 	if lacking.until > w.from && f.failure == "" {
 		f.gaps = append(f.gaps, lacking)

@@ -78,7 +78,7 @@ func (s *source) plan(prepared promql.Query) (written parser.Expr, err error) {
 	if written, err = s.engine.parser.ParseExpr(q.text); err != nil {
 		return nil, err
 	}
-	s.cost, s.positions, s.aggregations = costOf(written, q), map[*labels.Matcher]posrange.Pos{}, map[*labels.Matcher]*aggregation{}
+	s.cost, s.aggregations = costOf(written, q), map[*labels.Matcher]*aggregation{}
 	s.naming = namingOf(written)
 	s.mentions = s.naming.mentions()
 	planned, err := s.engine.parser.ParseExpr(q.text)
@@ -93,12 +93,7 @@ func (s *source) plan(prepared promql.Query) (written parser.Expr, err error) {
 			return nil, err
 		}
 	}
-	parser.Inspect(statement.Expr, func(node parser.Node, _ []parser.Node) error {
-		if selector, is := node.(*parser.VectorSelector); is {
-			s.positions[selector.LabelMatchers[0]] = selector.PosRange.Start
-		}
-		return nil
-	})
+	s.uses = usesOf(prepared)
 	return written, nil
 }
 

@@ -1,6 +1,7 @@
 // Package query evaluates PromQL with Prometheus's engine over the history of the variables that a
 // user may see, and serves the Prometheus HTTP API. It stores nothing: series are selected through an
-// index of the live tree, and their owners send their samples or aggregate them.
+// index of the live tree, and their owners send the samples that the steps need, or evaluate
+// functions and aggregations.
 package query
 
 import (
@@ -17,6 +18,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
@@ -35,7 +37,6 @@ const (
 	MaxSeries     = 100_000
 	maxAggregated = 2_000_000
 	maxQueryBytes = 16 << 10
-	maxSamples    = 5_000_000 // fetched and held at a time, and again held by the engine
 	maxSteps      = 11_000
 	maxDuration   = 30 * time.Second
 )
@@ -51,6 +52,9 @@ type Config struct {
 	controller.Env
 	Policies *auth.Policies
 	History  *history.History
+	// MaxSamples bounds the samples that a query holds at a time, and again those that the engine
+	// holds for it. Each takes 16 bytes. The default is config.DefaultQuerySamples.
+	MaxSamples int
 }
 
 // Engine is the module.
@@ -65,9 +69,10 @@ type Engine struct {
 
 // New makes the module.
 func New(cfg Config) *Engine {
+	cfg.MaxSamples = cmp.Or(cfg.MaxSamples, config.DefaultQuerySamples)
 	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), places: newPlaces()}
 	options := promql.EngineOpts{
-		MaxSamples: maxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
+		MaxSamples: cfg.MaxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
 		EnableAtModifier: true, EnableNegativeOffset: true,
 		NoStepSubqueryIntervalFn: func(int64) int64 { return subqueryStep.Milliseconds() },
 	}
@@ -122,41 +127,55 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 	if q.step == 0 {
 		q.start = q.end
 	}
-	from := &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, units: map[posrange.Pos][]measure{}}
-	from.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
-	from.lacks.tracer = q.tracer
-	prepared, err := e.parseQuery(ctx, from, q)
+
+	from := &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, mayDelegate: true}
+	err := from.run(ctx, use)
+	// Rare samples take less room than the results of a function, and the engine frees those of one
+	// selector before it turns to the next.
+	if from.held.Load() > int64(e.cfg.MaxSamples) && from.delegates && len(from.uses) > 1 {
+		from = &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q}
+		err = from.run(ctx, use)
+	}
+	return err
+}
+
+func (s *source) run(ctx context.Context, use func(*outcome) error) error {
+	e, q, who := s.engine, s.question, s.who
+	s.units = map[posrange.Pos][]measure{}
+	s.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
+	s.lacks.tracer = q.tracer
+	prepared, err := e.parseQuery(ctx, s, q)
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "%w", err)
 	}
 	defer prepared.Close()
-	written, err := from.plan(prepared)
+	written, err := s.plan(prepared)
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "%w", err)
 	}
-	from.alerting = ctx.Value(existingKey{}) != nil
-	from.lenient = from.alerting && !tallies(written)
+	s.alerting = ctx.Value(existingKey{}) != nil
+	s.lenient = s.alerting && !tallies(written)
 	leave, err := e.admit(ctx)
 	if err != nil {
 		return err
 	}
 	defer leave()
 	result := prepared.Exec(archive.WithSnapshot(ctx))
-	if err := cmp.Or(from.err, result.Err); err != nil {
-		return explain(ctx, err)
+	if err := cmp.Or(s.err, result.Err); err != nil {
+		return e.explain(ctx, err)
 	}
-	out := &outcome{value: result.Value, lacks: &from.lacks}
+	out := &outcome{value: result.Value, lacks: &s.lacks}
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
-	mixed := mixedUnits(written, from.units)
-	out.warnings, out.mixedUnits = slices.Concat(from.lacks.warnings(), from.skewWarnings(), mixed, out.warnings), len(mixed) > 0
-	if from.coarsened {
+	mixed := mixedUnits(written, s.units)
+	out.warnings, out.mixedUnits = slices.Concat(s.lacks.warnings(), s.skewWarnings(), mixed, out.warnings), len(mixed) > 0
+	if s.coarsened {
 		out.infos = append(out.infos, noteClassicBounds)
 	}
 	return use(out)
 }
 
 // explain gives an error of the engine its kind.
-func explain(ctx context.Context, err error) error {
+func (e *Engine) explain(ctx context.Context, err error) error {
 	var known *model.Error
 	switch {
 	case ctx.Err() != nil, errors.As(err, new(promql.ErrQueryTimeout)):
@@ -164,13 +183,14 @@ func explain(ctx context.Context, err error) error {
 	case errors.As(err, &known):
 		return known
 	case errors.As(err, new(promql.ErrTooManySamples)):
-		return errTooManySamples()
+		return e.errTooManySamples()
 	}
 	return model.Errorf(model.KindInvalid, "%w", err)
 }
 
-func errTooManySamples() error {
-	return model.Errorf(model.KindExhausted, "the query needs more than %d samples: select fewer series or a shorter time", maxSamples)
+func (e *Engine) errTooManySamples() error {
+	const hint = "select fewer series or a shorter time, use a longer step, or raise limits.query_samples"
+	return model.Errorf(model.KindExhausted, "the query needs more than %d samples at once: %s", e.cfg.MaxSamples, hint)
 }
 
 // parseQuery refuses what is malformed, or beyond the limits whatever the data is.

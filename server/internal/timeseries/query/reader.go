@@ -33,8 +33,14 @@ type reader struct {
 
 // hold counts samples against the limit.
 func (r *reader) hold(s *series, samples int) error {
-	if s.held += samples; r.held.Add(int64(samples)) > maxSamples {
-		return errTooManySamples()
+	s.held += samples
+	return r.reserve(samples)
+}
+
+// reserve is hold for samples that are never released.
+func (r *reader) reserve(samples int) error {
+	if r.held.Add(int64(samples)) > int64(r.engine.cfg.MaxSamples) {
+		return r.engine.errTooManySamples()
 	}
 	return nil
 }
@@ -61,7 +67,7 @@ func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, sil
 	}
 	for size := history.MaxAddresses; len(queue) > 0; {
 		part := queue[:min(len(queue), size)]
-		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent, Counted: w.sums()}
+		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent, Counted: w.sums(), Steps: w.steps}
 		q.Addresses, q.From = make([]model.Address, len(part)), make([]int64, len(part))
 		for n, i := range part {
 			q.Addresses[n], q.From[n] = of[i], all[i].next
@@ -124,13 +130,13 @@ func (s *series) add(page *history.Series, w window) int {
 		s.gaps = append(s.gaps, gap{reasonLost, w.from, w.until})
 	}
 	s.holes = s.holes || page.HasHoles(s.next)
+	withoutMissedPolls(page, s.next, w)
 	s.next, s.found, s.removed, s.state = page.Next, true, page.Removed, page.Result
 	s.state.Points = nil
 	s.missed = append(s.missed, page.Holes...)
 	if w.sums() {
 		s.sameTime = cmp.Or(s.sameTime, page.SameTime)
 	}
-	page.Points = withoutMissedPolls(page, w)
 	before := len(s.floats)
 	s.floats = slices.Grow(s.floats, len(page.Points))
 	for i := range page.Points {

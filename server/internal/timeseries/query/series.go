@@ -37,9 +37,10 @@ type series struct {
 	heldBack       bool // its last point says that its recording rule holds it back
 	unread         bool // bad is only the wait for its first reading
 	holes          bool // a copy could add to it
+	evaluated      bool // floats are the results of a function over samples that it had
 }
 
-func (s *series) empty() bool { return len(s.floats)+len(s.runs) == 0 }
+func (s *series) empty() bool { return len(s.floats)+len(s.runs) == 0 && !s.evaluated }
 
 func (s *series) Labels() labels.Labels { return s.metric }
 
@@ -105,8 +106,9 @@ func (it *iterator) At() (int64, float64) { return it.at.T, it.at.F }
 func (it *iterator) AtT() int64           { return it.at.T }
 
 type seriesSet struct {
-	at   *series
-	rest []*series
+	at       *series
+	rest     []*series
+	warnings annotations.Annotations
 }
 
 func (s *seriesSet) Next() bool {
@@ -117,6 +119,6 @@ func (s *seriesSet) Next() bool {
 	return true
 }
 
-func (s *seriesSet) At() storage.Series              { return s.at }
-func (*seriesSet) Err() error                        { return nil }
-func (*seriesSet) Warnings() annotations.Annotations { return nil }
+func (s *seriesSet) At() storage.Series                { return s.at }
+func (*seriesSet) Err() error                          { return nil }
+func (s *seriesSet) Warnings() annotations.Annotations { return s.warnings }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/steps"
 	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -37,8 +38,11 @@ type source struct {
 	cost     *cost
 	alerting bool // the query is that of an alert
 	lenient  bool // gaps may be brief
+
+	mayDelegate, delegates bool // functions of ranges to the owners
+
 	// Select is given only the matchers of a selector, so these two find it by the first of them.
-	positions    map[*labels.Matcher]posrange.Pos
+	uses         map[*labels.Matcher]*use
 	aggregations map[*labels.Matcher]*aggregation
 	weighted     map[posrange.Pos]*weightedRange
 
@@ -65,7 +69,8 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 	if s.err = cmp.Or(s.err, ctx.Err()); s.err != nil {
 		return storage.ErrSeriesSet(s.err)
 	}
-	p := &pending{source: s, window: windowOf(hints), at: s.positions[matchers[0]], aggregation: s.aggregations[matchers[0]]}
+	used := s.uses[matchers[0]]
+	p := &pending{source: s, window: windowOf(hints), at: used.selector.PosRange.Start, aggregation: s.aggregations[matchers[0]]}
 	if a := p.aggregation; a != nil {
 		p.at = a.position
 		p.found, s.err = s.variables(ctx, a.from, a.until, maxAggregated-s.waiting, p.at, a.matchers)
@@ -75,6 +80,11 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 	} else if p.until > p.from {
 		p.found, s.err = s.variables(ctx, p.from-s.weighted[p.at].reach(), p.until, MaxSeries-s.series, p.at, matchers)
 		s.series += len(p.found)
+		p.steps = used.steps(hints)
+		if s.weighted[p.at] == nil && s.mayDelegate {
+			p.delegated = used.delegate(hints, len(p.found), s.engine.cfg.MaxSamples)
+			s.delegates = s.delegates || p.delegated != nil
+		}
 	}
 	s.noteOwners(p.found)
 	if s.err == nil && slices.ContainsFunc(p.found, func(v variable) bool { return v.metric != nil }) {
@@ -116,6 +126,7 @@ type pending struct {
 	source      *source
 	at          posrange.Pos
 	aggregation *aggregation
+	delegated   *delegated
 	found       []variable
 	native      bool              // found may have anchors of native histograms
 	bounds      []*labels.Matcher // of le, if so
@@ -138,6 +149,8 @@ func (p *pending) read(ctx context.Context) (err error) {
 		p.rest, err = p.fetchNative(ctx)
 	} else if weighted := p.source.weighted[p.at]; weighted != nil {
 		p.rest, err = p.readMeans(ctx, weighted)
+	} else if p.delegated != nil {
+		p.rest, err = p.readDelegated(ctx)
 	} else {
 		p.rest, err = p.source.selectSamples(ctx, p.window, p.at, p.found)
 	}
@@ -163,6 +176,7 @@ type window struct {
 	from, until int64
 	length      int64  // of a range selector; 0 for an instant selector
 	function    string // the nearest one around the selector
+	steps       steps.Grid
 }
 
 func windowOf(hints *storage.SelectHints) window {
@@ -170,7 +184,7 @@ func windowOf(hints *storage.SelectHints) window {
 	if hints.Range == 0 {
 		from += lookback.Milliseconds() - 1 // history adds the last sample before the range by itself
 	}
-	return window{min(max(from, 1), lastTime-1), min(hints.End, lastTime-1) + 1, hints.Range, hints.Func}
+	return window{from: min(max(from, 1), lastTime-1), until: min(hints.End, lastTime-1) + 1, length: hints.Range, function: hints.Func}
 }
 
 // variables returns those that a selector matches, the removed ones with history in the time too.
@@ -222,7 +236,7 @@ func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, f
 	all := make([]*series, len(found))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(fetchedAtOnce)
-	for _, part := range byOwner(found) {
+	for _, part := range inParallel(byOwner(found), w) {
 		group.Go(func() error {
 			read, err := s.fetchJoined(ctx, addressesOf(found, part), earlier, w, false)
 			for n := range read {
@@ -234,9 +248,27 @@ func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, f
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
+	return s.label(all, found, w, at), nil
+}
+
+// inParallel splits the variables of each owner if it has so much to decode that more CPUs help.
+func inParallel(owners [][]int, w window) (parts [][]int) {
+	const worthSplitting, maxParts = 20_000, 4 // samples, and parts of one owner
+	for _, indexes := range owners {
+		samples := int64(len(indexes)) * ((w.until - w.from) / usualInterval)
+		n := int(max(1, min(samples/worthSplitting, maxParts, int64(fetchedAtOnce/len(owners)))))
+		parts = slices.AppendSeq(parts, slices.Chunk(indexes, (len(indexes)+n-1)/n))
+	}
+	return parts
+}
+
+// label notes what the series of a selector lack, and returns those with samples.
+func (s *source) label(all []*series, found []variable, w window, at posrange.Pos) []*series {
 	kept := all[:0]
 	for i, one := range all {
-		if s.lacks.noteMember(found[i], member{gaps: s.markBrief(one.gaps, w.from, w.until), failure: one.failure, sameTime: one.sameTime, empty: one.empty()}); !one.empty() {
+		gaps := s.markBrief(one.gaps, w.from, w.until)
+		s.lacks.noteMember(found[i], member{gaps: gaps, failure: one.failure, sameTime: one.sameTime, empty: one.empty()})
+		if !one.empty() {
 			one.metric = found[i].labels()
 			if kept = append(kept, one); found[i].Unit != "" {
 				s.units[at] = append(s.units[at], measure{metric: one.metric, unit: found[i].Unit})
@@ -244,7 +276,7 @@ func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, f
 		}
 	}
 	s.lacks.endSelector()
-	return kept, nil
+	return kept
 }
 
 // byOwner groups the indexes of variables.

@@ -118,13 +118,13 @@ func (r *weightedRange) reach() int64 {
 }
 
 // ends returns the times in a window at which the engine looks for a mean.
-func (r *weightedRange) ends(w window) (ends []int64) {
+func (r *weightedRange) ends(w window, limit int) (ends []int64) {
 	if w.until-w.from == 1 {
 		return []int64{w.from}
 	}
 
 	step := r.step.Milliseconds()
-	for end := w.from - (w.from+r.offset.Milliseconds())%step; end < w.until && len(ends) <= maxSamples; end += step {
+	for end := w.from - (w.from+r.offset.Milliseconds())%step; end < w.until && len(ends) <= limit; end += step {
 		if end >= w.from {
 			ends = append(ends, end)
 		}
@@ -133,8 +133,9 @@ func (r *weightedRange) ends(w window) (ends []int64) {
 }
 
 func (p *pending) readMeans(ctx context.Context, r *weightedRange) ([]*series, error) {
-	s, ends := p.source, r.ends(p.window)
-	if err := s.hold(&series{}, len(ends)*len(p.found)); err != nil || len(ends) == 0 {
+	s := p.source
+	ends := r.ends(p.window, s.engine.cfg.MaxSamples)
+	if err := s.reserve(len(ends) * len(p.found)); err != nil || len(ends) == 0 {
 		return nil, err
 	}
 

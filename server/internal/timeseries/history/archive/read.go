@@ -6,6 +6,8 @@ import (
 
 	"banyan/server/internal/timeseries/history/archive/cadence"
 	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/runs"
+	"banyan/server/internal/timeseries/history/archive/steps"
 )
 
 // Read returns a part of a series, what is not on disk yet included.
@@ -83,7 +85,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	if result.Recording = v.Recording; r.Step != 0 {
 		err = v.Buckets(ctx, r, now, result)
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
-		result.Points = scratch.Found[:0]
+		result.Points, r.Steps = scratch.Found[:0], a.stepsOf(v, r)
 		if err = a.visiblePoints(ctx, v, r, result); len(result.Points) <= 2*disk.BlockRows {
 			scratch.Found, result.Points = result.Points, append([]Point(nil), result.Points...)
 		} else {
@@ -99,6 +101,19 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	a.markHoles(key, r, result)
 	a.markLost(key, r, result)
 	return err
+}
+
+// stepsOf returns the steps of a range, cut wherever a gap may be added to the stored points.
+func (a *Archive) stepsOf(v *disk.View, r Range) steps.Grid {
+	if !r.Steps.Sparse() || r.Cadence == cadence.Counted { // each missing reading has to be found
+		return steps.Grid{}
+	}
+
+	cuts := v.Conversion.Changes()
+	for _, hole := range runs.Between(a.Replica().Holes(), r.From, r.Until) {
+		cuts = append(cuts, hole.From)
+	}
+	return r.Steps.CutAt(cuts...)
 }
 
 // describe adds what depends on the variable as it is now.

@@ -41,46 +41,6 @@ func EncodePoints(t model.Type, points []Point) []byte {
 	return to
 }
 
-// DecodePoints reads at most limit points, in strictly ascending order of time.
-func DecodePoints(t model.Type, data []byte, limit int) ([]Point, error) {
-	return DecodePointsTo(nil, t, data, limit)
-}
-
-// DecodePointsTo is DecodePoints into the memory of an earlier result.
-func DecodePointsTo(points []Point, t model.Type, data []byte, limit int) ([]Point, error) {
-	in := &Input{Data: data}
-	if n := in.count(limit); points == nil || n > cap(points) {
-		points = make([]Point, n)
-	} else {
-		points = points[:n]
-		clear(points)
-	}
-	in.times(len(points), func(i int, at int64) { points[i].Time = at })
-	for i := range points {
-		points[i].Code = uint16(in.Unsigned())
-	}
-	switch {
-	case t == model.TypeFloat64:
-		in.floats(len(points), func(i int, v float64) { points[i].Bits = math.Float64bits(v) })
-	case t.IsScalar():
-		var value uint64
-		for i := range points {
-			value += uint64(in.signed())
-			points[i].Bits = value
-		}
-	default:
-		for i := range points {
-			points[i].Text = string(in.Bytes())
-		}
-	}
-	for i := range points {
-		if !points[i].HasValue() {
-			points[i].Bits = 0
-		}
-	}
-	return points, in.End()
-}
-
 // Row is what a block holds.
 type Row interface{ At() int64 }
 
@@ -160,7 +120,7 @@ func (in *Input) Unsigned() uint64 {
 		in.Data = data[1:]
 		return uint64(data[0])
 	}
-	v, n := binary.Uvarint(in.Data)
+	v, n := uvarint(in.Data)
 	if n <= 0 {
 		in.fail()
 		return 0

@@ -92,6 +92,14 @@ func NewConversion(t model.Type, recorded []UnitSince, declared []Declaration, p
 	return Conversion{typ: t, spans: withUnits("", spans), present: present}
 }
 
+// Changes returns the times at which the unit of the stored values changes.
+func (c *Conversion) Changes() (times []int64) {
+	for _, span := range c.spans {
+		times = append(times, span.Time)
+	}
+	return times
+}
+
 // UnitAt returns the unit of the stored values of a time.
 func (c *Conversion) UnitAt(at int64) string {
 	if c.spans == nil {

@@ -53,8 +53,9 @@ type DB struct {
 	unpacker *zstd.Decoder
 
 	// Reused by reads: an unpacked and a decoded block, a decoded buffer, and an answer.
-	unpacked             []byte
-	block, Points, Found []Point
+	unpacked      []byte
+	block         *blockDecoder
+	Points, Found []Point
 
 	// Only the writer has these.
 	packer  *zstd.Encoder

@@ -19,7 +19,7 @@ func FuzzDecodeRows(f *testing.F) {
 			t.Fatalf("%q is %v, but the locator says %v, %v", data, key, quick, failure)
 		}
 		_, _ = DecodeRollupBlock(data)
-		_, _ = decodeSamples(nil, data, model.TypeInt64, model.TypeFloat64)
+		_, _ = decodeSamples(data, model.TypeInt64, model.TypeFloat64)
 		_, _, _ = Snapshot{Buffer: data, Beats: []int64{3, 9}, Repeats: 9}.Decode(nil, model.TypeInt64, 4)
 	})
 }

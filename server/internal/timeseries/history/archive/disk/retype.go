@@ -44,19 +44,24 @@ func (s *Series) samples(t model.Type) level[Point] {
 			}
 			return codec.EncodePoints(written, points)
 		},
-		decode: func(data []byte) ([]Point, error) { return decodeSamples(nil, data, stored, t) },
+		decode: func(data []byte) ([]Point, error) { return decodeSamples(data, stored, t) },
 		common: func(points []Point) int {
 			return len(codec.AppendTimes(binary.AppendUvarint(nil, uint64(len(points))), points))
 		},
 	}
 }
 
-// decodeSamples reads a block into the memory of an earlier result.
-func decodeSamples(into []Point, data []byte, stored, wanted model.Type) ([]Point, error) {
+// typeOfBlock returns the type of a block's samples, and their encoding.
+func typeOfBlock(data []byte, stored model.Type) (model.Type, []byte) {
 	if other := codec.OtherType(stored); other != model.TypeNone && len(data) > 1 && data[0] == otherTypeMark {
-		stored, data = other, data[1:]
+		return other, data[1:]
 	}
-	points, err := codec.DecodePointsTo(into, stored, data, BlockRows)
+	return stored, data
+}
+
+func decodeSamples(data []byte, stored, wanted model.Type) ([]Point, error) {
+	stored, data = typeOfBlock(data, stored)
+	points, err := codec.DecodePoints(stored, data, BlockRows)
 	return codec.Retype(points, stored, wanted), err
 }
 

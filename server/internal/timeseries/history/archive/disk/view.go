@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/cadence"
 	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/steps"
 )
 
 // Range selects the time from From until just before Until.
@@ -24,6 +25,8 @@ type Range struct {
 	AnyUnit bool
 	// Cadence says what follows from the interval at which readings are expected.
 	Cadence cadence.Mode
+	// Steps allows the points that it does not need to be left out.
+	Steps steps.Grid
 }
 
 // Result is a part of a series. Its first point or bucket may be the last one before the range,
@@ -103,7 +106,12 @@ func (v *View) Tail() Tail {
 }
 
 // Scan visits the last point before from, and then those before until, while visit returns true.
-func (v *View) Scan(ctx context.Context, from, until int64, visit func(Point) bool) (err error) {
+func (v *View) Scan(ctx context.Context, from, until int64, visit func(Point) bool) error {
+	return v.scan(ctx, &Range{From: from, Until: until}, visit)
+}
+
+func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err error) {
+	from, until := r.From, r.Until
 	var previous Point
 	if v.Newest.Time < from {
 		previous = v.Newest
@@ -124,12 +132,11 @@ func (v *View) Scan(ctx context.Context, from, until int64, visit func(Point) bo
 	// The blocks have nothing to add if a later point than theirs is before the range already.
 	superseded := previous.Time >= v.Last || len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.Last
 	if v.ID != 0 && !superseded {
-		samples, block := v.samples(v.Typ), v.DB.block
-		v.DB.block, samples.decode = nil, func(data []byte) (_ []Point, err error) {
-			block, err = decodeSamples(block, data, cmp.Or(v.blockType, v.Typ), v.Typ)
-			return block, err
-		}
+		samples, block := v.samples(v.Typ), cmp.Or(v.DB.block, &blockDecoder{})
+		v.DB.block = nil // visit may scan too
 		defer func() { v.DB.block = block }()
+
+		samples.decode = func(data []byte) ([]Point, error) { return block.decode(data, v, r, buffered) }
 		err = samples.Scan(ctx, v.DB, v.ID, from, until, func(p Point) bool {
 			for ; len(buffered) > 0 && buffered[0].Time <= p.Time; buffered = buffered[1:] {
 				if buffered[0].Time < p.Time {
@@ -152,7 +159,10 @@ func (v *View) Scan(ctx context.Context, from, until int64, visit func(Point) bo
 
 func (v *View) Points(ctx context.Context, r Range, result *Result) error {
 	left, some := r.Limit, false
-	return v.Scan(ctx, r.From, r.Until, func(p Point) bool {
+	if v.hasCadence(r.Cadence) {
+		r.Steps.Margin = cadence.Neighbours
+	}
+	return v.scan(ctx, &r, func(p Point) bool {
 		if some && left <= 0 {
 			result.Next = p.Time
 			return false

@@ -1,0 +1,160 @@
+package codec
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"sync"
+
+	"banyan/model"
+)
+
+// Columns is encoded points that are taken apart, so that a reader pays for making only those that
+// it needs. It reuses its memory.
+type Columns struct {
+	Times []int64
+	// AllGood is set if every point is a value of good quality.
+	AllGood bool
+
+	typ           model.Type
+	codes         []uint16
+	values, rests []int64
+	scale         float64
+	texts         [][]byte
+}
+
+var idleColumns = sync.Pool{New: func() any { return &Columns{} }}
+
+// DecodePoints reads at most limit points, in strictly ascending order of time.
+func DecodePoints(t model.Type, data []byte, limit int) ([]Point, error) {
+	c := idleColumns.Get().(*Columns) //nolint:forcetypeassert // nothing else is stored
+	defer idleColumns.Put(c)
+
+	err := c.Decode(t, data, limit)
+	points := c.AppendAll(make([]Point, 0, len(c.Times)))
+	clear(c.texts)
+	return points, err
+}
+
+// Decode reads what EncodePoints has written, as DecodePoints does. Texts stay in data.
+func (c *Columns) Decode(t model.Type, data []byte, limit int) error {
+	in := &Input{Data: data}
+	n := in.count(limit)
+	c.typ = t
+	c.decodeTimes(in, n)
+
+	c.codes = c.codes[:0]
+	if c.AllGood = in.skipZeros(n); !c.AllGood {
+		for range n {
+			c.codes = append(c.codes, uint16(in.Unsigned()))
+		}
+	}
+
+	c.rests, c.texts = c.rests[:0], c.texts[:0]
+	switch {
+	case t == model.TypeFloat64:
+		c.scale = math.Pow10(int(min(in.Unsigned(), maxDecimals)))
+		c.decodeValues(in, n)
+		if !in.skipZeros(n) {
+			c.rests = in.signedColumn(c.rests, n)
+		}
+	case t.IsScalar():
+		c.decodeValues(in, n)
+	default:
+		for range n {
+			c.texts = append(c.texts, in.Bytes())
+		}
+	}
+	return in.End()
+}
+
+func (c *Columns) decodeTimes(in *Input, n int) {
+	c.Times = in.signedColumn(c.Times, n)
+	if n == 0 {
+		return
+	}
+
+	at, distance := c.Times[0], int64(0)
+	ascending := at >= 0
+	for i, change := range c.Times[1:] {
+		distance += change
+		at += distance
+		c.Times[i+1] = at
+		ascending = ascending && distance > 0 && at > 0
+	}
+	if !ascending {
+		in.fail()
+	}
+}
+
+func (c *Columns) decodeValues(in *Input, n int) {
+	c.values = in.signedColumn(c.values, n)
+	var value int64
+	for i, change := range c.values {
+		value += change
+		c.values[i] = value
+	}
+}
+
+// Point returns the point at an index.
+func (c *Columns) Point(i int) Point {
+	p := Point{Time: c.Times[i]}
+	if !c.AllGood {
+		p.Code = c.codes[i]
+	}
+
+	switch {
+	case len(c.texts) > 0:
+		p.Text = string(c.texts[i])
+	case !p.HasValue():
+	case c.typ != model.TypeFloat64:
+		p.Bits = uint64(c.values[i])
+	case len(c.rests) == 0:
+		p.Bits = math.Float64bits(float64(c.values[i]) / c.scale)
+	default:
+		p.Bits = math.Float64bits(float64(c.values[i])/c.scale) + uint64(c.rests[i])
+	}
+	return p
+}
+
+// AppendAll appends every point.
+func (c *Columns) AppendAll(points []Point) []Point {
+	points = slices.Grow(points, len(c.Times))
+	for i := range c.Times {
+		points = append(points, c.Point(i))
+	}
+	return points
+}
+
+// skipZeros reads n numbers if each of them is a zero byte.
+func (in *Input) skipZeros(n int) bool {
+	if n > len(in.Data) || bytes.Count(in.Data[:n], []byte{0}) < n {
+		return false
+	}
+	in.Data = in.Data[n:]
+	return true
+}
+
+// signedColumn reads n signed numbers into the memory of an earlier result.
+func (in *Input) signedColumn(to []int64, n int) []int64 {
+	to = slices.Grow(to[:0], n)[:n]
+	data, read := in.Data, 0
+	for i := range to {
+		var v uint64
+		if read < len(data) && data[read] < 0x80 {
+			v = uint64(data[read])
+			read++
+		} else {
+			var size int
+			if v, size = uvarint(data[read:]); size <= 0 {
+				clear(to[i:])
+				in.fail()
+				return to
+			}
+			read += size
+		}
+		to[i] = int64(v>>1) ^ -int64(v&1)
+	}
+	in.Data = data[read:]
+	return to
+}

@@ -1,0 +1,67 @@
+package query
+
+import (
+	"slices"
+
+	"banyan/server/internal/timeseries/history/archive/steps"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/promql/parser"
+	"github.com/prometheus/prometheus/storage"
+)
+
+// use is how a query uses a selector.
+type use struct {
+	selector *parser.VectorSelector
+	// matrix and call are the range around it and the function of that, if there are any.
+	matrix *parser.MatrixSelector
+	call   *parser.Call
+
+	start      int64 // of the query
+	inSubquery bool
+}
+
+// usesOf returns the selectors of a query by their first matchers, which is all that Select is given.
+func usesOf(prepared promql.Query) map[*labels.Matcher]*use {
+	all := map[*labels.Matcher]*use{}
+	statement, is := prepared.Statement().(*parser.EvalStmt)
+	if !is {
+		return all
+	}
+
+	parser.Inspect(statement.Expr, func(node parser.Node, above []parser.Node) error {
+		selector, is := node.(*parser.VectorSelector)
+		if !is {
+			return nil
+		}
+		u := &use{selector: selector, start: statement.Start.UnixMilli(), inSubquery: slices.ContainsFunc(above, isSubquery)}
+		if n := len(above); n >= 2 {
+			u.matrix, _ = above[n-1].(*parser.MatrixSelector)
+			u.call, _ = above[n-2].(*parser.Call)
+		}
+		all[selector.LabelMatchers[0]] = u
+		return nil
+	})
+	return all
+}
+
+func isSubquery(node parser.Node) bool {
+	_, is := node.(*parser.SubqueryExpr)
+	return is
+}
+
+// steps returns the times at which the engine looks at the selector's series.
+func (u *use) steps(hints *storage.SelectHints) steps.Grid {
+	if u.selector.Timestamp != nil || hints.Step <= 0 || hints.Step > lastTime { // it looks once
+		return steps.Grid{}
+	}
+
+	first := u.start
+	if u.inSubquery { // its steps are counted from 1970
+		first = 0
+	}
+	g := steps.Grid{Step: hints.Step, Phase: first - u.selector.OriginalOffset.Milliseconds(), Length: min(hints.Range, hints.Step)}
+	g.Phase = g.Next(0)
+	return g
+}
