@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"banyan/proto/apiv1"
@@ -166,15 +165,11 @@ func measureChain(ctx context.Context, want map[string]bool, o *options, hops, v
 		if !want["P2"] {
 			return nil
 		}
-		seen, _, err := c.trial(ctx, 1000, 5*time.Second, true)
-		r.p50, r.p99 = seen.P50, seen.P99
+		r.p50, r.p99, err = c.trials(ctx).latency()
 		return err
 	})
 	return r, err
 }
-
-// mostSteps bounds how many rates are tried.
-const mostSteps = 10
 
 // measureAt holds one rate over one hop, even if updates are missed: for profiling, or to compare two
 // builds.
@@ -194,37 +189,13 @@ func measureAt(ctx context.Context, o *options) error {
 	})
 }
 
-// highest searches for the highest rate without missed updates: in large steps upwards, then by
-// bisection.
+// highest returns the highest rate that the chain holds.
 func (c *chain) highest(ctx context.Context, lasts time.Duration, from float64) (result, error) {
-	var best result
-	passed, failed := 0.0, 0.0
-	for rate, step := from, 0; step < mostSteps && (failed == 0 || failed/passed > 1.1); step++ {
-		seen, used, err := c.trial(ctx, int(rate), lasts, false)
-		if err != nil {
-			return best, err
-		}
-		achieved := seen.Rate
-		fmt.Fprintf(os.Stderr, "  asked for %.0f/s: %.0f/s, %d missed (%d told to stand for more), %d ns processor time each\n", rate, achieved, seen.Missed, seen.Conflated, used.Nanoseconds()/int64(max(1, seen.Count)))
-		if seen.Missed == 0 && achieved > rate*0.8 {
-			passed = rate
-			if achieved > best.rate {
-				best = result{rate: achieved, cpu: used / time.Duration(seen.Count)}
-			}
-		} else {
-			failed = rate
-		}
-		switch {
-		case failed == 0:
-			rate *= 2
-		case passed == 0:
-			rate /= 2
-		default:
-			rate = (passed + failed) / 2
-		}
+	return c.trials(ctx).highestHeld(from, lasts)
+}
+
+func (c *chain) trials(ctx context.Context) trialFunc {
+	return func(rate float64, lasts time.Duration, latency bool) (arrived, time.Duration, error) {
+		return c.trial(ctx, int(rate), lasts, latency)
 	}
-	if best.rate == 0 {
-		return best, fmt.Errorf("some updates were missed at every rate")
-	}
-	return best, nil
 }

@@ -101,33 +101,21 @@ func (p *peer) trial(rate float64, lasts time.Duration, latency bool) (seen arri
 	return seen, after - before + publisher.cmd.ProcessState.UserTime() + publisher.cmd.ProcessState.SystemTime(), err
 }
 
-// mostTrials bounds how often a lower rate is tried.
-const mostTrials = 12
-
-// measure runs a peer at full speed and, if it loses messages, at lower rates until it loses none.
+// measure finds the rate that a peer holds as that of nodes is found, beginning with its full speed.
 func (p *peer) measure(what string, want map[string]bool, lasts time.Duration) (r result, err error) {
 	defer func() { err = errors.Join(err, p.stop()) }()
-	for rate, try := 0.0, 0; want["P1"] || want["P3"]; try++ {
-		seen, used, err := p.trial(rate, lasts, false)
-		if err != nil {
-			return r, fmt.Errorf("%s: %w", what, err)
+	var trial trialFunc = p.trial
+	if want["P1"] || want["P3"] {
+		var seen arrived
+		if seen, _, err = trial(0, lasts, false); err == nil {
+			r, err = trial.highestHeld(max(seen.Rate, 1000), lasts)
 		}
-		fmt.Fprintf(os.Stderr, "  %s: %.0f/s, %d missed\n", what, seen.Rate, seen.Missed)
-		if seen.Missed == 0 && seen.Count > 0 {
-			r.rate, r.cpu = seen.Rate, used/time.Duration(seen.Count)
-			break
-		}
-		if try == mostTrials {
-			return r, fmt.Errorf("%s: some are missed at every rate", what)
-		}
-		rate = seen.Rate * 0.9
 	}
-	if want["P2"] {
-		seen, _, err := p.trial(1000, 5*time.Second, true)
-		if err != nil {
-			return r, fmt.Errorf("%s: %w", what, err)
-		}
-		r.p50, r.p99 = seen.P50, seen.P99
+	if err == nil && want["P2"] {
+		r.p50, r.p99, err = trial.latency()
+	}
+	if err != nil {
+		return r, fmt.Errorf("%s: %w", what, err)
 	}
 	return r, nil
 }

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+)
+
+const (
+	// maxOffers bounds how many rates are tried in each phase of highestHeld.
+	maxOffers = 10
+	// heldRuns is how many runs in a row must hold a rate, and how many measure latency.
+	heldRuns = 5
+	// heldShare is how much of an offered rate must arrive while it is offered.
+	heldShare = 0.9
+	// rateStep is the precision of the search.
+	rateStep = 1.1
+)
+
+// trialFunc offers a rate for some time, and returns what arrived and the CPU time of all processes.
+type trialFunc func(rate float64, lasts time.Duration, latency bool) (arrived, time.Duration, error)
+
+// hold offers a rate once. The result is zero if the rate was not held.
+func (trial trialFunc) hold(rate float64, lasts time.Duration) (result, error) {
+	seen, used, err := trial(rate, lasts, false)
+	if err != nil {
+		return result{}, err
+	}
+
+	// Arrivals come in bursts, so their rate can seem higher than what was offered.
+	r := result{rate: min(seen.Rate, rate), cpu: used / time.Duration(max(1, seen.Count))}
+	fmt.Fprintf(os.Stderr, "  offered %.0f/s: %.0f/s, %d missed, %d ns of CPU time each\n", rate, seen.Rate, seen.Missed, r.cpu.Nanoseconds())
+	if seen.Missed > 0 || r.rate < heldShare*rate {
+		return result{}, nil
+	}
+	return r, nil
+}
+
+// highestHeld returns the medians of heldRuns runs at the highest rate that is held in all of them.
+func (trial trialFunc) highestHeld(from float64, lasts time.Duration) (result, error) {
+	rate, err := trial.search(from, lasts)
+	for offer := 0; offer < maxOffers && rate > 0 && err == nil; offer++ {
+		var rates, cpus []float64
+		for len(rates) < heldRuns {
+			var r result
+			if r, err = trial.hold(rate, lasts); r.rate == 0 {
+				break
+			}
+			rates, cpus = append(rates, r.rate), append(cpus, float64(r.cpu))
+		}
+
+		if len(rates) == heldRuns {
+			return result{rate: median(rates), cpu: time.Duration(median(cpus))}, nil
+		}
+		rate /= rateStep
+	}
+	return result{}, errors.Join(err, errors.New("no rate was held"))
+}
+
+// search finds the highest rate that is held once: in large steps, then by bisection.
+func (trial trialFunc) search(rate float64, lasts time.Duration) (passed float64, err error) {
+	failed := 0.0
+	for offer := 0; offer < maxOffers && (failed == 0 || failed > rateStep*passed); offer++ {
+		r, err := trial.hold(rate, lasts)
+		if err != nil {
+			return 0, err
+		}
+		if r.rate > 0 {
+			passed = rate
+		} else {
+			failed = rate
+		}
+
+		if rate = (passed + failed) / 2; failed == 0 {
+			rate = 2 * passed
+		}
+	}
+	return passed, nil
+}
+
+// latency returns the medians of the percentiles of heldRuns runs at 1,000 updates a second.
+func (trial trialFunc) latency() (p50, p99 float64, err error) {
+	var p50s, p99s []float64
+	for range heldRuns {
+		seen, _, err := trial(1000, 3*time.Second, true)
+		if err != nil {
+			return 0, 0, err
+		}
+		p50s, p99s = append(p50s, seen.P50), append(p99s, seen.P99)
+	}
+	return median(p50s), median(p99s), nil
+}
