@@ -244,19 +244,33 @@ func (r *historyResult) measureNode(ctx context.Context, dir string, o *options,
 		return err
 	}
 	defer n.stop()
-	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{creation("/metrics/default", "metrics-receiver", nil)}}); err != nil {
-		return err
-	}
-	s, err := storeOf(n)
+	s, err := receiverOf(ctx, n)
 	if err != nil {
 		return err
 	}
-	s.url += "/prometheus"
 	r.ours, err = s.measure(ctx, requests, end, func() error { return crowdNode(ctx, n) })
 	return err
 }
 
+// receiverOf lets a node take remote writes.
+func receiverOf(ctx context.Context, n *node) (s metricsStore, err error) {
+	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{creation("/metrics/default", "metrics-receiver", nil)}}); err != nil {
+		return s, err
+	}
+	s, err = storeOf(n)
+	s.url += "/prometheus"
+	return s, err
+}
+
 func (r *historyResult) measurePrometheus(ctx context.Context, dir string, requests [][][]byte, end time.Time) error {
+	return withPrometheus(ctx, dir, func(s metricsStore) (err error) {
+		r.prometheus, err = s.measure(ctx, requests, end, func() error { return s.crowd(ctx) })
+		return err
+	})
+}
+
+// withPrometheus runs one that takes remote writes.
+func withPrometheus(ctx context.Context, dir string, use func(metricsStore) error) error {
 	address, err := freeAddress()
 	if err != nil {
 		return err
@@ -275,8 +289,7 @@ func (r *historyResult) measurePrometheus(ctx context.Context, dir string, reque
 			return err
 		}
 	}
-	r.prometheus, err = s.measure(ctx, requests, end, func() error { return s.crowd(ctx) })
-	return err
+	return use(s)
 }
 
 // measureYear imports a year of one sensor, with a sample a minute and one every 10 s on the last

@@ -1,0 +1,172 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/klauspost/compress/snappy"
+	"github.com/prometheus/prometheus/prompb"
+)
+
+// Targets and sizes of P20.
+const (
+	wantedWeekShare = 0.5
+	wantedWeekScale = 12
+
+	week          = 7 * 24 * time.Hour
+	weekHosts     = 70
+	manyWeekHosts = 700
+	weekSteps     = 1000
+	// weekPart is the time in one request. Prometheus refuses samples that are an hour behind its newest.
+	weekPart = 30 * time.Minute
+)
+
+// The first query is judged. The second needs every sample.
+var weekQueries = []string{`1 - free_bytes{%[1]s} / size_bytes{%[1]s}`, `avg_over_time(free_bytes{%[1]s}[10m])`}
+
+type weekResult struct {
+	// Milliseconds, for each of weekQueries.
+	ours, prometheus, atHQ, manyAtHQ [][]float64
+}
+
+func measureWeek(ctx context.Context, o *options) (*weekResult, error) {
+	r, end := &weekResult{}, time.Now().Add(-time.Minute).Truncate(scrapeEvery)
+	return r, inDirectory(func(dir string) error {
+		if err := r.measureNodes(ctx, dir, o, end); err != nil {
+			return err
+		}
+		return withPrometheus(ctx, dir, func(s metricsStore) (err error) {
+			if err := s.writeWeek(ctx, 0, end); err != nil {
+				return err
+			}
+			if err := s.settle(); err != nil {
+				return err
+			}
+			r.prometheus, err = s.queryWeek(ctx, "", weekHosts, end)
+			return err
+		})
+	})
+}
+
+func (r *weekResult) measureNodes(ctx context.Context, dir string, o *options, end time.Time) error {
+	var nodes [2]*node
+	var stores [2]metricsStore
+	for i, name := range []string{"site", "hq"} {
+		n, err := startNode(ctx, dir, name, o.profile)
+		if err != nil {
+			return err
+		}
+		defer n.stop()
+		if stores[i], err = receiverOf(ctx, n); err != nil {
+			return err
+		}
+		nodes[i] = n
+	}
+	site, hq := stores[0], stores[1]
+	if err := joinNodes(ctx, nodes[0], nodes[1], "/site"); err != nil {
+		return err
+	}
+
+	for first := 0; first < manyWeekHosts; first += weekHosts {
+		if err := site.writeWeek(ctx, first, end); err != nil {
+			return err
+		}
+	}
+	err := site.settle()
+	if err == nil {
+		r.ours, err = site.queryWeek(ctx, `job="hall0"`, weekHosts, end)
+	}
+	if err == nil {
+		r.atHQ, err = hq.queryWeek(ctx, `job="hall0"`, weekHosts, end)
+	}
+	if err == nil {
+		r.manyAtHQ, err = hq.queryWeek(ctx, "", manyWeekHosts, end)
+	}
+	return err
+}
+
+// settle waits until the process has been nearly idle for a while, and so has compacted what it got.
+func (s metricsStore) settle() error {
+	const quiet = 15 * time.Second
+	for before := -quiet; ; time.Sleep(quiet) {
+		used, err := cpu(s.pid)
+		if err != nil || used-before < quiet/30 {
+			return err
+		}
+		before = used
+	}
+}
+
+// writeWeek sends the memory of some hosts, which moves by pages. One scrape in five is a little late.
+func (s metricsStore) writeWeek(ctx context.Context, firstHost int, end time.Time) error {
+	rng, free := rand.New(rand.NewPCG(1, uint64(firstHost))), make([]int, weekHosts)
+	for from := end.Add(-week); from.Before(end); from = from.Add(weekPart) {
+		var request prompb.WriteRequest
+		for i := range free {
+			var frees, sizes []prompb.Sample
+			for at := from; at.Before(from.Add(weekPart)); at = at.Add(scrapeEvery) {
+				free[i] += 4096 * (rng.IntN(201) - 100)
+				scraped := at.UnixMilli() + int64(rng.IntN(5)/4*rng.IntN(10))
+				frees = append(frees, prompb.Sample{Timestamp: scraped, Value: float64(4<<30 + free[i])})
+				sizes = append(sizes, prompb.Sample{Timestamp: scraped, Value: 16 << 30})
+			}
+			request.Timeseries = append(request.Timeseries, hostSeries("free_bytes", firstHost+i, frees), hostSeries("size_bytes", firstHost+i, sizes))
+		}
+
+		encoded, err := request.Marshal()
+		if err != nil {
+			return err
+		}
+		if _, err := s.do(ctx, "/api/v1/write", snappy.Encode(nil, encoded)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func hostSeries(name string, host int, samples []prompb.Sample) prompb.TimeSeries {
+	return prompb.TimeSeries{Samples: samples, Labels: []prompb.Label{
+		{Name: "__name__", Value: name}, {Name: "instance", Value: fmt.Sprint("host", host)}, {Name: "job", Value: fmt.Sprint("hall", host/weekHosts)},
+	}}
+}
+
+// queryWeek times each of weekQueries for the hosts that a matcher selects.
+func (s metricsStore) queryWeek(ctx context.Context, matcher string, hosts int, end time.Time) (all [][]float64, err error) {
+	for _, text := range weekQueries {
+		path := "/api/v1/query_range?" + url.Values{
+			"query": {fmt.Sprintf(text, matcher)}, "start": {fmt.Sprint(end.Add(-week).Unix())}, "end": {fmt.Sprint(end.Unix())},
+			"step": {fmt.Sprint(week.Seconds() / weekSteps)},
+		}.Encode()
+		const pointBytes = 25 // at least
+		if size, err := s.do(ctx, path, nil); err != nil {
+			return nil, err
+		} else if size < hosts*weekSteps*pointBytes {
+			return nil, fmt.Errorf("%s: the answer has only %d bytes", text, size)
+		}
+
+		took, err := s.timed(ctx, path)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, took)
+	}
+	return all, nil
+}
+
+func (r *weekResult) report() {
+	for i, text := range weekQueries {
+		ours, theirs, few, many := median(r.ours[i]), median(r.prometheus[i]), median(r.atHQ[i]), median(r.manyAtHQ[i])
+		text = strings.ReplaceAll(text, "{%[1]s}", "")
+		share, scale := "", ""
+		if i == 0 {
+			share = fmt.Sprintf("; target: %.1f: %s", wantedWeekShare, verdictOf(ours <= wantedWeekShare*theirs))
+			scale = fmt.Sprintf("; target: %d: %s", wantedWeekScale, verdictOf(many <= wantedWeekScale*few))
+		}
+		fmt.Printf("P20 a week of %s for %d hosts: %.0f ms, Prometheus %.0f ms, %.2f times%s\n", text, weekHosts, ours, theirs, ours/theirs, share)
+		fmt.Printf("P20 the same at HQ: %.0f ms, and for %d hosts %.0f ms, %.1f times%s\n", few, manyWeekHosts, many, many/few, scale)
+	}
+}
