@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"context"
+	"sync"
 
 	"banyan/server/internal/timeseries/history/archive/cadence"
 	"banyan/server/internal/timeseries/history/archive/disk"
@@ -59,15 +60,19 @@ func (a *Archive) ReadMany(ctx context.Context, keys []Key, ranges []Range, limi
 	return results, nil
 }
 
+// readScratch is where a read decodes a buffer and gathers its answer, whose size it does not know.
+type readScratch struct{ buffered, found []Point }
+
+var idleScratch = sync.Pool{New: func() any { return &readScratch{} }}
+
 func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Result) error {
-	key, now, from, scratch := v.Asked, a.now(), r.From, v.DB
+	key, now, from := v.Asked, a.now(), r.From
 	if r.Step != 0 || r.Cadence == cadence.Counted {
 		from = 0 // periods begin earlier, rollups may end earlier, and intervals are learnt from earlier points
 	}
-	if scratch == nil {
-		scratch = &disk.DB{}
-	}
-	err := v.Load(ctx, scratch.Points[:0], from)
+	scratch := idleScratch.Get().(*readScratch) //nolint:forcetypeassert // nothing else is stored
+	defer idleScratch.Put(scratch)
+	err := v.Load(ctx, scratch.buffered[:0], from)
 	if err != nil {
 		return err
 	}
@@ -78,19 +83,14 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 			v.Buffered = append(v.Buffered, Point{Time: end, Code: GapNoData})
 		}
 	}
-	if cap(v.Buffered) <= 4*disk.BlockRows {
-		scratch.Points = v.Buffered
-	}
+	scratch.buffered = v.Buffered
 	a.describe(v, r, result)
 	if result.Recording = v.Recording; r.Step != 0 {
 		err = v.Buckets(ctx, r, now, result)
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
-		result.Points, r.Steps = scratch.Found[:0], a.stepsOf(v, r)
-		if err = a.visiblePoints(ctx, v, r, result); len(result.Points) <= 2*disk.BlockRows {
-			scratch.Found, result.Points = result.Points, append([]Point(nil), result.Points...)
-		} else {
-			scratch.Found = nil
-		}
+		result.Points, r.Steps = scratch.found[:0], a.stepsOf(v, r)
+		err = a.visiblePoints(ctx, v, r, result)
+		scratch.found, result.Points = result.Points, append([]Point(nil), result.Points...)
 		err = cmp.Or(err, v.ApplyCadence(ctx, r, now, result))
 		v.Conversion.Points(result.Points)
 		result.SameTime = a.doubtfulSameTime(key, result.Points)

@@ -26,3 +26,19 @@ func TestLooseNumbersAreStandardVarints(t *testing.T) {
 		}
 	}
 }
+
+func TestVarintsAreReadAsByTheStandardLibrary(t *testing.T) {
+	inputs := [][]byte{bytes.Repeat([]byte{0xff}, 12), {0x80}, nil}
+	for shift := range 65 {
+		for _, v := range []uint64{1 << shift, math.MaxUint64 >> shift, 0x9e3779b97f4a7c15 >> shift} {
+			inputs = append(inputs, binary.AppendUvarint(nil, v), append(binary.AppendUvarint(nil, v), "\xff\x01 and what follows"...))
+		}
+	}
+
+	for _, data := range inputs {
+		want, size := binary.Uvarint(data)
+		if got, n := uvarint(data); got != want || n != size {
+			t.Errorf("%x is %x in %d bytes, not %x in %d", data, got, n, want, size)
+		}
+	}
+}

@@ -52,10 +52,9 @@ type DB struct {
 	common   map[int64][]byte // see blocks.go
 	unpacker *zstd.Decoder
 
-	// Reused by reads: an unpacked and a decoded block, a decoded buffer, and an answer.
-	unpacked      []byte
-	block         *blockDecoder
-	Points, Found []Point
+	// Reused by reads: an unpacked and a decoded block.
+	unpacked []byte
+	block    *blockDecoder
 
 	// Only the writer has these.
 	packer  *zstd.Encoder
@@ -244,7 +243,7 @@ const (
 func (l level[T]) Scan(ctx context.Context, d *DB, series, from, until int64, visit func(T) bool) error {
 	const query = `SELECT data FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?4 AND first >= coalesce(
 		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?3), 0) ORDER BY first`
-	var packed []byte
+	var packed sql.RawBytes
 	return EachRow(ctx, d.SQL, query, []any{series, l.number, from, until}, []any{&packed}, func() error {
 		rows, err := l.open(d, packed)
 		if err != nil {

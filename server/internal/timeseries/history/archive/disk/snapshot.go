@@ -17,6 +17,8 @@ type Snapshot struct {
 // Decode appends the points in order to a list that is empty. Of the repeats before from it may
 // leave out all but the last.
 func (b Snapshot) Decode(points []Point, t model.Type, from int64) (_ []Point, units []UnitSince, err error) {
+	const usualSize = 16 // of a point in a buffer
+	points = slices.Grow(points, len(b.Buffer)/usualSize)
 	ordered := true
 	expand := func(until int64) {
 		if len(points) == 0 {

@@ -146,8 +146,11 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 			return pass(p)
 		})
 	}
+	if buffered = buffered[:codec.FirstFrom(buffered, until)]; r.Steps.Sparse() && len(buffered) > BlockRows {
+		buffered = r.Steps.AppendNeeded(nil, buffered)
+	}
 	for _, p := range buffered {
-		if p.Time >= until || !pass(p) {
+		if !pass(p) {
 			break
 		}
 	}

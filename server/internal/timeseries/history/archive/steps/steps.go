@@ -89,11 +89,14 @@ func (g *Grid) Thin(points []codec.Point) []codec.Point {
 	if !g.Sparse() || len(points) <= 2*minMargin {
 		return points
 	}
+	return g.AppendNeeded(points[:0], points)
+}
 
+// AppendNeeded appends those of some points that a sparse grid needs.
+func (g *Grid) AppendNeeded(kept, points []codec.Point) []codec.Point {
 	// Margins at the ends of each part cost little, and let the scratch space be small.
 	const part = 512
 	times, picked := make([]int64, 0, part), make([]int, 0, part)
-	kept := points[:0]
 	for len(points) > 0 {
 		times = times[:0]
 		for i := 0; i < min(len(points), part) && points[i].Code == points[0].Code; i++ {
