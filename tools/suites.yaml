@@ -66,6 +66,7 @@ suites:
   - name: fleet
     tests:
       - .* TestHeavyFleet.*
+      - topologies TestSiteMove.*|Test.*ASiteBelowARegion
 
   - name: cluster
     tests:
