@@ -3,27 +3,11 @@ package archive
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
-	"hash/maphash"
 	"slices"
 
-	"banyan/devices"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
-
-// minBeat is the least distance of two beats. It bounds the length of a pulse, and what a mark expands to.
-const minBeat = 500
-
-// pulse is the times at which variables of one context repeated their values. They are polled
-// together, so one list serves them all. Beats are added at the end only, and so never inside a run.
-type pulse struct {
-	id        uint64
-	times     []int64 // readers keep the slice, so its elements never change
-	journaled int
-	dirty     bool
-	needed    int64 // during a checkpoint: no run begins before this time
-}
 
 // buffer appends a point or a mark to the buffer of a series. A value that is the same as at the
 // beat before takes no room. mu is held.
@@ -63,8 +47,8 @@ func (a *Archive) repeat(s *series, p Point) bool {
 	if a.compared = codec.AppendContent(a.compared[:0], s.key.Type, p); !bytes.Equal(s.buffer[s.base:], a.compared) {
 		return false
 	}
-	if s.pulse == nil {
-		s.pulse, s.named = a.pulseOf(pulseID(s.key.unpack(), p.Time)), false
+	if s.runsFrom == 0 { // nothing in the buffer refers to a pulse
+		a.choosePulse(s, p.Time)
 	}
 	times := s.pulse.times
 	i, found := len(times)-1, true
@@ -84,27 +68,6 @@ func (a *Archive) repeat(s *series, p Point) bool {
 	}
 	s.repeating, s.runsFrom = true, min(cmp.Or(s.runsFrom, p.Time), p.Time)
 	return true
-}
-
-// pulseID chooses the pulse of a series at its first repeat.
-//
-// A scraped series is a context of its own, at DEVICE/METRIC/SERIES, so a pulse for each would take 8
-// bytes a sample. Those of a device share one if they first repeat at the same time. That keeps apart
-// the series with timestamps of their own, which would make the others miss beats.
-func pulseID(key Key, at int64) uint64 {
-	id := key.Context.Number
-	if key.Kind == devices.KindScraped {
-		id = maphash.Comparable(slotSeeds[0], key.Path.Parent().Parent()) + uint64(at)
-	}
-	return (id*0x9e3779b97f4a7c15^key.Context.Epoch.Random^binary.LittleEndian.Uint64(key.Context.Node[:]))>>8 | 1
-}
-
-// pulseOf finds or makes a pulse. If two contexts have the same ID, they merely repeat less often.
-func (a *Archive) pulseOf(id uint64) *pulse {
-	if a.pulses[id] == nil {
-		a.pulses[id] = &pulse{id: id}
-	}
-	return a.pulses[id]
 }
 
 // endRun makes the buffer hold all points of a series. The next one is written out. mu is held.

@@ -8,17 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/disk"
-	"banyan/server/internal/timeseries/history/archive/journal"
 )
 
-const (
-	// aliveEvery is how often a node without new samples notes that it still records.
-	aliveEvery = time.Minute
-	// rowBytes ends a row of the journal. The recorder waits while one is built.
-	rowBytes = 512 << 10
-)
+// aliveEvery is how often a node without new samples notes that it still records.
+const aliveEvery = time.Minute
 
 // flush calls journal unless the archive is idle, and then opens no file.
 func (a *Archive) flush(ctx context.Context, final bool) error {
@@ -66,9 +60,9 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 				_, err = tx.ExecContext(ctx, "DELETE FROM journal")
 			}
 			for more := len(list) > 0; more && err == nil; more = len(list) > 0 {
-				var row []byte
-				row, list = a.nextRow(list, checkpoint)
-				err = tx.AddRow(ctx, row)
+				var sections [][]byte
+				sections, list = a.nextRow(list, checkpoint)
+				err = tx.AddRow(ctx, sections...)
 			}
 			for i := 0; i < len(revisions) && err == nil; i++ {
 				err = tx.AddRevision(ctx, revisions[i])
@@ -125,42 +119,4 @@ func (a *Archive) number(s *series) {
 		a.numbered++
 		s.number = a.numbered
 	}
-}
-
-// nextRow encodes the first series of a list, and returns the others. The last row also has the new
-// beats, which are then all that any of the rows refers to.
-func (a *Archive) nextRow(list []*series, checkpoint bool) ([]byte, []*series) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	row := journal.Row{Data: make([]byte, 0, min(rowBytes, 32*len(list)))}
-	var context Key
-	var contextText string
-	for ; len(list) > 0 && len(row.Data) < rowBytes; list = list[1:] {
-		s := list[0]
-		if a.number(s); checkpoint {
-			s.journaled, s.named = 0, false // if it is dirty again, it is in a.dirty too
-		} else {
-			s.dirty = false
-		}
-		part := journal.Part{Number: s.number, Data: s.buffer[s.journaled:], Repeats: s.snapshot().Repeats, Through: s.through, Placed: s.placed()}
-		if !s.named {
-			k := s.key.unpack()
-			if k.Name, k.Type = "v", model.TypeBool; k != context {
-				context, contextText = k, k.Text()
-			}
-			if part.Name = (journal.Name{Context: contextText, Variable: s.key.unpack().Name, Type: s.key.Type}); s.pulse != nil {
-				part.Name.Pulse = s.pulse.id
-			}
-		}
-		row.Add(&part)
-		s.journaled, s.named = int32(len(s.buffer)), true
-	}
-	if len(list) == 0 {
-		for _, p := range a.beating {
-			row.AddBeats(p.id, p.times[p.journaled:])
-			p.journaled, p.dirty = len(p.times), false
-		}
-		a.beating = nil
-	}
-	return row.Data, list
 }

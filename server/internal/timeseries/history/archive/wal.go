@@ -5,12 +5,12 @@ import (
 	"os"
 )
 
-// logPerSeries makes the write-ahead log last for about three compactions at a poll every 10 s.
+// logPerSeries makes the write-ahead log last for three or four compactions at a poll every 10 s.
 const logPerSeries = 6 << 10
 
-// maxLogExtension bounds what a start reads after a crash, and what a stop copies. A benchmark lowers
-// it to model a part of a large site.
-var maxLogExtension int64 = 128 << 20
+// maxLogExtension bounds what a start reads after a crash, and what a stop copies. It is about what the
+// largest headroom allows. A benchmark lowers it to model a part of a large site.
+var maxLogExtension int64 = 165 << 20
 
 // logExtension returns by how many bytes the write-ahead log may exceed its minimum within a budget.
 func (a *Archive) logExtension(budget int64) int64 {

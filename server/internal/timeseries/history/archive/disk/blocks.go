@@ -54,32 +54,46 @@ func (l level[T]) put(ctx context.Context, tx *Tx, series int64, rows []T) error
 	return nil
 }
 
+// offer is a beginning that a recent block had. It is empty until a second block has the same.
+type offer struct {
+	id     int64
+	packed []byte
+}
+
+// nextCommonID begins with a serial number, so that new rows of the table lie together and take few
+// pages to write. The rest is from the hash: readers cache by ID, and a serial number can recur.
+func (d *DB) nextCommonID(sum [sha256.Size]byte) int64 {
+	const hashBits = 40
+	d.serial++
+	return int64(d.serial<<hashBits | binary.LittleEndian.Uint64(sum[:])>>(64-hashBits))
+}
+
 // share stores the beginning of a block if a recent block had the same, and returns its ID.
 func (tx *Tx) share(ctx context.Context, beginning []byte) (id sql.NullInt64, err error) {
 	if len(beginning)-bytes.Count(beginning, []byte{0}) < worthSharing {
 		return id, nil
 	}
+
 	d, sum := tx.DB, sha256.Sum256(beginning)
-	id.Int64 = int64(binary.LittleEndian.Uint64(sum[:]))
-	packed, seen := d.offered[sum]
+	o, seen := d.offered[sum]
 	if !seen {
 		if len(d.offered) >= maxCommon {
 			clear(d.offered)
 		}
-		d.offered[sum] = nil
+		d.offered[sum] = offer{}
 		return id, nil
 	}
-	if packed == nil {
-		packed = d.Pack(beginning)
-		d.offered[sum] = packed
+	if o.packed == nil {
+		o = offer{d.nextCommonID(sum), d.Pack(beginning)}
+		d.offered[sum] = o
 	}
+
 	var stored []byte
-	if err = tx.QueryRowContext(ctx, "SELECT data FROM common WHERE id = ?", id.Int64).Scan(&stored); errors.Is(err, sql.ErrNoRows) {
-		stored = packed
-		_, err = tx.ExecContext(ctx, "INSERT INTO common (id, users, data) VALUES (?, 0, ?)", id.Int64, packed)
+	if err = tx.QueryRowContext(ctx, "SELECT data FROM common WHERE id = ?", o.id).Scan(&stored); errors.Is(err, sql.ErrNoRows) {
+		stored = o.packed
+		_, err = tx.ExecContext(ctx, "INSERT INTO common (id, users, data) VALUES (?, 0, ?)", o.id, o.packed)
 	}
-	id.Valid = bytes.Equal(stored, packed)
-	return id, err
+	return sql.NullInt64{Int64: o.id, Valid: bytes.Equal(stored, o.packed)}, err
 }
 
 // open decodes the data of a block. In a transaction, the block may have been deleted already.

@@ -11,6 +11,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"time"
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
@@ -58,7 +59,8 @@ type DB struct {
 
 	// Only the writer has these.
 	packer  *zstd.Encoder
-	offered map[[sha256.Size]byte][]byte
+	offered map[[sha256.Size]byte]offer
+	serial  uint64 // see nextCommonID
 	readers readers
 	log     writeAheadLog
 	// Expected is as in View.
@@ -87,7 +89,8 @@ func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.offered, d.readers.turns = map[[sha256.Size]byte][]byte{}, make(chan struct{}, maxReaders)
+	d.offered, d.readers.turns = map[[sha256.Size]byte]offer{}, make(chan struct{}, maxReaders)
+	d.serial = uint64(time.Now().Unix()) // apart from those of earlier runs
 	if d.packer, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
 		zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithAllLitEntropyCompression(true)); err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -258,10 +261,21 @@ func (l level[T]) Scan(ctx context.Context, d *DB, series, from, until int64, vi
 	})
 }
 
-func (tx *Tx) AddRow(ctx context.Context, row []byte) error {
-	if len(row) == 0 {
+// AddRow appends a row to the journal. Each section is a zstd frame with a Huffman code of its own,
+// and Unpack joins them.
+func (tx *Tx) AddRow(ctx context.Context, sections ...[]byte) error {
+	var packed []byte
+	for _, section := range sections {
+		if len(section) > 0 {
+			packed = tx.DB.packer.EncodeAll(section, packed)
+		}
+	}
+	if len(packed) == 0 {
 		return nil
 	}
-	_, err := tx.ExecContext(ctx, "INSERT INTO journal (format, data) VALUES (1, ?)", tx.DB.Pack(row))
+
+	// Given an ID that it has seen before, SQLite does not write the page of its AUTOINCREMENT counters.
+	const insert = "INSERT INTO journal (id, format, data) VALUES ((SELECT coalesce(max(id), 0) + 1 FROM journal), 1, ?)"
+	_, err := tx.ExecContext(ctx, insert, packed)
 	return err
 }

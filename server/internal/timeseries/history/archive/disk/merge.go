@@ -133,13 +133,13 @@ func (l level[T]) rewrite(ctx context.Context, tx *Tx, s Series, rows []T, combi
 }
 
 // roomBelow returns the number of rows below which a block is rewritten to append to it. Filling one
-// that is half full saves little space if the new rows then need another block anyway, and would
-// write most samples twice. A few rows, or several blocks of them, do fill it.
+// that is half full saves little space if the new rows then need as many blocks anyway, and would
+// write many samples twice. A few rows do fill it.
 func roomBelow(adding int) int {
-	if adding < BlockRows/4 || adding > BlockRows {
+	if adding < BlockRows/4 {
 		return BlockRows
 	}
-	return max(BlockRows/2, BlockRows-adding+1)
+	return max(BlockRows/2, BlockRows-(adding-1)%BlockRows)
 }
 
 // take removes and returns the block that contains a time, or that precedes it and has room.

@@ -8,7 +8,7 @@ ALTER TABLE series ADD COLUMN units BLOB;
 ALTER TABLE state ADD COLUMN edits INTEGER NOT NULL DEFAULT 0;
 
 -- Beginnings that several blocks have in common: the times at which a context was polled. The ID
--- is a hash of the data before compression.
+-- contains a hash of the data before compression.
 CREATE TABLE common (id INTEGER PRIMARY KEY, users INTEGER NOT NULL, data BLOB NOT NULL) STRICT;
 ALTER TABLE blocks ADD COLUMN common INTEGER;
 
