@@ -1,10 +1,12 @@
 package disk
 
 import (
+	"slices"
 	"testing"
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/steps"
 	"banyan/tree"
 )
 
@@ -21,5 +23,21 @@ func FuzzDecodeRows(f *testing.F) {
 		_, _ = DecodeRollupBlock(data)
 		_, _ = decodeSamples(data, model.TypeInt64, model.TypeFloat64)
 		_, _, _ = Snapshot{Buffer: data, Beats: []int64{3, 9}, Repeats: 9}.Decode(nil, model.TypeInt64, 4)
+	})
+}
+
+func FuzzStepsPickOnlyWhatABlockHas(f *testing.F) {
+	var points []Point
+	for i := range 40 {
+		points = append(points, Point{Time: int64(10 * i), Bits: uint64(i)})
+	}
+	f.Add(codec.EncodePoints(model.TypeInt64, points), uint16(70), uint16(25))
+	f.Fuzz(func(t *testing.T, data []byte, step, from uint16) {
+		r := &Range{From: int64(from), Until: codec.EndOfTime, Steps: steps.Grid{Step: int64(step), Cuts: []int64{200}}}
+		all, want := decodeSamples(data, model.TypeInt64, model.TypeInt64)
+		picked, err := new(blockDecoder).decode(data, &View{Typ: model.TypeInt64}, r, nil)
+		if (err == nil) != (want == nil) || slices.ContainsFunc(picked, func(p Point) bool { return !slices.Contains(all, p) }) {
+			t.Fatalf("picked %v (%v) of %v (%v)", picked, err, all, want)
+		}
 	})
 }
