@@ -40,9 +40,9 @@ func troubledWeek(r *rand.Rand, end time.Time) (readings, corrections string) {
 	return header + all.String(), header + corrected.String()
 }
 
-// TestQueriesAgreeWithThoseOverAllSamples asks an HQ of 0.4.0, which fetches every sample and gives
+// TestHeavyQueriesAgreeWithThoseOverAllSamples asks an HQ of 0.4.0, which fetches every sample and gives
 // it to PromQL, and two current ones, of which one is behind the first. Each has an owner of either version.
-func TestQueriesAgreeWithThoseOverAllSamples(t *testing.T) {
+func TestHeavyQueriesAgreeWithThoseOverAllSamples(t *testing.T) {
 	release, current := versions(t)
 	if !release.is040(t) {
 		return
