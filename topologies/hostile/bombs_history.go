@@ -88,6 +88,12 @@ func historyBombs() []*Bomb {
 				_, err := c.Link.History(c.ctx, q)
 				return proto.FromStatus(err)
 			}},
+		{Name: "steps that overflow", Sends: "a request for the samples at steps whose times overflow", Reason: "out of range",
+			Aims: []string{"QuerySteps"}, call: func(c *Calling) error {
+				return c.askHistory(&linkv1.HistoryRequest{
+					Addresses: []string{"/system:name"}, From: []int64{1}, Until: 2, Limit: 1, Steps: &linkv1.QuerySteps{Step: math.MaxInt64, Phase: math.MinInt64},
+				})
+			}},
 		{Name: "changes of history outside the export", Sends: "a request for changes at a path that leads upwards", Reason: "path",
 			Aims: []string{"HistoryChangesRequest"}, call: func(c *Calling) error {
 				q := &linkv1.HistoryRequest{Principal: &linkv1.Principal{Person: "x"}, Limit: 1, Changes: &linkv1.HistoryChangesRequest{Path: "/../users", Revision: 1}}
