@@ -157,7 +157,7 @@ func TestDiscoveryHidesDevices(t *testing.T) {
 	}
 }
 
-// TestDiscoveryIsBounded: one at a time, cancelled by whoever may, and ended by the caller's deadline.
+// TestDiscoveryIsBounded: one runs at a time, an authorized user can cancel it, and it ends at the caller's deadline.
 func TestDiscoveryIsBounded(t *testing.T) {
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{&radio{}})

@@ -19,7 +19,7 @@ func (r *Router) LeftBehind(ctx context.Context, who access.Principal, moved *re
 }
 
 // noteBehind remembers a context if a line of the report says that it loses what moves. Access rules
-// do not count, since whoever loses access notices; an export does, since the tier above stops paging.
+// do not count, since a user who loses access notices; an export does, since the tier above stops paging.
 func (f *follower) noteBehind(c *tree.Context, n *references.Note) {
 	isLoss := n.Outcome == references.Deselected || n.Outcome == references.NotRewritten || n.Outcome == references.NeedsRights
 	isAccessRule := references.Forms[c.Schema.Kind][n.Setting].Grants && c.Schema.Kind != controller.KindExport
