@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -115,18 +116,37 @@ func (w *wan) pipe() (here, there net.Conn) {
 	defer w.mu.Unlock()
 	w.dials++
 	w.conns = append(w.conns, here, there)
-	return here, likeTCP{there}
+	return here, &likeTCP{Conn: there}
 }
 
 // likeTCP makes a timeout temporary, which net/http relies on when it hands over a connection.
-type likeTCP struct{ net.Conn }
+type likeTCP struct {
+	net.Conn
+	hasDeadline atomic.Bool
+}
 
-func (c likeTCP) Read(p []byte) (int, error) {
+func (c *likeTCP) SetDeadline(t time.Time) error {
+	c.hasDeadline.Store(!t.IsZero())
+	return c.Conn.SetDeadline(t)
+}
+
+func (c *likeTCP) SetReadDeadline(t time.Time) error {
+	c.hasDeadline.Store(!t.IsZero())
+	return c.Conn.SetReadDeadline(t)
+}
+
+func (c *likeTCP) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if os.IsTimeout(err) {
-		err = os.ErrDeadlineExceeded
+	if !os.IsTimeout(err) {
+		return n, err
 	}
-	return n, err
+	if c.hasDeadline.Load() {
+		return n, os.ErrDeadlineExceeded
+	}
+
+	// The timer of bufconn can still fire after its deadline was lifted.
+	_ = c.Conn.SetReadDeadline(time.Time{})
+	return c.Read(p)
 }
 
 func (w *wan) cut() {
