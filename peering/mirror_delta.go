@@ -266,12 +266,25 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 	for c, of := range gone {
 		m.forget(r, of.id, c, of.withdrawn)
 	}
+	occupants := m.occupants(rows)
 	for i, wire := range delta.GetDefinitions() {
 		if rows[i] != nil {
-			m.take(r, rows[i], wire.GetDefined())
+			m.take(r, rows[i], wire.GetDefined(), occupants)
 		}
 	}
 	return r, nil
+}
+
+// occupants returns what the tree has in the places of those rows that are new to the mirror.
+func (m *Mirror) occupants(rows []*Row) map[model.Path]model.ContextID {
+	paths := make([]model.Path, 0, len(rows))
+	for _, row := range rows {
+		if row != nil && m.find(row.ID, row.Path) == nil {
+			path, _ := m.cfg.Mount.Join(row.Path) // readDefinition has checked it
+			paths = append(paths, path)
+		}
+	}
+	return m.cfg.Tree.Occupants(paths)
 }
 
 // fits refuses a delta that would exceed the mirror's context or memory limit.
@@ -402,20 +415,20 @@ func (m *Mirror) refuseLoop(route tree.Route) bool {
 }
 
 // take prepares a context to be put into the tree.
-func (m *Mirror) take(r *decodedDelta, row *Row, defined uint64) {
+func (m *Mirror) take(r *decodedDelta, row *Row, defined uint64, occupants map[model.Path]model.ContextID) {
 	path, err := m.cfg.Mount.Join(row.Path)
 	if err != nil {
 		return // unreachable: readDefinition has checked the path
 	}
 	c := m.find(row.ID, row.Path)
 	if c == nil {
-		if at, there := m.cfg.Tree.Lookup(path); there {
-			other := m.find(at.ID, row.Path)
+		if id, there := occupants[path]; there {
+			other := m.find(id, row.Path)
 			if other == nil && !r.removes(path) {
 				return // the path belongs to something else
 			}
 			if other != nil {
-				m.forget(r, at.ID, other, false)
+				m.forget(r, id, other, false)
 			}
 		}
 	}
