@@ -124,6 +124,16 @@ func (h *Hub) admit(who pki.Peer) error {
 	if !who.Pinned {
 		return pki.Refuse(pki.UnknownNode, "there is no link with this node")
 	}
+
+	l, err := h.linkToAccept(who)
+	if err != nil {
+		return err
+	}
+	return l.checkBlocked() // without mu: the link may be waiting for the tree, and all heartbeats need mu
+}
+
+// linkToAccept returns the link on which a peer may dial, or the reason why there is none.
+func (h *Hub) linkToAccept(who pki.Peer) (*link, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var unusable []*link
@@ -140,23 +150,23 @@ func (h *Hub) admit(who pki.Peer) error {
 		case cfg.Dials:
 			bothDial = true
 		default:
-			return r.link.checkBlocked()
+			return r.link, nil
 		}
 	}
 
 	if err := h.checkStarting(who.Node, who.Role().Other()); err != nil {
-		return err
+		return nil, err
 	}
 	if bothDial {
-		return pki.Refuse(pki.WrongRole, "both nodes are set to dial this link")
+		return nil, pki.Refuse(pki.WrongRole, "both nodes are set to dial this link")
 	}
 	if len(unusable) > 0 {
-		return refuseFor(unusable)
+		return nil, refuseFor(unusable)
 	}
 	if known {
-		return pki.Refuse(pki.WrongRole, "the link with this node has the opposite roles")
+		return nil, pki.Refuse(pki.WrongRole, "the link with this node has the opposite roles")
 	}
-	return pki.Refuse(pki.UnknownNode, "there is no link with this node")
+	return nil, pki.Refuse(pki.UnknownNode, "there is no link with this node")
 }
 
 // checkStarting returns a temporary error while Reconcile has yet to start a link with a peer. Until
