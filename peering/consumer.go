@@ -27,6 +27,7 @@ type Consumer struct {
 	hello      *linkv1.ConsumerFrame
 	tick       *linkv1.Beat
 	echo       *linkv1.Beat   // echo waiting to be sent
+	mark       uint64         // the provider's newest mark, until it is returned
 	ack        bool           // an acknowledgement is due; it covers everything received so far
 	known      []knownContext // contexts still to list for a comparison, or nil
 	wantBulk   bool
@@ -79,7 +80,7 @@ func NewConsumer(m *Mirror, link string, session []byte, beat time.Duration) *Co
 	c.hello = &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Hello{Hello: &linkv1.Hello{
 		Version: protocolVersion, Link: link, Session: session, View: at.View, Epoch: proto.FromEpoch(at.Epoch),
 		Chain: proto.FromChain(at.Chain), Changes: m.settled, Samples: at.Samples, Bindings: at.Bindings, Newest: m.newest,
-		BeatMilliseconds: uint32(beat / time.Millisecond), DifferencesMemory: uint64(c.decoder.Limit),
+		BeatMilliseconds: uint32(beat / time.Millisecond), DifferencesMemory: uint64(c.decoder.Limit), ReturnsMarks: true,
 	}}}
 	c.want(m.Wanted())
 	return c
@@ -116,11 +117,13 @@ func (c *Consumer) Next() (*linkv1.ConsumerFrame, bool) {
 	case c.tick != nil:
 		beat := c.tick
 		c.tick = nil
-		return &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Beat{Beat: beat}}, true
+		return c.beatFrame(beat), true
 	case c.echo != nil:
 		beat := c.echo
 		c.echo = nil
-		return &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Beat{Beat: beat}}, true
+		return c.beatFrame(beat), true
+	case c.mark != 0:
+		return c.beatFrame(&linkv1.Beat{}), true
 	case c.asking && c.welcomed:
 		c.asking = false
 		if c.version < 2 {
@@ -146,9 +149,17 @@ func (c *Consumer) Next() (*linkv1.ConsumerFrame, bool) {
 	return nil, false
 }
 
+// beatFrame wraps a heartbeat or an echo, which also returns the provider's mark.
+func (c *Consumer) beatFrame(beat *linkv1.Beat) *linkv1.ConsumerFrame {
+	beat.Mark, c.mark = c.mark, 0
+	return &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Beat{Beat: beat}}
+}
+
 // Pending reports whether Next has a frame.
 func (c *Consumer) Pending() bool {
-	return (c.asking || c.permit != nil) && c.welcomed || c.hello != nil || c.tick != nil || c.echo != nil || c.ack || c.known != nil
+	terms := c.welcomed && (c.asking || c.permit != nil)
+	beats := c.tick != nil || c.echo != nil || c.mark != 0
+	return terms || beats || c.hello != nil || c.ack || c.known != nil
 }
 
 // WantBulk reports, once, that the provider asked for the bulk connection.
@@ -351,11 +362,13 @@ func (c *Consumer) nextKnown() *linkv1.ConsumerFrame {
 }
 
 // beat processes a heartbeat. The first of a session announces the heads that the mirror must reach
-// to be up to date. One without a number only carries an echo, or reports how far the provider has
-// processed our acknowledgements.
+// to be up to date. One without a number only carries an echo or a mark, or reports how far the
+// provider has processed our acknowledgements.
 func (c *Consumer) beat(beat *linkv1.Beat, now model.Time) {
 	c.mirror.takeNotice(beat.GetNotice())
+	c.mark = max(c.mark, beat.GetMark())
 	if echo := c.heartbeats.receive(beat, now); echo != nil {
+		echo.Number = c.echo.GetNumber() // an unsent echo that this one replaces may carry our own heartbeat
 		c.echo = c.heartbeats.answer(echo, now)
 		c.ack = c.ack || c.echo.GetNumber() > 0
 		c.mirror.remoteHops.beat(model.Time(beat.GetClock()))

@@ -74,6 +74,7 @@ type Provider struct {
 	passAt  uint64 // position in the sample ring that the pass field refers to
 	heads   []byte // see head
 	window  window
+	backlog backlog
 	wanted  []follow.InterestRule
 	asking  bool // the requested update rates in wanted have changed
 	fresh   freshnessReporter
@@ -155,6 +156,8 @@ func (p *Provider) Receive(frame *linkv1.ConsumerFrame, now model.Time) error {
 		if echo := p.heartbeats.receive(body.Beat, now); echo != nil {
 			p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Beat{Beat: echo}})
 		}
+		p.backlog.observe(p.heartbeats.lag)
+		p.backlog.returned(body.Beat.GetMark(), now, p.heartbeats.interval)
 	case *linkv1.ConsumerFrame_Interest:
 		return p.interest(body.Interest, now)
 	case *linkv1.ConsumerFrame_Permit:
@@ -188,6 +191,9 @@ func (p *Provider) Rests() model.Time {
 	}
 	return p.heartbeats.idleUntil()
 }
+
+// Queued reports whether frames are built and waiting for Next.
+func (p *Provider) Queued() bool { return len(p.queue) > 0 }
 
 // Full reports whether the send window is full until more bytes are acknowledged.
 func (p *Provider) Full() bool { return !p.window.open() }
@@ -244,6 +250,7 @@ func (p *Provider) Tick(now model.Time) {
 			p.notice, beat.Notice = notice, uint64(notice)
 		}
 	}
+	beat.Mark = p.backlog.heartbeat(now)
 	p.urged = p.cfg.Tree.Head()
 	changes, samples := p.cfg.View.Head(), p.cfg.Marks.ahead(p.urged)
 	p.reach = samples
@@ -256,15 +263,22 @@ func (p *Provider) Tick(now model.Time) {
 	p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Beat{Beat: beat}})
 }
 
-// Next returns the next frame to send, or false if there is none or the window is full.
+// Next returns the next frame to send, or false if there is none, or the window or the backlog is full.
 func (p *Provider) Next(now model.Time) (Out, bool) {
 	out, some := p.next(now)
-	if some && out.Raw == nil {
-		p.window.sent(frameSize(out.Frame), now)
-	} else if some {
-		p.window.sent(len(out.Raw)+len(out.Batch), now)
+	if !some {
+		return out, false
 	}
-	return out, some
+	if out.Raw != nil {
+		p.window.sent(len(out.Raw)+len(out.Batch), now)
+		return out, true
+	}
+
+	p.window.sent(frameSize(out.Frame), now)
+	if !out.Bulk {
+		p.backlog.add(workOf(out.Frame))
+	}
+	return out, true
 }
 
 func (p *Provider) next(now model.Time) (Out, bool) {
@@ -287,15 +301,29 @@ func (p *Provider) next(now model.Time) (Out, bool) {
 	if out, some := p.differences.nextReset(); some {
 		return out, true
 	}
+	if p.backlog.needsMark() {
+		return Out{Frame: &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Beat{Beat: &linkv1.Beat{Mark: p.backlog.mark(now)}}}}, true
+	}
 	if p.Full() {
 		return Out{}, false
 	}
-	if !p.bulk || !p.held {
+	if p.mayBuildDelta() {
 		if out, some := p.nextDelta(now); some {
 			return out, true
 		}
 	}
+	if p.backlog.full() {
+		return Out{}, false
+	}
 	return p.nextSamples(now)
+}
+
+// mayBuildDelta reports whether the stream that the next delta would use can take it.
+func (p *Provider) mayBuildDelta() bool {
+	if p.bulk {
+		return !p.held
+	}
+	return !p.backlog.full()
 }
 
 // Err returns the error that ends the session, or nil.

@@ -67,13 +67,16 @@ func (p *Provider) nextSamples(now model.Time) (Out, bool) {
 		return p.passed(0, err)
 	}
 	p.through, p.reached = max(p.through, batch.Through), max(p.reached, number)
+	p.backlog.add(len(batch.Encoded))
+
 	var out Out
 	if out.Batch = p.differences.encode(&batch, now); out.Batch != nil {
 		out.Raw = proto.AppendDifferencesHead(p.head(), len(out.Batch), number, uint64(batch.Conflated))
 	} else {
 		out = Out{Raw: proto.AppendLiveHead(p.head(), len(batch.Encoded), number, uint64(batch.Conflated)), Batch: batch.Encoded}
 	}
-	out.Last = p.reach == 0 && len(p.queue) == 0 && p.follower.Through() && p.follower.Settled() <= p.settled
+	nothingOwed := p.reach == 0 && len(p.queue) == 0 && !p.backlog.needsMark()
+	out.Last = nothingOwed && p.follower.Through() && p.follower.Settled() <= p.settled
 	return out, true
 }
 

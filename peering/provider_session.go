@@ -221,6 +221,9 @@ func (s *providerSession) send(ctx context.Context, machine *Provider, stream li
 			all = true
 			break
 		}
+		if len(s.in)+len(s.ticks) > 0 && !machine.Queued() { // a heartbeat must not wait for more frames to be built
+			break
+		}
 	}
 	return all, proto.Status(machine.Err())
 }

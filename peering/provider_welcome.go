@@ -20,6 +20,9 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	if p.version >= 2 {
 		p.differences.limit = int64(min(hello.GetDifferencesMemory(), maxRemembered))
 	}
+	if p.version >= 2 && hello.GetReturnsMarks() {
+		p.backlog.limit = firstBacklog
+	}
 	p.heartbeats.negotiateInterval(hello.GetBeatMilliseconds())
 	if err := p.interest(hello.GetInterest(), now); err != nil {
 		return err

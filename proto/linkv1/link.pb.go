@@ -886,6 +886,7 @@ type Hello struct {
 	BeatMilliseconds  uint32    `protobuf:"varint,12,opt,name=beat_milliseconds,json=beatMilliseconds,proto3" json:"beat_milliseconds,omitempty"`    // the requested heartbeat interval; 0 leaves it to the provider
 	Interest          *Interest `protobuf:"bytes,13,opt,name=interest,proto3" json:"interest,omitempty"`                                             // the initial update rates; if absent, everything is live
 	DifferencesMemory uint64    `protobuf:"varint,14,opt,name=differences_memory,json=differencesMemory,proto3" json:"differences_memory,omitempty"` // the bytes that it offers for LiveSamples.differences; 0 if it does not read those
+	ReturnsMarks      bool      `protobuf:"varint,15,opt,name=returns_marks,json=returnsMarks,proto3" json:"returns_marks,omitempty"`                // it returns Beat.mark, so the provider may wait for that
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1016,6 +1017,13 @@ func (x *Hello) GetDifferencesMemory() uint64 {
 		return x.DifferencesMemory
 	}
 	return 0
+}
+
+func (x *Hello) GetReturnsMarks() bool {
+	if x != nil {
+		return x.ReturnsMarks
+	}
+	return false
 }
 
 // The provider's response to Hello: its state, and where it resumes.
@@ -1928,7 +1936,10 @@ type Beat struct {
 	// to a WithdrawnRequest may have changed. Its lowest byte counts the nodes that have passed it on.
 	Notice uint64 `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"`
 	// From the provider, in each numbered heartbeat: the nodes that cannot store alerts now.
-	Mute          []*MuteNode `protobuf:"bytes,6,rep,name=mute,proto3" json:"mute,omitempty"`
+	Mute []*MuteNode `protobuf:"bytes,6,rep,name=mute,proto3" json:"mute,omitempty"`
+	// From the provider: a rising number, which the consumer returns as soon as it has applied the frames
+	// before it. The provider limits its backlog by that. A beat without a number may carry it too.
+	Mark          uint64 `protobuf:"varint,7,opt,name=mark,proto3" json:"mark,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2003,6 +2014,13 @@ func (x *Beat) GetMute() []*MuteNode {
 		return x.Mute
 	}
 	return nil
+}
+
+func (x *Beat) GetMark() uint64 {
+	if x != nil {
+		return x.Mark
+	}
+	return 0
 }
 
 // A node that cannot store alerts, and so cannot report that by one: the provider, or one behind it.
@@ -8801,7 +8819,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05paths\x18\a \x03(\v2\x1b.banyan.link.v1.BindingPathR\x05paths\"7\n" +
 	"\vBindingPath\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\xd1\x03\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\xf6\x03\n" +
 	"\x05Hello\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x18\n" +
@@ -8817,7 +8835,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06export\x18\v \x01(\tR\x06export\x12+\n" +
 	"\x11beat_milliseconds\x18\f \x01(\rR\x10beatMilliseconds\x124\n" +
 	"\binterest\x18\r \x01(\v2\x18.banyan.link.v1.InterestR\binterest\x12-\n" +
-	"\x12differences_memory\x18\x0e \x01(\x04R\x11differencesMemory\"\xc8\x02\n" +
+	"\x12differences_memory\x18\x0e \x01(\x04R\x11differencesMemory\x12#\n" +
+	"\rreturns_marks\x18\x0f \x01(\bR\freturnsMarks\"\xc8\x02\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\fR\x04node\x12\x12\n" +
@@ -8885,14 +8904,15 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\v2\x16.banyan.model.v1.ErrorR\x05error\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x12\n" +
 	"\x04link\x18\x03 \x01(\bR\x04link\x12\x16\n" +
-	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xba\x01\n" +
+	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xce\x01\n" +
 	"\x04Beat\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04echo\x18\x02 \x01(\x04R\x04echo\x12\x14\n" +
 	"\x05clock\x18\x03 \x01(\x10R\x05clock\x12*\n" +
 	"\x05lanes\x18\x04 \x03(\v2\x14.banyan.link.v1.LaneR\x05lanes\x12\x16\n" +
 	"\x06notice\x18\x05 \x01(\x04R\x06notice\x12,\n" +
-	"\x04mute\x18\x06 \x03(\v2\x18.banyan.link.v1.MuteNodeR\x04mute\"\\\n" +
+	"\x04mute\x18\x06 \x03(\v2\x18.banyan.link.v1.MuteNodeR\x04mute\x12\x12\n" +
+	"\x04mark\x18\a \x01(\x04R\x04mark\"\\\n" +
 	"\bMuteNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\fR\x04node\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
