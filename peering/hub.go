@@ -124,6 +124,7 @@ type Hub struct {
 	ways    learnedWays
 	traffic traffic
 	wishes  wishes
+	returns returns
 	meters  meters
 	notes   pki.Notes
 	server  *grpc.Server
@@ -206,6 +207,7 @@ func (h *Hub) changed(name string, status Status) {
 func (h *Hub) Run(ctx context.Context, listener net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	h.returns.begin(h.now())
 	h.mu.Lock()
 	h.ctx = ctx
 	for _, r := range h.links {

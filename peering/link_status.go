@@ -50,6 +50,8 @@ type Status struct {
 	Transport string // how the newest connection is carried: TransportDirect or TransportWebSocket, and any remark
 
 	Grace time.Duration // how much longer a planned restart explains that the link is down
+	// Returning means that this node has just started, and the provider may be on its way back.
+	Returning bool
 }
 
 // FeedStatus is the status of one feed: a mount on a consumer, or a subscribed export on a
@@ -213,7 +215,7 @@ func (l *link) statusAsOf(now model.Time) Status {
 		l.sum(l.carried())
 	}
 	status := l.status
-	status.Grace = l.grace.left(now)
+	status.Grace, status.Returning = l.grace.left(now), l.returning(now)
 	l.status = told // so that the next tick still sees the change and reports it
 	return status
 }
@@ -234,6 +236,7 @@ func (l *link) setState(state State, detail string) bool {
 		if state == StateUp {
 			l.hub.traffic.ups.Add(1)
 			l.grace.end(l.hub.now())
+			l.noteUp(l.hub.now())
 		}
 	}
 	l.status.State, l.status.Detail = state, detail

@@ -17,7 +17,7 @@ import (
 // kindsOfLinks are the kinds whose state follows that of a link.
 var kindsOfLinks = []string{controller.KindLink, controller.KindMount, isolation.KindProbe}
 
-// awaitsRestart reports whether an alert is due on the state of a link that is down for a planned
+// awaitsRestart reports whether an alert is due on the state of a link that is down for a
 // restart. It applies to every definition, so stored ones need no change.
 func (e *engine) awaitsRestart(in *instance) bool {
 	if in.variable != links.VariableState || !slices.Contains(kindsOfLinks, in.kind) {

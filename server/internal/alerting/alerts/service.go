@@ -39,7 +39,7 @@ type Config struct {
 	Topology Topology
 	// Unconfirmed reports whether a device is down by a single failed poll.
 	Unconfirmed func(model.ContextID) bool
-	// Restarting reports whether a link is within the grace period of a planned restart.
+	// Restarting reports whether a restart explains for now that a link is down.
 	Restarting func(link string) bool
 	// FailedUpgrade returns the /system of the site that has stopped a roll-out, if one has.
 	FailedUpgrade func() (model.Path, bool)

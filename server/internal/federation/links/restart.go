@@ -33,10 +33,11 @@ func (l *Links) AnnounceRestart() {
 	l.Hub.AnnounceRestart(context.Background())
 }
 
-// Restarting reports whether a link is within the grace period of a planned restart.
+// Restarting reports whether a restart explains that a link is down: a planned one of either end, or
+// this node's own, while its providers return.
 func (l *Links) Restarting(link string) bool {
 	status, _ := l.Hub.Status(link)
-	return status.Grace > 0
+	return status.Grace > 0 || status.Returning
 }
 
 func isConnected(state peering.State) bool {

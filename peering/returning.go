@@ -1,0 +1,47 @@
+package peering
+
+import (
+	"sync/atomic"
+	"time"
+
+	"banyan/model"
+	"banyan/pki"
+)
+
+// returns times how providers come back after this node's start. They have been dialling it in vain,
+// so each first waits out its backoff, and a thousand of them then queue for their handshakes.
+type returns struct {
+	began  atomic.Int64 // when the hub began to run, as model.Time; 0 before
+	latest atomic.Int64 // when a link last came up for the first time
+}
+
+func (r *returns) begin(now model.Time) {
+	r.latest.Store(int64(now))
+	r.began.Store(int64(now))
+}
+
+// goOn reports whether more links can be expected: one has come within the timeout, and the start
+// is at most RestartGrace ago.
+func (r *returns) goOn(now model.Time, timeout time.Duration) bool {
+	began := model.Time(r.began.Load())
+	if began == 0 {
+		return true
+	}
+	return time.Duration(now-model.Time(r.latest.Load())) < timeout && time.Duration(now-began) < RestartGrace
+}
+
+// noteUp records that the link is up. The caller holds mu.
+func (l *link) noteUp(now model.Time) {
+	if l.awaited() {
+		l.hub.returns.latest.Store(int64(now))
+	}
+	l.wasUp = true
+}
+
+// awaited reports whether the link worked before this start, and not yet since. The caller holds mu.
+func (l *link) awaited() bool { return l.cfg.Role == pki.RoleConsumer && l.heard != 0 && !l.wasUp }
+
+// returning is Status.Returning. The caller holds mu.
+func (l *link) returning(now model.Time) bool {
+	return l.awaited() && l.hub.returns.goOn(now, l.hub.cfg.Reconnect+startTimeout)
+}
