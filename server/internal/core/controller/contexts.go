@@ -13,13 +13,25 @@ func Own(c *tree.Context) bool { return len(c.Route) == 0 }
 
 // DirectlyBelow returns the own contexts that are direct children of path.
 func DirectlyBelow(t View, path model.Path) []tree.Context {
-	var found []tree.Context
-	t.Walk(path, func(at model.Path) bool { return at == path }, func(c *tree.Context) bool {
-		if c.Path != path && Own(c) {
-			found = append(found, *c)
-		}
-		return true
-	})
+	each := func(visit func(*tree.Context)) {
+		t.Walk(path, func(at model.Path) bool { return at == path }, func(c *tree.Context) bool {
+			if c.Path != path && Own(c) {
+				visit(c)
+			}
+			return true
+		})
+	}
+
+	// Growing the list would leave three times its size as garbage, which is half of all that a node
+	// allocates while a thousand probes join.
+	count := 0
+	each(func(*tree.Context) { count++ })
+	if count == 0 {
+		return nil
+	}
+
+	found := make([]tree.Context, 0, count)
+	each(func(c *tree.Context) { found = append(found, *c) })
 	return found
 }
 

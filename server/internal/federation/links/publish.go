@@ -33,10 +33,17 @@ func (l *Links) publish(name string, status peering.Status) {
 	if c.SettingNamed(SettingRevoked).Bool() { // whatever becomes of the connection that tells the peer
 		state = "revoked"
 	}
-	values := map[string]model.Value{
-		VariableState: model.String(state), VariableSince: model.Instant(status.Since), VariableLag: model.Duration(status.Lag),
-		controller.VariableDetail: model.String(detailOf(&c, &status)), VariableAddress: model.String(status.Address), VariableSkew: model.Duration(status.Skew.Round(time.Millisecond)), VariableRoute: model.String(status.Route),
-	}
+
+	values := spareValues.Get().(map[string]model.Value)
+	defer spareValues.Put(values)
+	defer clear(values)
+	values[VariableState] = model.String(state)
+	values[VariableSince] = model.Instant(status.Since)
+	values[VariableLag] = model.Duration(status.Lag)
+	values[controller.VariableDetail] = model.String(detailOf(&c, &status))
+	values[VariableAddress] = model.String(status.Address)
+	values[VariableSkew] = model.Duration(status.Skew.Round(time.Millisecond))
+	values[VariableRoute] = model.String(status.Route)
 	values[VariableTransport] = model.String(status.Transport)
 	values[variableRehearsal] = model.String(l.Rehearsed.Text(name))
 	if status.Beat != 0 {
@@ -127,12 +134,17 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 	case feed.Loop != "":
 		state, detail = "loop", "loop: "+feed.Loop
 	}
-	values := map[string]model.Value{
-		VariableState: model.String(state), VariableSince: model.Instant(since),
-		VariableMounted: model.Int64(int64(feed.Contexts)), controller.VariableDetail: model.String(detail), variableWanted: model.String(wantedText(feed.Wanted)),
-		VariableRefused:    model.String(feed.Refused),
-		VariableLagChanges: model.Duration(0), VariableLagSamples: model.Duration(0),
-	}
+
+	values := spareValues.Get().(map[string]model.Value)
+	defer spareValues.Put(values)
+	defer clear(values)
+	values[VariableState] = model.String(state)
+	values[VariableSince] = model.Instant(since)
+	values[VariableMounted] = model.Int64(int64(feed.Contexts))
+	values[controller.VariableDetail] = model.String(detail)
+	values[variableWanted] = model.String(wantedText(feed.Wanted))
+	values[VariableRefused] = model.String(feed.Refused)
+	values[VariableLagChanges], values[VariableLagSamples] = model.Duration(0), model.Duration(0)
 	if feed.AsOf != 0 {
 		values[VariableAsOf] = model.Instant(feed.AsOf)
 	}
@@ -147,8 +159,11 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 	l.PublishValues(c, values)
 }
 
-// spareBatches saves garbage when a thousand links and mounts publish their statistics in turn.
-var spareBatches = sync.Pool{New: func() any { return new(tree.Batch) }}
+// These save garbage when a thousand links and mounts publish their statistics in turn.
+var (
+	spareBatches = sync.Pool{New: func() any { return new(tree.Batch) }}
+	spareValues  = sync.Pool{New: func() any { return map[string]model.Value{} }}
+)
 
 // PublishValues publishes the changed values of a local context.
 func (l *Links) PublishValues(c *tree.Context, values map[string]model.Value) {
