@@ -38,9 +38,14 @@ var (
 // Parse reads a profile. The name is that of its file without .yaml; checks has one Check for each kind of devices that can have profiles. The error is a
 // *model.Error with yamlfile.Problems inside.
 func Parse(file, name string, source []byte, checks map[string]Check) (*Profile, error) {
+	return parse(file, name, source, checks, nil)
+}
+
+// parse is Parse, and lists in held, unless it is nil, what the profile retains of the YAML.
+func parse(file, name string, source []byte, checks map[string]Check, held *heldYAML) (*Profile, error) {
 	p := &parser{
 		Reader:  yamlfile.Reader{File: file, What: "profile", Begin: "begin with `kind:` and `points:`; the documentation of devices has an example"},
-		profile: &Profile{Name: name}, checks: checks,
+		profile: &Profile{Name: name}, checks: checks, held: held,
 	}
 	if err := model.CheckName(name); err != nil {
 		p.Add(yamlfile.Start, "name the file like ups.yaml", "%q cannot be the name of a profile", name)
@@ -58,6 +63,7 @@ type parser struct {
 	yamlfile.Reader
 	profile *Profile
 	checks  map[string]Check
+	held    *heldYAML
 	kind    yamlfile.Mark
 	watch   Source // the checks section, which is read once the driver has set the types
 }
@@ -168,7 +174,8 @@ func (p *Point) complete() {
 
 // source returns a Source at the position of n.
 func (p *parser) source(n *yaml.Node, what string, common []string, list, all []yamlfile.Entry) Source {
-	return Source{reader: &p.Reader, at: yamlfile.MarkOf(n), what: what, common: common, list: list, all: all}
+	p.held.add(list, all)
+	return Source{reader: &p.Reader, at: yamlfile.MarkOf(n), what: what, common: common, list: list, all: all, held: p.held}
 }
 
 func (p *parser) section(e yamlfile.Entry, what string) Source {

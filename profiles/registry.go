@@ -88,10 +88,12 @@ func NewRegistry(config Config) (*Registry, error) {
 		if err != nil {
 			return nil, err
 		}
-		p, err := Parse(name, strings.TrimSuffix(name, ".yaml"), source, config.Checks)
+		var held heldYAML
+		p, err := parse(name, strings.TrimSuffix(name, ".yaml"), source, config.Checks, &held)
 		if err != nil {
 			return nil, err
 		}
+		held.release()
 		p.Shipped = true
 		for i := range p.Checks {
 			p.Checks[i].Added = p.Adds(&p.Checks[i])

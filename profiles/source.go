@@ -24,6 +24,7 @@ type Source struct {
 	common []string
 	list   []yamlfile.Entry // the protocol-specific entries
 	all    []yamlfile.Entry
+	held   *heldYAML
 
 	decoded bool
 }
@@ -136,7 +137,8 @@ func (s *Source) mappings(e yamlfile.Entry, what string) (list []Source, ok bool
 	for _, n := range nodes {
 		entries, one := s.reader.Mapping(n, what)
 		if ok = ok && one; one {
-			list = append(list, Source{reader: s.reader, at: yamlfile.MarkOf(n), what: what, list: entries, all: entries})
+			s.held.add(entries)
+			list = append(list, Source{reader: s.reader, at: yamlfile.MarkOf(n), what: what, list: entries, all: entries, held: s.held})
 		}
 	}
 	return list, ok
