@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -23,8 +22,6 @@ const (
 	hqQueries          = 5
 	hqTimeout          = 10 * time.Minute // until all ports are current
 	hqSettle           = 30 * time.Second // for writing new contexts, and for missed heartbeats to show
-	linkUpsMetric      = "banyan_link_connects_total"
-	linkFailuresMetric = "banyan_link_failures_total"
 )
 
 // hqRun is an HQ and what was measured of it.
@@ -36,15 +33,7 @@ type hqRun struct {
 	answers, complete time.Duration // after a kill
 	drops             float64       // connections lost
 	outages           float64       // times that a link was not up for a while, with or without a drop
-}
-
-// countLinks adds the HQ's link counters to the result, or subtracts them if sign is -1.
-func (hq *hqRun) countLinks(ctx context.Context, sign float64) error {
-	ups, upsErr := metricOf(ctx, hq.node, linkUpsMetric)
-	failures, err := metricOf(ctx, hq.node, linkFailuresMetric)
-	hq.outages += sign * ups
-	hq.drops += sign * failures
-	return errors.Join(upsErr, err)
+	pages             int           // link-down alerts after its own restart
 }
 
 type hqResult struct {
@@ -53,34 +42,39 @@ type hqResult struct {
 	every           time.Duration
 	probes          []*node
 	ours, release   hqRun
+	hqs             []*hqRun // those of the two that run
 }
-
-func (r *hqResult) both() []*hqRun { return []*hqRun{&r.ours, &r.release} }
 
 // measureHQ links each probe to both HQs, so that they get the same samples, and polling costs half.
 // The probes run this checkout, and share the agents of one site.
 func measureHQ(ctx context.Context, o *options) (*hqResult, error) {
-	w, err := windowOf(o)
-	if err != nil {
-		return nil, err
+	r := &hqResult{}
+	r.hqs = []*hqRun{&r.ours, &r.release}
+	return r, r.run(ctx, o, r.settle, r.measureUsage, r.measurePorts, r.measureTopk, r.measureDrops, r.measureRestarts)
+}
+
+// run starts the network, and takes the steps in order.
+func (r *hqResult) run(ctx context.Context, o *options, steps ...func(context.Context) error) (err error) {
+	if r.window, err = windowOf(o); err != nil {
+		return err
 	}
-	r := &hqResult{window: w, sites: o.sites, switches: o.switchesOr(hqSwitches), every: cmp.Or(o.poll, time.Minute)}
-	if min(r.sites, r.switches) < 1 || !w.holdsWhole(r.every) {
-		return nil, errors.New("-sites and -switches must be at least 1, and -minutes a multiple of -poll")
+	r.sites, r.switches, r.every = o.sites, o.switchesOr(hqSwitches), cmp.Or(o.poll, time.Minute)
+	if min(r.sites, r.switches) < 1 || !r.holdsWhole(r.every) {
+		return errors.New("-sites and -switches must be at least 1, and -minutes a multiple of -poll")
 	}
 
 	site, err := refsite.Start(refsite.Config{Switches: r.switches})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer site.Close()
 
-	return r, inDirectory(func(dir string) error {
+	return inDirectory(func(dir string) error {
 		defer r.stop()
 		if err := r.start(ctx, dir, site); err != nil {
 			return err
 		}
-		for _, step := range []func(context.Context) error{r.settle, r.measureUsage, r.measurePorts, r.measureTopk, r.measureDrops, r.measureRestarts} {
+		for _, step := range steps {
 			if err := step(ctx); err != nil {
 				return err
 			}
@@ -97,8 +91,10 @@ func (r *hqResult) start(ctx context.Context, dir string, site *refsite.Site) er
 	if r.ours.node, err = startProduct(ctx, dir, "hq", current); err != nil {
 		return err
 	}
-	if r.release.node, err = startProduct(ctx, dir, "hq-release", release); err != nil {
-		return err
+	if slices.Contains(r.hqs, &r.release) {
+		if r.release.node, err = startProduct(ctx, dir, "hq-release", release); err != nil {
+			return err
+		}
 	}
 
 	for i := range r.sites {
@@ -107,7 +103,7 @@ func (r *hqResult) start(ctx context.Context, dir string, site *refsite.Site) er
 			return err
 		}
 		r.probes = append(r.probes, probe)
-		for _, hq := range r.both() {
+		for _, hq := range r.hqs {
 			if err := joinNodes(ctx, probe, hq.node, "/sites/"+probe.name); err != nil {
 				return err
 			}
@@ -132,7 +128,7 @@ func (r *hqResult) stop() {
 
 // settle waits until both HQs have the current rates of all ports, and a little longer.
 func (r *hqResult) settle(ctx context.Context) error {
-	for _, hq := range r.both() {
+	for _, hq := range r.hqs {
 		if err := hq.node.awaitPorts(ctx, r.sites*r.switches, hqTimeout); err != nil {
 			return err
 		}
@@ -145,7 +141,7 @@ func (r *hqResult) measureUsage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for i, hq := range r.both() {
+	for i, hq := range r.hqs {
 		hq.used = used[i]
 		if hq.files, err = sizeOf(hq.node.dir); err != nil {
 			return err
@@ -156,7 +152,7 @@ func (r *hqResult) measureUsage(ctx context.Context) error {
 
 // measurePorts asks the HQs in turn, so that both meet the same load.
 func (r *hqResult) measurePorts(ctx context.Context) error {
-	for _, hq := range slices.Repeat(r.both(), hqQueries) {
+	for _, hq := range slices.Repeat(r.hqs, hqQueries) {
 		began := time.Now()
 		count, err := hq.node.ports(ctx)
 		if err != nil {
@@ -171,7 +167,7 @@ func (r *hqResult) measurePorts(ctx context.Context) error {
 }
 
 func (r *hqResult) measureTopk(ctx context.Context) error {
-	for _, hq := range slices.Repeat(r.both(), hqQueries) {
+	for _, hq := range slices.Repeat(r.hqs, hqQueries) {
 		s, err := storeOf(hq.node)
 		if err != nil {
 			return err
@@ -185,87 +181,6 @@ func (r *hqResult) measureTopk(ctx context.Context) error {
 		hq.topk = append(hq.topk, time.Since(began).Seconds())
 	}
 	return nil
-}
-
-// measureDrops restarts all probes at once.
-func (r *hqResult) measureDrops(ctx context.Context) error {
-	for _, probe := range r.probes {
-		probe.kill()
-	}
-	if err := pause(ctx, 5*time.Second); err != nil { // until the kills are counted
-		return err
-	}
-	for _, hq := range r.both() {
-		if err := hq.countLinks(ctx, -1); err != nil {
-			return err
-		}
-	}
-
-	for _, probe := range r.probes {
-		if err := probe.begin(); err != nil {
-			return err
-		}
-	}
-	// Rates need two polls. Any that look current before are from before the restart.
-	if err := errors.Join(pause(ctx, r.every), r.settle(ctx)); err != nil {
-		return err
-	}
-
-	for _, hq := range r.both() {
-		if err := hq.node.awaitPorts(ctx, r.sites*r.switches, hqTimeout); err != nil {
-			return err
-		}
-		if err := hq.countLinks(ctx, 1); err != nil {
-			return err
-		}
-		hq.outages -= float64(r.sites)
-		r.printProblems(ctx, hq, "the restart of all sites")
-	}
-	return nil
-}
-
-// measureRestarts starts each HQ while the other one is down. All sites reconnect at once here too.
-func (r *hqResult) measureRestarts(ctx context.Context) error {
-	for _, hq := range r.both() {
-		hq.node.kill()
-	}
-
-	for _, hq := range r.both() {
-		began := time.Now()
-		err := hq.node.begin()
-		if err != nil {
-			return err
-		}
-		if hq.answers, err = hq.node.answers(ctx, "/system:name", hqTimeout); err != nil {
-			return err
-		}
-		if err := hq.node.awaitPorts(ctx, r.sites*r.switches, hqTimeout); err != nil {
-			return err
-		}
-		hq.complete = time.Since(began)
-
-		if err := hq.countLinks(ctx, 1); err != nil {
-			return err
-		}
-		hq.outages -= float64(r.sites)
-		r.printProblems(ctx, hq, "its own restart")
-		hq.node.kill()
-	}
-	return nil
-}
-
-// printProblems prints how often each error was a link's last, to explain the count of drops.
-func (r *hqResult) printProblems(ctx context.Context, hq *hqRun, after string) {
-	counts := map[string]int{}
-	for _, probe := range r.probes {
-		if problem, err := hq.node.variable(ctx, "/links/"+probe.name+":last_problem"); err == nil && problem != "" {
-			counts[problem]++
-		}
-	}
-
-	for _, problem := range slices.Sorted(maps.Keys(counts)) {
-		fmt.Printf("P18 %s after %s: the last problem of %d links is %q\n", hq.node.name, after, counts[problem], problem)
-	}
 }
 
 func (r *hqResult) report() {
@@ -289,7 +204,10 @@ func (r *hqResult) report() {
 	fmt.Printf("P18 all ports are current within %.0f s of that start, 0.3.0 %.0f\n", r.ours.complete.Seconds(), r.release.complete.Seconds())
 	fmt.Printf("P18 links dropped after a restart of all sites and one of HQ: %.0f, 0.3.0 %.0f (target: none): %s\n",
 		r.ours.drops, r.release.drops, verdictOf(r.ours.drops == 0))
-	fmt.Printf("P18 links that were stale for a while, dropped or not: %.0f, 0.3.0 %.0f\n", r.ours.outages, r.release.outages)
+	fmt.Printf("P18 links that were stale for a while, dropped or not: %.0f, 0.3.0 %.0f (target: none): %s\n",
+		r.ours.outages, r.release.outages, verdictOf(r.ours.outages == 0))
+	fmt.Printf("P18 link-down alerts after the restart of HQ: %d, 0.3.0 %d (target: none): %s\n",
+		r.ours.pages, r.release.pages, verdictOf(r.ours.pages == 0))
 	fmt.Printf("P18 topk over all ports, median: %.2f s, 0.3.0 %.2f\n", median(r.ours.topk), median(r.release.topk))
 	fmt.Printf("P18 sizing: files %.0f MB, 0.3.0 %.0f; traffic %.3f GB a day, 0.3.0 %.3f\n",
 		float64(r.ours.files)/1e6, float64(r.release.files)/1e6, r.daily(r.ours.used.traffic()), r.daily(r.release.used.traffic()))

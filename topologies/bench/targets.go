@@ -69,6 +69,7 @@ var extras = []target{
 	{"R8", "a monitoring server behind a reporting server", func(ctx context.Context, o *options) (reporter, error) {
 		return measureRoles(ctx, o.lasts, o.profile)
 	}},
+	{"RESTARTS", "the restarts of P18 alone, without its baseline", measuredBy(measureRestartsAlone)},
 	{"WRITES", "the write rate of P8 alone", measuredBy(measureClusterWrites)},
 	{"BROKER", "the broker's part of P13 alone", measuredBy(measureBroker)},
 	{"X50", "one export with fifty consumers", func(_ context.Context, o *options) (reporter, error) { return measureFifty(o.profile) }},
