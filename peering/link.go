@@ -106,7 +106,7 @@ type link struct {
 	mu       sync.Mutex
 	status   Status
 	named    time.Duration  // clock skew last reported; 0 if negligible
-	wasUp    bool           // since this start
+	firstUp  model.Time     // when it first came up; 0 if it has not
 	over     bool           // no more connections are accepted
 	known    model.Chain    // chain of the peer's last accepted epoch
 	knownAt  string         // the address of that epoch

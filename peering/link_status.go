@@ -50,7 +50,7 @@ type Status struct {
 	Transport string // how the newest connection is carried: TransportDirect or TransportWebSocket, and any remark
 
 	Grace time.Duration // how much longer a planned restart explains that the link is down
-	// Returning means that this node has just started, and the provider may be on its way back.
+	// Returning means that this node has just started, and the provider may be on its way back or has just come.
 	Returning bool
 }
 

@@ -32,16 +32,26 @@ func (r *returns) goOn(now model.Time, timeout time.Duration) bool {
 
 // noteUp records that the link is up. The caller holds mu.
 func (l *link) noteUp(now model.Time) {
-	if l.awaited() {
+	if l.firstUp != 0 {
+		return
+	}
+	if l.firstUp = now; l.workedBefore() {
 		l.hub.returns.latest.Store(int64(now))
 	}
-	l.wasUp = true
 }
 
-// awaited reports whether the link worked before this start, and not yet since. The caller holds mu.
-func (l *link) awaited() bool { return l.cfg.Role == pki.RoleConsumer && l.heard != 0 && !l.wasUp }
+// workedBefore reports whether the provider was heard before this start. The caller holds mu.
+func (l *link) workedBefore() bool { return l.cfg.Role == pki.RoleConsumer && l.heard != 0 }
 
-// returning is Status.Returning. The caller holds mu.
+// returning is Status.Returning. It outlasts the return until the new state has reached the alerts.
+// The caller holds mu.
 func (l *link) returning(now model.Time) bool {
-	return l.awaited() && l.hub.returns.goOn(now, l.hub.cfg.Reconnect+startTimeout)
+	switch {
+	case !l.workedBefore():
+		return false
+	case l.firstUp != 0:
+		return time.Duration(now-l.firstUp) < graceSettle
+	default:
+		return l.hub.returns.goOn(now, l.hub.cfg.Reconnect+startTimeout)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/pki"
 )
 
 func TestLinksAreAwaitedWhileOthersReturn(t *testing.T) {
@@ -28,4 +29,20 @@ func TestLinksAreAwaitedWhileOthersReturn(t *testing.T) {
 	}
 	r.latest.Store(int64(now + model.Time(timeout)))
 	expect(timeout, false)
+}
+
+// An alert that has waited may be judged before it has read that the link is up.
+func TestLinkThatHasJustReturnedIsStillExcused(t *testing.T) {
+	l := &link{hub: &Hub{}, cfg: LinkConfig{Role: pki.RoleConsumer}}
+	l.hub.returns.begin(second)
+	if l.returning(2 * second) {
+		t.Error("a link that has never worked is awaited")
+	}
+
+	l.heard = second
+	l.noteUp(5 * second)
+	l.noteUp(9 * second)
+	if !l.returning(6*second) || l.returning(5*second+model.Time(graceSettle)) {
+		t.Errorf("the excuse must last for %s after the first return", graceSettle)
+	}
 }

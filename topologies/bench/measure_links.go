@@ -26,6 +26,7 @@ type linkedResult struct {
 	start         time.Duration
 	returned      time.Duration
 	peak          int64 // of the restarted centre
+	pages         int   // link-down alerts after the restart
 }
 
 // idleLinks is the resource use of an idle centre.
@@ -84,6 +85,9 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 	if _, r.peak, err = memory(f.centre.pid()); err != nil {
 		return nil, err
 	}
+	if r.pages, err = f.centre.linkAlertsSince(ctx, began); err != nil {
+		return nil, err
+	}
 	r.after, err = f.idle()
 	return r, err
 }
@@ -120,6 +124,7 @@ func (r *linkedResult) report() {
 		mebibytes(growth), mebibytes(allowedGrowth), r.verdict(growth <= allowedGrowth))
 	fmt.Printf("P7  after a kill it answers in %.1f s and peaks at %.0f MiB; all are back in %.1f s (target: at most %.0f s): %s\n",
 		r.start.Seconds(), mebibytes(r.peak), r.returned.Seconds(), allowedReturn.Seconds(), r.verdict(r.returned <= allowedReturn))
+	fmt.Printf("P7  link-down alerts meanwhile: %d\n", r.pages)
 }
 
 func (r *linkedResult) verdict(holds bool) string {
