@@ -188,8 +188,8 @@ func setValue(put *tree.Put, name string, encoded []byte) error {
 	if err != nil {
 		return err
 	}
-	if put.Settings == nil {
-		put.Settings = make([]model.Value, len(put.Schema.Settings))
+	if missing := at + 1 - len(put.Settings); missing > 0 { // most contexts are series, which set only their first
+		put.Settings = append(put.Settings, make([]model.Value, missing)...)
 	}
 	put.Settings[at] = value
 	return nil

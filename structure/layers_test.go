@@ -66,6 +66,8 @@ var folders = []folder{
 
 	{name: "internal/bacnet/simulated", layer: 2, shared: true,
 		above: "the wire format is shared with the driver, and knows no simulated device"},
+	{name: "internal/idmap", layer: 2, shared: true,
+		above: "model defines the IDs that are this map's keys"},
 	{name: "internal/invalid", layer: 2, shared: true,
 		above: "model defines the errors that this package makes"},
 	{name: "internal/schedule", layer: 2, shared: true,

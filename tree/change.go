@@ -147,7 +147,7 @@ func (t *Tree) put(p *Put) (had SlotRun) {
 	if r.schema == nil {
 		c.count++
 		t.changes.live++
-		c.byID[key] = append(c.byID[key], i)
+		c.addID(key, i)
 	} else {
 		c.origins.release(r.origin)
 		c.epochs.release(r.epoch)
@@ -224,12 +224,7 @@ func (t *Tree) clear(i Index) {
 	if t.observes(r) {
 		t.observer.Remove(r.path)
 	}
-	key := idKey{r.origin, r.number}
-	if left := slices.DeleteFunc(c.byID[key], func(other Index) bool { return other == i }); len(left) > 0 {
-		c.byID[key] = left
-	} else {
-		delete(c.byID, key)
-	}
+	c.removeID(i)
 	t.samples.Lock()
 	t.freeSlots(r)
 	t.samples.Unlock()

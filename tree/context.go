@@ -59,6 +59,7 @@ type Route []Hop
 // has contexts below it.
 type record struct {
 	origin   uint32 // index in contextTable.origins
+	twin     Index  // the next record with its ID: one context can be mounted at several paths
 	number   uint64
 	path     model.Path
 	label    string
@@ -92,7 +93,7 @@ type contextTable struct {
 	free    []Index
 	count   int // records that are not placeholders
 	byPath  map[model.Path]Index
-	byID    map[idKey][]Index // one context can be mounted at several paths
+	byID    map[idKey]Index // the first record with an ID; see record.twin
 
 	origins   interned[origin]
 	epochs    interned[model.Epoch]
@@ -108,7 +109,7 @@ func newContextTable() contextTable {
 	return contextTable{
 		records:   make([]record, 2),
 		byPath:    map[model.Path]Index{model.Root: root},
-		byID:      make(map[idKey][]Index),
+		byID:      make(map[idKey]Index),
 		origins:   newInterned[origin](),
 		epochs:    newInterned[model.Epoch](),
 		routes:    []Route{nil},
@@ -216,6 +217,37 @@ func (c *contextTable) prune(i Index) {
 		c.records[i] = record{}
 		c.free = append(c.free, i)
 		i = parent
+	}
+}
+
+// addID makes a record the last of those with an ID.
+func (c *contextTable) addID(key idKey, i Index) {
+	last := c.byID[key]
+	if last == none {
+		c.byID[key] = i
+		return
+	}
+
+	for c.records[last].twin != none {
+		last = c.records[last].twin
+	}
+	c.records[last].twin = i
+}
+
+// removeID undoes addID.
+func (c *contextTable) removeID(i Index) {
+	r := &c.records[i]
+	key := idKey{r.origin, r.number}
+	switch before := c.byID[key]; {
+	case before != i:
+		for c.records[before].twin != i {
+			before = c.records[before].twin
+		}
+		c.records[before].twin = r.twin
+	case r.twin != none:
+		c.byID[key] = r.twin
+	default:
+		delete(c.byID, key)
 	}
 }
 

@@ -28,7 +28,7 @@ func (t *Tree) ByID(id model.ContextID) []model.Path {
 		return nil
 	}
 	var paths []model.Path
-	for _, i := range c.byID[idKey{o, id.Number}] {
+	for i := c.byID[idKey{o, id.Number}]; i != none; i = c.records[i].twin {
 		paths = append(paths, c.records[i].path)
 	}
 	return paths

@@ -90,6 +90,31 @@ func TestDiamondIsCountedOnce(t *testing.T) {
 	}
 }
 
+func TestByIDListsThePathsThatAreLeftInOrder(t *testing.T) {
+	s, paths := schemaOf("probe", model.TypeFloat64), []string{"/a", "/b", "/c", "/d"}
+	for _, order := range [][]int{{0, 1, 2, 3}, {3, 2, 1, 0}, {1, 2, 0, 3}, {2, 0, 3, 1}} {
+		tr, left := New(Config{}), slices.Clone(paths)
+		for _, path := range paths {
+			tr.Apply([]Put{put(1, path, s), put(1, path, s)}, nil)
+		}
+
+		for n, i := range order {
+			if n%2 == 0 {
+				tr.Apply(nil, []Removal{{Path: model.MustPath(paths[i])}})
+			} else {
+				tr.Apply([]Put{put(2, paths[i], s)}, nil)
+			}
+			left = slices.DeleteFunc(left, func(path string) bool { return path == paths[i] })
+			if got := tr.ByID(contextID(1)); fmt.Sprint(got) != fmt.Sprint(left) {
+				t.Errorf("order %v: it is at %v, want %v", order, got, left)
+			}
+		}
+		if got := tr.ByID(contextID(2)); len(got) != 2 {
+			t.Errorf("order %v: its successor is at %v", order, got)
+		}
+	}
+}
+
 func TestReadEveryType(t *testing.T) {
 	values := []model.Value{
 		model.Bool(true), model.Int64(1<<62 + 1), model.Float64(2.5), model.String("x"), model.Bytes([]byte{0, 255}), model.Instant(99),

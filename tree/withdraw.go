@@ -140,5 +140,5 @@ func (t *Tree) inUse(stone *Tombstone) bool {
 		return true
 	}
 	o, known := c.origins.of[origin{stone.ID.Node, stone.ID.Epoch}]
-	return known && len(c.byID[idKey{o, stone.ID.Number}]) > 0
+	return known && c.byID[idKey{o, stone.ID.Number}] != none
 }

@@ -40,7 +40,12 @@ type suspicion struct {
 	message           string // stays the same, so that it is one alert
 }
 
+// clear ends a suspicion. c may be nil.
 func (c *deviceClock) clear() {
+	if c == nil {
+		return
+	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.suspicion = suspicion{}
@@ -83,7 +88,7 @@ func (p *contextSink) watchClock(s *sinkSlots, readings []devices.Reading) {
 	for i := range readings {
 		r := &readings[i]
 		if r.Standing == devices.Current {
-			p.clock.clear()
+			p.clock.Load().clear()
 			return
 		}
 		if r.Timed && (newest == nil || r.Source > newest.Source) {
@@ -98,10 +103,10 @@ func (p *contextSink) watchClock(s *sinkSlots, readings []devices.Reading) {
 }
 
 func (p *contextSink) isGood(s *sinkSlots, variable int) bool {
-	if variable < 0 || variable >= len(s.slots) {
+	if !s.has(variable) {
 		return true
 	}
-	latest := p.hub.tree.Latest([]tree.SlotRun{{First: s.slots[variable], Count: 1}})
+	latest := p.hub.tree.Latest([]tree.SlotRun{{First: s.run.First + tree.Slot(variable), Count: 1}})
 	return len(latest.Slots) > 0 && latest.Quality[0] == model.QualityGood.Code()
 }
 
@@ -110,7 +115,8 @@ var _ devices.ClockWatcher = (*contextSink)(nil)
 // WrongTime writes to the alert log if a device keeps sending times that cannot be judged.
 func (p *contextSink) WrongTime(source model.Time) {
 	now := time.Now()
-	message := p.clock.note(source, now)
+	p.clock.CompareAndSwap(nil, &deviceClock{})
+	message := p.clock.Load().note(source, now)
 	c, there := tree.Context{}, false
 	if message != "" && p.hub.alerts != nil {
 		c, there = p.context()
@@ -124,6 +130,6 @@ func (p *contextSink) WrongTime(source model.Time) {
 	event := model.Event{Time: model.TimeOf(now), Name: eventClock, Severity: model.SeverityWarning, Message: c.Path.String() + ": " + message}
 	if err := p.hub.alerts.Record(ctx, p.id, []model.Event{event}, nil); err != nil {
 		p.hub.log.Warn("a device's wrong clock cannot be reported", "path", c.Path, "error", err)
-		p.clock.clear() // so that it is soon tried again
+		p.clock.Load().clear() // so that it is soon tried again
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/idmap"
 	"banyan/model"
 	"banyan/profiles"
 	"banyan/server/internal/core/controller"
@@ -60,9 +61,9 @@ type Hub struct {
 	touched         map[model.ContextID]bool // devices created, changed or removed since then
 	left            map[model.ContextID]bool // of those, the ones that were removed or moved
 	changedProfiles []string                 // names of the profiles that changed since then
-	sinks           map[model.ContextID]*contextSink
+	sinks           idmap.Map[*contextSink]
 	deviceSinks     map[model.ContextID]*deviceSink // of each device's latest run
-	pendingByParent map[model.ContextID]*pendingChildren
+	pendingByParent idmap.Map[*pendingChildren]
 	scraped         map[model.Path]*scrapeTarget
 	schemas         map[*model.Schema]*model.Schema // encoded schemas of children, by declaration
 }
@@ -91,8 +92,7 @@ func New(cfg Config) (*Hub, error) {
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
 		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{}, origin: cfg.Origin,
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
-		sinks: map[model.ContextID]*contextSink{}, pendingByParent: map[model.ContextID]*pendingChildren{}, schemas: map[*model.Schema]*model.Schema{},
-		scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
+		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
 	}
 	var err error
 	options := devices.Config{Drivers: cfg.Drivers, Sink: h.Sink, Log: h.log}
@@ -142,12 +142,12 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 	}
 	for i := range removed {
 		id := removed[i].ID
-		if p := h.sinks[id]; p != nil {
+		if p := h.sinks.Get(id); p != nil {
 			p.slots.Store(nil)
-			delete(h.sinks, id)
-			if b := h.pendingByParent[id]; b != nil {
+			h.sinks.Delete(id)
+			if b := h.pendingByParent.Get(id); b != nil {
 				b.forget(nil)
-				delete(h.pendingByParent, id)
+				h.pendingByParent.Delete(id)
 			}
 		}
 		if h.kinds[removed[i].Kind] {
@@ -158,7 +158,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 	}
 	for i := range changed {
-		if p := h.sinks[changed[i].ID]; p != nil {
+		if p := h.sinks.Get(changed[i].ID); p != nil {
 			p.created(&changed[i])
 		}
 		if h.kinds[changed[i].Schema.Kind] {

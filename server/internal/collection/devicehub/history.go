@@ -57,10 +57,10 @@ func (p *contextSink) WasReplaced(u devices.Update) bool {
 // Newest returns the source time of a variable's live value.
 func (p *contextSink) Newest(variable int) model.Time {
 	s := p.slots.Load()
-	if s == nil || variable < 0 || variable >= len(s.slots) {
+	if s == nil || !s.has(variable) {
 		return 0
 	}
-	latest := p.hub.tree.Latest([]tree.SlotRun{{First: s.slots[variable], Count: 1}})
+	latest := p.hub.tree.Latest([]tree.SlotRun{{First: s.run.First + tree.Slot(variable), Count: 1}})
 	if len(latest.Slots) == 0 || latest.Quality[0]&tree.NoValue != 0 {
 		return 0
 	}

@@ -48,10 +48,10 @@ const commitRetryDelay = 5 * time.Second
 func (h *Hub) BroodOf(parent model.ContextID) *pendingChildren {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b := h.pendingByParent[parent]
+	b := h.pendingByParent.Get(parent)
 	if b == nil {
 		b = &pendingChildren{hub: h, parent: parent}
-		h.pendingByParent[parent] = b
+		h.pendingByParent.Set(parent, b)
 	}
 	return b
 }
@@ -79,7 +79,7 @@ func (b *pendingChildren) add(path model.Path, label string, schema *model.Schem
 	if u == nil {
 		u = &pendingChild{contextSink: &contextSink{id: h.commits.NewID(), hub: h, pendingChildren: b}}
 		b.pendingChild[path.Base()] = u
-		h.sinks[u.contextSink.id] = u.contextSink
+		h.sinks.Set(u.contextSink.id, u.contextSink)
 	}
 	u.label, u.schema, u.settings = label, schema, settings
 	return u.contextSink, nil
@@ -122,7 +122,7 @@ func (b *pendingChildren) changes() []store.Change {
 			u.contextSink.created(&c)
 		case there || err != nil:
 			delete(b.pendingChild, segment)
-			delete(h.sinks, u.contextSink.id)
+			h.sinks.Delete(u.contextSink.id)
 		default:
 			changes = append(changes, store.PutSchema{Schema: u.schema}, store.Create{ID: u.contextSink.id, Path: path, Label: u.label, Schema: u.schema.Hash, Settings: u.settings})
 		}
@@ -143,7 +143,7 @@ func (b *pendingChildren) forget(named map[string]bool) {
 	for segment, u := range b.pendingChild {
 		if !named[segment] {
 			delete(b.pendingChild, segment)
-			delete(b.hub.sinks, u.contextSink.id)
+			b.hub.sinks.Delete(u.contextSink.id)
 		}
 	}
 }

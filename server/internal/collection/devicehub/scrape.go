@@ -24,6 +24,10 @@ type scrapeTarget struct {
 	// leaving has the series, and folders of them, that are due for removal from a time on. That is
 	// zero until the end of the scrape that lacks them.
 	leaving map[model.Path]time.Time
+
+	// kept names all of the device's children, as long as the tree's change number is keptAt.
+	kept   []string
+	keptAt uint64
 }
 
 var _ devices.ScrapeSink = (*contextSink)(nil)
@@ -96,6 +100,29 @@ func (h *Hub) endScrape(t *scrapeTarget) (grew bool, due []model.Path) {
 	grew = t.grew
 	t.grew = false
 	return grew, due
+}
+
+// keptAlready reports whether Keep has nothing to do. A scrape lists hundreds of metrics, which are
+// nearly always those of the scrape before.
+func (p *contextSink) keptAlready(device model.Path, change uint64, segments []string) bool {
+	h := p.hub
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	t, b := h.scraped[device], h.pendingByParent.Get(p.id)
+	if t == nil || b == nil || len(b.pendingChild) > 0 {
+		return false
+	}
+	return t.keptAt == change && slices.Equal(t.kept, segments)
+}
+
+// noteKept is called when Keep has found nothing to remove.
+func (h *Hub) noteKept(device model.Path, change uint64, segments []string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.scraped[device]; t != nil {
+		t.kept, t.keptAt = append(t.kept[:0], segments...), change
+	}
 }
 
 // targetOf returns the scraped device that has a metric or series at a path, or nil. mu is held.

@@ -19,20 +19,36 @@ import (
 type contextSink struct {
 	id              model.ContextID
 	hub             *Hub
-	slots           atomic.Pointer[sinkSlots] // nil before the context is created and after it is removed
-	pendingChildren *pendingChildren          // for a newly discovered child: the batch that creates it
-	clock           deviceClock
+	slots           atomic.Pointer[sinkSlots]   // nil before the context is created and after it is removed
+	pendingChildren *pendingChildren            // for a newly discovered child: the batch that creates it
+	clock           atomic.Pointer[deviceClock] // nil until a time could not be judged
 
 	// order is held for writing while all variables are marked, so that marking cannot overwrite a
 	// newer value with an older one.
 	order sync.RWMutex
 }
 
-// sinkSlots holds a context's slots, by variable index.
+// sinkSlots says where a context and its slots are.
 type sinkSlots struct {
-	path  model.Path
-	run   tree.SlotRun
-	slots []tree.Slot
+	path   model.Path
+	run    tree.SlotRun
+	listed atomic.Pointer[[]tree.Slot] // nil until list is called
+}
+
+func (s *sinkSlots) has(variable int) bool { return variable >= 0 && variable < int(s.run.Count) }
+
+// list returns the slots by variable index.
+func (s *sinkSlots) list() []tree.Slot {
+	if listed := s.listed.Load(); listed != nil {
+		return *listed
+	}
+
+	slots := make([]tree.Slot, s.run.Count)
+	for i := range slots {
+		slots[i] = s.run.First + tree.Slot(i)
+	}
+	s.listed.Store(&slots)
+	return slots
 }
 
 var (
@@ -61,13 +77,13 @@ func (h *Hub) contextSink(id model.ContextID) *contextSink {
 
 // sinkLocked returns a context's sink. The caller holds the hub's mu.
 func (h *Hub) sinkLocked(id model.ContextID) *contextSink {
-	if p := h.sinks[id]; p != nil {
+	if p := h.sinks.Get(id); p != nil {
 		return p
 	}
 	p := &contextSink{id: id, hub: h}
 	if c, there := p.context(); there {
 		p.bind(&c)
-		h.sinks[id] = p
+		h.sinks.Set(id, p)
 	}
 	return p
 }
@@ -77,11 +93,7 @@ func (p *contextSink) bind(c *tree.Context) {
 	if s := p.slots.Load(); s != nil && s.run == c.Slots && s.path == c.Path {
 		return
 	}
-	s := &sinkSlots{path: c.Path, run: c.Slots, slots: make([]tree.Slot, c.Slots.Count)}
-	for i := range s.slots {
-		s.slots[i] = c.Slots.First + tree.Slot(i)
-	}
-	p.slots.Store(s)
+	p.slots.Store(&sinkSlots{path: c.Path, run: c.Slots})
 }
 
 // current returns the slots to publish to. It first creates a child that is still pending.
@@ -122,7 +134,7 @@ func (s *sinkSlots) batchOf(updates []devices.Update) *tree.Batch {
 
 func (s *sinkSlots) add(batch *tree.Batch, updates []devices.Update) {
 	for i := range updates {
-		if u := &updates[i]; u.Variable >= 0 && u.Variable < len(s.slots) {
+		if u := &updates[i]; s.has(u.Variable) {
 			batch.Add(s.run.First+tree.Slot(u.Variable), model.Sample{Value: u.Value, Quality: u.Quality, Source: u.Source})
 		}
 	}
@@ -134,7 +146,7 @@ var batches = sync.Pool{New: func() any { return &tree.Batch{} }}
 // its source time.
 func (p *contextSink) PublishScalars(first int, source model.Time, bits []uint64) {
 	s, err := p.current()
-	if err != nil || first < 0 || first+len(bits) > len(s.slots) {
+	if err != nil || first < 0 || first+len(bits) > int(s.run.Count) {
 		return
 	}
 	times := sourceTimes.Get().(*[]model.Time)
@@ -148,7 +160,7 @@ func (p *contextSink) PublishScalars(first int, source model.Time, bits []uint64
 	}
 	p.order.RLock()
 	defer p.order.RUnlock()
-	p.hub.tree.Publish(&tree.Batch{Slots: s.slots[first : first+len(bits)], Bits: bits, Source: column})
+	p.hub.tree.Publish(&tree.Batch{Slots: s.list()[first : first+len(bits)], Bits: bits, Source: column})
 }
 
 var sourceTimes = sync.Pool{New: func() any { return new([]model.Time) }}
@@ -345,6 +357,11 @@ func (p *contextSink) Keep(segments []string) {
 	if err != nil {
 		return
 	}
+	change := p.hub.tree.ChangeHead()
+	if p.keptAlready(s.path, change, segments) {
+		return
+	}
+
 	named := make(map[string]bool, len(segments))
 	for _, segment := range segments {
 		named[segment] = true
@@ -358,6 +375,9 @@ func (p *contextSink) Keep(segments []string) {
 		}
 		return true
 	})
+	if len(gone) == 0 {
+		p.hub.noteKept(s.path, change, segments)
+	}
 	if err := p.remove(slices.DeleteFunc(gone, p.hub.linger)); err != nil {
 		p.hub.log.Warn("cannot remove the contexts that a device no longer has", "path", s.path, "error", err)
 	}

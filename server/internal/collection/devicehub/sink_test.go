@@ -13,7 +13,7 @@ import (
 func TestFailureLeavesTheStateGood(t *testing.T) {
 	schema := devices.Complete(&model.Schema{Kind: "meter", Variables: []model.Variable{{Name: "power", Type: model.TypeFloat64}}})
 	id, path := model.ContextID{Node: model.NodeID{1}, Number: 1}, model.MustPath("/devices/meter")
-	hub := &Hub{tree: tree.New(tree.Config{}), sinks: map[model.ContextID]*contextSink{}, deviceSinks: map[model.ContextID]*deviceSink{}, Alarms: noAlarms{}}
+	hub := &Hub{tree: tree.New(tree.Config{}), deviceSinks: map[model.ContextID]*deviceSink{}, Alarms: noAlarms{}}
 	hub.tree.Apply([]tree.Put{{ID: id, Path: path, Schema: schema}}, nil)
 	sink := hub.Sink(id)
 	sink.Publish([]devices.Update{{Variable: 0, Value: model.Float64(3)}, {Variable: 1, Value: model.String(devices.StateNoResponse)}})
@@ -31,7 +31,7 @@ func (noAlarms) Forget(model.ContextID) {}
 
 func TestPublishAllGoesOnAfterARemovedContext(t *testing.T) {
 	schema := &model.Schema{Kind: "meter", Variables: []model.Variable{{Name: "power", Type: model.TypeInt64}}}
-	hub := &Hub{tree: tree.New(tree.Config{}), sinks: map[model.ContextID]*contextSink{}, deviceSinks: map[model.ContextID]*deviceSink{}, Alarms: noAlarms{}}
+	hub := &Hub{tree: tree.New(tree.Config{}), deviceSinks: map[model.ContextID]*deviceSink{}, Alarms: noAlarms{}}
 	paths := []string{"/a", "/b", "/removed", "/c"}
 	var all []devices.ChildUpdates
 	for i, path := range paths {
@@ -50,6 +50,27 @@ func TestPublishAllGoesOnAfterARemovedContext(t *testing.T) {
 		}
 		if !all[i].To.(*contextSink).order.TryLock() {
 			t.Errorf("%s is still locked", path)
+		}
+	}
+}
+
+func TestKeepIsSkippedOnlyWhileNothingHasChanged(t *testing.T) {
+	id, path := model.ContextID{Node: model.NodeID{1}, Number: 1}, model.MustPath("/devices/host")
+	hub := &Hub{tree: tree.New(tree.Config{}), scraped: map[model.Path]*scrapeTarget{path: {}}}
+	hub.tree.Apply([]tree.Put{{ID: id, Path: path, Schema: devices.FolderSchema}}, nil)
+	sink, segments := hub.contextSink(id), []string{"a", "b"}
+	skips := func() bool { return sink.keptAlready(path, hub.tree.ChangeHead(), segments) }
+
+	for name, change := range map[string]func(){
+		"another list":    func() { segments[1] += "x" },
+		"a changed tree":  func() { hub.tree.Apply([]tree.Put{{ID: id, Path: path, Schema: devices.FolderSchema}}, nil) },
+		"a pending child": func() { hub.BroodOf(id).pendingChild = map[string]*pendingChild{"c": {contextSink: &contextSink{}}} },
+	} {
+		if sink.Keep(segments); !skips() {
+			t.Errorf("before %s, the same list is checked again", name)
+		}
+		if change(); skips() {
+			t.Errorf("%s is overlooked", name)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/backoff"
+	"banyan/internal/idmap"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -59,8 +60,8 @@ func (a formerAncestor) appendTo(above []*tree.Context, root, below model.Path) 
 
 // formerContexts keeps the labels and tags of removed contexts, whose history outlives them.
 type formerContexts struct {
-	present map[model.ContextID]described  // only observe uses these two
-	byPath  map[model.Path]model.ContextID // of those that are present
+	present idmap.Map[*described]     // only observe uses these two
+	tagged  map[model.Path]*described // those of them that have tags
 	changed chan struct{}
 
 	mu      sync.Mutex               // guards the fields below
@@ -69,18 +70,19 @@ type formerContexts struct {
 	loaded  bool
 }
 
+// described is what a present context is called. There is one for each scraped series.
 type described struct {
-	path           model.Path
-	kind, label    string
-	tags           model.Tags
-	metric, labels string
+	path          model.Path
+	schema        *model.Schema
+	label, labels string
+	tags          model.Tags
 }
 
 // above returns the contexts from which a path inherits tags.
 func (f *formerContexts) above(path model.Path) (found []formerAncestor) {
 	for path = path.Parent(); !path.IsRoot(); path = path.Parent() {
-		if d := f.present[f.byPath[path]]; len(d.tags) > 0 {
-			found = append(found, formerAncestor{path.String(), d.kind, d.tags})
+		if d := f.tagged[path]; d != nil {
+			found = append(found, formerAncestor{path.String(), d.schema.Kind, d.tags})
 		}
 	}
 	slices.Reverse(found)
@@ -88,10 +90,36 @@ func (f *formerContexts) above(path model.Path) (found []formerAncestor) {
 }
 
 func (f *formerContexts) forget(id model.ContextID) {
-	if path := f.present[id].path; f.byPath[path] == id {
-		delete(f.byPath, path)
+	if d := f.present.Get(id); d != nil && f.tagged[d.path] == d {
+		delete(f.tagged, d.path)
 	}
-	delete(f.present, id)
+	f.present.Delete(id)
+}
+
+// note remembers a context if it has something that its history would lose.
+func (f *formerContexts) note(c *tree.Context) {
+	tags := proto.TagsOf(c.Extra)
+	if len(tags) == 0 && (c.Label == "" || len(c.Schema.Variables) == 0) {
+		return
+	}
+
+	d := &described{c.Path, c.Schema, c.Label, seriesText(c), tags}
+	f.present.Set(c.ID, d)
+	if len(tags) > 0 {
+		f.tagged[c.Path] = d
+	} else {
+		delete(f.tagged, c.Path)
+	}
+}
+
+// record returns what a context that is being removed was called, without the time.
+func (f *formerContexts) record(gone *tree.Tombstone) formerContext {
+	was := formerContext{ID: gone.ID.String(), Above: f.above(gone.Path)}
+	if d := f.present.Get(gone.ID); d != nil {
+		was.Label, was.Tags = d.label, d.tags
+		was.Metric, was.Labels = MetricName(d.schema), d.labels
+	}
+	return was
 }
 
 // noteFormer follows the labels and tags of own contexts, because a tombstone has neither.
@@ -107,9 +135,10 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 		if moved[gone.ID] || !hasPast(gone.Kind) || !h.archive.Reaches(gone.Path) {
 			continue
 		}
-		if was, above := f.present[gone.ID], f.above(gone.Path); was.label != "" || len(was.tags)+len(above) > 0 {
+		if was := f.record(&gone); was.Label != "" || len(was.Tags)+len(was.Above) > 0 {
 			path := gone.Path.String()
-			f.known[path], f.unsaved[path] = formerContext{gone.ID.String(), was.label, was.tags, above, h.cfg.Now().UnixMilli(), was.metric, was.labels}, true
+			was.Removed = h.cfg.Now().UnixMilli()
+			f.known[path], f.unsaved[path] = was, true
 			controller.Signal(f.changed)
 		}
 	}
@@ -118,11 +147,8 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 	}
 	for i := range changed {
 		c := &changed[i]
-		if f.forget(c.ID); !hasPast(c.Schema.Kind) {
-			continue
-		}
-		if tags := proto.TagsOf(c.Extra); len(tags) > 0 || c.Label != "" && len(c.Schema.Variables) > 0 {
-			f.present[c.ID], f.byPath[c.Path] = described{c.Path, c.Schema.Kind, c.Label, tags, MetricName(c.Schema), seriesText(c)}, c.ID
+		if f.forget(c.ID); hasPast(c.Schema.Kind) {
+			f.note(c)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func New(cfg Config) *History {
 	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
 	h.limitsChanged, h.withheld = make(chan struct{}, 1), withdrawal.NewHolds(spaceWithheld)
 	h.former = formerContexts{
-		present: map[model.ContextID]described{}, byPath: map[model.Path]model.ContextID{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
+		tagged: map[model.Path]*described{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
 	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
 	h.handed.set(map[model.ContextID]lineage{})

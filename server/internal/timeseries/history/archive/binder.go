@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/internal/idmap"
 	"banyan/model"
 	"banyan/tree"
 )
@@ -22,10 +23,10 @@ type binder struct {
 	excess    int // series that must give up their places, since MaxSeries was lowered
 	settled   time.Time
 	slots     slotTable
-	bound     map[model.ContextID]*binding
+	bound     idmap.Map[*binding]
 	// retired bindings stay in the table until the ring was read up to retiredAt, so that the last
 	// samples of a context are recorded too.
-	retired   []*binding
+	retired   []retiredBinding
 	retiredAt uint64
 	former    map[model.ContextID]*binding // the retired ones, to notice a move
 }
@@ -43,9 +44,13 @@ type leftOut struct {
 // binding is a context with recorded variables.
 type binding struct {
 	path   model.Path
-	id     model.ContextID
 	slots  tree.SlotRun
 	series []*series // by index of the variable; nil for one that is not recorded
+}
+
+type retiredBinding struct {
+	*binding
+	id model.ContextID
 }
 
 // slotTable is sparse: a node may have millions of mounted variables and a few of its own.
@@ -76,7 +81,7 @@ func (t *slotTable) set(slot tree.Slot, s *series) {
 func (r *recorder) follow() {
 	t, settings := r.cfg.Tree, r.settings.Load()
 	wanted := func(c *tree.Context) bool {
-		return len(c.Route) == 0 && (r.bound[c.ID] != nil || r.leftOut[c.ID].variables > 0 || settings.Reaches(c.Path))
+		return len(c.Route) == 0 && (r.bound.Get(c.ID) != nil || r.leftOut[c.ID].variables > 0 || settings.Reaches(c.Path))
 	}
 	if settings == r.applied {
 		defer r.admit()
@@ -88,8 +93,8 @@ func (r *recorder) follow() {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			for _, gone := range delta.Tombstones {
-				if b := r.bound[gone.ID]; b != nil && b.path == gone.Path {
-					r.retire(b)
+				if b := r.bound.Get(gone.ID); b != nil && b.path == gone.Path {
+					r.retire(gone.ID, b)
 				}
 				if r.leftOut[gone.ID].path == gone.Path {
 					r.leaveOut(gone.ID, leftOut{})
@@ -118,8 +123,8 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 	defer r.mu.Unlock()
 	r.unreserve(func(s *series) bool { return !r.applied.wants(s.key.unpack()) })
 	staying := 0
-	for _, b := range r.bound {
-		r.retire(b)
+	for id, b := range r.bound.All() {
+		r.retire(id, b)
 		for i := 0; i < len(b.series) && r.status.Series > r.applied.MaxSeries; i++ {
 			if s := b.series[i]; s != nil && r.applied.wants(s.key.unpack()) {
 				staying++
@@ -152,8 +157,8 @@ func (r *recorder) admit() {
 			return
 		}
 		if c, there := r.cfg.Tree.Lookup(left.path); there && r.leftOut[c.ID] == left {
-			if b := r.bound[c.ID]; b != nil {
-				r.retire(b)
+			if b := r.bound.Get(c.ID); b != nil {
+				r.retire(c.ID, b)
 			}
 			r.bind(&c)
 		}
@@ -211,11 +216,11 @@ func (r *recorder) ruleOf(c *tree.Context, v *model.Variable) *Rule {
 
 // bind records the variables of a context from now on. mu is held.
 func (r *recorder) bind(c *tree.Context) {
-	if old := r.bound[c.ID]; old != nil {
+	if old := r.bound.Get(c.ID); old != nil {
 		if old.path == c.Path && old.slots == c.Slots {
 			return
 		}
-		r.retire(old)
+		r.retire(c.ID, old)
 	}
 	if old := r.former[c.ID]; old != nil && old.path != c.Path {
 		for _, s := range old.series {
@@ -226,7 +231,7 @@ func (r *recorder) bind(c *tree.Context) {
 			}
 		}
 	}
-	b, left := &binding{path: c.Path, id: c.ID, slots: c.Slots}, leftOut{path: c.Path}
+	b, left := &binding{path: c.Path, slots: c.Slots}, leftOut{path: c.Path}
 	for i := range c.Schema.Variables {
 		var s *series
 		v, slot := &c.Schema.Variables[i], c.Slots.First+tree.Slot(i)
@@ -245,7 +250,7 @@ func (r *recorder) bind(c *tree.Context) {
 	if len(b.series) == 0 {
 		return
 	}
-	r.bound[c.ID] = b
+	r.bound.Set(c.ID, b)
 	// A current value that the reader has passed already holds from now on.
 	latest := r.cfg.Tree.Latest([]tree.SlotRun{c.Slots})
 	for i, slot := range latest.Slots {
@@ -287,18 +292,18 @@ func (r *recorder) seriesOf(key Key) *series {
 	return s
 }
 
-func (r *recorder) retire(b *binding) {
+func (r *recorder) retire(id model.ContextID, b *binding) {
 	if len(r.retired) == 0 {
 		r.retiredAt, r.former = r.cfg.Tree.Head(), map[model.ContextID]*binding{}
 	}
-	delete(r.bound, b.id)
-	r.retired, r.former[b.id] = append(r.retired, b), b
+	r.bound.Delete(id)
+	r.retired, r.former[id] = append(r.retired, retiredBinding{b, id}), b
 }
 
 // release drops the retired bindings, and ends the series that no context continues. mu is held.
 func (r *recorder) release() {
 	for _, b := range r.retired {
-		successor := r.bound[b.id]
+		successor := r.bound.Get(b.id)
 		for i, s := range b.series {
 			if s == nil {
 				continue

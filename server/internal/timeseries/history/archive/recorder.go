@@ -41,7 +41,7 @@ type recorder struct {
 
 func (r *recorder) init(a *Archive) {
 	r.Archive, r.wake, r.started = a, make(chan struct{}, 1), a.now()
-	r.reader, r.bound = a.cfg.Tree.NewReaderOn(r.wake), map[model.ContextID]*binding{}
+	r.reader = a.cfg.Tree.NewReaderOn(r.wake)
 	_, r.jumped = a.cfg.LastJump()
 	r.leftOut = map[model.ContextID]leftOut{}
 	// Opening the file, binding a site's variables or a busy CPU can stall it for seconds, and devices
@@ -69,7 +69,7 @@ func (r *recorder) run(ctx context.Context) {
 		if stopping {
 			return
 		}
-		if idle = len(r.bound)+len(r.retired) == 0; !caughtUp && !idle {
+		if idle = r.bound.Empty() && len(r.retired) == 0; !caughtUp && !idle {
 			r.shed(ctx)
 		} else {
 			r.wait(ctx, idle)
