@@ -193,7 +193,9 @@ func (t *Tree) box(p *page, c *chunk, s uint32, at int, value model.Value) {
 	p.boxed[s] = value
 	boxed := c.boxed.Load()
 	if boxed == nil {
-		boxed = new([chunkSamples]model.Value)
+		if boxed = c.spareBoxed; boxed == nil {
+			boxed = new([chunkSamples]model.Value)
+		}
 		c.boxed.Store(boxed)
 	}
 	boxed[at] = value

@@ -27,6 +27,8 @@ type chunk struct {
 	bytes   int  // size of the values in boxed; guarded by Tree.samples, like full
 	full    bool // the chunk was closed early because it reached maxChunkBytes
 	parts   []part
+
+	spareBoxed *[chunkSamples]model.Value // what boxed was before the chunk was recycled, emptied
 }
 
 // part counts one publisher's samples in a chunk. It is guarded by Tree.samples.
@@ -143,7 +145,7 @@ func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *S
 	}
 	if drop > 0 {
 		for _, old := range r.chunks[:drop] {
-			if old.first+chunkSamples <= first && old.boxed.Load() == nil {
+			if old.first+chunkSamples <= first {
 				r.recycle(old)
 			}
 		}
@@ -158,6 +160,10 @@ func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *S
 }
 
 func (r *ring) recycle(c *chunk) {
+	if c.spareBoxed = c.boxed.Swap(nil); c.spareBoxed != nil {
+		clear(c.spareBoxed[:])
+	}
+
 	if len(r.spare) < maxSpare {
 		r.spare = append(r.spare, c)
 	} else {

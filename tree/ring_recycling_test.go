@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"banyan/model"
 )
 
 func TestChunksOfABacklogAreReusedOrCollected(t *testing.T) {
@@ -37,5 +39,37 @@ func TestChunksOfABacklogAreReusedOrCollected(t *testing.T) {
 	}
 	if kept > maxSpare {
 		t.Errorf("%d unused chunks outlast a collection", kept)
+	}
+}
+
+func TestChunksWithStringsAreRecycledEmpty(t *testing.T) {
+	tr := New(Config{})
+	puts := []Put{put(1, "/a", schemaOf("probe", model.TypeFloat64, model.TypeString))}
+	tr.Apply(puts, nil)
+	number, text := puts[0].Slots.First, puts[0].Slots.First+1
+
+	seen := map[*[chunkSamples]model.Value]bool{}
+	var batch Batch
+	for round := range 4 * keepChunks {
+		batch.Reset()
+		for i := range chunkSamples {
+			if i == round {
+				batch.Add(text, model.Sample{Value: model.String("up")})
+			} else {
+				batch.Add(number, good(1, 1))
+			}
+		}
+		tr.Publish(&batch)
+
+		boxed := tr.ring.chunks[len(tr.ring.chunks)-1].boxed.Load()
+		seen[boxed] = true
+		for i, value := range boxed {
+			if value.IsNone() == (i == round) {
+				t.Fatalf("round %d has %v at %d", round, value, i)
+			}
+		}
+	}
+	if len(seen) > keepChunks {
+		t.Errorf("%d columns were allocated", len(seen))
 	}
 }

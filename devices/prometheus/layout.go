@@ -3,7 +3,7 @@ package prometheus
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
+	"hash/maphash"
 	"math"
 	"slices"
 	"strconv"
@@ -14,7 +14,10 @@ import (
 // layout is the digest of a scrape in the text format without its values and timestamps. Scrapes
 // with the same layout have the same metadata, and the same series in the same order, so only the
 // first needs parsing, grouping and placing. The zero value stands for a scrape that has no layout.
-type layout [sha256.Size]byte
+type layout [2]uint64
+
+// layoutSeeds are random, so that a target cannot choose two texts with the same digest.
+var layoutSeeds = [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
 
 // measurement is the part of a sample that changes between scrapes.
 type measurement struct {
@@ -38,7 +41,7 @@ func (b *buffers) split() layout {
 		}
 		b.text = append(append(b.text, line...), '\n')
 	}
-	return sha256.Sum256(b.text)
+	return layout{maphash.Bytes(layoutSeeds[0], b.text), maphash.Bytes(layoutSeeds[1], b.text)}
 }
 
 // trimLine removes blanks and line breaks from both ends, faster than bytes.Trim.

@@ -22,12 +22,13 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// The target and the sizes of P17.
+// The targets and the sizes of P17.
 const (
-	wantedScrapeRatio = 1.5
-	mockHosts         = 100
-	mockHostSeries    = 1000
-	scrapeWarmUp      = time.Minute // after the last series has arrived
+	wantedScrapeCPU    = 1.0 // times that of Prometheus
+	wantedScrapeMemory = 1.5
+	mockHosts          = 100
+	mockHostSeries     = 1000
+	scrapeWarmUp       = time.Minute // after the last series has arrived
 )
 
 // mockCollectors have the proportions of node_exporter on a server with 32 CPUs.
@@ -288,9 +289,9 @@ func (r *scrapeResult) report() {
 
 	ratio := ours.used.Seconds() / theirs.used.Seconds()
 	fmt.Printf("P17 CPU time: %.2f s, Prometheus %.2f s (%.2f times; target: %.1f): %s\n",
-		ours.used.Seconds(), theirs.used.Seconds(), ratio, wantedScrapeRatio, verdictOf(arrived && ratio <= wantedScrapeRatio))
+		ours.used.Seconds(), theirs.used.Seconds(), ratio, wantedScrapeCPU, verdictOf(arrived && ratio <= wantedScrapeCPU))
 
 	ratio = median(ours.resident) / median(theirs.resident)
 	fmt.Printf("P17 memory: %.0f MiB and at most %d, Prometheus %.0f MiB and at most %d (%.2f times; target: %.1f): %s\n",
-		median(ours.resident), ours.peak>>20, median(theirs.resident), theirs.peak>>20, ratio, wantedScrapeRatio, verdictOf(arrived && ratio <= wantedScrapeRatio))
+		median(ours.resident), ours.peak>>20, median(theirs.resident), theirs.peak>>20, ratio, wantedScrapeMemory, verdictOf(arrived && ratio <= wantedScrapeMemory))
 }

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"banyan/devices"
 	"banyan/model"
@@ -63,6 +64,9 @@ func (r Report) Changes(t *tree.Tree, source model.Path, newID func() model.Cont
 	var before []Period
 	c, there := t.Lookup(path)
 	if there {
+		if r.Series == "" && hasEnded(c.SettingNamed(Setting).Text()) { // as at nearly every scrape
+			return nil, nil
+		}
 		before = Periods(&c)
 	}
 	after := r.addTo(slices.Clone(before))
@@ -80,6 +84,13 @@ func (r Report) Changes(t *tree.Tree, source model.Path, newID func() model.Cont
 	}
 	create := store.Create{ID: newID(), Path: path, Label: "Left out", Schema: encoded.Hash, Settings: settings}
 	return []store.Change{store.PutSchema{Schema: encoded}, create}, nil
+}
+
+// hasEnded reports whether the last of some encoded periods has, without decoding up to maxBytes. A
+// quote within a string is escaped, so the keys cannot occur there.
+func hasEnded(encoded string) bool {
+	last := strings.LastIndex(encoded, `{"from":`)
+	return last >= 0 && strings.Contains(encoded[last:], `,"until":`)
 }
 
 func (r Report) addTo(periods []Period) []Period {

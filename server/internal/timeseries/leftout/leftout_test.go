@@ -40,3 +40,12 @@ func TestMergedPeriodsCoverEveryReport(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheLastPeriodSaysWhetherAllHaveEnded(t *testing.T) {
+	const misleading = `{"from":1,"until":2}`
+	for _, periods := range [][]Period{{{1, 0, "a"}}, {{1, 2, "a"}}, {{1, 2, "a"}, {3, 0, misleading}}, {{1, 2, "a"}, {3, 4, `{"from":5}`}}} {
+		if got := hasEnded(encode(periods)); got != (periods[len(periods)-1].Until != 0) {
+			t.Errorf("%v has ended: %v", periods, got)
+		}
+	}
+}

@@ -99,6 +99,7 @@ type Archive struct {
 	pulses    map[uint64]*pulse
 	dirty     []*series // those that have changed since they were in the journal
 	beating   []*pulse  // likewise
+	lastDirty int       // the length of dirty when it last grew
 	unbound   []*series // includes all series without a binding; see noteUnbound
 	rewrite   bool      // the next flush is a checkpoint
 	recovered bool      // the journal of the previous run was read

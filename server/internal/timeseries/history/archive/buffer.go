@@ -81,9 +81,15 @@ func (a *Archive) endRun(s *series) {
 }
 
 func (a *Archive) markDirty(s *series) {
-	if !s.dirty {
-		s.dirty, a.dirty = true, append(a.dirty, s)
+	if s.dirty {
+		return
 	}
+
+	if a.dirty == nil { // a flush has taken the list, and growing it anew would allocate five times its size
+		a.dirty = make([]*series, 0, a.lastDirty+a.lastDirty/4)
+	}
+	s.dirty, a.dirty = true, append(a.dirty, s)
+	a.lastDirty = len(a.dirty)
 }
 
 // snapshot is cheap: buffers and pulses are only appended to. mu is held.
