@@ -52,6 +52,8 @@ type Request struct {
 	Verbatim, Counted bool
 	// Steps asks for only the samples that it needs. A sum of Counted gets all.
 	Steps steps.Grid
+	// Scratch may be memory for the points that this node has stored, as in Archive.ReadInto.
+	Scratch *[]archive.Point
 }
 
 func (q *Request) cadence() cadence.Mode {
@@ -223,7 +225,7 @@ func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, p
 	for n, i := range part {
 		wanted[n], ranges[n] = keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit, Cadence: q.cadence(), Steps: q.Steps}
 	}
-	results, err := h.archive.ReadMany(ctx, wanted, ranges, limit)
+	results, err := h.archive.ReadInto(ctx, q.Scratch, wanted, ranges, limit)
 	if err != nil && len(part) > 1 && ctx.Err() == nil { // one damaged series must not hide the others
 		h.readOwn(ctx, q, keys, part[:len(part)/2], max(1, limit/2), out)
 		h.readOwn(ctx, q, keys, part[len(part)/2:], max(1, limit/2), out)

@@ -90,6 +90,9 @@ type batchSource struct {
 	part  []int
 	all   []series
 	uses  map[*labels.Matcher]*use
+
+	direct   *direct   // may be nil
+	withheld []*series // from the engine, and left to direct
 }
 
 func (s *batchSource) Querier(int64, int64) (storage.Querier, error) { return s, nil }
@@ -114,7 +117,28 @@ func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectH
 			one.metric, set.rest = metrics[i], append(set.rest, one)
 		}
 	}
+
+	hasRollups := func(one *series) bool { return len(one.runs) > 0 }
+	if s.direct != nil && !slices.ContainsFunc(set.rest, hasRollups) {
+		s.withheld, set.rest = set.rest, nil
+	}
 	return set
+}
+
+// addWithheld evaluates the series that the engine did not get. It adds them in the order of the
+// engine's results, since that affects how a sum is rounded.
+func (s *batchSource) addWithheld(ctx context.Context, result *batchResult) (err error) {
+	slices.SortFunc(s.withheld, func(a, b *series) int { return labels.Compare(a.metric, b.metric) })
+	var points []promql.FPoint
+	for _, one := range s.withheld {
+		if points, err = s.direct.evaluate(ctx, points[:0], one.floats); err != nil {
+			return s.engine.explain(ctx, err)
+		}
+		if len(points) > 0 {
+			result.addPoints(s.batch, one.metric, points)
+		}
+	}
+	return nil
 }
 
 func (b *batch) skips(s *series) bool {
@@ -142,9 +166,10 @@ func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result 
 		return r.engine.explain(ctx, err)
 	}
 	defer prepared.Close()
-	from.uses = usesOf(prepared)
+	from.uses, from.direct = usesOf(prepared), directOf(prepared)
 	evaluated := prepared.Exec(ctx)
-	if r.release(from.all); evaluated.Err != nil {
+	defer r.release(from.all)
+	if evaluated.Err != nil {
 		return r.engine.explain(ctx, evaluated.Err)
 	}
 	for n, i := range part {
@@ -158,29 +183,34 @@ func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result 
 		}
 	}
 	result.add(b, evaluated)
-	return nil
+	return from.addWithheld(ctx, result)
 }
 
 // add includes the values of single series in the totals of their groups.
 func (r *batchResult) add(b *batch, evaluated *promql.Result) {
-	steps, start, step := b.question.steps(), b.question.start.UnixMilli(), max(1, b.question.step.Milliseconds())
-	totalOf := func(metric labels.Labels) *total {
-		i, _ := strconv.Atoi(metric.Get(memberLabel)) // every function of a batch keeps it
-		t := &r.totals[b.groups[i]]
-		t.grow(steps)
-		return t
-	}
 	switch values := evaluated.Value.(type) {
 	case promql.Vector:
 		for i := range values {
-			totalOf(values[i].Metric).add(b.operation, 0, 1, values[i].F)
+			r.totalOf(b, values[i].Metric).add(b.operation, 0, 1, values[i].F)
 		}
 	case promql.Matrix:
 		for i := range values {
-			t := totalOf(values[i].Metric)
-			for _, p := range values[i].Floats {
-				t.add(b.operation, int((p.T-start)/step), 1, p.F)
-			}
+			r.addPoints(b, values[i].Metric, values[i].Floats)
 		}
 	}
+}
+
+func (r *batchResult) addPoints(b *batch, metric labels.Labels, points []promql.FPoint) {
+	t, start, step := r.totalOf(b, metric), b.question.start.UnixMilli(), max(1, b.question.step.Milliseconds())
+	for _, p := range points {
+		t.add(b.operation, int((p.T-start)/step), 1, p.F)
+	}
+}
+
+// totalOf returns the total of the group that a series of the batch belongs to.
+func (r *batchResult) totalOf(b *batch, metric labels.Labels) *total {
+	i, _ := strconv.Atoi(metric.Get(memberLabel)) // every function of a batch keeps it
+	t := &r.totals[b.groups[i]]
+	t.grow(b.question.steps())
+	return t
 }

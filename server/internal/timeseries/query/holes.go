@@ -47,6 +47,10 @@ func withoutMissedPolls(page *history.Series, from int64, w window) {
 	if w.length == 0 || w.function != "increase" && w.function != "rate" {
 		return
 	}
+	if allGood(page.Points) {
+		return
+	}
+
 	longest := w.length / briefShare
 	if w.until-w.from > w.length+1 { // in some step, the failure is at the edge of the range
 		longest /= briefShare
@@ -75,4 +79,13 @@ func withoutMissedPolls(page *history.Series, from int64, w window) {
 		kept = kept[:good+1]
 	}
 	page.Points = kept
+}
+
+func allGood(points []archive.Point) bool {
+	for i := range points {
+		if points[i].Code != 0 {
+			return false
+		}
+	}
+	return true
 }

@@ -3,6 +3,7 @@ package query
 import (
 	"maps"
 	"slices"
+	"sync"
 
 	"banyan/server/internal/timeseries/query/lineage"
 
@@ -12,6 +13,9 @@ import (
 
 // anything is the pattern of a matcher that only mentions its label.
 const anything = ".*"
+
+// matchAnything is compiled once, and copied for each label.
+var matchAnything = sync.OnceValue(func() *labels.Matcher { return labels.MustNewMatcher(labels.MatchRegexp, "", anything) })
 
 // naming decides which of Banyan's labels the metrics of one query have: those that it mentions. Any
 // other would take part in matching and grouping, and so change what the query means.
@@ -111,7 +115,9 @@ func (n *naming) noteCall(e *parser.Call) {
 // mentions returns matchers that allow anything, and tell a selector what its query mentions.
 func (n *naming) mentions() (matchers []*labels.Matcher) {
 	for name := range n.mentioned {
-		matchers = append(matchers, labels.MustNewMatcher(labels.MatchRegexp, name, anything))
+		m := *matchAnything()
+		m.Name = name
+		matchers = append(matchers, &m)
 	}
 	return matchers
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/promql"
-	"golang.org/x/sync/errgroup"
 )
 
 // reasonBuckets is the reason of a gap in which only some buckets of a native histogram were found.
@@ -105,12 +104,7 @@ func (s *source) assemble(ctx context.Context, w window, anchors []variable) ([]
 }
 
 func eachOwner(ctx context.Context, found []variable, do func(context.Context, []int) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(fetchedAtOnce)
-	for _, indexes := range byOwner(found) {
-		group.Go(func() error { return do(ctx, indexes) })
-	}
-	return group.Wait()
+	return eachPart(ctx, byOwner(found), do)
 }
 
 // familiesOf groups anchors: a histogram has another for each form and suffix that it has had.

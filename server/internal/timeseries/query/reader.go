@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"banyan/access"
@@ -58,6 +59,9 @@ func (r *reader) read(ctx context.Context, of []model.Address, w window) ([]seri
 	return r.readFrom(ctx, of, w, false)
 }
 
+// idlePoints has memory for the points of a page, which are converted before the next is fetched.
+var idlePoints = sync.Pool{New: func() any { return new([]archive.Point) }}
+
 // readFrom is read. If the owner is known to be silent, it reads only copies: waiting for it again
 // would cost the query the answers of the others.
 func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, silent bool) ([]series, error) {
@@ -65,9 +69,13 @@ func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, sil
 	for i := range all {
 		queue[i], all[i].next = i, w.from
 	}
+	scratch := idlePoints.Get().(*[]archive.Point) //nolint:forcetypeassert // nothing else is stored
+	defer idlePoints.Put(scratch)
+
 	for size := history.MaxAddresses; len(queue) > 0; {
 		part := queue[:min(len(queue), size)]
 		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent, Counted: w.sums(), Steps: w.steps}
+		q.Scratch, *scratch = scratch, (*scratch)[:0]
 		q.Addresses, q.From = make([]model.Address, len(part)), make([]int64, len(part))
 		for n, i := range part {
 			q.Addresses[n], q.From[n] = of[i], all[i].next
@@ -137,14 +145,20 @@ func (s *series) add(page *history.Series, w window) int {
 	if w.sums() {
 		s.sameTime = cmp.Or(s.sameTime, page.SameTime)
 	}
+
 	before := len(s.floats)
-	s.floats = slices.Grow(s.floats, len(page.Points))
+	s.addPoints(page, w)
+	return len(s.floats) - before
+}
+
+func (s *series) addPoints(page *history.Series, w window) {
+	floats, counts := slices.Grow(s.floats, len(page.Points)), w.counts()
 	for i := range page.Points {
 		p := &page.Points[i]
-		if n := len(s.floats); n > 0 && p.Time <= s.floats[n-1].T {
+		if n := len(floats); n > 0 && p.Time <= floats[n-1].T {
 			continue // each page begins with the sample before it
 		}
-		if s.inBad || !p.Good() {
+		if s.inBad || p.Code != 0 {
 			s.noteFailure(p, w)
 		}
 		if s.inGap {
@@ -152,15 +166,17 @@ func (s *series) add(page *history.Series, w window) int {
 		}
 		number := staleMarker
 		s.heldBack = p.Code == model.QualityHeldBack.Code()|tree.NoValue
-		uncounted := i > 0 && p.Repeats(page.Points[i-1]) && w.counts()
-		if p.Usable() && !uncounted {
+		uncounted := counts && i > 0 && p.Repeats(page.Points[i-1])
+		if p.Code == 0 && page.Type == model.TypeFloat64 && !uncounted { // nearly all; the methods would copy the point
+			number = math.Float64frombits(p.Bits)
+		} else if p.Usable() && !uncounted {
 			number = p.Number(page.Type)
 		} else if p.IsGap() && w.lacks(p, page) {
 			s.beginGap(p, w)
 		}
-		s.floats = append(s.floats, promql.FPoint{T: p.Time, F: number})
+		floats = append(floats, promql.FPoint{T: p.Time, F: number})
 	}
-	return len(s.floats) - before
+	s.floats = floats
 }
 
 // noteFailure follows the times in which a value exists, but is not good. The wait for a first

@@ -234,21 +234,31 @@ func (s *source) gather(ctx context.Context, one *selector, from, until int64, l
 func (s *source) selectSamples(ctx context.Context, w window, at posrange.Pos, found []variable) ([]*series, error) {
 	found, earlier := joinTwins(found, w.from, w.until)
 	all := make([]*series, len(found))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(fetchedAtOnce)
-	for _, part := range inParallel(byOwner(found), w) {
-		group.Go(func() error {
-			read, err := s.fetchJoined(ctx, addressesOf(found, part), earlier, w, false)
-			for n := range read {
-				all[part[n]] = &read[n]
-			}
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
+	err := eachPart(ctx, inParallel(byOwner(found), w), func(ctx context.Context, part []int) error {
+		read, err := s.fetchJoined(ctx, addressesOf(found, part), earlier, w, false)
+		for n := range read {
+			all[part[n]] = &read[n]
+		}
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	return s.label(all, found, w, at), nil
+}
+
+// eachPart calls do for up to fetchedAtOnce parts at a time, until one fails.
+func eachPart(ctx context.Context, parts [][]int, do func(context.Context, []int) error) error {
+	if len(parts) == 1 { // growing the stack of a new goroutine would be a tenth of a small query
+		return do(ctx, parts[0])
+	}
+
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(fetchedAtOnce)
+	for _, part := range parts {
+		group.Go(func() error { return do(ctx, part) })
+	}
+	return group.Wait()
 }
 
 // inParallel splits the variables of each owner if it has so much to decode that more CPUs help.

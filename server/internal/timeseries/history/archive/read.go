@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 
 	"banyan/server/internal/timeseries/history/archive/cadence"
@@ -25,6 +26,12 @@ func (a *Archive) Read(ctx context.Context, key Key, r Range) (Result, error) {
 //
 // Reads run beside each other and beside the writer.
 func (a *Archive) ReadMany(ctx context.Context, keys []Key, ranges []Range, limit int) ([]Result, error) {
+	return a.ReadInto(ctx, nil, keys, ranges, limit)
+}
+
+// ReadInto is ReadMany for a caller that reuses the memory of the points. They are appended to a
+// list, unless that is nil, and the results are valid until the list is overwritten.
+func (a *Archive) ReadInto(ctx context.Context, into *[]Point, keys []Key, ranges []Range, limit int) ([]Result, error) {
 	results, left := make([]Result, len(keys)), limit
 	for done := 0; done < len(keys); {
 		if limit > 0 && left <= 0 {
@@ -44,7 +51,7 @@ func (a *Archive) ReadMany(ctx context.Context, keys []Key, ranges []Range, limi
 				if limit > 0 && (r.Limit == 0 || r.Limit > left) {
 					r.Limit = left
 				}
-				if err := cmp.Or(ctx.Err(), a.read(ctx, &views[i], r, result)); err != nil {
+				if err := cmp.Or(ctx.Err(), a.read(ctx, &views[i], r, result, into)); err != nil {
 					return err
 				}
 				for i := range result.Points {
@@ -65,7 +72,7 @@ type readScratch struct{ buffered, found []Point }
 
 var idleScratch = sync.Pool{New: func() any { return &readScratch{} }}
 
-func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Result) error {
+func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Result, into *[]Point) error {
 	key, now, from := v.Asked, a.now(), r.From
 	if r.Step != 0 || r.Cadence == cadence.Counted {
 		from = 0 // periods begin earlier, rollups may end earlier, and intervals are learnt from earlier points
@@ -90,7 +97,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
 		result.Points, r.Steps = scratch.found[:0], a.stepsOf(v, r)
 		err = a.visiblePoints(ctx, v, r, result)
-		scratch.found, result.Points = result.Points, append([]Point(nil), result.Points...)
+		scratch.found, result.Points = result.Points, copyInto(into, result.Points)
 		err = cmp.Or(err, v.ApplyCadence(ctx, r, now, result))
 		v.Conversion.Points(result.Points)
 		result.SameTime = a.doubtfulSameTime(key, result.Points)
@@ -101,6 +108,15 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	a.markHoles(key, r, result)
 	a.markLost(key, r, result)
 	return err
+}
+
+// copyInto returns a copy of some points, which is at the end of a list unless that is nil.
+func copyInto(list *[]Point, points []Point) []Point {
+	if list == nil {
+		return append([]Point(nil), points...)
+	}
+	*list = append(*list, points...)
+	return slices.Clip((*list)[len(*list)-len(points):])
 }
 
 // stepsOf returns the steps of a range, cut wherever a gap may be added to the stored points.
