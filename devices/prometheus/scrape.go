@@ -14,6 +14,8 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // What the driver accepts. Client libraries switch to OpenMetrics or to UTF-8 names as soon as those
@@ -32,6 +34,7 @@ type buffers struct {
 	body   bytes.Buffer
 	text   []byte // the body without its values
 	values []measurement
+	unzip  gzip.Reader // faster than the one of net/http
 }
 
 var bufferPool = sync.Pool{New: func() any { return &buffers{} }}
@@ -44,6 +47,22 @@ func (b *buffers) release() {
 		b.body.Reset()
 		bufferPool.Put(b)
 	}
+}
+
+// read takes the body of a response, up to one byte more than maxBody once it is decompressed.
+func (b *buffers) read(response *http.Response) error {
+	from := io.Reader(response.Body)
+	if strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
+		if err := b.unzip.Reset(from); errors.Is(err, io.EOF) { // the body is empty
+			return nil
+		} else if err != nil {
+			return err
+		}
+		from = &b.unzip
+	}
+
+	_, err := b.body.ReadFrom(io.LimitReader(from, maxBody+1))
+	return err
 }
 
 // scrape fetches and parses the metrics, and returns their size in bytes.
@@ -63,7 +82,7 @@ func (d *device) scrape(ctx context.Context, b *buffers) (*scraped, int64, error
 	case response.StatusCode != http.StatusOK:
 		return nil, 0, model.Errorf(model.KindInvalid, "the server answers %s", response.Status)
 	}
-	_, err = b.body.ReadFrom(io.LimitReader(response.Body, maxBody+1))
+	err = b.read(response)
 	body := b.body.Bytes()
 	switch {
 	case err != nil:
@@ -91,6 +110,7 @@ func (d *device) get(ctx context.Context, accept string) (*http.Response, error)
 		return nil, err
 	}
 	request.Header.Set("Accept", accept)
+	request.Header.Set("Accept-Encoding", "gzip")
 	if deadline, limited := ctx.Deadline(); limited {
 		// Exporters that probe a target give up at this timeout. The margin leaves time for their
 		// response to arrive.

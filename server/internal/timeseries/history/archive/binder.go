@@ -255,7 +255,7 @@ func (r *recorder) bind(c *tree.Context) {
 	latest := r.cfg.Tree.Latest([]tree.SlotRun{c.Slots})
 	for i, slot := range latest.Slots {
 		if s := r.slots.at(slot); s != nil && s.since == 0 && latest.Versions[i] > s.taken && latest.Versions[i] <= r.unread {
-			r.record(s, pointAt(&latest, i), 0, r.now())
+			r.record(s, pointAt(&latest, i, s.key.Type), 0, r.now())
 		}
 	}
 }

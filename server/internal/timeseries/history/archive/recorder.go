@@ -146,9 +146,9 @@ func (r *recorder) recordRun(run *tree.Run) {
 		}
 		s.formerUnit = slot != s.ringSlot
 		if s.key.scraped {
-			r.recordScraped(s, pointAt(run, i), run.Source[i], millis(run.Owner[i]), positionAt(run, i))
+			r.recordScraped(s, pointAt(run, i, s.key.Type), run.Source[i], millis(run.Owner[i]), positionAt(run, i))
 		} else {
-			r.record(s, pointAt(run, i), run.Source[i], millis(run.Owner[i]))
+			r.record(s, pointAt(run, i, s.key.Type), run.Source[i], millis(run.Owner[i]))
 		}
 		s.formerUnit = false
 	}
@@ -170,12 +170,13 @@ func positionAt(run *tree.Run, i int) uint64 {
 	return run.First + uint64(i)
 }
 
-// pointAt returns a sample of a run, without a time.
-func pointAt(run *tree.Run, i int) Point {
+// pointAt returns a sample of a run, without a time. The type spares a number the look at Boxed,
+// which would miss the CPU's cache.
+func pointAt(run *tree.Run, i int, t model.Type) Point {
 	p := Point{Code: run.Quality[i]}
 	switch {
 	case p.Code&tree.NoValue != 0:
-	case run.Boxed == nil || run.Boxed[i].Type().IsScalar():
+	case t.IsScalar() || run.Boxed == nil || run.Boxed[i].Type().IsScalar():
 		p.Bits = run.Bits[i]
 	case run.Boxed[i].Type() == model.TypeString:
 		p.Text = run.Boxed[i].Text()
