@@ -136,6 +136,25 @@ func TestQueriesReadOnlyWhatTheirStepsNeed(t *testing.T) {
 	}
 	t.Run("results are those of PromQL over all samples", agrees)
 
+	t.Run("a lone batch that the owner reads in halves has each series in its group", func(t *testing.T) {
+		const text, step = "max by (path) (rate(setpoint[1h] offset 5m))", 7 * time.Minute
+		start := end.Add(-20 * time.Hour)
+		q, err := plain.NewRangeQuery(t.Context(), reference, nil, text, start, end, step)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want, err := q.Exec(t.Context()).Matrix()
+		got, failed := site.query.Range(t.Context(), administrator, text, start, end, step)
+		if err != nil || failed != nil || len(want) != devices || len(got.GetSeries()) != devices {
+			t.Fatalf("%d series (%v), want %d (%v)", len(got.GetSeries()), failed, len(want), err)
+		}
+		for i, s := range got.GetSeries() {
+			if !slices.EqualFunc(s.GetValues(), want[i].Floats, func(v float64, p promql.FPoint) bool { return v == p.F }) {
+				t.Errorf("got %v, want %v", s, want[i])
+			}
+		}
+	})
+
 	t.Run("the limit counts what is held at once", func(t *testing.T) {
 		_, err := tight.Range(t.Context(), administrator, "setpoint", end.Add(-24*time.Hour), end, 15*time.Second)
 		if model.KindOf(err) != model.KindExhausted || !strings.Contains(err.Error(), "20000 samples") || !strings.Contains(err.Error(), "limits.query_samples") {

@@ -105,12 +105,13 @@ type batches struct {
 func (all *batches) evaluate(ctx context.Context, part []int) error {
 	steps, samples := all.template.question.steps(), min(batchSamples, all.engine.cfg.MaxSamples/10)
 	size := max(1, min(history.MaxAddresses, samples/max(steps, int(all.span/usualInterval))))
-	state := &ownerState{}
+	state, alone := &ownerState{}, len(part) <= size
 	running, ctx := errgroup.WithContext(ctx)
 	running.SetLimit(batchesAtOnce)
 	for len(part) > 0 && ctx.Err() == nil {
 		b := all.template
 		b.mounted, b.owner = all.found[part[0]].mounted, state
+		b.alone = alone
 		var numbers []int32 // of the batch's groups in the query
 		local := map[int32]uint32{}
 		for _, i := range part[:min(size, len(part))] {

@@ -23,6 +23,7 @@ type batch struct {
 	earlier   predecessors
 	mounted   bool
 	apart     bool // each address is a group of its own
+	alone     bool // its owner has no other in this selector
 	owner     *ownerState
 	// forConsumer leaves out the series whose owner is missing, and skipHoles those with holes: the
 	// consumer may have copies of them.
@@ -103,12 +104,7 @@ func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectH
 		return set
 	}
 	w.steps = s.uses[matchers[0]].steps(hints)
-	addresses := make([]model.Address, len(s.part))
-	for n, i := range s.part {
-		addresses[n] = s.batch.addresses[i]
-	}
-	var err error
-	if s.all, err = s.fetchJoined(ctx, addresses, s.batch.earlier, w, s.batch.owner.silent.Load()); err != nil {
+	if err := s.readPart(ctx, w); err != nil {
 		return storage.ErrSeriesSet(err)
 	}
 	metrics := memberLabels()
@@ -123,6 +119,29 @@ func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectH
 		s.withheld, set.rest = set.rest, nil
 	}
 	return set
+}
+
+// readPart fills in all, also with an error. A lone batch of this node takes the CPUs that several would.
+func (s *batchSource) readPart(ctx context.Context, w window) error {
+	b, size := s.batch, len(s.part)
+	if b.alone && !b.mounted && w.samples(size) >= worthSplitting {
+		size = (size + batchesAtOnce - 1) / batchesAtOnce
+	}
+
+	s.all = make([]series, len(s.part))
+	positions := make([]int, len(s.part))
+	for n := range positions {
+		positions[n] = n
+	}
+	return eachPart(ctx, slices.Collect(slices.Chunk(positions, size)), func(ctx context.Context, some []int) error {
+		addresses := make([]model.Address, len(some))
+		for k, n := range some {
+			addresses[k] = b.addresses[s.part[n]]
+		}
+		read, err := s.fetchJoined(ctx, addresses, b.earlier, w, b.owner.silent.Load())
+		copy(s.all[some[0]:], read)
+		return err
+	})
 }
 
 // addWithheld evaluates the series that the engine did not get. It adds them in the order of the

@@ -19,6 +19,8 @@ import (
 const (
 	// fetchedAtOnce is how many owners are asked at a time.
 	fetchedAtOnce = 32
+	// worthSplitting is how many samples take long enough to decode that another CPU helps.
+	worthSplitting = 20_000
 	// lastTime is the latest that history has, in the year 2262.
 	lastTime = math.MaxInt64 / 1_000_000
 )
@@ -179,6 +181,11 @@ type window struct {
 	steps       steps.Grid
 }
 
+// samples estimates how many some series have in the window.
+func (w *window) samples(series int) int64 {
+	return int64(series) * ((w.until - w.from) / usualInterval)
+}
+
 func windowOf(hints *storage.SelectHints) window {
 	from := hints.Start
 	if hints.Range == 0 {
@@ -263,10 +270,9 @@ func eachPart(ctx context.Context, parts [][]int, do func(context.Context, []int
 
 // inParallel splits the variables of each owner if it has so much to decode that more CPUs help.
 func inParallel(owners [][]int, w window) (parts [][]int) {
-	const worthSplitting, maxParts = 20_000, 4 // samples, and parts of one owner
+	const maxParts = 4 // of one owner
 	for _, indexes := range owners {
-		samples := int64(len(indexes)) * ((w.until - w.from) / usualInterval)
-		n := int(max(1, min(samples/worthSplitting, maxParts, int64(fetchedAtOnce/len(owners)))))
+		n := int(max(1, min(w.samples(len(indexes))/worthSplitting, maxParts, int64(fetchedAtOnce/len(owners)))))
 		parts = slices.AppendSeq(parts, slices.Chunk(indexes, (len(indexes)+n-1)/n))
 	}
 	return parts
