@@ -115,27 +115,6 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-func TestControlGroups(t *testing.T) {
-	root := t.TempDir()
-	for name, text := range map[string]string{
-		"a/b/memory.max": "max\n", "a/b/memory.current": "5\n", "a/memory.max": "100\n", "a/memory.current": "50\n", "memory.max": "1000\n", "cgroup": "1:name=x:/y\n0::/a/b\n",
-	} {
-		path := filepath.Join(root, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if g := cgroup(filepath.Join(root, "cgroup"), root); g != (group{50, 100}) {
-		t.Error(g)
-	}
-	if g := cgroup(filepath.Join(root, "none"), root); g != (group{}) {
-		t.Error(g)
-	}
-}
-
 func TestCertificates(t *testing.T) {
 	now := time.Now()
 	c := &x509.Certificate{NotBefore: now.Add(-time.Hour), NotAfter: now.Add(48 * time.Hour), DNSNames: []string{"hq"}}

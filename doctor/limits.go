@@ -2,10 +2,11 @@ package doctor
 
 import (
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"strconv"
 	"strings"
+
+	"banyan/internal/memlimit"
 
 	"golang.org/x/sys/unix"
 )
@@ -41,12 +42,16 @@ func openFiles(used int, most uint64) Finding {
 // Memory checks the memory limit of the process's control group, and whether the Go runtime has a
 // limit too.
 func Memory() Finding {
-	return memory(cgroup("/proc/self/cgroup", "/sys/fs/cgroup"), debug.SetMemoryLimit(-1))
+	used, most := memlimit.Cgroup()
+	return memory(group{used, most}, debug.SetMemoryLimit(-1))
 }
 
 // MemoryAllowed returns the memory limit of the process's control group in bytes, or 0 if there is
 // none.
-func MemoryAllowed() int64 { return cgroup("/proc/self/cgroup", "/sys/fs/cgroup").most }
+func MemoryAllowed() int64 {
+	_, most := memlimit.Cgroup()
+	return most
+}
 
 // group is the memory usage and limit of a control group, in bytes; most is 0 if there is no limit.
 type group struct{ used, most int64 }
@@ -62,49 +67,11 @@ func memory(g group, program int64) Finding {
 	case g.used > g.most-g.most/20:
 		return Found("memory", Failed, remedy, "%s of %s are in use", Size(g.used), Size(g.most))
 	case program == none:
-		return Found("memory", Warning, "set limits.memory in the node's configuration file to 90% of that limit", "%s of %s are in use, and the program does not know of that limit", Size(g.used), Size(g.most))
+		return Found("memory", Warning, "call KeepMemory of the node's Ceilings, or set GOMEMLIMIT below that limit", "%s of %s are in use, and the program does not know of that limit", Size(g.used), Size(g.most))
 	case g.used > g.most-g.most/5:
 		return Found("memory", Warning, remedy, "%s of %s are in use", Size(g.used), Size(g.most))
 	}
 	return Good("memory", "%s of %s are in use", Size(g.used), Size(g.most))
-}
-
-// cgroup reads the limits of cgroup v2. The lowest limit of all enclosing groups applies.
-func cgroup(membership, root string) group {
-	raw, err := os.ReadFile(membership)
-	if err != nil {
-		return group{}
-	}
-	var tightest group
-	for line := range strings.Lines(string(raw)) {
-		path, is := strings.CutPrefix(strings.TrimSpace(line), "0::")
-		if !is {
-			continue
-		}
-		for dir := filepath.Join(root, path); strings.HasPrefix(dir, root); dir = filepath.Dir(dir) {
-			most := number(filepath.Join(dir, "memory.max"))
-			if most > 0 && (tightest.most == 0 || most < tightest.most) {
-				tightest = group{number(filepath.Join(dir, "memory.current")), most}
-			}
-			if dir == root {
-				break
-			}
-		}
-	}
-	return tightest
-}
-
-// number reads a file that holds a number, and returns 0 if it does not.
-func number(file string) int64 {
-	raw, err := os.ReadFile(file)
-	if err != nil {
-		return 0
-	}
-	n, err := strconv.ParseInt(strings.TrimSpace(string(raw)), 10, 64)
-	if err != nil {
-		return 0
-	}
-	return n
 }
 
 // Ping checks that the process may send ICMP echo requests, through CAP_NET_RAW or

@@ -53,6 +53,8 @@ var folders = []folder{
 		above: "injecting a bug converts no values"},
 	{name: "internal/formats", layer: 1, shared: true,
 		above: "injecting a bug stores nothing"},
+	{name: "internal/memlimit", layer: 1, shared: true,
+		above: "injecting a bug does not depend on the memory limit"},
 	{name: "internal/clip", layer: 1, shared: true,
 		above: "injecting a bug shortens no text"},
 	{name: "internal/lazyregexp", layer: 1, shared: true,

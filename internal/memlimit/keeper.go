@@ -1,0 +1,132 @@
+package memlimit
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"os"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
+)
+
+// keeper holds the limits of the process.
+type keeper struct {
+	size, declared atomic.Int64
+
+	mu       sync.Mutex // guards the rest
+	detector *detector  // nil until Keep
+	setting  int64
+	setSoft  func(int64) int64 // nil where GOMEMLIMIT decides
+	soft     int64
+	status   Status
+	watchers map[*func(Status)]bool
+}
+
+var process keeper
+
+// Keep limits the process to a setting in bytes, or to what the system allows if that is less or
+// the setting is 0. Without a setting, GOMEMLIMIT remains the runtime's soft limit. Until Keep is
+// called, the package knows no limit.
+func Keep(setting int64) {
+	setSoft := debug.SetMemoryLimit
+	if setting == 0 && os.Getenv("GOMEMLIMIT") != "" {
+		setSoft = nil
+	}
+
+	process.mu.Lock()
+	process.detector, process.setting, process.setSoft = newDetector(os.DirFS("/")), setting, setSoft
+	process.mu.Unlock()
+	Update()
+}
+
+// Update reads the limits and the usage again, adjusts the soft limit, and calls the watchers. A
+// program calls it about once a second, and after each garbage collection.
+func Update() {
+	status, watchers := process.update(readUsage)
+	for _, watch := range watchers {
+		(*watch)(status)
+	}
+}
+
+func (k *keeper) update(read func(own int64) usage) (Status, []*func(Status)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.detector == nil {
+		return Status{}, nil
+	}
+
+	limits := k.detector.limits(k.setting)
+	k.size.Store(smallest(limits))
+	if k.setSoft != nil {
+		k.declared.Store(cmp.Or(k.setting, smallestOf(limits, SourceCgroup)/10*9, math.MaxInt64))
+	}
+
+	var soft int64
+	k.status, soft = budget(limits, read(k.detector.own()))
+	soft = cmp.Or(soft, math.MaxInt64)
+	if differs := max(soft-k.soft, k.soft-soft) > soft/256; differs && k.setSoft != nil {
+		k.soft = soft
+		k.setSoft(soft)
+	}
+	return k.status, slices.Collect(maps.Keys(k.watchers))
+}
+
+func smallest(limits []limit) (bytes int64) {
+	for _, l := range limits {
+		bytes = lowest(bytes, l.bytes)
+	}
+	return bytes
+}
+
+func smallestOf(limits []limit, source string) int64 {
+	return smallest(slices.DeleteFunc(slices.Clone(limits), func(l limit) bool { return l.source != source }))
+}
+
+// Current returns the status at the last Update.
+func Current() Status {
+	process.mu.Lock()
+	defer process.mu.Unlock()
+	return process.status
+}
+
+// Watch has a function called by each Update. One call may still arrive after stop.
+func Watch(watch func(Status)) (stop func()) {
+	process.mu.Lock()
+	defer process.mu.Unlock()
+	if process.watchers == nil {
+		process.watchers = map[*func(Status)]bool{}
+	}
+	process.watchers[&watch] = true
+
+	return func() {
+		process.mu.Lock()
+		defer process.mu.Unlock()
+		delete(process.watchers, &watch)
+	}
+}
+
+// Size returns the smallest limit in bytes, or math.MaxInt64 if none is known. It does not depend on
+// usage and costs nothing, so buffers are sized by it.
+func Size() int64 { return cmp.Or(process.size.Load(), math.MaxInt64) }
+
+// Declared returns what an administrator has chosen: the setting, or else GOMEMLIMIT, or else 90% of
+// the cgroup's limit, or else math.MaxInt64. Unlike the soft limit, it does not follow usage.
+func Declared() int64 { return cmp.Or(process.declared.Load(), debug.SetMemoryLimit(-1)) }
+
+// Detect returns what Size will after Keep with a setting.
+func Detect(setting int64) int64 {
+	return cmp.Or(smallest(newDetector(os.DirFS("/")).limits(setting)), math.MaxInt64)
+}
+
+// Cgroup returns the lowest limit of the process's control groups and that group's usage, in bytes,
+// or zeros if there is no limit. It does not need Keep.
+func Cgroup() (used, bytes int64) {
+	for _, l := range newDetector(os.DirFS("/")).cgroups() {
+		if bytes == 0 || l.bytes <= bytes {
+			used, bytes = l.used, l.bytes
+		}
+	}
+	return used, bytes
+}
