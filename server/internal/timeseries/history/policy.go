@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/timeseries/history/archive"
@@ -187,6 +188,7 @@ func settingsOf(configured map[model.ContextID]tree.Context, origin controller.O
 		MaxBytes:  cmp.Or(limits.SettingNamed("max_bytes").Int64(), archive.FollowDisk),
 		MaxSeries: int(limits.SettingNamed("max_series").Int64()),
 		MaxRate:   int(limits.SettingNamed("max_rate").Int64()),
+		Memory:    memlimit.Size,
 		UnitsOf:   declared.lookup(),
 		RuleOf: func(key archive.Key) *archive.Rule {
 			if key.IsCopy() {

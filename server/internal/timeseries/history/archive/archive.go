@@ -41,6 +41,8 @@ type Settings struct {
 	MaxBytes  int64 // of the file and its write-ahead log, at least MinBytes
 	MaxSeries int   // variables that are recorded at a time
 	MaxRate   int   // samples a second
+	// Memory returns the memory limit of the process in bytes. It may be nil.
+	Memory func() int64
 	// RuleOf returns how a variable is recorded, or how long its copy is stored.
 	RuleOf func(Key) *Rule
 	// Reaches is false where nothing at or below a path is recorded.
@@ -294,13 +296,15 @@ func (a *Archive) report(ctx context.Context, err error) {
 func (a *Archive) now() int64 { return a.cfg.Now().UnixMilli() }
 
 // bufferLimit is the size of all buffers at which samples are shed.
-func (s *Settings) bufferLimit() int { return int(min(256<<20, s.MaxBytes/8)) }
+func (s *Settings) bufferLimit() int {
+	return min(int(min(256<<20, s.MaxBytes/8)), s.memoryShare(shedShare))
+}
 
 // isCrowded reports whether the buffers are large enough for compaction to pay. mu is held.
 func (a *Archive) isCrowded() bool {
 	// Appended samples often come in bulk.
 	appended := max(0, len(a.series)-a.status.Series)
-	return a.buffered >= min(2<<20+1024*a.status.Series+4096*appended, a.settings.Load().bufferLimit()/2)
+	return a.buffered >= min(2<<20+1024*a.status.Series+4096*appended, a.settings.Load().compactLimit())
 }
 
 func signal(wake chan struct{}) {

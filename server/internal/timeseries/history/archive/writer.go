@@ -174,7 +174,7 @@ func (a *Archive) chooseBuffers() (chosen []*series) {
 			others, left = append(others, s), left+len(s.buffer)
 		}
 	}
-	if a.changes.compacted = a.changes.advance(now); left > a.settings.Load().bufferLimit()/4 {
+	if a.changes.compacted = a.changes.advance(now); left > a.settings.Load().compactLimit()/2 {
 		return append(chosen, others...)
 	}
 	return chosen
