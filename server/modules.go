@@ -118,7 +118,7 @@ func (n *Node) list() []controller.Module {
 		n.query.Module(),
 		n.receivers.Module(),
 		storedprofiles.Module(n.env(), n.profiles, n.devices.ProfilesChanged), // before devices, which may use them
-		n.devices.Module(),
+		n.memory.DelayAfterKill(n.devices.Module()),
 		n.brokers.Module(),
 		targets.Module(targets.Config{Env: n.env(), Router: n.router, CheckDevice: n.devices.Manager.Check}),
 		push.Module(push.Config{Tree: n.env().Tree, Router: n.router, Devices: n.devices, Keys: n.jobKeys, Senders: n.auth.Senders, EnterStream: n.api.EnterStream}),
@@ -271,7 +271,7 @@ func (n *Node) compose(context.Context) error {
 	maps.Copy(calls, n.topology.Calls())
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
-		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api, Calls: calls,
+		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api, Calls: calls, Memory: n.memory,
 	})
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"banyan/devices"
 	"banyan/doorstep"
 	"banyan/failover"
+	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/profiles"
@@ -109,6 +110,7 @@ type Node struct {
 	api         *api.API
 	catalog     *catalog.Catalog
 	system      *system.System
+	memory      *system.MemoryWatch
 
 	origin        controller.Origin
 	deviceSchemas map[model.SchemaHash]bool // with which devices are created
@@ -131,7 +133,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 
 func newNode(ctx context.Context, cfg config.Config, as role) (*Node, error) {
 	n := &Node{cfg: cfg, role: as, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, doors: config.OpenDoors{}, frames: doorstep.NewFrames()}
-	for _, step := range []func(context.Context) error{n.openStore, n.openCommits, n.openProfiles, n.compose, n.register, n.load, n.listen} {
+	for _, step := range []func(context.Context) error{n.openStore, n.watchMemory, n.openCommits, n.openProfiles, n.compose, n.register, n.load, n.listen} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
@@ -164,7 +166,7 @@ func (n *Node) openStore(ctx context.Context) error {
 		return err
 	}
 	n.subjects = subjects.New()
-	n.tree = tree.New(tree.Config{Now: n.cfg.Now, Observer: n.subjects, FirstChange: n.store.FirstChange()})
+	n.tree = tree.New(tree.Config{Now: n.cfg.Now, Observer: n.subjects, FirstChange: n.store.FirstChange(), RingSamples: ringSamples(memlimit.Size())})
 	n.subjects.Attach(n.tree)
 	n.checkpoint = store.NewCheckpoint(store.CheckpointConfig{Store: n.store, Tree: n.tree})
 	return nil
@@ -334,6 +336,10 @@ func (n *Node) Alive(ctx context.Context) bool {
 
 // Close closes files and listeners of a node that was not run.
 func (n *Node) Close() error {
+	if n.memory != nil {
+		n.memory.Close()
+	}
+
 	var problems []error
 	problems = append(problems, n.doors.Close())
 	if n.store != nil && n.term == nil { // a member keeps its files open

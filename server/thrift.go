@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/store"
@@ -45,8 +46,13 @@ const (
 	heapFree = "/memory/classes/heap/free:bytes" // and not given back to the kernel
 )
 
-// KeepThrift lets the whole program keep no more garbage than pays, until ctx ends. A program calls it once. Where GOGC is set in the environment it does nothing.
+// KeepThrift lets the whole program keep no more garbage than pays, until ctx ends. A program calls it once.
+// It also follows the memory limit, which is all that it does where GOGC is set in the environment.
 func KeepThrift(ctx context.Context) {
+	var following sync.WaitGroup
+	following.Go(func() { followMemoryLimit(ctx) })
+	defer following.Wait()
+
 	if os.Getenv("GOGC") != "" {
 		return
 	}

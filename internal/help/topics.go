@@ -238,6 +238,8 @@ var topics = map[string]string{
 	"alert/incident-policy-failing": "reference/incidents#policies",
 	"alert/incident-waiting":        "reference/incidents#paging",
 	"alert/link-down":               "reference/federation#troubleshooting-links",
+	"alert/memory-low":              "reference/operations#memory-limit",
+	"alert/out-of-memory":           "reference/operations#memory-limit",
 	"alert/node-cloned":             "reference/clones#choose-a-machine",
 	"alert/uplink-down":             "reference/federation#troubleshooting-links",
 	"alert/nobody-on-call":          "reference/on-call#who-is-notified",

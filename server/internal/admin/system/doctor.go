@@ -72,7 +72,8 @@ func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Find
 		repairedByCluster(stored, "check the leader's disk, and run `banyan cluster transfer`: a damaged follower is rebuilt from the others")
 	}
 	found = append(found, stored...)
-	found = append(found, doctor.OpenFiles(), doctor.Memory())
+	found = append(found, doctor.OpenFiles())
+	found = append(found, n.Memory.findings()...)
 	found = append(found, n.CeilingsFound()...)
 	if len(controller.OwnWhere(n.Tree, func(c *tree.Context) bool { return c.Schema.Kind == "ping" })) > 0 {
 		found = append(found, doctor.Ping())

@@ -51,6 +51,7 @@ type Config struct {
 	Backups   *backups.Backups
 	Peers     linkadmin.Peers
 	API       *api.API
+	Memory    *MemoryWatch
 	// Calls are the functions of /system that other modules implement.
 	Calls map[string]controller.SystemCall
 }

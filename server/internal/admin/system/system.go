@@ -52,7 +52,7 @@ var NodeSchema = model.Schema{
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "Last row of the audit log, as NUMBER:HASH. Save it elsewhere to verify later that the log has not been altered."},
 	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables, cabling.SystemVariables,
-		history.SystemVariables, writeVariables, upgrades.SystemVariables),
+		history.SystemVariables, writeVariables, upgrades.SystemVariables, memoryVariables),
 }
 
 // The variables of a node.
@@ -90,6 +90,7 @@ func (n *System) measureSelf(ctx context.Context) error {
 		select {
 		case <-ticker.C:
 		case <-n.measure:
+		case <-n.Memory.changed:
 		case <-ctx.Done():
 			return nil
 		}
@@ -121,6 +122,9 @@ func (n *System) PublishSelf(c *tree.Context) {
 		batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(name)), model.Sample{Value: v, Source: model.TimeOf(now)})
 	}
 	for name, v := range n.Backups.Values() {
+		add(name, v)
+	}
+	for name, v := range n.Memory.values() {
 		add(name, v)
 	}
 	add(certificateVariable.Name, n.certificateExpiry())

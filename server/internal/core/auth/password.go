@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/memlimit"
 	"banyan/model"
 
 	"golang.org/x/crypto/argon2"
@@ -48,11 +49,20 @@ type passwords struct {
 }
 
 func NewPasswords() *passwords {
-	p := &passwords{working: make(chan struct{}, 2), waiting: make(chan struct{}, 100)}
+	p := &passwords{working: make(chan struct{}, hashesAtOnce(memlimit.Size())), waiting: make(chan struct{}, 100)}
 	salt := make([]byte, 16)
 	_, _ = rand.Read(salt) // never fails
 	p.dummy = encodeHash(currentCost, salt, make([]byte, 32))
 	return p
+}
+
+// hashesAtOnce returns how many hashes may run at once under a memory limit. A small node has fewer
+// logins a second, and never a weaker hash.
+func hashesAtOnce(memory int64) int {
+	if memory < 512<<20 {
+		return 1
+	}
+	return 2
 }
 
 func (p *passwords) enter(ctx context.Context) (leave func(), err error) {

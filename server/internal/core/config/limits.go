@@ -2,21 +2,20 @@ package config
 
 import (
 	"math"
-	"os"
-	"runtime/debug"
 	"strconv"
 	"strings"
 
 	"banyan/doctor"
+	"banyan/internal/memlimit"
 	"banyan/model"
 )
 
 // Ceilings are a node's resource limits. They are in the configuration file because they depend on
 // the machine, not on the tree.
 type Ceilings struct {
-	// Memory is the Go runtime's soft memory limit in bytes, which excludes SQLite. Garbage
-	// collection runs more often near it. 0 means GOMEMLIMIT if that is set, and otherwise 90% of
-	// the cgroup's limit.
+	// Memory is how much memory the whole process may use, in bytes. The limit of its cgroup and
+	// physical RAM apply too. Near the lowest, garbage is collected more often and an alert is
+	// raised; the node never stops itself.
 	Memory int64
 	// Contexts is the maximum number of contexts in the tree, including mounted ones; default
 	// 2,000,000. Each takes about 2 KiB.
@@ -27,7 +26,8 @@ type Ceilings struct {
 	// ones are refused. Each takes a file descriptor and about 50 KiB.
 	Connections int
 	// QuerySamples is the maximum number of samples that a PromQL query holds at a time; default
-	// DefaultQuerySamples. A query at the limit takes about 50 bytes for each.
+	// DefaultQuerySamples, or what fits in a quarter of the memory limit if that is less. A query at
+	// the limit takes about 50 bytes for each.
 	QuerySamples int
 }
 
@@ -39,6 +39,8 @@ const (
 	defaultDevices     = 10_000
 	defaultConnections = 4096
 	minMemory          = 64 << 20
+	minQuerySamples    = 100_000
+	querySampleBytes   = 50
 )
 
 func (c *Ceilings) validate() error {
@@ -49,7 +51,7 @@ func (c *Ceilings) validate() error {
 		least int
 	}{
 		{"contexts", &c.Contexts, defaultContexts, 100}, {"devices", &c.Devices, defaultDevices, 1}, {"connections", &c.Connections, defaultConnections, 10},
-		{"query_samples", &c.QuerySamples, DefaultQuerySamples, 100_000},
+		{"query_samples", &c.QuerySamples, querySamplesFor(memlimit.Detect(c.Memory)), minQuerySamples},
 	} {
 		if *ceiling.at == 0 {
 			*ceiling.at = ceiling.other
@@ -62,6 +64,12 @@ func (c *Ceilings) validate() error {
 		return model.Errorf(model.KindInvalid, "limits: memory is %s, at least %s is needed", doctor.Size(c.Memory), doctor.Size(minMemory))
 	}
 	return nil
+}
+
+// querySamplesFor returns the default of QuerySamples under a memory limit.
+func querySamplesFor(memory int64) int {
+	fitting := memory / 4 / querySampleBytes / minQuerySamples * minQuerySamples
+	return int(min(max(fitting, minQuerySamples), DefaultQuerySamples))
 }
 
 // parseSize parses a size in bytes, such as 536870912, 512MiB or 2GiB.
@@ -81,13 +89,5 @@ func parseSize(text string) (int64, error) {
 }
 
 // KeepMemory sets the memory limit of the whole process. A program calls it once, for the node that
-// it runs.
-func (c *Ceilings) KeepMemory() {
-	most := c.Memory
-	if most == 0 && os.Getenv("GOMEMLIMIT") == "" {
-		most = doctor.MemoryAllowed() / 10 * 9
-	}
-	if most > 0 {
-		debug.SetMemoryLimit(most)
-	}
-}
+// it runs, and before it makes that node. server.KeepThrift then follows changes.
+func (c *Ceilings) KeepMemory() { memlimit.Keep(c.Memory) }

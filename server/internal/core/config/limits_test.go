@@ -21,3 +21,13 @@ func TestParseCeilings(t *testing.T) {
 		}
 	}
 }
+
+func TestQuerySamplesFollowTheMemoryLimit(t *testing.T) {
+	f, err := ParseFile("node.yaml", []byte("name: a\ndata: d\nlimits: {memory: 256MiB}\n"))
+	if err != nil || f.Ceilings.QuerySamples != 1_300_000 {
+		t.Errorf("%+v, %v", f.Ceilings, err)
+	}
+	if samples := querySamplesFor(1 << 30); samples != DefaultQuerySamples {
+		t.Errorf("%d samples in 1 GiB", samples)
+	}
+}

@@ -2,9 +2,9 @@ package links
 
 import (
 	"math"
-	"runtime/debug"
 
 	"banyan/doctor"
+	"banyan/internal/memlimit"
 	"banyan/model"
 )
 
@@ -35,7 +35,7 @@ func mountMemory(v model.Value) int64 {
 	if !v.IsNone() {
 		return v.Int64()
 	}
-	if most := debug.SetMemoryLimit(-1); most < math.MaxInt64 {
+	if most := memlimit.Declared(); most < math.MaxInt64 {
 		return min(maxMountMemory, max(minMountMemory, most/2))
 	}
 	return maxMountMemory

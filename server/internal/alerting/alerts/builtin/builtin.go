@@ -34,6 +34,12 @@ const NodeCloned = "node-cloned"
 // failed, or else the node.
 const UpgradeFailed = "upgrade-failed"
 
+// Definitions for a node that is short of memory, and for one that was killed for it.
+const (
+	memoryLow   = "memory-low"
+	outOfMemory = "out-of-memory"
+)
+
 // Received reports whether a definition's alerts are handed to it, with their own texts.
 func Received(name string) bool {
 	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem}, name)
@@ -58,7 +64,7 @@ var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing"
 
 // Added are the definitions that release 0.4.0 lacks. Each but SenderProblem and NodeCloned has at most
 // one alert for a node, which sums it up.
-var Added = []string{"history-overwritten", UpgradeFailed, NotStored, SenderProblem, NodeCloned}
+var Added = []string{"history-overwritten", UpgradeFailed, NotStored, SenderProblem, NodeCloned, memoryLow, outOfMemory}
 
 // Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
 // watched value that holds only such findings. They too have at most one alert.
@@ -92,6 +98,15 @@ var Definitions = map[string]map[string]model.Value{
 	"disk-full": {
 		"watch": model.String("/events:refused, /system:disk_full"), "when": model.String("value != null"),
 		"severity": model.String("critical"), "message": model.String("the disk of {node} is full"),
+	},
+	// It has no delay, because a node can fill within seconds. Its variable ignores short peaks.
+	memoryLow: {
+		"watch": model.String("/system:memory_problem"), "when": model.String(`value != ""`), "severity": model.String("error"),
+		"message": model.String("{node} is short of memory: {value}"), "clear_delay": model.Duration(5 * time.Minute),
+	},
+	outOfMemory: {
+		"watch": model.String("/system:memory_killed"), "when": model.String(`value != ""`), "severity": model.String("critical"),
+		"message": model.String("{node} was probably killed for lack of memory: {value}"),
 	},
 	"host-disk-full": {
 		"watch": model.String("/devices/**:used_percent"), "when": model.String(`kind == "host.disk" && value >= 95 && vars.file_system != "squashfs"`),
@@ -228,7 +243,7 @@ func CauseLead(name string) string {
 // QuotesProblem reports whether a built-in definition watches a text that changes only
 // when the problem does. The message of its alert follows that text.
 func QuotesProblem(name string) bool {
-	return name == "cluster-degraded" || name == "cluster-diverged" || name == NodeCloned
+	return slices.Contains([]string{"cluster-degraded", "cluster-diverged", NodeCloned, memoryLow, outOfMemory}, name)
 }
 
 // Setting names the built-in definition that a definition is. Only the node writes it.
