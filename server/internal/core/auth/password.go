@@ -6,6 +6,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -74,10 +75,19 @@ func (p *passwords) enter(ctx context.Context) (leave func(), err error) {
 	defer func() { <-p.waiting }()
 	select {
 	case p.working <- struct{}{}:
-		return func() { <-p.working }, nil
+		return p.leave, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// leave ends a hash. A small node first frees its memory: the collector would otherwise take several
+// hashes in a row for live data, and a flood of logins could raise memory-low.
+func (p *passwords) leave() {
+	if cap(p.working) == 1 {
+		runtime.GC()
+	}
+	<-p.working
 }
 
 func checkPassword(password string) error {
