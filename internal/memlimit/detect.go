@@ -77,7 +77,22 @@ func (d *detector) limits(setting int64) (found []limit) {
 }
 
 // cgroups returns the limits of the process's control group, and of those above it.
-func (d *detector) cgroups() (found []limit) {
+func (d *detector) cgroups() []limit {
+	v1, v2 := d.groupDirs()
+	return slices.Concat(d.version1(v1), d.version2(v2))
+}
+
+// memoryMax returns the lowest memory.max of cgroup v2, or 0.
+func (d *detector) memoryMax() (bytes int64) {
+	_, dirs := d.groupDirs()
+	for _, dir := range dirs {
+		bytes = lowest(bytes, number(d.read(dir+"/memory.max")))
+	}
+	return bytes
+}
+
+// groupDirs returns the directories of the process's control group and of those above it, by version.
+func (d *detector) groupDirs() (v1, v2 []string) {
 	for line := range strings.Lines(d.read("proc/self/cgroup")) {
 		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(fields) < 3 {
@@ -87,13 +102,13 @@ func (d *detector) cgroups() (found []limit) {
 		for _, m := range d.mounts {
 			switch {
 			case m.v1 && listsMemory(fields[1]):
-				found = append(found, d.version1(m.upFrom(fields[2]))...)
+				v1 = append(v1, m.upFrom(fields[2])...)
 			case !m.v1 && fields[0] == "0":
-				found = append(found, d.version2(m.upFrom(fields[2]))...)
+				v2 = append(v2, m.upFrom(fields[2])...)
 			}
 		}
 	}
-	return found
+	return v1, v2
 }
 
 // upFrom lists the directories of a group and of its visible ancestors. It lists none for a group

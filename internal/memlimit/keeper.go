@@ -60,7 +60,7 @@ func (k *keeper) update(read func(own int64) usage) (Status, []*func(Status)) {
 	limits := k.detector.limits(k.setting)
 	k.size.Store(smallest(limits))
 	if k.setSoft != nil {
-		k.declared.Store(cmp.Or(k.setting, smallestOf(limits, SourceCgroup)/10*9, math.MaxInt64))
+		k.declared.Store(cmp.Or(k.setting, k.detector.memoryMax()/10*9, math.MaxInt64))
 	}
 
 	var soft int64
@@ -78,10 +78,6 @@ func smallest(limits []limit) (bytes int64) {
 		bytes = lowest(bytes, l.bytes)
 	}
 	return bytes
-}
-
-func smallestOf(limits []limit, source string) int64 {
-	return smallest(slices.DeleteFunc(slices.Clone(limits), func(l limit) bool { return l.source != source }))
 }
 
 // Current returns the status at the last Update.
@@ -111,14 +107,10 @@ func Watch(watch func(Status)) (stop func()) {
 // usage and costs nothing, so buffers are sized by it.
 func Size() int64 { return cmp.Or(process.size.Load(), math.MaxInt64) }
 
-// Declared returns what an administrator has chosen: the setting, or else GOMEMLIMIT, or else 90% of
-// the cgroup's limit, or else math.MaxInt64. Unlike the soft limit, it does not follow usage.
+// Declared returns the setting, or else GOMEMLIMIT, or else 90% of memory.max, or else math.MaxInt64.
+// Work may be refused by it. It leaves out the limits that released versions did not know, so that an
+// upgrade refuses nothing that they accepted.
 func Declared() int64 { return cmp.Or(process.declared.Load(), debug.SetMemoryLimit(-1)) }
-
-// Detect returns what Size will after Keep with a setting.
-func Detect(setting int64) int64 {
-	return cmp.Or(smallest(newDetector(os.DirFS("/")).limits(setting)), math.MaxInt64)
-}
 
 // Cgroup returns the lowest limit of the process's control groups and that group's usage, in bytes,
 // or zeros if there is no limit. It does not need Keep.

@@ -61,6 +61,15 @@ func TestKeeperFollowsChanges(t *testing.T) {
 	}
 }
 
+func TestOnlyLimitsThatReleasesKnewAreDeclared(t *testing.T) {
+	root := system(map[string]string{"proc/self/mountinfo": mountV2, "proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.high": "268435456"})
+	k := &keeper{detector: newDetector(root), setSoft: func(int64) int64 { return 0 }}
+	k.update(func(int64) usage { return probe })
+	if k.size.Load() != 256*mib || k.declared.Load() != math.MaxInt64 {
+		t.Errorf("under memory.high, the size is %d and %d is declared", k.size.Load(), k.declared.Load())
+	}
+}
+
 func TestGarbageIsNotNeeded(t *testing.T) {
 	needed := func() int64 {
 		runtime.GC()

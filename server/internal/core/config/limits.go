@@ -26,8 +26,7 @@ type Ceilings struct {
 	// ones are refused. Each takes a file descriptor and about 50 KiB.
 	Connections int
 	// QuerySamples is the maximum number of samples that a PromQL query holds at a time; default
-	// DefaultQuerySamples, or what fits in a quarter of the memory limit if that is less. A query at
-	// the limit takes about 50 bytes for each.
+	// DefaultQuerySamples. A query at the limit takes about 50 bytes for each.
 	QuerySamples int
 }
 
@@ -39,8 +38,6 @@ const (
 	defaultDevices     = 10_000
 	defaultConnections = 4096
 	minMemory          = 64 << 20
-	minQuerySamples    = 100_000
-	querySampleBytes   = 50
 )
 
 func (c *Ceilings) validate() error {
@@ -51,7 +48,7 @@ func (c *Ceilings) validate() error {
 		least int
 	}{
 		{"contexts", &c.Contexts, defaultContexts, 100}, {"devices", &c.Devices, defaultDevices, 1}, {"connections", &c.Connections, defaultConnections, 10},
-		{"query_samples", &c.QuerySamples, querySamplesFor(memlimit.Detect(c.Memory)), minQuerySamples},
+		{"query_samples", &c.QuerySamples, DefaultQuerySamples, 100_000},
 	} {
 		if *ceiling.at == 0 {
 			*ceiling.at = ceiling.other
@@ -64,12 +61,6 @@ func (c *Ceilings) validate() error {
 		return model.Errorf(model.KindInvalid, "limits: memory is %s, at least %s is needed", doctor.Size(c.Memory), doctor.Size(minMemory))
 	}
 	return nil
-}
-
-// querySamplesFor returns the default of QuerySamples under a memory limit.
-func querySamplesFor(memory int64) int {
-	fitting := memory / 4 / querySampleBytes / minQuerySamples * minQuerySamples
-	return int(min(max(fitting, minQuerySamples), DefaultQuerySamples))
 }
 
 // parseSize parses a size in bytes, such as 536870912, 512MiB or 2GiB.

@@ -22,12 +22,10 @@ func TestParseCeilings(t *testing.T) {
 	}
 }
 
-func TestQuerySamplesFollowTheMemoryLimit(t *testing.T) {
+// A query that a release answered under a memory limit must not be refused now.
+func TestMemoryLimitRefusesNoQuery(t *testing.T) {
 	f, err := ParseFile("node.yaml", []byte("name: a\ndata: d\nlimits: {memory: 256MiB}\n"))
-	if err != nil || f.Ceilings.QuerySamples != 1_300_000 {
+	if err != nil || f.Ceilings.QuerySamples != DefaultQuerySamples {
 		t.Errorf("%+v, %v", f.Ceilings, err)
-	}
-	if samples := querySamplesFor(1 << 30); samples != DefaultQuerySamples {
-		t.Errorf("%d samples in 1 GiB", samples)
 	}
 }
