@@ -108,7 +108,7 @@ func TestListsWaitForTheLastValuesOfMounts(t *testing.T) {
 			_, body := hq.post("/banyan.api.v1.CatalogService/Find", hq.token, `{"devices":true,"text":"SN-1"}`)
 			return string(body)
 		}, "/devices/sw0"},
-		"inventory":  {call("/system", "inventory"), "true]]"},
+		"inventory":  {call("/system", "inventory"), "true,null]]"},
 		"assignment": {call("/fleet/base", "status"), `"pending"`},
 	} {
 		asking.Go(func() {
