@@ -45,6 +45,8 @@ type Follower struct {
 
 	ready []Batch // encoded, and sent before anything else
 	room  [1]Batch
+	// maxLatest is as in SplitLatest.
+	maxLatest int
 
 	many     bool       // a large batch was sent since the last Gather
 	manyAt   model.Time // time of the previous Gather that followed a large batch

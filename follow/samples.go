@@ -18,7 +18,14 @@ type Batch struct {
 	Through   uint64
 	Conflated int  // how many of the samples may stand for skipped earlier ones
 	Stop      bool // a staleness marker ends here: send Through even without samples
+
+	boxed  int  // how many of the samples are texts or tables
+	latest bool // it has the latest values of variables, and not a range of the ring
 }
+
+// Work estimates what the batch costs its subscriber, in about the bytes of a plain encoding. Unlike
+// the real size, it does not depend on hidden data.
+func (b *Batch) Work() int { return 11*b.Samples + 64*b.boxed }
 
 // maxBatch is the maximum number of samples in a batch.
 const maxBatch = 4096
@@ -51,6 +58,7 @@ func (f *Follower) Samples() (Batch, bool) {
 		}
 		f.take(&run)
 	}
+	f.splitFirst()
 	b := f.ready[0]
 	f.ready[0] = Batch{}
 	if f.ready = f.ready[1:]; len(f.ready) == 0 {
@@ -274,7 +282,9 @@ func (f *Follower) encodeWith(e *encoder, run *tree.Run, cuts []cut) (by viewSta
 			columns.Bits, columns.Source, columns.Owner, columns.Quality = run.Bits[from:c.end], run.Source[from:c.end], run.Owner[from:c.end], run.Quality[from:c.end]
 		}
 		e.encoded = columns.Append(e.encoded[:0])
-		f.ready = append(f.ready, Batch{Encoded: bytes.Clone(e.encoded), Samples: len(e.columns.Keys), Through: c.through, Stop: c.stop})
+		f.ready = append(f.ready, Batch{
+			Encoded: bytes.Clone(e.encoded), Samples: len(e.columns.Keys), Through: c.through, Stop: c.stop, boxed: len(e.columns.Boxed), latest: run.Lapped,
+		})
 		from = c.end
 	}
 	return by, all

@@ -7,11 +7,14 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// Work is counted in bytes of plain samples, since differences are smaller but no cheaper to apply.
+// Work is an estimate, in the unit of follow.Batch.Work. The real size of a frame is not used:
+// differences are small but no cheaper to apply, and positions depend on hidden data.
 const (
-	minBacklog   = 16 << 10
-	firstBacklog = 64 << 10
-	maxBacklog   = 4 * maxWindow
+	minBacklog   = 8 << 10
+	firstBacklog = 16 << 10
+	// restingBacklog lets a quiet link send a poll without a mark of its own.
+	restingBacklog = 64 << 10
+	maxBacklog     = 4 * maxWindow
 
 	deltaWork   = 2 << 10 // for the tree's lock, which even the smallest delta needs
 	contextWork = 256
@@ -45,8 +48,7 @@ type sentMark struct {
 	ahead  uint64 // the unconfirmed work before it
 }
 
-// workOf estimates the work of a frame other than samples. It does not use the size of a delta,
-// which depends on change numbers, and so on hidden changes.
+// workOf estimates the work of a frame other than samples.
 func workOf(frame *linkv1.ProviderFrame) int {
 	switch body := frame.GetBody().(type) {
 	case *linkv1.ProviderFrame_Delta:
@@ -64,6 +66,10 @@ func (b *backlog) add(work int) { b.sent += uint64(work) }
 
 // full reports whether frames must wait until a mark returns.
 func (b *backlog) full() bool { return b.limit > 0 && b.sent-b.done >= b.limit }
+
+// perFrame returns how much work a frame should have at most, or 0 for any amount. With hundreds of
+// links, one full frame of each is already too much.
+func (b *backlog) perFrame() int { return int(b.limit / 2) }
 
 // needsMark reports whether a mark is due before the next heartbeat. With two in flight, the
 // consumer has work while the first returns.
@@ -86,8 +92,8 @@ func (b *backlog) mark(now model.Time) uint64 {
 // heartbeat returns the mark for a heartbeat. A limit that was hardly used since the previous one
 // says little about the consumer now, and is halved.
 func (b *backlog) heartbeat(now model.Time) uint64 {
-	if b.limit > firstBacklog && b.sent-b.atBeat < b.limit/8 {
-		b.limit = max(firstBacklog, b.limit/2)
+	if b.limit > restingBacklog && b.sent-b.atBeat < b.limit/8 {
+		b.limit = max(restingBacklog, b.limit/2)
 	}
 	b.atBeat = b.sent
 	return b.mark(now)

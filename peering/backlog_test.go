@@ -30,12 +30,21 @@ type queuedSite struct {
 	*node
 	provider *Provider
 	consumer *Consumer
-	queue    [][]byte // frames that have arrived at HQ
+	queue    []queuedFrame // those that have arrived at HQ
 	wasUp    bool
 	outages  int
 }
 
-const busyStep = 50 * time.Millisecond
+type queuedFrame struct {
+	encoded []byte
+	cost    int
+}
+
+const (
+	busyStep = 50 * time.Millisecond
+	// definitionCost is added to the bytes of a definition, which takes as long as several samples.
+	definitionCost = 100
+)
 
 // newBusyHQ connects sites that have contexts with samples. Without marks, HQ acts as release 0.4.0.
 func newBusyHQ(t *testing.T, sites, contexts int, marks bool) *busyHQ {
@@ -47,15 +56,21 @@ func newBusyHQ(t *testing.T, sites, contexts int, marks bool) *busyHQ {
 			site.publish(fmt.Sprint("/port", j), float64(j), fmt.Sprintf("%040d", j*7919), b.now)
 		}
 
-		s := &queuedSite{node: site, consumer: NewConsumer(mirrorOf(b.hq, site, "/"+site.hop.Name), "link", []byte("0123456789abcdef"), testBeat)}
-		s.consumer.hello.GetHello().ReturnsMarks = marks
-		s.provider = NewProvider(ProviderConfig{
-			Tree: site.tree, View: site.view, Node: site.hop.Node, Name: site.hop.Name, Epoch: site.epoch, Chain: site.chain, Beat: testBeat,
-		})
-		t.Cleanup(s.provider.Close)
+		s := &queuedSite{node: site}
+		b.connect(s, mirrorOf(b.hq, site, "/"+site.hop.Name), marks)
 		b.sites = append(b.sites, s)
 	}
 	return b
+}
+
+// connect starts a new session.
+func (b *busyHQ) connect(s *queuedSite, m *Mirror, marks bool) {
+	*s = queuedSite{node: s.node, consumer: NewConsumer(m, "link", []byte("0123456789abcdef"), testBeat)}
+	s.consumer.hello.GetHello().ReturnsMarks = marks
+	s.provider = NewProvider(ProviderConfig{
+		Tree: s.tree, View: s.view, Node: s.hop.Node, Name: s.hop.Name, Epoch: s.epoch, Chain: s.chain, Beat: testBeat, Marks: s.marksOf(m),
+	})
+	b.t.Cleanup(s.provider.Close)
 }
 
 // exchange ticks both ends, and sends all that they have.
@@ -76,7 +91,7 @@ func (b *busyHQ) exchange(s *queuedSite) {
 		if out.Frame != nil {
 			encoded, _ = pb.Marshal(out.Frame)
 		}
-		s.queue = append(s.queue, encoded)
+		s.queue = append(s.queue, queuedFrame{encoded, len(encoded) + definitionCost*len(out.Frame.GetDelta().GetDefinitions())})
 	}
 
 	up := s.consumer.Up(b.now)
@@ -101,9 +116,9 @@ func (b *busyHQ) run(bytesPerSecond int) time.Duration {
 		}
 		for i, s := range b.sites {
 			credit[i] += bytesPerSecond / int(time.Second/busyStep) / max(1, busy)
-			for ; len(s.queue) > 0 && len(s.queue[0]) <= credit[i]; s.queue = s.queue[1:] {
-				credit[i] -= len(s.queue[0])
-				if err := s.consumer.ReceiveRaw(&proto.RawFrame{Bytes: s.queue[0]}, b.now); err != nil {
+			for ; len(s.queue) > 0 && s.queue[0].cost <= credit[i]; s.queue = s.queue[1:] {
+				credit[i] -= s.queue[0].cost
+				if err := s.consumer.ReceiveRaw(&proto.RawFrame{Bytes: s.queue[0].encoded}, b.now); err != nil {
 					b.t.Fatal(err)
 				}
 			}
@@ -133,7 +148,7 @@ func (b *busyHQ) outages() (sum int) {
 
 // Each site has more to send than its window, and HQ needs several heartbeats to apply all windows.
 func TestLinksStayUpWhileHQCatchesUp(t *testing.T) {
-	const sites, contexts, speed = 8, 10_000, 800 << 10
+	const sites, contexts, speed = 8, 10_000, 1 << 20
 	unlimited := newBusyHQ(t, sites, contexts, false)
 	before := unlimited.run(speed)
 	if unlimited.outages() == 0 {
@@ -153,6 +168,33 @@ func TestLinksStayUpWhileHQCatchesUp(t *testing.T) {
 	}
 }
 
+// One full frame of each site would take HQ longer than a heartbeat.
+func TestFramesShrinkForASlowHQ(t *testing.T) {
+	const sites, contexts, speed = 12, 4000, 200 << 10
+	b := newBusyHQ(t, sites, contexts, true)
+	b.run(100 * speed)
+	for _, s := range b.sites {
+		for j := range contexts {
+			s.publish(fmt.Sprint("/port", j), float64(-j), fmt.Sprintf("%040d", j*104729), b.now)
+		}
+		s.consumer.mirror.cutNow()
+		s.consumer.mirror.exact = false // as after a restart of HQ
+		b.connect(s, s.consumer.mirror, true)
+	}
+
+	b.run(speed)
+	if n := b.outages(); n > 0 {
+		t.Errorf("links went stale %d times", n)
+	}
+	for _, s := range b.sites {
+		for _, j := range []int{0, 371, 372, 744, contexts - 1} {
+			at := fmt.Sprintf("/%s/port%d", s.hop.Name, j)
+			want(t, b.hq, at+":text", readingOf(s.node, fmt.Sprintf("/port%d:text", j)))
+			want(t, b.hq, at+":load", readingOf(s.node, fmt.Sprintf("/port%d:load", j)))
+		}
+	}
+}
+
 // flow sends all that a backlog allows for some round trips, and returns the limit after them.
 func flow(b *backlog, now *model.Time, rounds int, roundTrip func(ahead uint64) time.Duration) uint64 {
 	for range rounds {
@@ -168,7 +210,7 @@ func TestBacklogFollowsTheConsumer(t *testing.T) {
 	b, now := &backlog{limit: firstBacklog}, 100*second
 	fixed := func(d time.Duration) func(uint64) time.Duration { return func(uint64) time.Duration { return d } }
 
-	if limit := flow(b, &now, 20, fixed(600*time.Millisecond)); limit != maxBacklog {
+	if limit := flow(b, &now, 30, fixed(600*time.Millisecond)); limit != maxBacklog {
 		t.Errorf("a long round trip without a queue limits the backlog to %d", limit)
 	}
 
@@ -178,15 +220,15 @@ func TestBacklogFollowsTheConsumer(t *testing.T) {
 		t.Errorf("a consumer that applies %d bytes a second gets a backlog of %d", speed, limit)
 	}
 
-	if limit := flow(b, &now, 60, fixed(1400*time.Millisecond)); limit != maxBacklog {
+	if limit := flow(b, &now, 70, fixed(1400*time.Millisecond)); limit != maxBacklog {
 		t.Errorf("after the route became longer, the limit stays at %d", limit)
 	}
 
 	for range 20 {
 		b.heartbeat(now)
 	}
-	if b.limit != firstBacklog {
-		t.Errorf("after a quiet time the limit is %d, want %d", b.limit, firstBacklog)
+	if b.limit != restingBacklog {
+		t.Errorf("after a quiet time the limit is %d, want %d", b.limit, restingBacklog)
 	}
 }
 

@@ -159,11 +159,23 @@ func (b *heartbeats) moved(kind linkv1.LaneKind, applied uint64, now model.Time)
 		b.lanes[kind] = l
 	}
 	if applied > l.applied {
+		if kind == linkv1.LaneKind_LANE_KIND_CHANGES {
+			b.excuseSamples(l, now)
+		}
 		l.applied, l.since = applied, now
 		l.announced = slices.DeleteFunc(l.announced, func(t announcedHead) bool { return t.head <= applied })
 		if l.applied >= l.target {
 			l.target = l.head
 		}
+	}
+}
+
+// excuseSamples restarts the stall check of the samples while changes that were announced an interval
+// ago are still arriving. Otherwise the samples would count as stalled the moment a long listing ends.
+func (b *heartbeats) excuseSamples(changes *laneProgress, now model.Time) {
+	samples := b.lanes[linkv1.LaneKind_LANE_KIND_SAMPLES]
+	if samples != nil && len(changes.announced) > 0 && time.Duration(now-changes.announced[0].at) >= b.interval {
+		samples.since = now
 	}
 }
 

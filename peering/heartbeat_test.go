@@ -51,3 +51,27 @@ func TestThreeBeatsProveBothWays(t *testing.T) {
 		t.Errorf("without the provider's beats the consumer told %d of its own in ten intervals", own)
 	}
 }
+
+func TestSamplesStallOnlyOnceTheirDefinitionsHaveArrived(t *testing.T) {
+	const changes, samples = linkv1.LaneKind_LANE_KIND_CHANGES, linkv1.LaneKind_LANE_KIND_SAMPLES
+	b, now := newHeartbeats(testBeat), 100*second
+	b.announce(changes, 10, now)
+	b.announce(samples, 1, now)
+	for change := range uint64(10) {
+		now += second
+		b.moved(changes, change+1, now)
+	}
+	if _, stalled := b.stalled(now + second); stalled {
+		t.Error("the samples are stalled a second after a long listing")
+	}
+
+	// Changes that arrive promptly excuse nothing.
+	for change := range uint64(4) {
+		b.announce(changes, 11+change, now)
+		now += second
+		b.moved(changes, 11+change, now)
+	}
+	if kind, stalled := b.stalled(now); !stalled || kind != samples {
+		t.Error("the samples are not stalled after two intervals")
+	}
+}

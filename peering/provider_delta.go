@@ -10,11 +10,20 @@ import (
 // chunkEntries limits how many contexts are examined for one delta.
 const chunkEntries = 512
 
+// deltaEntries returns how many contexts the next delta may have. A listing is not cut smaller, since
+// one of several deltas opens the bulk connection.
+func (p *Provider) deltaEntries() int {
+	if limit := p.backlog.perFrame() / contextWork; limit > 0 && !p.listing {
+		return min(limit, chunkEntries)
+	}
+	return chunkEntries
+}
+
 // shownChanges returns the next changes that are visible to the consumer. Hidden changes produce no
 // frame, but the end of the initial listing is always sent, even if it is empty.
 func (p *Provider) shownChanges() (follow.Changes, bool) {
 	for {
-		changes, some := p.follower.Changes(chunkEntries)
+		changes, some := p.follower.Changes(p.deltaEntries())
 		p.anew = p.anew || changes.Anew
 		switch {
 		case p.follower.Lost():

@@ -39,6 +39,7 @@ func (p *Provider) nextSamples(now model.Time) (Out, bool) {
 		p.pass, p.through = 0, max(p.through, p.passAt)
 		return p.passed(number, nil)
 	}
+	p.follower.SplitLatest(p.backlog.perFrame())
 	for p.batch == nil {
 		batch, some := p.follower.Samples()
 		if !some {
@@ -67,7 +68,7 @@ func (p *Provider) nextSamples(now model.Time) (Out, bool) {
 		return p.passed(0, err)
 	}
 	p.through, p.reached = max(p.through, batch.Through), max(p.reached, number)
-	p.backlog.add(len(batch.Encoded))
+	p.backlog.add(batch.Work())
 
 	var out Out
 	if out.Batch = p.differences.encode(&batch, now); out.Batch != nil {
