@@ -11,7 +11,7 @@ import (
 
 // The sources of a limit, as messages name them.
 const (
-	SourceSetting = "limits.memory"
+	SourceSetting = "limits.process_memory"
 	SourceCgroup  = "cgroup"
 	SourceMachine = "physical RAM"
 )
@@ -68,7 +68,7 @@ func listsMemory(controllers string) bool {
 	return slices.Contains(strings.Split(controllers, ","), "memory")
 }
 
-// limits returns all that apply now. setting is limits.memory, or 0.
+// limits returns all that apply now. setting is Settings.Process.
 func (d *detector) limits(setting int64) (found []limit) {
 	if setting > 0 {
 		found = append(found, limit{source: SourceSetting, bytes: setting})

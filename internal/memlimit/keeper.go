@@ -11,13 +11,22 @@ import (
 	"sync/atomic"
 )
 
+// Settings are what a node's configuration says about memory, in bytes. Each is 0 if it is not set.
+type Settings struct {
+	// Runtime is the highest soft limit of the Go runtime. Nothing is killed for passing it, so it is
+	// no part of the Status or of Size.
+	Runtime int64
+	// Process is a hard limit on the whole process, for one that the kernel's files do not show.
+	Process int64
+}
+
 // keeper holds the limits of the process.
 type keeper struct {
 	size, declared atomic.Int64
 
 	mu       sync.Mutex // guards the rest
 	detector *detector  // nil until Keep
-	setting  int64
+	settings Settings
 	setSoft  func(int64) int64 // nil where GOMEMLIMIT decides
 	soft     int64
 	status   Status
@@ -26,17 +35,17 @@ type keeper struct {
 
 var process keeper
 
-// Keep limits the process to a setting in bytes, or to what the system allows if that is less or
-// the setting is 0. Without a setting, GOMEMLIMIT remains the runtime's soft limit. Until Keep is
-// called, the package knows no limit.
-func Keep(setting int64) {
+// Keep limits the process to the settings, or to what the system allows if that is less. Without
+// Settings.Runtime, GOMEMLIMIT remains the runtime's soft limit. Until Keep is called, the package
+// knows no limit.
+func Keep(settings Settings) {
 	setSoft := debug.SetMemoryLimit
-	if setting == 0 && os.Getenv("GOMEMLIMIT") != "" {
+	if settings.Runtime == 0 && os.Getenv("GOMEMLIMIT") != "" {
 		setSoft = nil
 	}
 
 	process.mu.Lock()
-	process.detector, process.setting, process.setSoft = newDetector(os.DirFS("/")), setting, setSoft
+	process.detector, process.settings, process.setSoft = newDetector(os.DirFS("/")), settings, setSoft
 	process.mu.Unlock()
 	Update()
 }
@@ -57,15 +66,16 @@ func (k *keeper) update(read func(own int64) usage) (Status, []*func(Status)) {
 		return Status{}, nil
 	}
 
-	limits := k.detector.limits(k.setting)
+	limits := k.detector.limits(k.settings.Process)
 	k.size.Store(smallest(limits))
 	if k.setSoft != nil {
-		k.declared.Store(cmp.Or(k.setting, k.detector.memoryMax()/10*9, math.MaxInt64))
+		hard := lowest(k.settings.Process, k.detector.memoryMax())
+		k.declared.Store(cmp.Or(k.settings.Runtime, hard/10*9, math.MaxInt64))
 	}
 
 	var soft int64
 	k.status, soft = budget(limits, read(k.detector.own()))
-	soft = cmp.Or(soft, math.MaxInt64)
+	soft = cmp.Or(lowest(soft, k.settings.Runtime), math.MaxInt64)
 	if differs := max(soft-k.soft, k.soft-soft) > soft/256; differs && k.setSoft != nil {
 		k.soft = soft
 		k.setSoft(soft)
@@ -103,13 +113,13 @@ func Watch(watch func(Status)) (stop func()) {
 	}
 }
 
-// Size returns the smallest limit in bytes, or math.MaxInt64 if none is known. It does not depend on
+// Size returns the smallest hard limit in bytes, or math.MaxInt64 if none is known. It does not depend on
 // usage and costs nothing, so buffers are sized by it.
 func Size() int64 { return cmp.Or(process.size.Load(), math.MaxInt64) }
 
-// Declared returns the setting, or else GOMEMLIMIT, or else 90% of memory.max, or else math.MaxInt64.
-// Work may be refused by it. It leaves out the limits that released versions did not know, so that an
-// upgrade refuses nothing that they accepted.
+// Declared returns Settings.Runtime, or else GOMEMLIMIT, or else 90% of Settings.Process or memory.max,
+// or else math.MaxInt64. Work may be refused by it. It leaves out the detected limits that released
+// versions did not know, so that an upgrade refuses nothing that they accepted.
 func Declared() int64 { return cmp.Or(process.declared.Load(), debug.SetMemoryLimit(-1)) }
 
 // Cgroup returns the lowest limit of the process's control groups and that group's usage, in bytes,

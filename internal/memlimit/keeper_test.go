@@ -70,6 +70,29 @@ func TestOnlyLimitsThatReleasesKnewAreDeclared(t *testing.T) {
 	}
 }
 
+func TestSoftLimitIsNoHardLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		settings             Settings
+		soft, size, declared int64
+		source               string
+	}{
+		"far below what is needed": {Settings{Runtime: 64 * mib}, 64 * mib, 0, 64 * mib, ""},
+		"below a hard limit":       {Settings{Runtime: 100 * mib, Process: 256 * mib}, 100 * mib, 256 * mib, 100 * mib, SourceSetting},
+		"above a hard limit":       {Settings{Runtime: 512 * mib, Process: 256 * mib}, 194 * mib, 256 * mib, 512 * mib, SourceSetting},
+		"only a hard limit":        {Settings{Process: 256 * mib}, 194 * mib, 256 * mib, 256 * mib / 10 * 9, SourceSetting},
+	} {
+		var soft int64
+		k := &keeper{detector: newDetector(system(nil)), settings: c.settings, setSoft: func(to int64) int64 { soft = to; return 0 }}
+		s, _ := k.update(func(int64) usage { return probe })
+		if soft != c.soft || k.size.Load() != c.size || k.declared.Load() != c.declared {
+			t.Errorf("%s: soft limit %d, size %d, declared %d", name, soft, k.size.Load(), k.declared.Load())
+		}
+		if s.Source != c.source || s.Limit != c.size || s.AtLimit() {
+			t.Errorf("%s: the status is %+v", name, s)
+		}
+	}
+}
+
 func TestGarbageIsNotNeeded(t *testing.T) {
 	needed := func() int64 {
 		runtime.GC()

@@ -91,7 +91,7 @@ func withSmallProbe(ctx context.Context, program string, work func(*smallProbe) 
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(file, fmt.Appendf(config, "limits: {memory: %d}\n", smallLimit), 0o600); err != nil {
+		if err := os.WriteFile(file, fmt.Appendf(config, "limits: {process_memory: %d}\n", smallLimit), 0o600); err != nil {
 			return err
 		}
 
@@ -214,7 +214,7 @@ func burden(ctx context.Context, n *node) error {
 }
 
 func (r *smallResult) report() {
-	fmt.Printf("SMALL the benchmark kills the probe above %d MiB of anonymous memory, page tables, kernel stacks and %d MiB for its code; limits.memory tells it the limit\n",
+	fmt.Printf("SMALL the benchmark kills the probe above %d MiB of anonymous memory, page tables, kernel stacks and %d MiB for its code; limits.process_memory tells it the limit\n",
 		smallLimit>>20, residentCode>>20)
 	fmt.Printf("SMALL %d switches for %s, then a backup, a query and %d logins: at most %.0f MiB (%.0f resident with pages that can be dropped), %.0f needed, %.0f %% of a CPU\n",
 		r.switches, r.lasts, smallLogins, mebibytes(r.peak), mebibytes(r.resident), r.needed/(1<<20), 100*r.load)

@@ -22,7 +22,7 @@ const (
 
 var memoryVariables = []model.Variable{
 	{Name: variableMemoryAllowed, Type: model.TypeInt64, Unit: "B",
-		Description: "Memory that the process may use: the lowest of limits.memory, its cgroup's limit and physical RAM, less what other processes use of that."},
+		Description: "Memory that the process may use: the lowest of limits.process_memory, its cgroup's limit and physical RAM, less what other processes use of that."},
 	{Name: variableMemoryNeeded, Type: model.TypeInt64, Unit: "B",
 		Description: "Memory that the process cannot do without, including SQLite and the program's code, and excluding garbage."},
 	{Name: variableMemoryProblem, Type: model.TypeString, Description: "Says that the node is short of memory. Empty if it is not."},

@@ -27,8 +27,8 @@ var (
 	metricConnections   = controller.Describe("api_connections", "Number of open API connections.")
 	metricCeilings      = controller.Describe("limit", "Maximum number of contexts, devices or API connections.", "of")
 	metricFileMemory    = controller.Describe("store_memory_bytes", "Memory used by SQLite, mostly for its page cache. It is outside the Go heap, and does not count towards memory_limit_bytes.")
-	metricMemoryLimit   = controller.Describe("memory_limit_bytes", "Soft memory limit of the Go runtime. It follows what memory_allowed_bytes leaves for Go.")
-	metricMemoryAllowed = controller.Describe("memory_allowed_bytes", "Memory that the process may use: the lowest of limits.memory, its cgroup's limit and physical RAM, less what other processes use of that.")
+	metricMemoryLimit   = controller.Describe("memory_limit_bytes", "Soft memory limit of the Go runtime: limits.memory, or what memory_allowed_bytes leaves for Go if that is less.")
+	metricMemoryAllowed = controller.Describe("memory_allowed_bytes", "Memory that the process may use: the lowest of limits.process_memory, its cgroup's limit and physical RAM, less what other processes use of that.")
 	metricMemoryNeeded  = controller.Describe("memory_needed_bytes", "Memory that the process cannot do without, including SQLite and the program's code, and excluding garbage.")
 )
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
@@ -13,10 +14,14 @@ import (
 // Ceilings are a node's resource limits. They are in the configuration file because they depend on
 // the machine, not on the tree.
 type Ceilings struct {
-	// Memory is how much memory the whole process may use, in bytes. The limit of its cgroup and
-	// physical RAM apply too. Near the lowest, garbage is collected more often and an alert is
-	// raised; the node never stops itself.
+	// Memory is the Go runtime's soft memory limit in bytes, which excludes SQLite. Garbage
+	// collection runs more often near it. 0 means GOMEMLIMIT if that is set, and otherwise what the
+	// process's hard limit leaves for Go.
 	Memory int64
+	// ProcessMemory is a hard limit on the whole process in bytes, for one that the node cannot find
+	// by itself. The limit of its cgroup and physical RAM apply too. Near the lowest, an alert is
+	// raised; the node never stops itself.
+	ProcessMemory int64
 	// Contexts is the maximum number of contexts in the tree, including mounted ones; default
 	// 2,000,000. Each takes about 2 KiB.
 	Contexts int
@@ -57,8 +62,12 @@ func (c *Ceilings) validate() error {
 			return model.Errorf(model.KindInvalid, "limits: %s is %d, at least %d is needed", ceiling.name, *ceiling.at, ceiling.least)
 		}
 	}
-	if c.Memory != 0 && c.Memory < minMemory {
-		return model.Errorf(model.KindInvalid, "limits: memory is %s, at least %s is needed", doctor.Size(c.Memory), doctor.Size(minMemory))
+	return cmp.Or(checkMemory("memory", c.Memory), checkMemory("process_memory", c.ProcessMemory))
+}
+
+func checkMemory(name string, bytes int64) error {
+	if bytes != 0 && bytes < minMemory {
+		return model.Errorf(model.KindInvalid, "limits: %s is %s, at least %s is needed", name, doctor.Size(bytes), doctor.Size(minMemory))
 	}
 	return nil
 }
@@ -81,4 +90,6 @@ func parseSize(text string) (int64, error) {
 
 // KeepMemory sets the memory limit of the whole process. A program calls it once, for the node that
 // it runs, and before it makes that node. server.KeepThrift then follows changes.
-func (c *Ceilings) KeepMemory() { memlimit.Keep(c.Memory) }
+func (c *Ceilings) KeepMemory() {
+	memlimit.Keep(memlimit.Settings{Runtime: c.Memory, Process: c.ProcessMemory})
+}

@@ -50,7 +50,8 @@ func parseFile(name string, raw []byte) (File, error) {
 			"trusted_proxies": list(&f.TrustedProxies, checkProxy),
 		}),
 		"limits": section("limits", fields{
-			"memory": size(&f.Ceilings.Memory), "contexts": count(&f.Ceilings.Contexts), "devices": count(&f.Ceilings.Devices),
+			"memory": size(&f.Ceilings.Memory), "process_memory": size(&f.Ceilings.ProcessMemory),
+			"contexts": count(&f.Ceilings.Contexts), "devices": count(&f.Ceilings.Devices),
 			"connections": count(&f.Ceilings.Connections), "query_samples": count(&f.Ceilings.QuerySamples),
 		}),
 		"certificates": section("certificates", fields{"root": span(&f.Certificates.Root), "link": span(&f.Certificates.Link)}),
