@@ -31,6 +31,7 @@ type options struct {
 	variables int
 	release   string // the commit that is the baseline of P6 and P10
 	compare   string
+	hops      int
 	program   string // runs the nodes of a chain in place of this one
 	logs      string
 	minutes   float64
@@ -86,7 +87,8 @@ func run() error {
 	flag.StringVar(&o.only, "only", "", "targets to measure, separated by commas, like P1,P3; all when empty")
 	list := flag.Bool("list", false, "list the targets, and measure nothing")
 	flag.StringVar(&o.release, "release", "", "released commit that P10 compares with")
-	flag.StringVar(&o.compare, "compare", "", "banyan programs, separated by commas: measure only P1 to P4 of each, over one hop and without peers")
+	flag.StringVar(&o.compare, "compare", "", "banyan programs, separated by commas: measure only P1 to P4 of each, without peers")
+	flag.IntVar(&o.hops, "hops", 1, "over how many links -compare measures P1 to P3: 1 or 2")
 	flag.StringVar(&o.logs, "logs", "", "pattern of log files whose lines P6 stores, in place of built-in samples")
 	flag.DurationVar(&o.lasts, "for", 3*time.Second, "how long each rate is held")
 	flag.StringVar(&o.profile, "profile", "", "directory for a CPU profile of each process")

@@ -39,6 +39,8 @@ func comparePrograms(ctx context.Context, o *options) error {
 	}
 
 	switch {
+	case o.hops != 1 && o.hops != 2:
+		return fmt.Errorf("-hops is 1 or 2, not %d", o.hops)
 	case want["P1"] || want["P3"]:
 		err = compareUpdates(ctx, o)
 	case want["P2"]:
@@ -63,7 +65,7 @@ func comparedTargets(only string) (map[string]bool, error) {
 	return want, err
 }
 
-// compareUpdates measures P1 to P3 over one hop.
+// compareUpdates measures P1 to P3.
 func compareUpdates(ctx context.Context, o *options) error {
 	want := map[string]bool{"P1": true, "P2": true}
 	var first result
@@ -71,7 +73,7 @@ func compareUpdates(ctx context.Context, o *options) error {
 		fmt.Fprintf(os.Stderr, "measuring %s ...\n", program)
 		with := *o
 		with.program = program
-		r, err := measureChain(ctx, want, &with, 1, o.variables, cmp.Or(o.rate, first.rate, 1e6))
+		r, err := measureChain(ctx, want, &with, o.hops, o.variables, cmp.Or(o.rate, first.rate, 1e6))
 		if err != nil {
 			return fmt.Errorf("%s: %w", program, err)
 		}
@@ -97,7 +99,7 @@ func compareLatency(ctx context.Context, dir string, o *options) error {
 		if err != nil {
 			return err
 		}
-		if chains[i], err = startChainOf(ctx, program, own, 1, o.variables, loadGroup, ""); err != nil {
+		if chains[i], err = startChainOf(ctx, program, own, o.hops, o.variables, loadGroup, ""); err != nil {
 			return fmt.Errorf("%s: %w", program, err)
 		}
 		defer chains[i].stop()
