@@ -31,6 +31,18 @@ test('a dashboard of three devices takes nine steps', async ({ own, alice: page 
   await expect(page.getByRole('heading', { name: 'Overview 2' })).toBeVisible();
 });
 
+test('a chart that was loaded before the first value soon shows it', async ({ own, alice: page }) => {
+  await own.at('hq', 'create', '/devices/pump', 'plant', 'type=pump', 'poll_interval=1s');
+  const flow = /api\/v1\/history\/.*flow/;
+  const empty = { type: 'float64', step: '1m', recording: true, rollups: [], missing: [] };
+  await page.route(flow, (route) => route.fulfill({ json: empty }));
+  await take(dashboardSteps(page, { pump: [/^Flow/] }));
+  await expect(page.getByText('No good values in this range')).toBeVisible();
+
+  await page.unroute(flow);
+  await expect(charts(page)).toHaveCount(1);
+});
+
 test('a chart of a device that is down survives a second chart', async ({ own, alice: page }) => {
   for (const name of ['broken', 'working'])
     await own.at('hq', 'create', `/devices/${name}`, 'plant', 'type=pump', 'poll_interval=1s');

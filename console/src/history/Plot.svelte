@@ -68,8 +68,12 @@
   const failing = $derived(
     Boolean(past.problem && past.problem.kind !== 'invalid') || Boolean(past.value?.warnings[0]),
   );
+  const hasValue = (one: { values: (number | null)[] }) => one.values.some((value) => value !== null);
+  /** The first value of a new device may arrive just after the chart was loaded. */
+  const awaitingValues = $derived(typeof period === 'number' && !past.value?.series.some(hasValue));
+  const pause = $derived(failing || awaitingValues ? Math.min(every, 15 * SECOND) : every);
   $effect(() => {
-    const timer = setInterval(() => document.hidden || past.refresh(), failing ? Math.min(every, 15 * SECOND) : every);
+    const timer = setInterval(() => document.hidden || past.refresh(), pause);
     return () => clearInterval(timer);
   });
 
@@ -131,7 +135,7 @@
 <div class="plot">
   <Loaded from={past}>
     {#snippet children({ draw, grid, warnings, series: all })}
-      {#if lines.some((line) => line.values.some((value) => value !== null))}
+      {#if lines.some(hasValue)}
         <Warnings {warnings} {said} />
         {#if picture}
           <Chart {picture} {draw} {onzoom} label="Chart of {lines.map((line) => line.name).join(', ')}" />
