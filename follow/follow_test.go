@@ -471,6 +471,30 @@ func TestSamplesWaitForTheEndOfAComparison(t *testing.T) {
 	}
 }
 
+func TestListingsNeedNoEarlierRemovals(t *testing.T) {
+	for name, start := range map[string]Start{"new": {}, "comparing": {Known: map[model.Path]Known{}}} {
+		for _, ahead := range []uint64{1, 2} { // 2 is after a start that found a mirror missing
+			f := newFixture(t)
+			for i := range 10 {
+				f.put(fmt.Sprintf("/d%02d", i))
+			}
+			f.tree.Bury(nil, f.tree.ChangeHead()+ahead)
+			follower := NewView(f.tree, model.Root, part{}).NewFollower(start)
+			defer follower.Close()
+
+			listed := 0
+			for changes, some := follower.Changes(3); some; changes, some = follower.Changes(3) {
+				listed += len(changes.Entries)
+			}
+			f.put("/later")
+			later, _ := follower.Changes(3)
+			if listed != 10 || len(later.Entries) != 1 || follower.Lost() {
+				t.Errorf("%s, with the horizon %d ahead: %d are listed, then %d; lost: %t", name, ahead, listed, len(later.Entries), follower.Lost())
+			}
+		}
+	}
+}
+
 func TestForgottenRemovalsAreNoticed(t *testing.T) {
 	f := newFixture(t) // it remembers five removals
 	for i := range 30 {

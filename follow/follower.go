@@ -34,6 +34,10 @@ type Follower struct {
 	skipped map[tree.Index]bool // contexts with samples skipped while awaiting an acknowledgement
 	known   map[model.Path]Known
 
+	// unneeded is the change number up to which the subscriber needs no removals, because it began
+	// with nothing or with a comparison.
+	unneeded uint64
+
 	drops    uint64       // View.drops when buffers were last cleared
 	overlays uint64       // generation of the overlays last sent
 	laid     []model.Path // tree paths of the overlays last sent
@@ -98,6 +102,9 @@ func (v *View) NewFollower(start Start) *Follower {
 	f.drops, f.anew = v.drops, v.withdrawn
 	v.mu.RUnlock()
 	f.began = v.tree.ChangeHead()
+	if start.Changes == 0 || start.Known != nil {
+		f.unneeded = f.began
+	}
 	f.listed = max(start.Changes, v.Head())
 	if f.known != nil {
 		f.listed = never // the end of the initial listing is unknown until the comparison ends
@@ -161,11 +168,7 @@ func (f *Follower) Changes(most int) (Changes, bool) {
 		return Changes{}, false
 	}
 	d := v.changesSince(f.through, most)
-	needed := f.through // removals up to here are not needed
-	if f.known != nil {
-		needed = max(f.through, f.began)
-	}
-	if f.through > 0 && needed+1 < d.Horizon {
+	if f.through > 0 && max(f.through, f.unneeded)+1 < d.Horizon {
 		f.lost = true
 		return Changes{}, false
 	}

@@ -41,6 +41,7 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	switch {
 	case newest == 0:
 	case hello.GetView() != p.cfg.View.ID && !fault.Planted(fault.ResumeAcrossViews) || p.from+1 < p.cfg.Tree.Horizon() || common < newest,
+		p.from == 0, // a follower from 0 would take the consumer for empty
 		!p.cfg.View.Resumes(p.from),
 		newest > p.cfg.Tree.ChangeHead():
 		// After a fork the shared history is compared too, since the consumer may have removed some

@@ -256,14 +256,18 @@ func (t *Tree) remove(m *Removal) SlotRun {
 	return slots
 }
 
-// Bury restores tombstones from before a restart.
+// Bury restores tombstones from before a restart. Change numbers below the horizon are skipped, so
+// that a reader which has reached the head is never behind the horizon.
 func (t *Tree) Bury(stones []Tombstone, horizon uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i := range stones {
 		t.bury(&stones[i])
 	}
-	t.changes.horizon = max(t.changes.horizon, horizon)
+
+	l := &t.changes
+	l.horizon, l.next = max(l.horizon, horizon), max(l.next, horizon)
+	l.head.Store(l.visible())
 }
 
 // log inserts an entry in number order. Entries restored after a restart may arrive out of order.
