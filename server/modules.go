@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"banyan/access"
+	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/admin/coverage"
@@ -201,7 +202,9 @@ func (n *Node) compose(context.Context) error {
 		Aggregate:  query.Later(func() *query.Engine { return n.query }),
 		Withdrawal: n.withdrawal,
 	})
-	n.query = query.New(query.Config{Env: env, Policies: n.auth.Policies, History: n.history, MaxSamples: n.cfg.Ceilings.QuerySamples})
+	n.query = query.New(query.Config{
+		Env: env, Policies: n.auth.Policies, History: n.history, MaxSamples: n.cfg.Ceilings.QuerySamples, Memory: memlimit.Size(),
+	})
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{
 		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent], History: n.history,

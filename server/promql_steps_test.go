@@ -73,6 +73,12 @@ func rawSeries(t *testing.T, n *Node, path string, end time.Time) promql.Series 
 	return s
 }
 
+// engineOf returns an engine for a node's history, with a limit of samples.
+func engineOf(n *linkedNode, limit int) *query.Engine {
+	env := controller.Env{Tree: n.Tree(), Now: time.Now, ID: n.ID(), Name: n.cfg.Name}
+	return query.New(query.Config{Env: env, Policies: n.auth.Policies, History: n.history, MaxSamples: limit})
+}
+
 func TestQueriesReadOnlyWhatTheirStepsNeed(t *testing.T) {
 	t.Parallel()
 	hq, site, r := makeNode(t, "hq"), makeNode(t, "site"), seedtest.Rand(t)
@@ -93,16 +99,17 @@ func TestQueriesReadOnlyWhatTheirStepsNeed(t *testing.T) {
 	}
 
 	// The series have about 35,000 samples together.
-	engineWith := func(limit int) *query.Engine {
-		return query.New(query.Config{Env: controller.Env{Tree: hq.Tree(), Now: time.Now, ID: hq.ID(), Name: "hq"}, Policies: hq.auth.Policies, History: hq.history, MaxSamples: limit})
-	}
-	tight, roomy := engineWith(20_000), engineWith(math.MaxInt32)
+	tight, roomy := engineOf(hq, 20_000), engineOf(hq, math.MaxInt32)
 	plain := promql.NewEngine(promql.EngineOpts{
 		MaxSamples: 1e8, Timeout: time.Minute, LookbackDelta: 1000 * time.Hour, EnableAtModifier: true, EnableNegativeOffset: true, Parser: parser.NewParser(parser.Options{}),
 	})
 	forms := strings.Split(`X;X offset 17m;timestamp(X);rate(X[1m]);rate(X[1h]);increase(X[40m] offset 1h);last_over_time(X[30m]);changes(X[2h]);`+
 		`avg_over_time(X[1h]);sum_over_time(X[25m]);count_over_time(X[20m]);quantile_over_time(0.9, X[1h]);predict_linear(X[1h], -600);`+
-		`max_over_time(X[20h] @ end());max_over_time(X[3h:23m]);topk(2, irate(X[1h]));rate(X[1h]) / delta(X[2h])`, ";")
+		`max_over_time(X[20h] @ end());max_over_time(X[3h:23m]);topk(2, irate(X[1h]));rate(X[1h]) / delta(X[2h]);`+
+		`predict_linear(X[1h], 4 * 3600);quantile_over_time(95 / 100, X[1h]);max_over_time(rate(X[30m])[3h:23m]);`+
+		`sum_over_time(changes(X[1h] offset 2h)[5h:20m] offset 7m);min_over_time(last_over_time(X[15m])[20h:10m] @ end());`+
+		`max_over_time(sum_over_time(predict_linear(X[40m], 60)[1h:11m])[2h:31m]);`+
+		`sum_over_time(absent_over_time(X[20m])[1h:7m]) or X`, ";")
 
 	agrees := func(t *testing.T) {
 		for _, form := range forms {
@@ -167,6 +174,16 @@ func TestQueriesReadOnlyWhatTheirStepsNeed(t *testing.T) {
 		}
 	})
 
+	t.Run("absence is found at the owner", func(t *testing.T) {
+		const text = `absent_over_time(setpoint{path=~".*d[012]"}[10m])`
+		start, until := end.Add(-25*time.Hour), end.Add(time.Hour)
+		got, err := engineOf(hq, 5000).Range(t.Context(), administrator, text, start, until, 5*time.Minute)
+		want, _ := roomy.Range(t.Context(), administrator, text, start, until, 5*time.Minute)
+		if err != nil || len(got.GetSeries()) != 1 || !proto.Equal(got, want) {
+			t.Errorf("%v\n got %v\nwant %v", err, got, want)
+		}
+	})
+
 	t.Run("the owner sends a part of its samples, with every change of quality", func(t *testing.T) {
 		at, grid := model.Address{Path: model.MustPath(paths[0]), Name: "setpoint"}, steps.Grid{Step: 600_000, Phase: 7}
 		q := &history.Request{Addresses: []model.Address{at}, From: []int64{1}, Until: end.UnixMilli(), Limit: history.MaxSamples}
@@ -203,4 +220,23 @@ func TestQueriesReadOnlyWhatTheirStepsNeed(t *testing.T) {
 		}
 		agrees(t)
 	})
+}
+
+func TestFrequentSamplesAreLeftToTheirOwner(t *testing.T) {
+	t.Parallel()
+	n, end := makeNode(t, "site"), time.Now().Add(-2*time.Hour)
+	r := seedtest.Rand(t)
+	for i := range 4 {
+		path := fmt.Sprint("/devices/d", i)
+		createFromText(t, n.Node, path, "simulator", "points=1", "poll_interval=1h")
+		importTroubled(t, n.Node, r, path+":setpoint", end, 5*time.Second)
+	}
+
+	// At the usual interval, its ranges would have too few samples for that to pay.
+	const text = "rate(setpoint[40s])"
+	got, err := engineOf(n, 38_000).Range(t.Context(), administrator, text, end.Add(-24*time.Hour), end, 40*time.Second)
+	want, _ := n.query.Range(t.Context(), administrator, text, end.Add(-24*time.Hour), end, 40*time.Second)
+	if err != nil || len(got.GetSeries()) != 4 || !proto.Equal(got, want) {
+		t.Errorf("%v, with %d series and the warnings %v", err, len(got.GetSeries()), got.GetWarnings())
+	}
 }

@@ -71,7 +71,8 @@ func TestHeavyQueriesAgreeWithThoseOverAllSamples(t *testing.T) {
 	}
 
 	forms := `X;X offset 17m;timestamp(X);rate(X[3m]);rate(X[6h]);increase(X[5h] offset 1h);last_over_time(X[4h]);avg_over_time(X[1d]);` +
-		`sum_over_time(X[4h]);quantile_over_time(0.9, X[8h]);max_over_time(X[6d] @ end());max_over_time(X[12h:53m]);sum(X);X - rate(X[5h])`
+		`sum_over_time(X[4h]);quantile_over_time(0.9, X[8h]);max_over_time(X[6d] @ end());max_over_time(X[12h:53m]);sum(X);X - rate(X[5h]);` +
+		`max_over_time(rate(X[5h])[12h:53m])`
 	for form := range strings.SplitSeq(forms, ";") {
 		args := []string{
 			"query", strings.ReplaceAll(form, "X", "setpoint"), "--json", "--step", fmt.Sprint(3600+r.IntN(7200), "s"),

@@ -29,29 +29,70 @@ type delegated struct {
 	counter *posrange.PositionRange
 }
 
-// delegate returns nil if the engine is to evaluate the function around the selector. Otherwise it
-// replaces the function by one that passes on the only sample of a millisecond.
-func (u *use) delegate(hints *storage.SelectHints, series, limit int) *delegated {
-	if u.matrix == nil || u.call == nil || u.inSubquery {
+// delegation says which functions of a query are left to the owners.
+type delegation int
+
+const (
+	delegateLarge delegation = iota // those for which it pays, if their series have the usual interval
+	delegateAll
+	delegateNone
+)
+
+// delegate returns nil if the engine is to evaluate the function around a selector of some series.
+func (s *source) delegate(u *use, hints *storage.SelectHints, series int) *delegated {
+	q, possible := u.question(hints)
+	if !possible || s.delegation == delegateNone {
 		return nil
-	}
-	q := question{start: time.UnixMilli(hints.Start + hints.Range - 1), end: time.UnixMilli(hints.End)}
-	if !q.start.Equal(q.end) {
-		q.step = time.Duration(hints.Step) * time.Millisecond
 	}
 
 	results := int64(q.steps())
 	samples := min(hints.End-hints.Start, results*min(hints.Range, lastTime)) / usualInterval
-	pays := samples >= minReduction*results && samples*int64(series) >= int64(limit/delegatedShare)
-	if q.text = u.expression(); q.text == "" || !pays {
+	pays := samples >= minReduction*results && samples*int64(series) >= int64(s.engine.cfg.MaxSamples/delegatedShare)
+	if !pays && s.delegation == delegateLarge {
+		s.couldDelegateMore = true
 		return nil
 	}
+	s.delegates = true
+	return u.replaceCall(q)
+}
 
+// question returns what the owners would be asked for each series.
+func (u *use) question(hints *storage.SelectHints) (q question, possible bool) {
+	if u.matrix == nil || u.call == nil {
+		return q, false
+	}
+	first := hints.Start + hints.Range - 1
+	q = question{text: u.expression(), start: time.UnixMilli(first), end: time.UnixMilli(hints.End)}
+	if first != hints.End {
+		q.step = time.Duration(hints.Step) * time.Millisecond
+	}
+	if q.text == "" || !u.inSubquery {
+		return q, q.text != ""
+	}
+
+	// The steps of a subquery are multiples of its interval. The time before the first of them is read
+	// too, through a subquery of that length, so that the same gaps are found.
+	grid := u.steps(hints)
+	if grid.Step == 0 || grid.Phase != 0 || first < 0 {
+		return q, false
+	}
+	if lead := grid.Next(first) - first; lead > 0 {
+		q.text = fmt.Sprintf("last_over_time(%s[%dms:%dms])", q.text, lead, grid.Step)
+		q.start = time.UnixMilli(first + lead)
+	}
+	return q, !q.end.Before(q.start) && q.steps()-1 <= maxSteps
+}
+
+// replaceCall replaces the function by one that passes on the only sample of a millisecond.
+func (u *use) replaceCall(q question) *delegated {
 	d := &delegated{question: q}
-	if name := u.call.Func.Name; name == "rate" || name == "increase" {
+	name := u.call.Func.Name
+	if name == "rate" || name == "increase" {
 		d.counter = new(u.matrix.PositionRange())
 	}
-	if u.call.Func.Name != "last_over_time" { // it alone keeps the metric's name
+
+	// The first alone keeps the metric's name, and the second looks at all series together.
+	if name != "last_over_time" && name != "absent_over_time" {
 		u.call.Func = parser.Functions["max_over_time"]
 	}
 	u.call.Args = parser.Expressions{u.matrix}
@@ -63,6 +104,9 @@ func (u *use) delegate(hints *storage.SelectHints, series, limit int) *delegated
 // results or warnings could differ from those of the engine here.
 func (u *use) expression() string {
 	name := u.call.Func.Name
+	if name == "absent_over_time" {
+		name = "present_over_time"
+	}
 	shifted := u.selector.OriginalOffset != 0 || u.selector.Timestamp != nil
 	if !slices.Contains(perSeriesFunctions, name) || name == "predict_linear" && shifted {
 		return ""
@@ -70,20 +114,37 @@ func (u *use) expression() string {
 
 	var arguments []string
 	for _, argument := range u.call.Args {
-		if invariant, is := argument.(*parser.StepInvariantExpr); is {
-			argument = invariant.Expr
-		}
-		number, isNumber := argument.(*parser.NumberLiteral)
+		number, isNumber := constant(argument)
 		switch {
 		case argument == parser.Expr(u.matrix):
 			arguments = append(arguments, fmt.Sprintf("x[%dms]", u.matrix.Range.Milliseconds()))
-		case !isNumber, name == "quantile_over_time" && !isFraction(number.Val):
+		case !isNumber, name == "quantile_over_time" && !isFraction(number):
 			return ""
 		default:
-			arguments = append(arguments, fmt.Sprint(number.Val))
+			arguments = append(arguments, fmt.Sprint(number))
 		}
 	}
 	return name + "(" + strings.Join(arguments, ", ") + ")"
+}
+
+// constant returns the value of a number, or of a product or quotient of numbers, such as 4 * 3600.
+func constant(expression parser.Expr) (number float64, is bool) {
+	switch e := expression.(type) {
+	case *parser.NumberLiteral:
+		return e.Val, true
+	case *parser.StepInvariantExpr:
+		return constant(e.Expr)
+	case *parser.ParenExpr:
+		return constant(e.Expr)
+	case *parser.BinaryExpr:
+		left, hasLeft := constant(e.LHS)
+		right, hasRight := constant(e.RHS)
+		if e.Op == parser.DIV {
+			return left / right, hasLeft && hasRight
+		}
+		return left * right, hasLeft && hasRight && e.Op == parser.MUL
+	}
+	return 0, false
 }
 
 func isFraction(v float64) bool { return v >= 0 && v <= 1 }

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"net/http"
 	"slices"
 	"sync"
@@ -55,6 +56,9 @@ type Config struct {
 	// MaxSamples bounds the samples that a query holds at a time, and again those that the engine
 	// holds for it. Each takes 16 bytes. The default is config.DefaultQuerySamples.
 	MaxSamples int
+	// Memory is the hard limit of the process in bytes, or 0. Under a small one, fewer large queries
+	// run at a time.
+	Memory int64
 }
 
 // Engine is the module.
@@ -64,6 +68,7 @@ type Engine struct {
 	// watchful looks for a cancellation at every sample; fast, only between series.
 	fast, watchful *promql.Engine
 	places         places
+	large          chan struct{} // has an element for each large query of a user
 	index          index
 }
 
@@ -71,6 +76,7 @@ type Engine struct {
 func New(cfg Config) *Engine {
 	cfg.MaxSamples = cmp.Or(cfg.MaxSamples, config.DefaultQuerySamples)
 	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), places: newPlaces()}
+	e.large = make(chan struct{}, largeAtOnce(cmp.Or(cfg.Memory, math.MaxInt64)))
 	options := promql.EngineOpts{
 		MaxSamples: cfg.MaxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
 		EnableAtModifier: true, EnableNegativeOffset: true,
@@ -128,13 +134,24 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 		q.start = q.end
 	}
 
-	from := &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, mayDelegate: true}
-	err := from.run(ctx, use)
+	var err error
+	var from *source
+	overflows := func(d delegation) bool {
+		from = &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, delegation: d}
+		err = from.run(ctx, use)
+		return from.held.Load() > int64(e.cfg.MaxSamples)
+	}
+
+	// Frequent samples take more room than was expected.
+	failed := overflows(delegateLarge)
+	delegated := from.delegates && len(from.uses) > 1
+	if failed && from.couldDelegateMore {
+		failed = overflows(delegateAll)
+	}
 	// Rare samples take less room than the results of a function, and the engine frees those of one
 	// selector before it turns to the next.
-	if from.held.Load() > int64(e.cfg.MaxSamples) && from.delegates && len(from.uses) > 1 {
-		from = &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q}
-		err = from.run(ctx, use)
+	if failed && delegated {
+		overflows(delegateNone)
 	}
 	return err
 }
@@ -160,6 +177,7 @@ func (s *source) run(ctx context.Context, use func(*outcome) error) error {
 		return err
 	}
 	defer leave()
+	defer s.releaseLarge()
 	result := prepared.Exec(archive.WithSnapshot(ctx))
 	if err := cmp.Or(s.err, result.Err); err != nil {
 		return e.explain(ctx, err)

@@ -41,7 +41,11 @@ type source struct {
 	alerting bool // the query is that of an alert
 	lenient  bool // gaps may be brief
 
-	mayDelegate, delegates bool // functions of ranges to the owners
+	delegation                   delegation
+	delegates, couldDelegateMore bool
+
+	points     int    // about how many the selected series have at the query's steps
+	leaveLarge func() // nil until the query has a place for large ones
 
 	// Select is given only the matchers of a selector, so these two find it by the first of them.
 	uses         map[*labels.Matcher]*use
@@ -83,10 +87,12 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 		p.found, s.err = s.variables(ctx, p.from-s.weighted[p.at].reach(), p.until, MaxSeries-s.series, p.at, matchers)
 		s.series += len(p.found)
 		p.steps = used.steps(hints)
-		if s.weighted[p.at] == nil && s.mayDelegate {
-			p.delegated = used.delegate(hints, len(p.found), s.engine.cfg.MaxSamples)
-			s.delegates = s.delegates || p.delegated != nil
+		if s.weighted[p.at] == nil {
+			p.delegated = s.delegate(used, hints, len(p.found))
 		}
+	}
+	if s.err == nil && p.aggregation == nil {
+		s.err = s.admitSeries(ctx, len(p.found))
 	}
 	s.noteOwners(p.found)
 	if s.err == nil && slices.ContainsFunc(p.found, func(v variable) bool { return v.metric != nil }) {
