@@ -143,3 +143,37 @@ func TestAlertSurvivesKillsAndCuts(t *testing.T) {
 		}
 	}
 }
+
+func TestAlertTimersSkipAPauseOfTheirNode(t *testing.T) {
+	t.Parallel()
+	n := hotAlert{start(t, alertTiers, nil)}
+	const polls = "/sites/berlin/devices/sim:polls"
+	define := func(path string, texts map[string]string) {
+		if _, err := n.at("north").Tree.Create(t.Context(), &apiv1.CreateRequest{Path: path, Kind: "alert", Texts: texts}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitPolls := func() {
+		until := n.get("berlin", "/devices/sim:polls").GetValue().GetNumberValue() + 15
+		n.until("north follows", alertDeadline, func() bool { return n.get("north", polls).GetValue().GetNumberValue() > until })
+	}
+	n.until("north has berlin", alertDeadline, func() bool { return n.get("north", "/links/berlin:state").GetValue().GetStringValue() == "up" })
+	awaitPolls()
+	define("/alerts/silent", map[string]string{"watch": polls, "missing_for": "15s", "message": "hot"})
+	define("/alerts/slow", map[string]string{"watch": "/sites/berlin/devices/sim:setpoint", "when": "value > 80", "delay": "30s", "message": "hot"})
+	n.write("setpoint", "91")
+	awaitPolls()
+
+	north := n.pid("north")
+	n.signal(north, syscall.SIGSTOP)
+	n.write("setpoint", "20")
+	time.Sleep(35 * time.Second) // until berlin has given up the link, and no sample waits in a socket
+	n.signal(north, syscall.SIGCONT)
+	awaitPolls()
+	if a := n.open("north"); a != nil {
+		t.Fatalf("the pause raised %v", a)
+	}
+
+	n.write("poll_interval", "1h")
+	n.until("a real silence is noticed", alertDeadline, func() bool { return n.open("north").GetActive() })
+}

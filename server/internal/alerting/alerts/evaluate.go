@@ -50,6 +50,7 @@ func (e *engine) evaluate(ctx context.Context) error {
 	defer rest.Stop()
 	for swept := time.Now(); ctx.Err() == nil; {
 		e.lock()
+		e.skipStandstill()
 		e.sync()
 		e.refreshChecks(time.Since(swept) >= sweepEvery)
 		// While the disk does not keep up, samples are left in the ring. They conflate there.

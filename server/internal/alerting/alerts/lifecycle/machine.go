@@ -65,6 +65,13 @@ func (m *Machine) see(now model.Time, v Verdict) {
 	}
 }
 
+// Skip takes a time in which nothing was observed out of a running timer.
+func (t *Timer) Skip(length, now model.Time) {
+	if t.Verdict != 0 && t.Paused == 0 && t.Since < now {
+		t.Since = min(t.Since+length, now)
+	}
+}
+
 // See applies a verdict, and returns the length of the pause that this ends.
 func (t *Timer) See(now model.Time, v Verdict) (gap model.Time) {
 	if v == Unknown {
