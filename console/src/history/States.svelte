@@ -14,7 +14,13 @@
   import { iso, rangeOf, type Period } from './period';
   import { absence, type History } from './series';
 
-  let { address, period }: { address: string; period: Period } = $props();
+  interface Props {
+    address: string;
+    period: Period;
+    /** Called if there is nothing to show, because the variable is not recorded. */
+    onunrecorded?: () => void;
+  }
+  let { address, period, onunrecorded }: Props = $props();
 
   const ROWS = 500;
   const past = new Resource(async (signal) => {
@@ -33,6 +39,7 @@
       if (last) last.until = start;
       states.push({ from: start, until: end, text, good, time, key: valueKey(value, history.type) });
     }
+    if (!history.recording && !history.missing.length && !states.length) onunrecorded?.();
     return { history, states, from, length: until - from };
   }, 15 * SECOND);
 

@@ -27,6 +27,7 @@
     return SPANS.find((span) => span >= now - since + margin) ?? Math.ceil((now - since + margin) / DAY) * DAY;
   });
   let period = $state.raw(whole);
+  let unrecorded = $state(false);
 
   const address = $derived(`${alert.path}:${alert.variable}`);
   const graded = $derived(alert.warning_at !== undefined || alert.critical_at !== undefined);
@@ -37,7 +38,7 @@
   });
 </script>
 
-<figure class="card" aria-label="Chart of the alert">
+<figure class="card" aria-label="Chart of the alert" style:display={unrecorded ? 'none' : undefined}>
   {#if isCharted(reading.type)}
     <Plot variables={[address]} {period} {limits} onzoom={(range) => (period = range)} />
     <figcaption class="row wrapping small">
@@ -52,7 +53,7 @@
       {/each}
       {#if period !== whole}<button class="link" onclick={() => (period = whole)}>Reset zoom</button>{/if}
     </figcaption>
-  {:else}<States {address} {period} />{/if}
+  {:else}<States {address} {period} onunrecorded={() => (unrecorded = true)} />{/if}
 </figure>
 
 <style>

@@ -21,6 +21,7 @@
   import OfAlert from '../incidents/OfAlert.svelte';
   import { mayAct, perform, person, stateOf } from './actions';
   import Guidance from './Guidance.svelte';
+  import { ownLabel } from './names';
   import Notified from './Notified.svelte';
 
   let { id }: { id: string } = $props();
@@ -72,7 +73,7 @@
         {#if !isDrill(id)}<OfAlert id={alert.id} {current} />{/if}
         <dl class="facts">
           <dt>Where</dt>
-          <dd>{alert.label || labelOf(alert.path)} at {sites.titleOf(alert.node)}</dd>
+          <dd>{ownLabel(alert) || labelOf(alert.path)} at {sites.titleOf(alert.node)}</dd>
           {#if reading}
             <dt>Value now</dt>
             <dd class="row">
