@@ -10,6 +10,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/doctor"
+	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/backups"
@@ -172,7 +173,11 @@ func (n *System) devicesFound(by access.Principal) []doctor.Finding {
 		if !controller.Own(c) || c.Schema.SettingIndex(devices.SettingEnabled) < 0 || n.withheld(by, c) {
 			continue
 		}
-		state := n.Variable(c.Path, "state").Text()
+		reading, _ := n.Tree.Read(model.Address{Path: c.Path, Name: "state"})
+		state := reading.Sample.Value.Text()
+		if state == devices.StateOK && reading.Sample.Quality.Level != model.Good { // from before the node's start
+			state = devices.StateStarting
+		}
 		counts[state]++
 		if len(named[state]) < mostNamed && n.Router.Sees(by, c) {
 			named[state] = append(named[state], c.Path.String())

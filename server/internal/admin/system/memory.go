@@ -31,12 +31,14 @@ var memoryVariables = []model.Variable{
 }
 
 // Memory is low once the node has needed lowPercent of what is allowed for lowFor, which outlasts a
-// login or a query, or at once at urgentPercent. That ends below enoughPercent.
+// login or a query, or at once at urgentPercent. That ends after enoughFor below enoughPercent, or
+// at once if a new limit has brought it there.
 const (
 	enoughPercent = 75
 	lowPercent    = 80
 	urgentPercent = 85
 	lowFor        = time.Minute
+	enoughFor     = 5 * time.Minute
 
 	memoryHint = "give the node more memory, or move devices to another node"
 )
@@ -54,6 +56,7 @@ type MemoryWatch struct {
 	mu         sync.Mutex // guards the rest
 	status     memlimit.Status
 	aboveSince time.Time       // zero below lowPercent
+	shortAt    time.Time       // when it last needed enoughPercent or more
 	reported   memlimit.Status // zero while memory is not low
 }
 
@@ -120,10 +123,15 @@ func (w *MemoryWatch) judge(s memlimit.Status) (before, after memlimit.Status) {
 	lasting := !w.aboveSince.IsZero() && time.Since(w.aboveSince) >= lowFor
 	low := before.Limit != 0 || lasting || s.Percent() >= urgentPercent
 
-	switch {
-	case s.Percent() < enoughPercent:
-		w.reported = memlimit.Status{}
-	case low && differs(s, before):
+	if s.Percent() < enoughPercent {
+		if s.Limit != before.Limit || time.Since(w.shortAt) >= enoughFor {
+			w.reported = memlimit.Status{}
+		}
+		return before, w.reported
+	}
+
+	w.shortAt = time.Now()
+	if low && differs(s, before) {
 		w.reported = s
 	}
 	return before, w.reported

@@ -42,7 +42,8 @@ func TestMemoryShortage(t *testing.T) {
 			{80, 20 * time.Second, "it needs 160 MiB of 200 MiB (cgroup); " + memoryHint, doctor.Warning},
 			{75, time.Hour, "it needs 160 MiB", doctor.Warning}, // the text stays as it is
 			{95, time.Second, "it needs 190 MiB", doctor.Failed},
-			{74, time.Second, "", doctor.OK},
+			{74, 4 * time.Minute, "it needs 190 MiB", doctor.Warning}, // a dip
+			{74, time.Minute, "", doctor.OK},
 			{85, time.Second, "it needs 170 MiB", doctor.Failed},
 		} {
 			for range step.lasts / time.Second {
@@ -54,6 +55,11 @@ func TestMemoryShortage(t *testing.T) {
 			if !strings.HasPrefix(says, step.says) || (says == "") != (step.says == "") || doctor.Worst(w.findings()) != step.state {
 				t.Errorf("step %d: %q, %v", i, says, w.findings())
 			}
+		}
+
+		w.Observe(memlimit.Status{Source: memlimit.SourceCgroup, Limit: 1 << 30, Allowed: 1 << 30, Needed: 170 << 20})
+		if says := w.values()[variableMemoryProblem].Text(); says != "" {
+			t.Errorf("with more memory: %q", says)
 		}
 	})
 }

@@ -99,10 +99,10 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/events:refused, /system:disk_full"), "when": model.String("value != null"),
 		"severity": model.String("critical"), "message": model.String("the disk of {node} is full"),
 	},
-	// It has no delay, because a node can fill within seconds. Its variable ignores short peaks.
+	// It has no delays, because a node can fill within seconds. Its variable ignores short peaks and dips.
 	memoryLow: {
 		"watch": model.String("/system:memory_problem"), "when": model.String(`value != ""`), "severity": model.String("error"),
-		"message": model.String("{node} is short of memory: {value}"), "clear_delay": model.Duration(5 * time.Minute),
+		"message": model.String("{node} is short of memory: {value}"), "clear": model.String(`value == "" && vars.memory_killed == ""`),
 	},
 	outOfMemory: {
 		"watch": model.String("/system:memory_killed"), "when": model.String(`value != ""`), "severity": model.String("critical"),

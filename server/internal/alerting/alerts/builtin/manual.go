@@ -11,7 +11,7 @@ var RaisedWhen = map[string]string{
 	DeviceAlarm:            "A device reports [an alarm of its own](alerts.md#device-alarms).",
 	"disk-full":            "The node's disk is full, or the node refuses events for lack of space.",
 	NotStored:              "A node below [cannot store alerts](alerts.md#nodes-that-cannot-store-alerts).",
-	memoryLow:              "The node needs 80 % of its [memory limit](operations.md#memory-limit) for a minute, or reaches 85 %. The alert clears after 5 minutes below 75 %.",
+	memoryLow:              "The node needs 80 % of its [memory limit](operations.md#memory-limit) for a minute, or reaches 85 %. The alert clears after 5 minutes below 75 %, or once the node has more memory.",
 	outOfMemory:            "The node has started after it was probably [killed for lack of memory](operations.md#memory-limit). The alert clears after 10 minutes.",
 	"host-disk-full":       "A file system of a `host` device is 95 % full, or reaches the threshold of [its check](checks.md#alerts).",
 	"certificate-expiring": "The node's root CA, its API certificate from files, or a monitored server's certificate expires within 14 days.",
