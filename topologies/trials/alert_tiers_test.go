@@ -3,6 +3,7 @@ package trials
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"syscall"
 	"testing"
 	"time"
@@ -153,9 +154,13 @@ func TestAlertTimersSkipAPauseOfTheirNode(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	count := func(node, address string) int {
+		polls, _ := strconv.Atoi(n.get(node, address).GetValue().GetStringValue())
+		return polls
+	}
 	awaitPolls := func() {
-		until := n.get("berlin", "/devices/sim:polls").GetValue().GetNumberValue() + 15
-		n.until("north follows", alertDeadline, func() bool { return n.get("north", polls).GetValue().GetNumberValue() > until })
+		until := count("berlin", "/devices/sim:polls") + 15
+		n.until("north follows", alertDeadline, func() bool { return count("north", polls) > until })
 	}
 	n.until("north has berlin", alertDeadline, func() bool { return n.get("north", "/links/berlin:state").GetValue().GetStringValue() == "up" })
 	awaitPolls()
