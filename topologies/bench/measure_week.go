@@ -39,15 +39,14 @@ func measureWeek(ctx context.Context, o *options) (*weekResult, error) {
 		if err := r.measureNodes(ctx, dir, o, end); err != nil {
 			return err
 		}
-		return withPrometheus(ctx, dir, func(s metricsStore) (err error) {
+		return withPrometheus(ctx, dir, func(s metricsStore) error {
 			if err := s.writeWeek(ctx, 0, end); err != nil {
 				return err
 			}
 			if err := s.settle(); err != nil {
 				return err
 			}
-			r.prometheus, err = s.queryWeek(ctx, "", weekHosts, end)
-			return err
+			return timeInTurns(ctx, end, weekChart{s, "", weekHosts, &r.prometheus})
 		})
 	})
 }
@@ -76,17 +75,12 @@ func (r *weekResult) measureNodes(ctx context.Context, dir string, o *options, e
 			return err
 		}
 	}
-	err := site.settle()
-	if err == nil {
-		r.ours, err = site.queryWeek(ctx, `job="hall0"`, weekHosts, end)
+	if err := site.settle(); err != nil {
+		return err
 	}
-	if err == nil {
-		r.atHQ, err = hq.queryWeek(ctx, `job="hall0"`, weekHosts, end)
-	}
-	if err == nil {
-		r.manyAtHQ, err = hq.queryWeek(ctx, "", manyWeekHosts, end)
-	}
-	return err
+	const hall = `job="hall0"`
+	return timeInTurns(ctx, end,
+		weekChart{site, hall, weekHosts, &r.ours}, weekChart{hq, hall, weekHosts, &r.atHQ}, weekChart{hq, "", manyWeekHosts, &r.manyAtHQ})
 }
 
 // settle waits until the process has been nearly idle for a while, and so has compacted what it got.
@@ -134,27 +128,48 @@ func hostSeries(name string, host int, samples []prompb.Sample) prompb.TimeSerie
 	}}
 }
 
-// queryWeek times each of weekQueries for the hosts that a matcher selects.
-func (s metricsStore) queryWeek(ctx context.Context, matcher string, hosts int, end time.Time) (all [][]float64, err error) {
-	for _, text := range weekQueries {
-		path := "/api/v1/query_range?" + url.Values{
-			"query": {fmt.Sprintf(text, matcher)}, "start": {fmt.Sprint(end.Add(-week).Unix())}, "end": {fmt.Sprint(end.Unix())},
-			"step": {fmt.Sprint(week.Seconds() / weekSteps)},
-		}.Encode()
-		const pointBytes = 25 // at least
-		if size, err := s.do(ctx, path, nil); err != nil {
-			return nil, err
-		} else if size < hosts*weekSteps*pointBytes {
-			return nil, fmt.Errorf("%s: the answer has only %d bytes", text, size)
-		}
+// weekChart is the hosts that a matcher selects at a server.
+type weekChart struct {
+	at      metricsStore
+	matcher string
+	hosts   int
+	took    *[][]float64 // for each of weekQueries
+}
 
-		took, err := s.timed(ctx, path)
-		if err != nil {
-			return nil, err
+// timeInTurns times each of weekQueries for some charts. They take turns, because the speed of a
+// shared machine changes from one minute to the next. The first round is not counted.
+func timeInTurns(ctx context.Context, end time.Time, charts ...weekChart) error {
+	for i, text := range weekQueries {
+		for round := range 1 + historyRepeats {
+			for _, c := range charts {
+				took, err := c.time(ctx, text, end)
+				if err != nil {
+					return err
+				}
+				if round == 0 {
+					*c.took = append(*c.took, nil)
+				} else {
+					(*c.took)[i] = append((*c.took)[i], took)
+				}
+			}
 		}
-		all = append(all, took)
 	}
-	return all, nil
+	return nil
+}
+
+func (c weekChart) time(ctx context.Context, text string, end time.Time) (milliseconds float64, err error) {
+	path := "/api/v1/query_range?" + url.Values{
+		"query": {fmt.Sprintf(text, c.matcher)}, "start": {fmt.Sprint(end.Add(-week).Unix())}, "end": {fmt.Sprint(end.Unix())},
+		"step": {fmt.Sprint(week.Seconds() / weekSteps)},
+	}.Encode()
+
+	const pointBytes = 25 // at least
+	began := time.Now()
+	size, err := c.at.do(ctx, path, nil)
+	if err == nil && size < c.hosts*weekSteps*pointBytes {
+		err = fmt.Errorf("%s: the answer has only %d bytes", text, size)
+	}
+	return time.Since(began).Seconds() * 1000, err
 }
 
 func (r *weekResult) report() {
