@@ -15,6 +15,7 @@ import (
 type Broker interface {
 	// Node returns a new member of the group, not yet started. An impatient one has a short session.
 	Node(impatient bool) *Node
+	// Produce returns once the records count towards the group's lag.
 	Produce(values ...string)
 	// Expire deletes all records.
 	Expire()
@@ -155,7 +156,6 @@ func recreated(_ *testing.T, b Broker) {
 	n.Settings["start"] = model.String("now")
 	n.Start().Expect(nil)
 	b.Produce(Numbers(0, 5)...)
-	n.Await("records", 5) // the lag that NATS reports can trail a confirmed message
 	n.Expect(Numbers(0, 5))
 
 	b.Recreate()
