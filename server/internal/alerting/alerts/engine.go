@@ -61,7 +61,7 @@ type engine struct {
 
 	windowsApplied bool
 	started, swept model.Time
-	passed         time.Time // when the latest pass began, by the monotonic clock
+	pulse          pulse
 	checkpoint     checkpoint
 }
 

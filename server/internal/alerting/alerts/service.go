@@ -114,6 +114,7 @@ func (s *Service) Module() controller.Module {
 			{Name: "authors of maintenance windows", Run: s.windowAuthors.Run},
 			{Name: "alerts on queries", Run: e.runQueries},
 			{Name: "alert evaluation", Run: e.evaluate}, {Name: "alert commits", Run: e.runWriter},
+			{Name: "alert pulse", Run: e.pulse.run},
 			{Name: "alert index", Run: s.index.Run}, {Name: "corrective actions", Run: e.runActions},
 			{Name: "alerts on events", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogEvent) }},
 			{Name: "alerts on the alert log", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogAlert) }},
