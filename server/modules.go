@@ -203,7 +203,7 @@ func (n *Node) compose(context.Context) error {
 		Withdrawal: n.withdrawal,
 	})
 	n.query = query.New(query.Config{
-		Env: env, Policies: n.auth.Policies, History: n.history, MaxSamples: n.cfg.Ceilings.QuerySamples, Memory: memlimit.Size(),
+		Env: env, Policies: n.auth.Policies, History: n.history, MaxSamples: n.cfg.Ceilings.QuerySamples, SpareMemory: memlimit.Spare,
 	})
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{

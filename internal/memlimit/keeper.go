@@ -97,6 +97,16 @@ func Current() Status {
 	return process.status
 }
 
+// Spare returns how many bytes the process could take beyond its need at the last Update, or
+// math.MaxInt64 if no limit is known.
+func Spare() int64 {
+	s := Current()
+	if s.Limit == 0 {
+		return math.MaxInt64
+	}
+	return max(s.Allowed-s.margin()-s.Needed, 0)
+}
+
 // Watch has a function called by each Update. One call may still arrive after stop.
 func Watch(watch func(Status)) (stop func()) {
 	process.mu.Lock()

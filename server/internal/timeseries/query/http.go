@@ -132,7 +132,7 @@ func (out *envelope) take(o *outcome) error {
 	encoded, err := encodeResult(o.value)
 	out.encoded, out.Warnings, out.Infos = encoded, o.warnings, o.infos
 	for _, m := range o.lacks.missing {
-		out.Warnings = append(out.Warnings, fmt.Sprintf("node %s is missing (%s): its series are left out in whole or in part, or come from a copy that ends early", m.GetName(), m.GetReason()))
+		out.Warnings = append(out.Warnings, fmt.Sprintf("node %s is missing (%s): its series are left out, or come from a copy that ends early", m.GetName(), m.GetReason()))
 	}
 	return err
 }

@@ -18,13 +18,11 @@ const (
 	classes
 )
 
-const userPlaces = 4
-
 // places has an element for each running query. Others wait, and that counts against their time.
 type places [classes]chan struct{}
 
 func newPlaces() (p places) {
-	for c, n := range [classes]int{forUser: userPlaces, forRule: 4, forTenantRule: 2, forConsumer: 4} {
+	for c, n := range [classes]int{forUser: 4, forRule: 4, forTenantRule: 2, forConsumer: 4} {
 		p[c] = make(chan struct{}, n)
 	}
 	return p
@@ -52,15 +50,7 @@ func (e *Engine) ForAlert(ctx context.Context, at model.Path) context.Context {
 
 // admit waits for a place.
 func (e *Engine) admit(ctx context.Context) (leave func(), err error) {
-	return take(ctx, e.places[classOf(ctx)])
-}
-
-func classOf(ctx context.Context) class {
-	c, _ := ctx.Value(classKey{}).(class)
-	return c
-}
-
-func take(ctx context.Context, from chan struct{}) (leave func(), err error) {
+	from := e.places[classOf(ctx)]
 	select {
 	case from <- struct{}{}:
 		return func() { <-from }, nil
@@ -69,24 +59,7 @@ func take(ctx context.Context, from chan struct{}) (leave func(), err error) {
 	}
 }
 
-// A query is large from largePoints, which take about 10 MiB. One at the default limit of samples takes
-// half of memoryPerLarge.
-const largePoints, memoryPerLarge = 200_000, 512 << 20
-
-func largeAtOnce(memory int64) int { return int(min(max(memory/memoryPerLarge, 1), userPlaces)) }
-
-// admitSeries makes a user's query wait for a second place, once its series make it large. A
-// dashboard's panels would otherwise together take more memory than a small node has.
-func (s *source) admitSeries(ctx context.Context, series int) (err error) {
-	s.points += series * max(s.question.steps(), int(s.cost.steps))
-	if s.points >= largePoints && s.leaveLarge == nil && classOf(ctx) == forUser {
-		s.leaveLarge, err = take(ctx, s.engine.large)
-	}
-	return err
-}
-
-func (s *source) releaseLarge() {
-	if s.leaveLarge != nil {
-		s.leaveLarge()
-	}
+func classOf(ctx context.Context) class {
+	c, _ := ctx.Value(classKey{}).(class)
+	return c
 }

@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
 	"net/http"
 	"slices"
 	"sync"
@@ -56,9 +55,9 @@ type Config struct {
 	// MaxSamples bounds the samples that a query holds at a time, and again those that the engine
 	// holds for it. Each takes 16 bytes. The default is config.DefaultQuerySamples.
 	MaxSamples int
-	// Memory is the hard limit of the process in bytes, or 0. Under a small one, fewer large queries
-	// run at a time.
-	Memory int64
+	// SpareMemory, if set, returns how many more bytes the process can take. Users' large queries
+	// take turns if they do not fit into that together.
+	SpareMemory func() int64
 }
 
 // Engine is the module.
@@ -68,7 +67,7 @@ type Engine struct {
 	// watchful looks for a cancellation at every sample; fast, only between series.
 	fast, watchful *promql.Engine
 	places         places
-	large          chan struct{} // has an element for each large query of a user
+	room           room
 	index          index
 }
 
@@ -76,7 +75,7 @@ type Engine struct {
 func New(cfg Config) *Engine {
 	cfg.MaxSamples = cmp.Or(cfg.MaxSamples, config.DefaultQuerySamples)
 	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), places: newPlaces()}
-	e.large = make(chan struct{}, largeAtOnce(cmp.Or(cfg.Memory, math.MaxInt64)))
+	e.room.spare = cfg.SpareMemory
 	options := promql.EngineOpts{
 		MaxSamples: cfg.MaxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
 		EnableAtModifier: true, EnableNegativeOffset: true,
@@ -177,7 +176,7 @@ func (s *source) run(ctx context.Context, use func(*outcome) error) error {
 		return err
 	}
 	defer leave()
-	defer s.releaseLarge()
+	defer s.releaseRoom()
 	result := prepared.Exec(archive.WithSnapshot(ctx))
 	if err := cmp.Or(s.err, result.Err); err != nil {
 		return e.explain(ctx, err)

@@ -44,8 +44,8 @@ type source struct {
 	delegation                   delegation
 	delegates, couldDelegateMore bool
 
-	points     int    // about how many the selected series have at the query's steps
-	leaveLarge func() // nil until the query has a place for large ones
+	points   int64 // about how many the selected series have at the query's steps
+	reserved int64 // bytes of the engine's room
 
 	// Select is given only the matchers of a selector, so these two find it by the first of them.
 	uses         map[*labels.Matcher]*use
