@@ -34,3 +34,32 @@ test('nodes are named by their labels', async ({ browser }) => {
     await net.down();
   }
 });
+
+const UNLABELLED = `
+network: unlabelled
+nodes:
+  hq: {}
+  probe:
+    contexts:
+      /alerts/named: {kind: alert, watch: "/system:name", when: value != "", message: The node has a name}
+links:
+  - {provider: probe, consumer: hq, dials: provider, export: {paths: ["/**"], right: configure}, mount: /sites/probe}
+`;
+
+test("a probe's alert about itself is not said to be about this node", async ({ browser }) => {
+  const net = await Network.up(UNLABELLED);
+  try {
+    const page = await net.signIn(browser, 'hq');
+    await go(page, 'alerts');
+    const row = page.getByRole('row').filter({ hasText: 'The node has a name' });
+    await expect(row).toContainText('probe · The node');
+
+    const alerts = (await net.at('hq', 'alerts', '--json')).split('\n');
+    const { id } = JSON.parse(alerts.find((line) => line.includes('The node has a name')) ?? '');
+    await go(page, `alert?id=${encodeURIComponent(id)}`);
+    await expect(page.getByText('The node at probe')).toBeVisible();
+    await page.context().close();
+  } finally {
+    await net.down();
+  }
+});

@@ -29,7 +29,12 @@ export function labelOf(path: string): string {
     wanted.set(folder, (wanted.get(folder) ?? new Set<string>()).add(path));
     if (running < PARALLEL) void work();
   }
-  return entry.label || base(path);
+  return shownLabel(path, entry.label) || base(path);
+}
+
+/** A node calls its own context "This node", which is wrong on the tiers above. */
+export function shownLabel(path: string, label = ''): string {
+  return label === 'This node' && path !== '/system' ? 'The node' : label;
 }
 
 async function work(): Promise<void> {

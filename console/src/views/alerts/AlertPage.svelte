@@ -9,7 +9,7 @@
   import { toneOf } from '../../format/tones';
   import { capital } from '../../format/words';
   import { alerts } from '../../state/alerts.svelte';
-  import { labelOf } from '../../state/labels.svelte';
+  import { labelOf, shownLabel } from '../../state/labels.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Failure from '../../ui/Failure.svelte';
@@ -21,7 +21,6 @@
   import OfAlert from '../incidents/OfAlert.svelte';
   import { mayAct, perform, person, stateOf } from './actions';
   import Guidance from './Guidance.svelte';
-  import { ownLabel } from './names';
   import Notified from './Notified.svelte';
 
   let { id }: { id: string } = $props();
@@ -73,7 +72,7 @@
         {#if !isDrill(id)}<OfAlert id={alert.id} {current} />{/if}
         <dl class="facts">
           <dt>Where</dt>
-          <dd>{ownLabel(alert) || labelOf(alert.path)} at {sites.titleOf(alert.node)}</dd>
+          <dd>{shownLabel(alert.path, alert.label) || labelOf(alert.path)} at {sites.titleOf(alert.node)}</dd>
           {#if reading}
             <dt>Value now</dt>
             <dd class="row">

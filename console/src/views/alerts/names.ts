@@ -2,13 +2,13 @@
 import type { Alert } from '../../api/types';
 import { base } from '../../format/paths';
 import { severityRank } from '../../format/tones';
-import { labelOf } from '../../state/labels.svelte';
+import { labelOf, shownLabel } from '../../state/labels.svelte';
 import type { Sites } from '../../state/overview.svelte';
 
 /** The label of an alert's device, followed by that of the part. */
 export function subjectOf({ path, device, label, behind, node }: Alert): string {
   if (behind) return `Link at ${node}`;
-  if (!device) return ownLabel({ label }) || labelOf(path);
+  if (!device) return shownLabel(path, label) || labelOf(path);
   // Devices without a profile put their fields into "values".
   return path === device || base(path) === 'values' ? labelOf(device) : `${labelOf(device)}, ${labelOf(path)}`;
 }
@@ -22,6 +22,3 @@ export function matcher(text: string, severity: string, sites: Sites): (alert: A
     (!severity || severityRank(alert.severity) <= severityRank(severity)) &&
     words.every((word) => textOf(alert).includes(word));
 }
-
-/** The label of an alert's context. A node calls itself "This node", which is wrong on the tiers above. */
-export const ownLabel = ({ label }: Pick<Alert, 'label'>) => (label === 'This node' ? 'The node' : label);

@@ -2,13 +2,13 @@
 <script lang="ts">
   import type { Incident, IncidentAlert } from '../../api/types';
   import { toneOf } from '../../format/tones';
+  import { shownLabel } from '../../state/labels.svelte';
   import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Confirm from '../../ui/Confirm.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
-  import { ownLabel } from '../alerts/names';
   import { perform } from './actions';
   import State from './State.svelte';
 
@@ -44,7 +44,9 @@
           <span class="wrap">{alert.message}</span>
           {#if alert.state === 'active'}<Status word={alert.severity} />
           {:else}<Status word={alert.state} tone={ended(alert) ? 'normal' : toneOf(alert.state)} />{/if}
-          <span class="hint clip"><bdi>{ownLabel(alert) || alert.path}</bdi> at {sites.titleOf(alert.node)}</span>
+          <span class="hint clip">
+            <bdi>{shownLabel(alert.path, alert.label) || alert.path}</bdi> at {sites.titleOf(alert.node)}
+          </span>
           <span class="hint">{alert.ended_at ? 'Ended' : 'Raised'} <Time at={alert.ended_at || alert.since} /></span>
         </a>
       </li>
