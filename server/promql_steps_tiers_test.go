@@ -60,7 +60,7 @@ func TestHeavyChartsByStepsTwoTiersUp(t *testing.T) {
 	both := []string{devices + "/a", devices + "/b"}
 	agrees := func(who access.Principal, want []string) {
 		t.Helper()
-		for _, text := range []string{"amount", "rate(amount[2m])", "max_over_time(amount[10m])"} {
+		for _, text := range []string{"amount", "rate(amount[2m])", "max_over_time(amount[10m])", "max_over_time(rate(amount[2m])[2h:1m])"} {
 			if got := chartAgrees(t, hq.Node, who, r, text, end.Add(-3*day), end); !slices.Equal(got, want) {
 				t.Fatalf("%s has %v, want %v", text, got, want)
 			}
