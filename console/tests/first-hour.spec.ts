@@ -150,7 +150,10 @@ test('the first hour takes at most 80 clicks and fields', async ({ browser }) =>
     view('Alerts'),
     click(page.getByRole('row').getByText(/Fan 2/).first()),
     press('Open incident…'),
-    confirm('Open incident'),
+    async () => {
+      await submit(page, 'Open incident');
+      await expect(page).toHaveTitle(/Incident ·/); // until then, the buttons are those of the alerts
+    },
     press('Acknowledge'),
     press('More actions'),
     press('Resolve…'),
