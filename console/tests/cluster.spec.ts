@@ -34,6 +34,7 @@ test('see a cluster, change its leader, and lose the member that serves the page
     await expect(row('m1')).toContainText('Down');
     await expect(page.getByText('No fault tolerance')).toBeVisible();
     await page.screenshot({ path: join(outputDir, 'cluster.png') });
+    await page.context().close();
   } finally {
     await network.down();
   }
