@@ -2,6 +2,7 @@ package prometheus
 
 import (
 	"bufio"
+	"bytes"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -273,16 +274,13 @@ func TestSecrets(t *testing.T) {
 // TestMisbehaviour: what is no scrape is an error of its kind.
 func TestMisbehaviour(t *testing.T) {
 	bomb := func(text string, times int) func(w http.ResponseWriter) {
+		var member bytes.Buffer // is compressed once, outside the poll's deadline
+		z := gzip.NewWriter(&member)
+		_, _ = io.WriteString(z, strings.Repeat(text, times/100+1))
+		_ = z.Close()
 		return func(w http.ResponseWriter) {
 			w.Header().Set("Content-Encoding", "gzip")
-			z := gzip.NewWriter(w)
-			some := []byte(strings.Repeat(text, times/100+1))
-			for range 100 {
-				if _, err := z.Write(some); err != nil {
-					return
-				}
-			}
-			_ = z.Close()
+			_, _ = w.Write(bytes.Repeat(member.Bytes(), 100))
 		}
 	}
 	for name, c := range map[string]struct {
