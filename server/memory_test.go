@@ -26,10 +26,10 @@ func TestLackOfMemoryReachesTheTierAbove(t *testing.T) {
 	createFromText(t, berlin.Node, "/devices/sim", "simulator", "points=1")
 	berlin.waits("/devices/sim:state", is("ok good"))
 	berlin.memory.Observe(memlimit.Status{Source: memlimit.SourceCgroup, Limit: 256 << 20, Allowed: 256 << 20, Used: 240 << 20, Needed: 230 << 20})
-	atHQ("memory-low", "berlin is short of memory: it needs 230 MiB of 256 MiB (cgroup); give the node more memory")
+	atHQ("node-memory-low", "berlin is short of memory: it needs 230 MiB of 256 MiB (cgroup); give the node more memory")
 
 	// A kill would leave the marker, which a stop removes.
-	marker := filepath.Join(berlin.dir, "memory-low")
+	marker := filepath.Join(berlin.dir, "node-memory-low")
 	text, err := os.ReadFile(marker)
 	if err != nil {
 		t.Fatal(err)
@@ -42,11 +42,11 @@ func TestLackOfMemoryReachesTheTierAbove(t *testing.T) {
 		t.Fatal(err)
 	}
 	berlin.start("berlin")
-	atHQ("out-of-memory", "berlin was probably killed for lack of memory: it last needed 230 MiB of 256 MiB (cgroup), and devices start 30 s late")
+	atHQ("node-out-of-memory", "berlin was probably killed for lack of memory: it last needed 230 MiB of 256 MiB (cgroup), and devices start 30 s late")
 	if f := worst(t, berlin.system.Examine(t.Context(), auth.Principal(AdminName, "berlin")), "devices"); f.Detail != "0 of 1 are ok" {
 		t.Errorf("while devices wait, doctor finds %+v", f)
 	}
-	if !berlin.alertsOf("memory-low", "it needs 230 MiB") {
-		t.Error("the kill has ended memory-low")
+	if !berlin.alertsOf("node-memory-low", "it needs 230 MiB") {
+		t.Error("the kill has ended node-memory-low")
 	}
 }

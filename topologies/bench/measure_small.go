@@ -184,7 +184,7 @@ func (r *smallResult) hold(ctx context.Context, p *smallProbe, every time.Durati
 	}
 	r.peak = p.limit.peak.Load()
 
-	message, err := p.alertAtHQ(ctx, "memory-low")
+	message, err := p.alertAtHQ(ctx, "node-memory-low")
 	r.alerted = message != ""
 	return err
 }

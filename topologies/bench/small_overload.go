@@ -25,7 +25,7 @@ const (
 type overload struct {
 	added, warnedAt int // switches
 	warned, killed  time.Time
-	warning, notice string // the messages of memory-low and out-of-memory
+	warning, notice string // the messages of node-memory-low and node-out-of-memory
 	noticed         time.Duration
 	recovered       bool
 }
@@ -93,7 +93,7 @@ func (o *overload) watch(ctx context.Context, p *smallProbe, lasts time.Duration
 		if o.warning != "" {
 			continue
 		}
-		if o.warning, err = p.alertAtHQ(ctx, "memory-low"); err != nil {
+		if o.warning, err = p.alertAtHQ(ctx, "node-memory-low"); err != nil {
 			return err
 		}
 		o.warned, o.warnedAt = time.Now(), o.added
@@ -111,7 +111,7 @@ func (o *overload) awaitNotice(ctx context.Context, p *smallProbe) (err error) {
 		if p.limit.hasEnded() || time.Since(began) > recoverWithin {
 			return errors.New("the probe was started again, and HQ has not learnt of the kill")
 		}
-		if o.notice, err = p.alertAtHQ(ctx, "out-of-memory"); err != nil {
+		if o.notice, err = p.alertAtHQ(ctx, "node-out-of-memory"); err != nil {
 			return err
 		}
 		o.noticed = time.Since(began)

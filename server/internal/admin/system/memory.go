@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Variables for the memory limit. The built-in alerts memory-low and out-of-memory watch the last two.
+// Variables for the memory limit. The built-in alerts node-memory-low and node-out-of-memory watch the last two.
 const (
 	variableMemoryAllowed = "memory_allowed"
 	variableMemoryNeeded  = "memory_needed"

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	killMarkerFile = "memory-low"
+	killMarkerFile = "node-memory-low"
 	// killReportedFor is how long after a start a kill is reported. The marker stays as long, so
 	// that a node which is killed again and again reports it each time.
 	killReportedFor = 10 * time.Minute

@@ -82,7 +82,7 @@ func (p *passwords) enter(ctx context.Context) (leave func(), err error) {
 }
 
 // leave ends a hash. A small node first frees its memory: the collector would otherwise take several
-// hashes in a row for live data, and a flood of logins could raise memory-low.
+// hashes in a row for live data, and a flood of logins could raise node-memory-low.
 func (p *passwords) leave() {
 	if cap(p.working) == 1 {
 		runtime.GC()

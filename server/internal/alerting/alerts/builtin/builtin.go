@@ -36,8 +36,8 @@ const UpgradeFailed = "upgrade-failed"
 
 // Definitions for a node that is short of memory, and for one that was killed for it.
 const (
-	memoryLow   = "memory-low"
-	outOfMemory = "out-of-memory"
+	memoryLow   = "node-memory-low"
+	outOfMemory = "node-out-of-memory"
 )
 
 // Received reports whether a definition's alerts are handed to it, with their own texts.
