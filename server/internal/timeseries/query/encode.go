@@ -11,19 +11,32 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
+const (
+	// partBytes is the size of the parts of an encoded matrix. One buffer for all of it would be copied
+	// as it grows, which needs more than twice the answer's size.
+	partBytes = 256 << 10
+	// maxPointBytes is more than any point takes; values have no exponent.
+	maxPointBytes = 512
+	// largeParts make an answer so large that freeing its points matters more than reusing them.
+	largeParts = 32
+)
+
 // write sends the envelope. Writing fails only when the client has gone.
 func (out *envelope) write(w io.Writer) {
 	rest, _ := json.Marshal(out) // texts, lists and maps always encode
 	if out.encoded != nil {
 		_, _ = w.Write(append(rest[:len(rest)-1], `,"data":`...))
-		rest = append(out.encoded, '}')
+		for _, part := range out.encoded {
+			_, _ = w.Write(part)
+		}
+		rest = []byte{'}'}
 	}
 	_, _ = w.Write(append(rest, '\n'))
 }
 
-// encodeResult writes the data of a query's answer. A matrix is written by hand: with encoding/json
-// that takes longer than evaluating most queries.
-func encodeResult(value parser.Value) ([]byte, error) {
+// encodeResult writes the data of a query's answer, in parts. A matrix is written by hand: with
+// encoding/json that takes longer than evaluating most queries.
+func encodeResult(value parser.Value) ([][]byte, error) {
 	switch v := value.(type) {
 	case promql.Matrix:
 		if !hasHistograms(v) {
@@ -32,10 +45,11 @@ func encodeResult(value parser.Value) ([]byte, error) {
 	case promql.Vector:
 		value = append(promql.Vector{}, v...) // empty is [], not null
 	}
-	return json.Marshal(struct { // Grafana reads the result by the type, which must come first
+	encoded, err := json.Marshal(struct { // Grafana reads the result by the type, which must come first
 		Type   parser.ValueType `json:"resultType"`
 		Result parser.Value     `json:"result"`
 	}{value.Type(), value})
+	return [][]byte{encoded}, err
 }
 
 func hasHistograms(value parser.Value) bool {
@@ -48,8 +62,10 @@ func hasHistograms(value parser.Value) bool {
 	return false
 }
 
-func encodeMatrix(matrix promql.Matrix) ([]byte, error) {
-	to := append(make([]byte, 0, 64+200*len(matrix)+24*matrix.TotalSamples()), `{"resultType":"matrix","result":[`...)
+// encodeMatrix removes the points of a large matrix from it as it goes.
+func encodeMatrix(matrix promql.Matrix) (parts [][]byte, err error) {
+	estimate := 64 + 200*len(matrix) + 24*matrix.TotalSamples()
+	to := append(make([]byte, 0, min(estimate, partBytes)), `{"resultType":"matrix","result":[`...)
 	for i, s := range matrix {
 		metric, err := s.Metric.MarshalJSON()
 		if err != nil {
@@ -60,6 +76,9 @@ func encodeMatrix(matrix promql.Matrix) ([]byte, error) {
 		}
 		to = append(append(append(to, `{"metric":`...), metric...), `,"values":[`...)
 		for j, p := range s.Floats {
+			if len(to) > partBytes-maxPointBytes {
+				parts, to = append(parts, to), make([]byte, 0, partBytes)
+			}
 			if j > 0 {
 				to = append(to, ',')
 			}
@@ -72,8 +91,11 @@ func encodeMatrix(matrix promql.Matrix) ([]byte, error) {
 			to = append(to, `"]`...)
 		}
 		to = append(to, `]}`...)
+		if len(parts) >= largeParts {
+			matrix[i].Floats = nil
+		}
 	}
-	return append(to, `]}`...), nil
+	return append(parts, append(to, `]}`...)), nil
 }
 
 func appendSeconds(to []byte, millis int64) []byte {

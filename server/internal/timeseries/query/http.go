@@ -25,7 +25,7 @@ type envelope struct {
 	Warnings  []string `json:"warnings,omitempty"`
 	Infos     []string `json:"infos,omitempty"`
 
-	encoded []byte // takes the place of Data
+	encoded [][]byte // takes the place of Data
 }
 
 type endpoint func(ctx context.Context, r *http.Request, out *envelope) error

@@ -181,6 +181,7 @@ func (s *source) run(ctx context.Context, use func(*outcome) error) error {
 	if err := cmp.Or(s.err, result.Err); err != nil {
 		return e.explain(ctx, err)
 	}
+	dropSamples(prepared)
 	out := &outcome{value: result.Value, lacks: &s.lacks}
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
 	mixed := mixedUnits(written, s.units)
@@ -189,6 +190,18 @@ func (s *source) run(ctx context.Context, use func(*outcome) error) error {
 		out.infos = append(out.infos, noteClassicBounds)
 	}
 	return use(out)
+}
+
+// dropSamples frees the samples that an evaluated query has read, before its answer is encoded. The
+// engine leaves them in the selectors.
+func dropSamples(evaluated promql.Query) {
+	statement, _ := evaluated.Statement().(*parser.EvalStmt) // plan has checked that
+	parser.Inspect(statement.Expr, func(node parser.Node, _ []parser.Node) error {
+		if selector, is := node.(*parser.VectorSelector); is {
+			selector.Series, selector.UnexpandedSeriesSet = nil, nil
+		}
+		return nil
+	})
 }
 
 // explain gives an error of the engine its kind.

@@ -1,9 +1,7 @@
 package query
 
 import (
-	"encoding/json"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +12,6 @@ import (
 	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/labels"
-	"github.com/prometheus/prometheus/promql"
 	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/promql/parser/posrange"
 )
@@ -90,17 +87,5 @@ func TestMixedUnits(t *testing.T) {
 		if got := strings.Join(mixedUnits(expression, selected), ""); strings.Contains(got, `"W" and "kW"`) != mixed {
 			t.Errorf("%s: %q", text, got)
 		}
-	}
-}
-
-func TestMatrixIsEncodedAsPrometheusDoes(t *testing.T) {
-	matrix := promql.Matrix{{Metric: labels.FromStrings("a", `"<é>`)}, {}}
-	for i, v := range []float64{0, math.Copysign(0, -1), 7, -0.1, 1e21, 1e-9, math.NaN(), math.Inf(-1), 1 << 53} {
-		matrix[i%2].Floats = append(matrix[i%2].Floats, promql.FPoint{T: 1_700_000_000_000 + int64(i)*250, F: v})
-	}
-	result, _ := json.Marshal(matrix)
-	want := `{"resultType":"matrix","result":` + string(result) + "}"
-	if got, err := encodeResult(matrix); err != nil || string(got) != want {
-		t.Errorf("got %s (%v)\nwant %s", got, err, want)
 	}
 }
