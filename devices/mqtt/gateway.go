@@ -26,6 +26,8 @@ type GatewayConfig struct {
 	Strict bool
 	// OperateOutputs lets the right operate set the outputs of recognized devices.
 	OperateOutputs bool
+	// ProtectCommands makes a command that a client publishes need the right that setting a variable needs.
+	ProtectCommands bool
 	// Subscribed reports whether a client would receive a topic. It may be nil.
 	Subscribed func(topic string) bool
 }
@@ -42,6 +44,7 @@ type Gateway struct {
 
 	outages outages
 	zigbee  zigbeeDevices
+	targets zigbeeTargets
 
 	making    sync.Mutex // guards the branches
 	root      branch
@@ -126,6 +129,7 @@ func NewGateway(cfg GatewayConfig) *Gateway {
 		members: map[string]*member{}, scopes: map[string][]*member{},
 		outages: outages{byScope: map[string][]*outage{}, byMember: map[*member][]*outage{}, wills: map[lastWill]*Sender{}},
 		zigbee:  zigbeeDevices{byTopic: map[string]*zigbeeDevice{}},
+		targets: zigbeeTargets{bases: map[string]bool{}, byTopic: map[string]*zigbeeTarget{}},
 	}
 }
 

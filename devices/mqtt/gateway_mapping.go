@@ -114,6 +114,9 @@ type Place struct {
 	series bool           // the device is a series in the messages of a topic
 
 	availability availability
+
+	concernsFirmware            bool // one of its levels does
+	profileCommand, profileData bool // the profile sets or reads a point there
 }
 
 // Place finds the place of a topic. It refuses topics that are too long or too deep for a path.
@@ -128,13 +131,20 @@ func (m *Mapping) Place(topic string) (Place, error) {
 	if levels[0] == sparkplugVersion {
 		return sparkplugPlace(levels), nil
 	}
+
+	p := m.devicePlace(topic, levels)
+	p.concernsFirmware = slices.ContainsFunc(levels, concernsFirmware)
+	return p, nil
+}
+
+func (m *Mapping) devicePlace(topic string, levels []string) Place {
 	for _, r := range m.rules {
 		if p, ok := r.place(topic, levels); ok {
-			return p, nil
+			return p
 		}
 	}
 	if last := len(levels) - 1; last > 0 && levels[last] == commandLevel {
-		return Place{Segments: segmentsOf(topicsFolder, levels[:last]), Need: model.RightConfigure}, nil
+		return Place{Segments: segmentsOf(topicsFolder, levels[:last]), Need: model.RightConfigure}
 	}
 
 	p := Place{Segments: segmentsOf(topicsFolder, levels), Need: model.RightOperate}
@@ -143,7 +153,7 @@ func (m *Mapping) Place(topic string) (Place, error) {
 		p.format = m.formatOf(levels)
 		p.availability = availabilityOf(levels)
 	}
-	return p, nil
+	return p
 }
 
 func (r *rule) place(topic string, levels []string) (Place, bool) {
@@ -156,23 +166,24 @@ func (r *rule) place(topic string, levels []string) (Place, bool) {
 		p.names, p.prefix = append([]string{topicsFolder}, levels[:n]...), strings.Join(levels[:n], "/")+"/"
 	}
 	p.Segments = segmentsOf(p.names[0], p.names[1:])
-	own, isCommand := strings.TrimPrefix(topic, p.prefix), false
+	own := strings.TrimPrefix(topic, p.prefix)
 	for _, c := range r.commands {
 		if _, fits := c.topic.match(own); fits {
-			p.Need, isCommand = max(p.Need, c.right), true
+			p.Need = max(p.Need, c.right)
+			p.profileCommand = true
 		}
 	}
-	isData := slices.ContainsFunc(r.topics, func(t pattern) bool { _, fits := t.match(own); return fits })
+	p.profileData = slices.ContainsFunc(r.topics, func(t pattern) bool { _, fits := t.match(own); return fits })
 	isDeclared := slices.Contains(r.layout.availability, own)
 	if isDeclared {
 		p.availability = availability{scope: p.names, dedicated: true, sticky: true}
 	} else if a := availabilityOf(levels); len(a.scope) <= n+1 { // not that of a part
 		p.availability = a
 	}
-	if !isData && !isDeclared {
+	if !p.profileData && !isDeclared {
 		p.names = nil
 	}
-	return p, n > 0 || p.names != nil || isCommand
+	return p, n > 0 || p.names != nil || p.profileCommand
 }
 
 // sparkplugPlace takes the levels of spBv1.0/GROUP/VERB/EDGE[/DEVICE] or spBv1.0/STATE/HOST.

@@ -15,6 +15,7 @@ func (g *Gateway) Restore(retained iter.Seq2[string, []byte]) {
 	sender := &Sender{Replays: true, restores: true}
 	for topic, payload := range retained {
 		g.zigbee.learn(topic, payload, g.cfg.MaxDevices)
+		g.targets.learn(topic, payload, g.cfg.MaxDevices)
 	}
 
 	var offline []*outage

@@ -26,6 +26,10 @@ func (g *Gateway) Take(from *Sender, r *Route, payload []byte) error {
 // TakeInto is Take for a message whose acknowledgement waits for a delivery. unstored says why one of
 // its readings will not be in history; its kind is unavailable if sending it again can help.
 func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, payload []byte) (unstored, err error) {
+	if r.Place.concernsFirmware { // a lock stays one even if its gateway's topics are ignored
+		g.targets.learn(r.Topic, payload, g.cfg.MaxDevices)
+	}
+
 	m, err := g.memberOf(r, payload)
 	if err != nil {
 		g.leftOut.Add(1)

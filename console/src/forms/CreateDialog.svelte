@@ -59,7 +59,9 @@
   let chosen = $state(untrack(() => start.kind ?? ''));
   let label = $state(untrack(() => start.label ?? ''));
   let typedName = $state(untrack(() => start.name));
-  let drafts = $state(untrack(() => ({ ...preset })));
+  /** Safer than the defaults, which suit older programs. Only a kind that has such a setting gets it. */
+  const recommended: Record<string, Draft> = { protect_commands: true };
+  let drafts = $state(untrack(() => ({ ...recommended, ...preset })));
 
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
   const folder = $derived(place || (kind?.folder ?? '/'));

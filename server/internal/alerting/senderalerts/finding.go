@@ -64,6 +64,9 @@ func (s *service) losses(sender *tree.Context, h *senders.History) finding {
 	if h.Losses.Total() {
 		f.Severity, f.Message = model.SeverityError, "the data "
 	}
+	if h.Losses.Command {
+		f.Message = "a command "
+	}
 	f.Message += origin(sender) + " is not accepted: " + h.Losses.Cause
 	return f
 }

@@ -97,9 +97,11 @@ func (l *Losses) continuesAt(now time.Time) bool {
 // Total reports whether nothing was stored between the recent losses.
 func (l *Losses) Total() bool { return l.Last.Sub(l.storedAt) >= max(minSpan, missedTurns*l.gap) }
 
-// Ongoing reports whether the sender keeps losing data.
+// Ongoing reports whether the sender keeps losing data, or was refused a command lately.
 func (l *Losses) Ongoing(now time.Time) bool {
 	switch {
+	case l.Command:
+		return now.Sub(l.Last) < minQuiet
 	case l.count < minLosses, l.Last.Sub(l.First) < minSpan:
 		return false
 	case l.Total() && !l.recovered.IsZero():

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Each character is one turn: + is stored, x is refused, p is stored in part, and . is silence.
+// Each character is one turn: + is stored, x is refused, p is stored in part, c is a refused command, and . is silence.
 func TestWhenASenderKeepsLosingData(t *testing.T) {
 	n := strings.Repeat
 	for name, c := range map[string]struct {
@@ -27,6 +27,8 @@ func TestWhenASenderKeepsLosingData(t *testing.T) {
 		"backing off":                  {time.Minute, "xxx" + n(".", 14), "total"},
 		"switched off":                 {time.Minute, "xxx" + n(".", 15), ""},
 		"switched off, then corrected": {time.Minute, "xxx" + n(".", 20) + "+", ""},
+		"one refused command":          {time.Minute, "+c" + n("+", 14), "partial"},
+		"no more commands":             {time.Minute, "+c" + n("+", 15), ""},
 		"no more odd lines":            {time.Minute, "ppp" + n("+", 15), ""},
 	} {
 		var h History
@@ -36,6 +38,8 @@ func TestWhenASenderKeepsLosingData(t *testing.T) {
 			switch turn {
 			case '+':
 				h.note(now, Outcome{})
+			case 'c':
+				h.note(now, Outcome{Cause: "denied", Partial: true, Command: true})
 			case 'x', 'p':
 				h.note(now, Outcome{Cause: "bad", Partial: turn == 'p'})
 			}

@@ -20,6 +20,7 @@ type Outcome struct {
 	Cause   string
 	Hint    string
 	Partial bool         // some of the data was stored
+	Command bool         // a command was refused, which is a problem at once
 	Client  string       // the ID of an MQTT client
 	Named   []model.Path // further contexts that Cause is about
 }

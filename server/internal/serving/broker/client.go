@@ -159,7 +159,7 @@ func (b *broker) place(topic string) (mqtt.Place, model.Path, error) {
 	if err != nil {
 		return place, model.Root, err
 	}
-	path, err := model.ParsePath(b.path.String() + "/" + strings.Join(place.Segments, "/"))
+	path, err := b.pathOf(place.Segments)
 	return place, path, err
 }
 
@@ -173,30 +173,39 @@ func (c *client) checkPublish(d *access.Decider, topic string) (mqtt.Place, erro
 }
 
 // CheckWill implements engine.Client.
-func (c *client) CheckWill(topic string) error {
+func (c *client) CheckWill(topic string, payload []byte) error {
 	d, err := c.decider()
-	if err == nil {
-		_, err = c.checkPublish(d, topic)
+	if err != nil {
+		return err
+	}
+	place, err := c.checkPublish(d, topic)
+	request, isCommand := c.broker.gateway.Request(&mqtt.Route{Topic: topic, Place: place}, payload)
+	if isCommand && err == nil {
+		err = c.checkCommand(&request)
+	}
+	if isCommand && err != nil {
+		c.auditCommand(topic, formWillSet, &request, err)
 	}
 	return err
 }
 
+// route returns the route of a topic. If the client may not publish to it, there is also an error.
 func (c *client) route(topic string) (*mqtt.Route, error) {
 	d, err := c.decider()
 	if err != nil {
-		return nil, err
+		return &mqtt.Route{Topic: topic}, err
 	}
 	if r := c.routes[topic]; r != nil && c.routedBy == d {
 		return r, nil
 	}
 	place, err := c.checkPublish(d, topic)
+	r := &mqtt.Route{Topic: topic, Place: place}
 	if err != nil {
-		return nil, err
+		return r, err
 	}
 	if c.routedBy != d || len(c.routes) >= maxCachedTopics {
 		c.routes, c.routedBy = map[string]*mqtt.Route{}, d
 	}
-	r := &mqtt.Route{Topic: topic, Place: place}
 	c.routes[r.Topic] = r
 	return r, nil
 }
@@ -233,11 +242,18 @@ func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged boo
 }
 
 // take hands a device's message to the gateway.
-func (c *client) take(m engine.Message, acknowledged bool) engine.Result {
+func (c *client) take(m engine.Message, acknowledged bool) (result engine.Result) {
 	r, err := c.route(m.Topic)
+	if request, isCommand := c.broker.gateway.Request(r, m.Payload); isCommand {
+		if err == nil {
+			err = c.checkCommand(&request)
+		}
+		defer func() { c.auditCommand(m.Topic, "", &request, result.Err) }()
+	}
 	if err != nil {
 		return engine.Result{Err: err}
 	}
+
 	c.sender.Replays = m.Replayed
 	c.sender.Repeats = m.Dup
 	if !acknowledged {
@@ -245,7 +261,7 @@ func (c *client) take(m engine.Message, acknowledged bool) engine.Result {
 	}
 	delivery := &devices.Delivery{}
 	unstored, err := c.broker.gateway.TakeInto(delivery, &c.sender, r, m.Payload)
-	result := engine.Result{Relay: err == nil, Err: cmp.Or(err, unstored), Final: unstored != nil && model.KindOf(unstored) != model.KindUnavailable}
+	result = engine.Result{Relay: err == nil, Err: cmp.Or(err, unstored), Final: unstored != nil && model.KindOf(unstored) != model.KindUnavailable}
 	if delivery.Pending() {
 		result.Stored = delivery.Wait
 	}
@@ -264,6 +280,7 @@ func (c *client) Disconnected(clean bool, will *engine.Message) {
 	if will != nil {
 		if r, err := c.route(will.Topic); err == nil {
 			_ = c.broker.gateway.Take(nil, r, will.Payload) // it is counted as left out
+			c.auditWill(r, will.Payload, formWillSent)
 		}
 	}
 	c.routes, c.routedBy = nil, nil

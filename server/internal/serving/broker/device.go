@@ -42,6 +42,7 @@ type broker struct {
 	gateway   *mqtt.Gateway
 	disk      *disk
 	losses    losses
+	trail     trail
 }
 
 var (
@@ -102,6 +103,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		return err
 	}
 	defer b.disk.release()
+	defer b.recordCommands(ctx, true)
 	defer b.recordLosses(context.WithoutCancel(ctx), publish)
 	publish.Publish(b.report())
 	ended := make(chan error, 1)
@@ -113,6 +115,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		case now := <-ticker.C:
 			b.gateway.Tick(now)
 			b.recordLosses(ctx, publish)
+			b.recordCommands(ctx, false)
 		case err := <-ended:
 			if ctx.Err() != nil {
 				return nil
@@ -147,6 +150,12 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 		}
 	}()
 
+	// The gateway comes first, since the engine checks the stored last wills as it starts.
+	b.gateway = mqtt.NewGateway(mqtt.GatewayConfig{
+		Mapping: o.mapping, Publisher: publish, Send: b.command, MaxDevices: o.maxDevices, Expire: o.expire,
+		Strict: o.strict, OperateOutputs: o.operateOutputs, ProtectCommands: o.protectCommands,
+		Subscribed: func(topic string) bool { return b.server.HasReceiver(topic) },
+	})
 	b.server, err = engine.New(ctx, engine.Config{
 		Disk: b.disk, Absent: b.absent,
 		Sessions: sessions.Config{MaxQueued: o.maxQueued, MaxQueuedBytes: int64(o.maxQueuedBytes), MaxExpiry: o.sessionExpiry, Lost: b.losses.add, Cutoff: b.Cutoff},
@@ -155,10 +164,6 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 	if err != nil {
 		return nil, nil, err
 	}
-	b.gateway = mqtt.NewGateway(mqtt.GatewayConfig{
-		Mapping: o.mapping, Publisher: publish, Send: b.command, MaxDevices: o.maxDevices, Expire: o.expire,
-		Strict: o.strict, OperateOutputs: o.operateOutputs, Subscribed: b.server.HasReceiver,
-	})
 	b.gateway.Restore(b.server.Retained())
 	b.gateway.Await(b.server.TakeWills())
 	if o.hostID != "" { // no will is needed: edge nodes lose their connection when this host goes
@@ -192,6 +197,9 @@ func (b *broker) listen(ctx context.Context, driver Driver) (listeners []*engine
 // Connected implements engine.Client.
 func (c *client) Connected(will engine.Message) {
 	c.broker.gateway.Begin(&c.sender, c.owner, c.id, will.Topic, will.Payload)
+	if r, err := c.route(will.Topic); err == nil { // a restart publishes it without the client
+		c.auditWill(r, will.Payload, formWillSet)
+	}
 }
 
 // command sends a message to a device. One that is not retained expires, so that a device whose

@@ -86,6 +86,8 @@ var schema = &model.Schema{
 		setting(command.SettingStrict, model.Bool(false), "Refuse a value outside the limits that a device declares, instead of sending it with a warning."),
 		{Name: mqtt.SettingOperateOutputs, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 			Description: "Let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices. The tokens of devices have that right too."},
+		setting(mqtt.SettingProtectCommands, model.Bool(false),
+			"Make clients that publish a command for a Zigbee2MQTT, Tasmota or Shelly device need the right that setting its variable needs. Locks and gateways always need configure."),
 		setting("host_id", model.String(""), "Sparkplug host application ID to announce, for edge nodes that wait for a primary host."),
 		setting("certificate", model.String(""), "PEM text of the broker's TLS certificate, with its chain; empty for the node's own."),
 		{Name: "key", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "PEM text of the certificate's private key."},
@@ -138,6 +140,7 @@ type options struct {
 	maxQueued, maxQueuedBytes         int
 	sessionExpiry                     time.Duration
 	strict, operateOutputs            bool
+	protectCommands                   bool
 }
 
 // Open checks the settings. Nothing listens before Stream.
@@ -145,6 +148,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	o := options{expire: s["expire"].Duration(), hostID: s["host_id"].Text(), anonymous: s[settingAnonymous].Text(), sessionExpiry: s["session_expiry"].Duration()}
 	o.strict = s[command.SettingStrict].Bool()
 	o.operateOutputs = s[mqtt.SettingOperateOutputs].Bool()
+	o.protectCommands = s[mqtt.SettingProtectCommands].Bool()
 	o.maxClients = int(s["max_clients"].Int64())
 	o.maxDevices = int(s["max_devices"].Int64())
 	o.maxPacket = int(s["max_packet"].Int64())

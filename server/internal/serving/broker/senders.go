@@ -19,6 +19,9 @@ func (c *client) note(err error) {
 	if c.owner == ownerAnonymous || err == nil && time.Since(c.noted) < noteEvery {
 		return
 	}
+	if errors.Is(err, errCommand) { // checkCommand has noted it
+		return
+	}
 	if err == nil {
 		c.noted = time.Now()
 	}

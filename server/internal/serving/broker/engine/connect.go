@@ -132,7 +132,7 @@ func (c *conn) authenticate(ctx context.Context, asked *packet.Connect, id strin
 	}
 
 	if asked.Will != nil && !isBridgeState(asked.Will.Topic) {
-		if err := app.CheckWill(asked.Will.Topic); err != nil {
+		if err := app.CheckWill(asked.Will.Topic, asked.Will.Payload); err != nil {
 			return nil, reasonOf(fmt.Errorf("last will: %w", err), packet.BadPayload)
 		}
 	}

@@ -113,10 +113,10 @@ func (c fakeClient) check(names ...string) error {
 	return nil
 }
 
-func (c fakeClient) Identity() (owner, user string) { return c.user, c.user }
-func (c fakeClient) Valid() bool                    { return c.check(c.user) == nil }
-func (c fakeClient) CheckWill(topic string) error   { return c.check(c.user, topic) }
-func (c fakeClient) MayReceive(topic string) bool   { return c.check(c.user, topic) == nil }
+func (c fakeClient) Identity() (owner, user string)         { return c.user, c.user }
+func (c fakeClient) Valid() bool                            { return c.check(c.user) == nil }
+func (c fakeClient) CheckWill(topic string, _ []byte) error { return c.check(c.user, topic) }
+func (c fakeClient) MayReceive(topic string) bool           { return c.check(c.user, topic) == nil }
 
 func (c fakeClient) Publish(_ context.Context, m Message, _ bool) Result {
 	if c.took.add(string(m.Payload)); m.Replayed {

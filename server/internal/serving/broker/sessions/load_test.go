@@ -15,11 +15,11 @@ import (
 
 type anyone struct{ ended bool }
 
-func (*anyone) Valid() bool            { return true }
-func (*anyone) CheckWill(string) error { return nil }
-func (*anyone) MayReceive(string) bool { return true }
-func (*anyone) Wake()                  {}
-func (a *anyone) End(packet.Reason)    { a.ended = true }
+func (*anyone) Valid() bool                    { return true }
+func (*anyone) CheckWill(string, []byte) error { return nil }
+func (*anyone) MayReceive(string) bool         { return true }
+func (*anyone) Wake()                          {}
+func (a *anyone) End(packet.Reason)            { a.ended = true }
 
 func load(changes []byte) (*State, error) {
 	cfg := Config{MaxQueued: 12, MaxQueuedBytes: 6000, MaxExpiry: time.Hour, Lost: func(Key, int, string) {}}

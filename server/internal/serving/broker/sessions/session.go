@@ -143,7 +143,7 @@ func (s *Session) publishWill() {
 	}
 
 	m := will.Message
-	if strings.HasPrefix(m.Topic, "$") || s.Rights.CheckWill(m.Topic) != nil {
+	if strings.HasPrefix(m.Topic, "$") || s.Rights.CheckWill(m.Topic, m.Payload) != nil {
 		return
 	}
 	if will.Lifetime > 0 {

@@ -36,8 +36,8 @@ type Config struct {
 type Rights interface {
 	// Valid reports whether the credential still holds.
 	Valid() bool
-	// CheckWill returns why it cannot have a last will on a topic.
-	CheckWill(topic string) error
+	// CheckWill returns why it cannot have a last will.
+	CheckWill(topic string, payload []byte) error
 	MayReceive(topic string) bool
 }
 
