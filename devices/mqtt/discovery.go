@@ -86,6 +86,9 @@ func (d *device) discover(s devices.Settings) error {
 	if err != nil {
 		return err
 	}
+	if m, err = m.WithPlainData(s[SettingPlainData].Text()); err != nil {
+		return err
+	}
 
 	tell := func(topic string, payload []byte, qos byte, retain bool) error {
 		d.tell(send{topic, payload, qos, retain})

@@ -7,6 +7,7 @@ var form = model.Form{
 	{Setting: "topics", Basic: true, Example: "plant/#"},
 	{Setting: "discover", Basic: true},
 	{Setting: "sleeping", Syntax: model.SyntaxCode, Example: "garden/#=1h"},
+	{Setting: "plain_data", Syntax: model.SyntaxCode, Example: "line1/status, ups:online"},
 	{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
 	{Setting: "user", Basic: true},
 	{Setting: "password", Basic: true},

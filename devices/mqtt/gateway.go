@@ -30,6 +30,9 @@ type GatewayConfig struct {
 	ProtectCommands bool
 	// Subscribed reports whether a client would receive a topic. It may be nil.
 	Subscribed func(topic string) bool
+	// Listeners returns the subscriptions that would receive a topic. If it is nil, a device takes no
+	// command while it is reported offline, or before it has published.
+	Listeners func(topic string) []Listener
 }
 
 // Gateway turns the messages that clients publish at the node's own broker into contexts below the
@@ -80,6 +83,8 @@ type member struct {
 	mu     sync.Mutex // guards the rest
 	view   memberView
 	sender *Sender // sender of the latest message
+	// isQuiet means that a command has opened it, and it has not published since the start.
+	isQuiet bool
 }
 
 // memberView is the part of a view that the gateway uses, and what a lost connection means to it.
@@ -113,6 +118,7 @@ type Sender struct {
 	owner, clientID string
 	will            lastWill
 	closed          atomic.Bool
+	subjects        subjects
 	began           time.Time
 	restores        bool // it stands for the retained messages of an earlier run
 

@@ -16,53 +16,67 @@ func (g *Gateway) Write(at []string, variable string, value model.Value) error {
 }
 
 // Command sends the command that sets a variable of the context at these segments below the broker.
-// It fails while the device is reported offline.
+// While the device is reported offline, or has not published since the start, that needs its own subscription.
 func (g *Gateway) Command(ctx context.Context, at []string, variable string, value model.Value) error {
 	return g.command(ctx, at, variable, value, func(m send) error { return g.cfg.Send(m.topic, m.payload, m.qos, m.retain) })
 }
 
 func (g *Gateway) command(ctx context.Context, at []string, variable string, value model.Value, publish func(send) error) error {
-	m := g.memberAt(at)
+	m := g.memberAt(at, variable, value)
 	if m == nil {
 		return errNotHeard()
 	}
 
 	m.mu.Lock()
 	o, err := m.view.write(at[len(m.names):], variable, 0, value)
-	state := g.outages.stateOf(m)
+	state, isQuiet := g.outages.stateOf(m), m.isQuiet
+	st := g.outages.standingOf(m)
 	m.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	if state != "" {
+
+	g.address(m, &o)
+	switch {
+	case state == "" && !isQuiet, g.listensItself(&st, o.topic):
+	case isQuiet:
+		return errNotHeard()
+	default:
 		if err := o.admitOffline(ctx, state); err != nil {
 			return err
 		}
 	}
+	return o.issue(ctx, g.cfg.Strict, &m.mu, publish)
+}
 
+// address completes the topic of a device's command.
+func (g *Gateway) address(m *member, o *order) {
 	o.topic = m.prefix + o.topic
 	if listens := g.cfg.Subscribed; listens != nil && o.fallback.topic != "" {
 		if !listens(o.topic) && listens(o.fallback.topic) {
 			o.send = o.fallback
 		}
 	}
-	return o.issue(ctx, g.cfg.Strict, &m.mu, publish)
 }
 
-// memberAt returns the device that a context is, or is a part of.
-func (g *Gateway) memberAt(at []string) *member {
-	key := strings.Join(at, "/")
-	if g.lookup(key) == nil {
-		if m := g.quietZigbeeDevice(at); m != nil {
-			return m
+// memberAt returns the device that a context is, or is a part of. A command may open it.
+func (g *Gateway) memberAt(at []string, variable string, value model.Value) *member {
+	var nearest *member
+	for key := range upwards(strings.Join(at, "/")) {
+		if nearest = g.lookup(key); nearest != nil {
+			break
 		}
 	}
-	for key := range upwards(key) {
-		if m := g.lookup(key); m != nil {
-			return m
+	if nearest != nil {
+		if _, hasOnlyTopicsBelow := nearest.view.(*discovered); !hasOnlyTopicsBelow || len(nearest.names) == len(at) {
+			return nearest
 		}
 	}
-	return nil
+
+	if m := g.quietZigbeeDevice(at); m != nil {
+		return m
+	}
+	return g.quietDevice(at, variable, value)
 }
 
 func errNotHeard() error {

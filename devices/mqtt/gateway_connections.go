@@ -41,6 +41,9 @@ func (g *Gateway) Begin(from *Sender, owner, clientID, topic string, will []byte
 		g.outages.mu.Lock()
 		g.outages.wills[from.will] = from
 		g.outages.mu.Unlock()
+
+		place, _ := g.cfg.Mapping.Place(topic) // that of a bridge has no place
+		from.subjects.note(place.availability.scope, false)
 	}
 
 	ended := g.outages.find("", func(o *outage) bool {

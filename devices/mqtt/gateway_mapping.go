@@ -25,6 +25,7 @@ type Mapping struct {
 	formats  []formatRule
 	sleepers []sleepRule
 	ignored  []topicFilter
+	plain    []plainRule
 }
 
 // rule applies a profile to the devices whose topics begin with a prefix.
@@ -114,9 +115,11 @@ type Place struct {
 	series bool           // the device is a series in the messages of a topic
 
 	availability availability
+	plain        plainness
 
 	concernsFirmware            bool // one of its levels does
 	profileCommand, profileData bool // the profile sets or reads a point there
+	profileAvailability         bool // the profile names it in its option availability
 }
 
 // Place finds the place of a topic. It refuses topics that are too long or too deep for a path.
@@ -134,6 +137,9 @@ func (m *Mapping) Place(topic string) (Place, error) {
 
 	p := m.devicePlace(topic, levels)
 	p.concernsFirmware = slices.ContainsFunc(levels, concernsFirmware)
+	if !p.profileAvailability {
+		p.plain = m.plainnessOf(levels)
+	}
 	return p, nil
 }
 
@@ -174,13 +180,13 @@ func (r *rule) place(topic string, levels []string) (Place, bool) {
 		}
 	}
 	p.profileData = slices.ContainsFunc(r.topics, func(t pattern) bool { _, fits := t.match(own); return fits })
-	isDeclared := slices.Contains(r.layout.availability, own)
-	if isDeclared {
+	p.profileAvailability = slices.Contains(r.layout.availability, own)
+	if p.profileAvailability {
 		p.availability = availability{scope: p.names, dedicated: true, sticky: true}
 	} else if a := availabilityOf(levels); len(a.scope) <= n+1 { // not that of a part
 		p.availability = a
 	}
-	if !p.profileData && !isDeclared {
+	if !p.profileData && !p.profileAvailability {
 		p.names = nil
 	}
 	return p, n > 0 || p.names != nil || p.profileCommand

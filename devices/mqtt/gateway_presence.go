@@ -40,6 +40,8 @@ func (g *Gateway) add(o *outage, grace time.Duration) *outage {
 // readPresence returns what a message says about availability, and which topics that concerns.
 func (p *Place) readPresence(payload []byte) (said presence, scope []string) {
 	switch a := p.availability; {
+	case p.isPlain(payload):
+		return unsaid, nil
 	case a.scope != nil:
 		return presenceOf(payload, a.dedicated), a.scope
 	case p.edge, p.rule != nil, p.names == nil:
@@ -51,6 +53,10 @@ func (p *Place) readPresence(payload []byte) (said presence, scope []string) {
 // hearPresence begins or ends the outage that a message reports.
 func (g *Gateway) hearPresence(from *Sender, r *Route, payload []byte) presence {
 	said, scope := r.Place.readPresence(payload)
+	if from != nil && said != unsaid {
+		from.subjects.note(scope, r.Place.availability.scope == nil)
+	}
+
 	withdrawn := len(payload) == 0 && scope != nil
 	switch {
 	case from == nil: // End has dealt with a will

@@ -145,5 +145,6 @@ func (m *member) heardFrom(from *Sender) {
 		from.members = map[*member]bool{}
 	}
 	m.sender = from
+	m.isQuiet = false
 	from.members[m] = true
 }

@@ -12,6 +12,7 @@ host_id: ""
 mqtt_version: auto
 discover: false
 sleeping: ""
+plain_data: ""
 operate_outputs: false
 strict_commands: false
 client_certificate: ""

@@ -21,6 +21,8 @@ type site struct {
 	t      *testing.T
 	record *devicetest.Recorder
 	sent   []string
+	// listeners are the subscriptions that tests have made, beside that of the logger.
+	listeners []Listener
 }
 
 func atSite(t *testing.T, test func(*site)) {
@@ -31,7 +33,7 @@ func atSite(t *testing.T, test func(*site)) {
 			s.sent = append(s.sent, topic+" "+string(payload))
 			return nil
 		}
-		s.Gateway = NewGateway(GatewayConfig{Mapping: &Mapping{}, Publisher: s.record, MaxDevices: 100, Send: log})
+		s.Gateway = NewGateway(GatewayConfig{Mapping: &Mapping{}, Publisher: s.record, MaxDevices: 100, Send: log, Listeners: s.listenersOf})
 		test(s)
 		for _, complaint := range s.record.Complaints() {
 			t.Error(complaint)
@@ -59,6 +61,7 @@ func (s *site) restart(retained ...string) {
 		topic, payload, _ := strings.Cut(text, " ")
 		all[topic] = []byte(payload)
 	}
+	s.listeners = nil
 	s.Gateway = NewGateway(s.cfg)
 	s.Restore(maps.All(all))
 }
@@ -89,6 +92,17 @@ func (p *peer) says(messages ...string) *peer {
 		p.site.must(p.site.take(&p.Sender, text))
 	}
 	return p
+}
+
+func (p *peer) subscribes(filter string) *peer {
+	p.site.listeners = append(p.site.listeners, Listener{&p.Sender, filter})
+	return p
+}
+
+func (s *site) listenersOf(topic string) []Listener {
+	return slices.DeleteFunc(slices.Clone(s.listeners), func(l Listener) bool {
+		return !l.Sender.isOpen() || !topicFilter(strings.Split(l.Filter, "/")).matches(strings.Split(topic, "/"))
+	})
 }
 
 func (p *peer) dies() {

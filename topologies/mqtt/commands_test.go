@@ -1,6 +1,9 @@
 package mqtt
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestProtectedCommandsNeedWhatASetNeeds(t *testing.T) {
 	s := single(t, "protect_commands=true")
@@ -20,4 +23,30 @@ func TestALockIsGuardedAtItsOwnContext(t *testing.T) {
 
 	s = s.restart()
 	contains(t, s.connect(token).refusal("z/0x01/set", `{"state":"UNLOCK"}`), "ben needs configure on "+topics+"/z/door")
+}
+
+func TestConnectedDevicesTakeCommandsAfterARestart(t *testing.T) {
+	s := single(t)
+	s.create("/profiles/press", "device-profile", "source="+pressProfile)
+	token := s.token("admin")
+	check(t, s.set("/devices/broker:profiles", "plant/+=press"))
+	s = s.restart()
+	devices := s.connect(token)
+	devices.publish("yard/valve", `{"state":"OPEN"}`)
+	devices.publish("plant/p1/state", `{"t": 215}`)
+
+	s = s.restart()
+	s.connect(token).subscribe("yard/#", "plant/#")
+	contains(t, fmt.Sprint(s.set(topics+"/yard/valve:state", "CLOSED")), "has not published")
+	contains(t, fmt.Sprint(s.set(topics+"/plant/p1:limit", "80")), "has not published")
+
+	valve, press := s.connect(token).subscribe("yard/valve/set"), s.connect(token).subscribe("plant/p1/limit/write")
+	check(t, s.set(topics+"/yard/valve:state", "CLOSED"))
+	valve.expect("yard/valve/set", `{"state":"CLOSED"}`)
+	check(t, s.set(topics+"/plant/p1:limit", "80"))
+	press.expect("plant/p1/limit/write")
+
+	valve.publish("yard/valve", `{"state":"CLOSED","online":false}`)
+	check(t, s.set(topics+"/yard/valve:state", "OPEN"))
+	valve.expect("yard/valve/set", `{"state":"OPEN"}`)
 }

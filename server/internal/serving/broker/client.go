@@ -38,6 +38,7 @@ type client struct {
 	id     string
 
 	checked atomic.Pointer[access.Decider] // under which the credential was last found valid
+	begun   atomic.Bool                    // the gateway knows its sender
 
 	// For the connection's own goroutine.
 	sender   mqtt.Sender

@@ -154,7 +154,7 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 	b.gateway = mqtt.NewGateway(mqtt.GatewayConfig{
 		Mapping: o.mapping, Publisher: publish, Send: b.command, MaxDevices: o.maxDevices, Expire: o.expire,
 		Strict: o.strict, OperateOutputs: o.operateOutputs, ProtectCommands: o.protectCommands,
-		Subscribed: func(topic string) bool { return b.server.HasReceiver(topic) },
+		Subscribed: func(topic string) bool { return b.server.HasReceiver(topic) }, Listeners: b.listeners,
 	})
 	b.server, err = engine.New(ctx, engine.Config{
 		Disk: b.disk, Absent: b.absent,
@@ -197,9 +197,20 @@ func (b *broker) listen(ctx context.Context, driver Driver) (listeners []*engine
 // Connected implements engine.Client.
 func (c *client) Connected(will engine.Message) {
 	c.broker.gateway.Begin(&c.sender, c.owner, c.id, will.Topic, will.Payload)
+	c.begun.Store(true)
 	if r, err := c.route(will.Topic); err == nil { // a restart publishes it without the client
 		c.auditWill(r, will.Payload, formWillSet)
 	}
+}
+
+// listeners returns the subscriptions of connected clients that would receive a topic.
+func (b *broker) listeners(topic string) (all []mqtt.Listener) {
+	for _, r := range b.server.Receivers(topic) {
+		if c, is := r.Rights.(*client); is && c.begun.Load() {
+			all = append(all, mqtt.Listener{Sender: &c.sender, Filter: r.Filter})
+		}
+	}
+	return all
 }
 
 // command sends a message to a device. One that is not retained expires, so that a device whose

@@ -82,6 +82,8 @@ var schema = &model.Schema{
 		setting(mqtt.SettingFormats, model.String(""), "Formats of discovered topics, separated by commas, like telegraf/#=influx. The formats are auto, text, array, telegraf and influx."),
 		setting("expire", model.Duration(0), "How long a discovered value stays good without a new message; 0 is no limit."),
 		setting(mqtt.SettingSleeping, model.String(""), "Devices that are offline between their reports, separated by commas, like garden/#=1h. Each is down only after two such periods."),
+		setting(mqtt.SettingPlainData, model.String(""),
+			"Topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only. Empty is none, but # on a node that was upgraded from a release without this detection."),
 		setting(mqtt.SettingIgnore, model.String(""), "Topic filters, separated by commas, whose messages are passed on to subscribers but not discovered."),
 		setting(command.SettingStrict, model.Bool(false), "Refuse a value outside the limits that a device declares, instead of sending it with a warning."),
 		{Name: mqtt.SettingOperateOutputs, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
@@ -135,7 +137,7 @@ type options struct {
 	tls                               *tls.Config
 	mapping                           *mqtt.Mapping
 	expire                            time.Duration
-	hostID, anonymous                 string
+	hostID, anonymous, plainData      string
 	maxClients, maxDevices, maxPacket int
 	maxQueued, maxQueuedBytes         int
 	sessionExpiry                     time.Duration
@@ -180,6 +182,10 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	if o.mapping, err = o.mapping.WithIgnored(s[mqtt.SettingIgnore].Text()); err != nil {
+		return nil, err
+	}
+	o.plainData = s[mqtt.SettingPlainData].Text()
+	if o.mapping, err = o.mapping.WithPlainData(o.plainData); err != nil {
 		return nil, err
 	}
 	return newDevice(d, o), nil

@@ -9,6 +9,7 @@ var form = model.Form{
 	{Setting: "protect_commands", Basic: true},
 	{Setting: "payload_formats", Syntax: model.SyntaxCode},
 	{Setting: "sleeping", Syntax: model.SyntaxCode, Example: "garden/#=1h"},
+	{Setting: "plain_data", Syntax: model.SyntaxCode, Example: "line1/status, ups:online"},
 	{Setting: "ignore_topics", Syntax: model.SyntaxCode, Example: "replies/#"},
 	{Setting: "certificate", Syntax: model.SyntaxLines},
 	{Setting: "key", Syntax: model.SyntaxLines},

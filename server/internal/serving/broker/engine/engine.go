@@ -163,6 +163,13 @@ func (s *Server) HasReceiver(topic string) bool {
 	return s.state.HasReceiver(topic)
 }
 
+// Receivers returns the subscriptions with which connected clients would get a message on a topic.
+func (s *Server) Receivers(topic string) []sessions.Receiver {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state.Receivers(topic)
+}
+
 // Retained returns the topics and payloads of the retained messages, oldest first.
 func (s *Server) Retained() iter.Seq2[string, []byte] {
 	s.mu.Lock()

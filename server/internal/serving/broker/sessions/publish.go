@@ -26,14 +26,30 @@ func (st *State) awaitsEnd(topic string) (found bool) {
 }
 
 // HasReceiver reports whether a connected client would get a message on a topic.
-func (st *State) HasReceiver(topic string) (found bool) {
-	receives := func(sub *subscription) bool { return sub.session.conn != nil && sub.session.Rights.MayReceive(topic) }
+func (st *State) HasReceiver(topic string) bool { return len(st.Receivers(topic)) > 0 }
+
+// Receiver is a subscription of a connected client.
+type Receiver struct {
+	Rights Rights
+	Filter string // without the name of a shared subscription
+}
+
+// Receivers returns the subscriptions with which connected clients would get a message on a topic.
+func (st *State) Receivers(topic string) (found []Receiver) {
+	add := func(sub *subscription) {
+		if s := sub.session; s.conn != nil && s.Rights.MayReceive(topic) {
+			_, filter, _ := packet.SplitShared(sub.Filter)
+			found = append(found, Receiver{s.Rights, filter})
+		}
+	}
 	st.filters.filtersOf(topic, func(all *subscribers) {
 		for sub := range all.single {
-			found = found || receives(sub)
+			add(sub)
 		}
 		for _, g := range all.groups {
-			found = found || slices.ContainsFunc(g.members, receives)
+			for _, sub := range g.members {
+				add(sub)
+			}
 		}
 	})
 	return found

@@ -1,0 +1,111 @@
+package mqtt
+
+import (
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Listener is a subscription of a connected client.
+type Listener struct {
+	Sender *Sender // after Gateway.Begin has returned for it
+	Filter string
+}
+
+// subjects records whose availability a connection reports. A device speaks of itself, and a gateway of several.
+type subjects struct {
+	mu      sync.Mutex // guards the rest
+	byTopic []string   // the scope of its will, or else of its first availability topic
+	byField []string   // its first topic with the field online
+	several bool
+}
+
+func (s *subjects) note(scope []string, isField bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first := &s.byTopic
+	if isField {
+		first = &s.byField
+	}
+	if *first == nil {
+		*first = scope
+	}
+	s.several = s.several || !slices.Equal(*first, scope)
+}
+
+// self returns the scope that the connection reports on as its own, which may be nil.
+func (s *subjects) self() (scope []string, isGateway bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byTopic, s.several
+}
+
+// standing is what is known about the connection of a device that may not be there.
+type standing struct {
+	member  *member
+	sender  *Sender // of its latest message; may be nil
+	reports []outage
+}
+
+// standingOf returns the standing of a device. The caller holds m.mu.
+func (s *outages) standingOf(m *member) standing {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	st := standing{member: m, sender: m.sender}
+	for _, o := range s.byMember[m] {
+		st.reports = append(st.reports, *o)
+	}
+	for key := range upwards(m.scope) {
+		for _, o := range s.byScope[key] {
+			if o.by == nil && (!o.exact || key == m.scope) { // it is from before the start
+				st.reports = append(st.reports, *o)
+			}
+		}
+	}
+	return st
+}
+
+// listensItself reports whether a device's own connection is subscribed to the topic of a command.
+func (g *Gateway) listensItself(st *standing, topic string) bool {
+	if g.cfg.Listeners == nil || len(g.targets.basesOf(topic)) > 0 {
+		return false
+	}
+	for _, o := range st.reports {
+		if o.by == nil {
+			continue
+		}
+		if _, isGateway := o.by.subjects.self(); isGateway {
+			return false
+		}
+	}
+	return slices.ContainsFunc(g.cfg.Listeners(topic), st.isDevice)
+}
+
+// isDevice tells the device from a logger and from a gateway.
+func (st *standing) isDevice(l Listener) bool {
+	self, isGateway := l.Sender.subjects.self()
+	if isGateway {
+		return false
+	}
+
+	device := st.member.names
+	isAround := self != nil && strings.HasPrefix(st.member.scope+"/", keyOf(self)+"/")
+	if isAround {
+		device = self
+	}
+	for _, o := range st.reports {
+		switch {
+		case o.ofClient && o.by != l.Sender: // the device has gone, and its return would have ended this
+			return false
+		case !o.exact && self != nil && !slices.Equal(self, o.scope): // it passes on the report of another
+			return false
+		}
+		device = o.scope
+	}
+
+	// A wildcard counts only for the client that publishes as the device, and must not reach beyond that.
+	levels := strings.Split(l.Filter, "/")
+	wildcard := slices.IndexFunc(levels, func(level string) bool { return level == "+" || level == "#" })
+	publishes := st.sender != nil && l.Sender.succeeds(st.sender)
+	return wildcard < 0 || (publishes || isAround) && wildcard >= len(device)-1
+}
