@@ -20,6 +20,7 @@ type order struct {
 	query    send   // asks for a report afterwards; no topic if the device reports by itself
 	fallback send   // for a device that only looks like one with a known firmware; may have no topic
 	caution  string // why the value is outside the device's declared limits
+	operable bool   // the right operate suffices for it
 	echoes   bool   // the variable is read from the topic that sets it
 
 	unverifiable string // why nothing can show the effect; the fields below are then unused

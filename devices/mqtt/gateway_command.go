@@ -38,6 +38,8 @@ func (g *Gateway) command(ctx context.Context, at []string, variable string, val
 
 	g.address(m, &o)
 	switch {
+	case o.operable && g.mayMoveLock(&o.send):
+		return model.Errorf(model.KindDenied, "this value can reach a lock, so it was not sent; use the function publish, which needs configure")
 	case state == "" && !isQuiet, g.listensItself(&st, o.topic):
 	case isQuiet:
 		return errNotHeard()
@@ -94,9 +96,10 @@ func (d *discovered) write(at []string, variable string, _ int, value model.Valu
 		return order{}, err
 	}
 	o := order{
-		send:   send{topic: d.topic + "/" + commandLevel, payload: []byte(value.String()), qos: 1},
-		wanted: value,
-		latest: func() (devices.Update, uint32) { return d.last[i], d.reports[i] },
+		send:     send{topic: d.topic + "/" + commandLevel, payload: []byte(value.String()), qos: 1},
+		wanted:   value,
+		operable: d.variables[i].Right < model.RightConfigure,
+		latest:   func() (devices.Update, uint32) { return d.last[i], d.reports[i] },
 	}
 
 	if i != d.whole {

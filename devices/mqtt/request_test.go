@@ -131,6 +131,17 @@ func TestALockStaysGuarded(t *testing.T) {
 	}
 }
 
+func TestAForgedListDoesNotLetOperatorsSetALock(t *testing.T) {
+	atSite(t, func(s *site) {
+		s.cfg.OperateOutputs = true
+		p := s.connect("z", "").says(houseDevices, `z/hall/door {"state":"LOCK"}`, `z/hall {"state":"ON"}`)
+		s.set("z/hall/door:state", "UNLOCK", "z/hall/door/set") // it needs configure
+		p.says(strings.Replace(houseDevices, `"type":"lock"`, `"type":"switch"`, 1))
+		s.set("z/hall/door:state", "TOGGLE", "0 sent, denied")
+		s.set("z/hall:state", "TOGGLE", "z/hall/set")
+	})
+}
+
 func TestTasmotaCommandsInEveryForm(t *testing.T) {
 	atSite(t, func(s *site) {
 		s.require(asOutput, "cmnd/a/POWER ON", "a/cmnd/power2 1", "cmnd/tasmotas/Power0 off", "cmnd/DVES_83BB10_fb/Dimmer 5",

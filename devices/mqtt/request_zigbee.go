@@ -153,3 +153,11 @@ func (g *Gateway) commandIntent(c *zigbeeCommand) intent {
 	}
 	return in
 }
+
+// mayMoveLock reports whether a lock could obey the command for an output. A forged list can declare a lock as one.
+func (g *Gateway) mayMoveLock(m *send) bool {
+	return slices.ContainsFunc(g.targets.basesOf(m.topic), func(base string) bool {
+		c, is := zigbeeCommandOf(strings.Split(m.topic, "/"), strings.Count(base, "/")+1, m.payload)
+		return is && g.commandIntent(&c).effect == reachesLock && !c.all(meansNothingToLock)
+	})
+}
