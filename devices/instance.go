@@ -57,6 +57,8 @@ type instance struct {
 	prompts       prompts
 	failedOnce    bool      // the last poll failed, and the one before it did not
 	retry         time.Time // when that poll is repeated; zero if it is not, or once any poll has begun
+	confirmBy     time.Time // a failure does not wait for a poll that is due after this
+	due           time.Time // of the next poll, or of the one that is running
 }
 
 // polling is the scheduling state that all instances of a manager share.

@@ -125,5 +125,6 @@ func (l *instance) nextPoll(scheduled time.Time, suspended bool) time.Time {
 			next = due
 		}
 	}
+	l.due = next
 	return next
 }

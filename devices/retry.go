@@ -14,6 +14,10 @@ const (
 	// retryOverdue is how long a retry may wait for a slot before the failure counts without it.
 	// Slots run out when many devices fail together, and that must not put off their alerts.
 	retryOverdue = 5 * time.Second
+
+	// confirmWithin is how soon after a failure the next poll must be due for the failure to wait for
+	// it. A daily check would otherwise be reported a day late, or never if its next run succeeds.
+	confirmWithin = 5 * time.Minute
 )
 
 // Repeatable is a device that may be polled once more, outside its schedule, after a first failure.
@@ -28,13 +32,14 @@ type Repeatable interface {
 // planRetry takes the result of a poll before it is published. The caller holds mu.
 func (l *instance) planRetry(f fault) {
 	l.failedOnce = !f.none() && l.report.poll.none()
+	l.confirmBy = time.Now().Add(confirmWithin)
 	if d, can := l.device.(Repeatable); can && l.failedOnce && d.Repeatable() {
 		l.retry = time.Now().Add(retryAfter)
 	}
 }
 
 // Unconfirmed reports whether a device is down by a single failed poll, which the next one will
-// confirm or end. Its state and the quality of its values show the failure all the same.
+// soon confirm or end. Its state and the quality of its values show the failure all the same.
 func (m *Manager) Unconfirmed(id model.ContextID) bool {
 	l, err := m.instance(id)
 	if err != nil {
@@ -52,6 +57,10 @@ func (m *Manager) Unconfirmed(id model.ContextID) bool {
 	case !l.report.stream.none():
 		return false
 	case !l.retry.IsZero() && time.Since(l.retry) > retryOverdue:
+		return false
+
+	// The next poll is too far off. A retry never is, even before it has been scheduled.
+	case l.retry.IsZero() && l.due.After(l.confirmBy):
 		return false
 	}
 	return l.failedOnce

@@ -37,7 +37,7 @@ type Config struct {
 	Records series.Records
 	// Topology explains outages by the cables between devices.
 	Topology Topology
-	// Unconfirmed reports whether a device is down by a single failed poll.
+	// Unconfirmed reports whether a device is down by a single failed poll, and is soon polled again.
 	Unconfirmed func(model.ContextID) bool
 	// Restarting reports whether a restart explains for now that a link is down.
 	Restarting func(link string) bool
