@@ -59,6 +59,8 @@ func (g *Group) dispatch(ctx context.Context, conn *memberConn, q *request) (kep
 		return false, g.serveMoved(conn, q)
 	case kindOwner:
 		return false, g.serveOwner(ctx, conn, q)
+	case kindConsult:
+		return false, g.serveConsult(ctx, conn)
 	case kindCompanion:
 		return false, g.serveCompanion(ctx, conn)
 	case kindRaft, kindGossip, kindPackets, kindReport:

@@ -42,6 +42,8 @@ type GroupConfig struct {
 	Companion Companion
 	// Answer serves AskLeader while this member runs the node. It may be nil.
 	Answer func(ctx context.Context, request []byte) ([]byte, error)
+	// Consulted serves Term.Consult on every member. It must limit its own time. It may be nil.
+	Consulted func(ctx context.Context, question []byte) ([]byte, error)
 	// Started is called when the member is listening.
 	Started func()
 	// Reached is called at the steps of installing a snapshot and of changing the membership, where

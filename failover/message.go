@@ -28,6 +28,8 @@ const (
 	kindCompanion = "companion" // the protocol of GroupConfig.Companion
 	// Versions up to 0.3.0 refuse this one.
 	kindOwner = "owner" // nothing; the body is for GroupConfig.Answer
+	// Older members refuse this one as well.
+	kindConsult = "consult" // a frame for GroupConfig.Consulted, then a frame with its answer
 
 	kindJoin = "join" // nothing; the only kind that a non-member may ask for
 )

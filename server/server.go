@@ -9,6 +9,7 @@ import (
 	"banyan/failover"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/alerting/notify"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/config"
@@ -143,7 +144,7 @@ func (s *Server) runMember(ctx context.Context) error {
 	return failover.Run(ctx, failover.GroupConfig{
 		Store: files, Logger: s.cfg.Logger.Named("cluster"), Version: s.cfg.Version, Listen: s.cfg.Listen, Dial: s.cfg.Dial, Listeners: listeners,
 		Copied: []string{pki.APIFile, "rules.state", "kept", "upgrades/files"}, Lead: lead, Companion: history, Started: s.cfg.Serving, Reached: s.cfg.Reached,
-		TailEntries: s.cfg.LogTail, Refuse: (&cluster.Refuser{Options: &s.cfg}).Refuse, Answer: s.serveReset,
+		TailEntries: s.cfg.LogTail, Refuse: (&cluster.Refuser{Options: &s.cfg}).Refuse, Answer: s.serveReset, Consulted: new(notify.Prober).Serve,
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Time) {
 	sent, proven := l.busy, l.succeeded
 	l.busy = nil
+	l.attempted = sent.Attempted
 	later, partly := l.leftOut(sent, refused)
 	if partly {
 		refused = nil // the others have it, and those who were deferred get copies

@@ -34,6 +34,7 @@ type lane struct {
 	notBefore time.Time
 	failures  int         // temporary ones in a row
 	unreached time.Time   // since when no attempt has had an answer
+	attempted time.Time   // when the latest attempt that has ended began
 	sent      []time.Time // the latest messages, as many as the rate limit allows
 
 	owed      map[string]*delivery // by alert

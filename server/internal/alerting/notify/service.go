@@ -32,6 +32,8 @@ type Config struct {
 	Pulse func(ctx context.Context) error
 	// Address is the API listener's HOST:PORT, for links to the console.
 	Address func() string
+	// Consult is failover.Term.Consult. It is called only in a cluster.
+	Consult func(ctx context.Context, member string, question []byte) ([]byte, error)
 	// CheckNames is checks.Service.Names.
 	CheckNames func(below model.Path, sees func(*tree.Context) bool) (names map[string]bool, complete bool)
 }

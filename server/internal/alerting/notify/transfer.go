@@ -1,11 +1,12 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/internal/backoff"
@@ -13,8 +14,8 @@ import (
 )
 
 // Only a cluster's leader delivers. If a receiver gives it no answer, the fault may lie in its own
-// network, so it passes the leadership to a member that has not tried yet. Nothing but a real attempt
-// goes through that member's proxy, resolver and firewall.
+// network. It asks the voters that have not had a turn yet to try the receiver, and passes the
+// leadership to one that gets an answer. A receiver that is gone for all causes no election.
 
 const (
 	// transferAfter is how long a receiver must stay unreachable after the first failed attempt.
@@ -58,6 +59,14 @@ func (t turns) next(self string, others []string, delivered, now time.Time) (str
 	return "", t
 }
 
+// untried returns the members that have a turn left.
+func (t turns) untried(others []string, delivered, now time.Time) []string {
+	if t.isOver(delivered, now) {
+		return others
+	}
+	return slices.DeleteFunc(slices.Clone(others), func(member string) bool { return slices.Contains(t.Tried, member) })
+}
+
 // isOver reports whether a new round may begin.
 func (t turns) isOver(delivered, now time.Time) bool {
 	if delivered.After(t.At) {
@@ -66,38 +75,19 @@ func (t turns) isOver(delivered, now time.Time) bool {
 	return now.Sub(t.At).Abs() >= t.Pause
 }
 
-func (l *lane) noteReach(refused *failure, now time.Time) {
-	if refused != nil && refused.Unreached {
-		l.unreached = cmp.Or(l.unreached, now)
-	} else {
-		l.unreached = time.Time{}
-	}
-}
-
-// isCutOff reports whether a page waits for a receiver that gives no answer. A tenant's channel does not
-// count, or a tenant could cause elections.
-func (l *lane) isCutOff(now time.Time) bool {
-	if l.tenant != "" || l.unreached.IsZero() || now.Sub(l.unreached) < transferAfter {
-		return false
-	}
-	return slices.ContainsFunc(l.waiting, func(d *delivery) bool { return d.Urgent() && !d.Held && now.Sub(d.Time) >= transferAfter })
+// transfers is the state of runTransfers.
+type transfers struct {
+	*Service
+	inquiries map[string]*inquiry // the latest of each silent channel
+	asking    sync.WaitGroup
 }
 
 // runTransfers lets other members try what this leader cannot deliver, until ctx ends.
 func (s *Service) runTransfers(ctx context.Context) error {
+	t := &transfers{Service: s, inquiries: map[string]*inquiry{}}
+	defer t.asking.Wait()
 	for s.cfg.Cluster != nil && backoff.Sleep(ctx, transferEvery) {
-		cutOff := map[string]time.Time{}
-		_ = s.inLoop(ctx, func(d *dispatcher) { // it fails only when ctx ends
-			for _, l := range d.queue.lanes {
-				if l.isCutOff(s.cfg.Now()) {
-					cutOff[l.path] = cmp.Or(l.parent, l).last
-				}
-			}
-		})
-		if len(cutOff) == 0 {
-			continue
-		}
-		if err := s.transfer(ctx, cutOff); err != nil && ctx.Err() == nil {
+		if err := t.advance(ctx); err != nil && ctx.Err() == nil {
 			s.cfg.Log.Warn("no other member could be asked to deliver notifications", "error", err)
 		}
 	}
@@ -105,23 +95,75 @@ func (s *Service) runTransfers(ctx context.Context) error {
 	return nil
 }
 
-// transfer passes the leadership on if a member has a turn left. cutOff has the last delivery of each
-// channel. The turn is stored first, and counts for all of them.
-func (s *Service) transfer(ctx context.Context, cutOff map[string]time.Time) error {
-	stored, _, err := s.cfg.Store.Record(ctx, transferSpace, transferKey)
+// advance takes the next step for each silent channel.
+func (t *transfers) advance(ctx context.Context) error {
+	var silent map[string]silence
+	err := t.inLoop(ctx, func(d *dispatcher) { silent = d.queue.silences(t.cfg.Now()) })
+	maps.DeleteFunc(t.inquiries, func(path string, _ *inquiry) bool {
+		_, lasts := silent[path]
+		return !lasts
+	})
+
+	for _, path := range slices.Sorted(maps.Keys(silent)) {
+		switch latest := t.inquiries[path]; latest.next(silent[path], t.cfg.Now()) {
+		case stepWait:
+		case stepAsk:
+			err = errors.Join(err, t.inquire(ctx, path, silent[path].delivered))
+		case stepRetry:
+			err = errors.Join(err, t.inLoop(ctx, func(d *dispatcher) { d.queue.retrySilent(path) }))
+		case stepTransfer:
+			delete(t.inquiries, path)
+			return t.transfer(ctx, latest.successor, silent)
+		}
+	}
+	return err
+}
+
+// inquire begins to ask the voters that have a turn left. It does not wait, so that a receiver that
+// hangs holds up no other channel.
+func (t *transfers) inquire(ctx context.Context, path string, delivered time.Time) error {
+	now := t.cfg.Now()
+	all, err := t.storedTurns(ctx, now)
 	if err != nil {
 		return err
 	}
-	all, now := map[string]turns{}, s.cfg.Now()
+
+	q := &inquiry{began: now, done: make(chan struct{})}
+	t.inquiries[path] = q
+	t.asking.Go(func() {
+		defer close(q.done)
+		_, others := t.cfg.Cluster.Successors(ctx)
+		ask := func(ctx context.Context, member string) (bool, error) { return t.askVoter(ctx, member, path) }
+		q.successor = findSuccessor(ctx, all[path].untried(others, delivered, now), ask)
+	})
+	return nil
+}
+
+// storedTurns returns the turns of each channel, by its path.
+func (s *Service) storedTurns(ctx context.Context, now time.Time) (map[string]turns, error) {
+	stored, _, err := s.cfg.Store.Record(ctx, transferSpace, transferKey)
+	all := map[string]turns{}
 	_ = json.Unmarshal(stored, &all) // without a record, nobody has tried
 	maps.DeleteFunc(all, func(_ string, t turns) bool { return now.Sub(t.At) > 2*maxRoundPause })
+	return all, err
+}
+
+// transfer passes the leadership to a member, if that can still take it. The turn is stored first, and
+// counts for all channels that are cut off.
+func (s *Service) transfer(ctx context.Context, successor string, silent map[string]silence) error {
+	now := s.cfg.Now()
+	all, err := s.storedTurns(ctx, now)
+	if err != nil {
+		return err
+	}
 
 	var channels []string
 	self, others := s.cfg.Cluster.Successors(ctx)
-	for _, path := range slices.Sorted(maps.Keys(cutOff)) {
-		if member, after := all[path].next(self, others, cutOff[path], now); member != "" {
+	others = slices.DeleteFunc(others, func(member string) bool { return member != successor })
+	for _, path := range slices.Sorted(maps.Keys(silent)) {
+		member, after := all[path].next(self, others, silent[path].delivered, now)
+		if member != "" && silent[path].cutOff {
 			all[path] = after
-			others = []string{member}
 			channels = append(channels, path)
 		}
 	}
@@ -137,19 +179,6 @@ func (s *Service) transfer(ctx context.Context, cutOff map[string]time.Time) err
 		return err
 	}
 
-	s.cfg.Log.Warn("the leader steps down, because it cannot deliver notifications", "channels", channels, "successor", others[0])
-	return s.cfg.Cluster.Transfer(ctx, others[0])
-}
-
-// forgetPauses removes the backoff from the stored deliveries, so that the next leader tries at once.
-func (d *dispatcher) forgetPauses(ctx context.Context, now time.Time) {
-	for _, l := range d.queue.lanes {
-		for _, w := range l.waiting {
-			if !l.unreached.IsZero() && w.NotBefore.After(now) {
-				w.NotBefore = time.Time{}
-				d.queue.journal[w.key] = marshal(w)
-			}
-		}
-	}
-	d.save(ctx, now)
+	s.cfg.Log.Warn("the leader steps down, because it cannot deliver notifications", "channels", channels, "successor", successor)
+	return s.cfg.Cluster.Transfer(ctx, successor)
 }
