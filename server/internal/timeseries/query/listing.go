@@ -41,6 +41,7 @@ type listing struct {
 	who         access.Principal
 	selectors   [][]*labels.Matcher
 	timed       bool // it names a start or an end, and so includes the series that were removed since
+	ofNames     bool // it asks for the names of metrics
 	from, until int64
 	addsNothing func(*variable) bool // spares reading the history of a series; optional
 	silent      bool                 // as in history.Request
@@ -99,6 +100,7 @@ func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit fu
 		return more
 	}
 	for _, s := range l.engine.selectorsOf(matchers) {
+		s.listsNames = l.ofNames
 		if some, err = l.eachInRange(ctx, s, see); err == nil && more && l.timed {
 			err = l.engine.eachRemoved(ctx, l.who, s, l.from, l.until, func(v *variable, doubtful bool) {
 				if !doubtful {
@@ -163,6 +165,7 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, label string) (map[string]variable, error) {
 	values := map[string]variable{}
 	return values, e.list(ctx, r, out, func(l *listing) error {
+		l.ofNames = label == labelName
 		l.addsNothing = func(v *variable) bool { return v.label(label) == "" || values[v.label(label)].Variable != nil }
 		for _, matchers := range l.selectors {
 			if len(matchers) > 0 && label != labelName || buckets.StoredLabel(label) != label {

@@ -34,6 +34,8 @@ type selector struct {
 	listed    map[string]string // those names, by their spelling with underscores
 	dotted    []string          // the mentioned labels that a receiver would store with underscores
 
+	listsNames bool // it serves a list of names, to which a pattern adds only standard ones
+
 	mayOwn bool                 // the index has candidates with a label of their own that it takes for a built-in one
 	owned  map[metricLabel]bool // what was found of that
 	picks  map[*model.Schema][]pick

@@ -26,18 +26,33 @@ func listedNames(m *labels.Matcher) []string {
 	return nil
 }
 
-// aliasOf returns the name that a selector gives in full for a pushed metric, if that is not the one
-// under which it is listed: it lacks the unit, or has dots. Patterns never match such a name.
+// aliasOf returns the name by which a selector finds a pushed metric, if that is not the one under
+// which it is listed: it lacks the unit, or has dots. Patterns never match a name with dots.
 func (s *selector) aliasOf(schema *model.Schema, listed string) string {
 	if schema.Kind != archive.KindReceived || s.mode == asVariables {
 		return ""
 	}
-	for _, stored := range []string{listed, buckets.QueryName(history.MetricName(schema))} {
+	plain := buckets.QueryName(history.MetricName(schema))
+	for _, stored := range []string{listed, plain} {
 		if name := s.listed[stored]; name != "" && matchAll(s.name, name) {
 			return name
 		}
 	}
+
+	takesPlain := !s.named && !s.listsNames && plain != listed
+	if takesPlain && matchAll(s.name, plain) && !s.excludes(listed) {
+		return plain
+	}
 	return ""
+}
+
+// excludes reports whether a negative matcher rules out a name. The series must then not come back
+// under its other one.
+func (s *selector) excludes(name string) bool {
+	return slices.ContainsFunc(s.name, func(m *labels.Matcher) bool {
+		negative := m.Type == labels.MatchNotEqual || m.Type == labels.MatchNotRegexp
+		return negative && !m.Matches(name)
+	})
 }
 
 // respell gives the labels of a pushed series the spelling with dots that the query uses for them.
