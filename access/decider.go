@@ -155,9 +155,11 @@ func (d *Decider) Decide(q Question) Decision {
 }
 
 // DecidesByName reports whether the right to view may differ between the variables of one context.
-// Only exports hide single variables, other than those for which IsSummary holds. For anybody else, a
-// listing need ask only once for a context.
-func (*Decider) DecidesByName(who Principal) bool { return who.Link != "" }
+// Only exports and scopes without addresses hide single variables, other than those for which IsSummary
+// holds. For anybody else, a listing need ask only once for a context.
+func (*Decider) DecidesByName(who Principal) bool {
+	return who.Link != "" || who.Scope.HidesAddresses()
+}
 
 // declared reports whether need is a valid right. A schema entry that declares no right is denied
 // to everyone.

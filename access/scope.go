@@ -13,6 +13,8 @@ type Scope struct {
 	Name   string // shown in refusals, such as "token backup"
 	rules  []Rule
 	policy *Policy
+
+	addresses AddressIndex // set by WithoutAddresses
 }
 
 // NewScope returns a scope. A scope without rules allows nothing.
@@ -21,7 +23,7 @@ func NewScope(name string, rules []Rule) (*Scope, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Scope{name, slices.Clone(rules), policy}, nil
+	return &Scope{Name: name, rules: slices.Clone(rules), policy: policy}, nil
 }
 
 // Rules returns a copy of the scope's rules, or nil for a nil scope.
@@ -45,6 +47,9 @@ func (s *Scope) Match(path model.Path) (right model.Right, rule int) {
 func (s *Scope) MatchEntity(e *Entity) (right model.Right, rule int) {
 	if s == nil {
 		return model.RightAdminister, 0
+	}
+	if s.addresses != nil && s.hidesAsAddress(e) {
+		return model.RightNone, 0
 	}
 	return s.policy.MatchEntity(e)
 }
@@ -73,6 +78,9 @@ func (s *Scope) Within(name string, bounds []Rule) *Scope {
 	narrowed, err := NewScope(name, rules)
 	if err != nil { // too many rules
 		return &Scope{Name: name, policy: &Policy{}}
+	}
+	if s != nil {
+		narrowed.addresses = s.addresses
 	}
 	return narrowed
 }

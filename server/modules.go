@@ -133,7 +133,7 @@ func (n *Node) list() []controller.Module {
 
 		n.topology.Module(), // before alerts, which ask it about those that they restore
 		n.checks.Module(),   // before alerts, which evaluate them
-		n.alerts.Module(),
+		n.alertsAPI().Serve(n.alerts.Module()),
 		deviceAlarms.Module(),
 		n.mute.Module(),
 		senderalerts.Module(senderalerts.Config{Env: n.env(), Alerts: n.alerts, Senders: n.auth.Senders}),
@@ -170,6 +170,9 @@ func (n *Node) list() []controller.Module {
 		n.api.Module(),
 	}
 }
+
+// alertsAPI returns the alerts API as all transports serve it.
+func (n *Node) alertsAPI() displays.Alerts { return displays.Alerts{Alerts: n.alerts, Env: n.env()} }
 
 // compose makes the modules that others depend on. Where an earlier one needs a later one, it gets
 // a function that is first called when all exist.
@@ -253,7 +256,7 @@ func (n *Node) compose(context.Context) error {
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: commitHealth{n.committer},
 		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Links: n.peers.Links,
-		History: n.history, Alerts: n.alerts,
+		History: n.history, Alerts: n.alertsAPI(),
 		Status: n.status, AdjustTLS: n.acme.AdjustTLS,
 	})
 	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: n.status.Fill})

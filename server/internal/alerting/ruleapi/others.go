@@ -32,7 +32,7 @@ func (c *Config) withOthers(who access.Principal, rules []series.Status) []serie
 			continue
 		}
 
-		one := alertOf(a, a.SuppressedFor(decider, who))
+		one := alertOf(withVisibleText(a, who), a.SuppressedFor(decider, who))
 		key := model.Address{Path: a.Definition, Name: one.Labels[series.SettingAlertName]}
 		if _, found := places[key]; !found {
 			places[key] = len(rules)
@@ -61,6 +61,16 @@ func (c *Config) ruleFor(decider *access.Decider, who access.Principal, a *alert
 		rule.Time = a.Updated.Std() // the last evaluation that is known here
 	}
 	return rule
+}
+
+// withVisibleText returns an alert without the texts that may quote an address which the caller may not read.
+func withVisibleText(a *alerts.Alert, who access.Principal) *alerts.Alert {
+	if !who.Scope.HidesTextOf(new(a.Entity())) {
+		return a
+	}
+	shown := *a
+	shown.Message, shown.Value, shown.Labels = "", "", nil
+	return &shown
 }
 
 func alertOf(a *alerts.Alert, suppressed bool) series.Alert {

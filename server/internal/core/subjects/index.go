@@ -26,6 +26,7 @@ type Index struct {
 	points  map[model.Path]int   // how many of this node's mounts are at each path
 
 	partless   map[model.Path]bool                  // devices that have no summaries, although others of their kind do
+	addressed  map[model.Path]bool                  // contexts that hold addresses
 	deviceDown map[model.Path]*entry                // each definition of that name
 	central    map[model.Path]map[model.Path]*entry // definitions that may watch mounted devices, by their owner's root
 }
@@ -55,7 +56,7 @@ const kindMount = "mount"
 func New() *Index {
 	return &Index{
 		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]*entry{},
-		central: map[model.Path]map[model.Path]*entry{}, partless: map[model.Path]bool{},
+		central: map[model.Path]map[model.Path]*entry{}, partless: map[model.Path]bool{}, addressed: map[model.Path]bool{},
 	}
 }
 
@@ -102,7 +103,7 @@ func (x *Index) Windows() (paths []model.Path) {
 
 // Observes reports whether the index needs the contexts of a kind.
 func (x *Index) Observes(kind string) bool {
-	return access.HasSubject(kind) || access.MayLackParts(kind) || kind == kindMount
+	return access.HasSubject(kind) || access.MayLackParts(kind) || access.HoldsAddresses(kind) || kind == kindMount
 }
 
 // Put records a context that was created or changed.
@@ -112,6 +113,10 @@ func (x *Index) Put(c tree.Context) {
 	x.remove(c.Path)
 	if c.Schema.Kind == kindMount {
 		x.putMount(&c)
+		return
+	}
+	if access.HoldsAddresses(c.Schema.Kind) {
+		x.addressed[c.Path] = true
 		return
 	}
 	if access.MayLackParts(c.Schema.Kind) {
@@ -168,6 +173,7 @@ func (x *Index) remove(path model.Path) {
 	delete(x.entries, path)
 	delete(x.deviceDown, path)
 	delete(x.partless, path)
+	delete(x.addressed, path)
 }
 
 func (x *Index) putMount(c *tree.Context) {

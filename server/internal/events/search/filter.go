@@ -107,7 +107,8 @@ func (f *Filter) PathOf(e *model.KeptEvent) string {
 func (f *Filter) pathsOf(e *model.KeptEvent) (found []string) {
 	places := f.placesOf(e.Context)
 	overLink := f.Who.Link != "" // an export can leave out single events
-	if len(places.all) == 0 || !overLink && !subjects.MayHaveSubject(e.Name) {
+	byEvent := overLink || subjects.MayHaveSubject(e.Name) || f.Who.Scope.HidesAddresses() && access.HoldsAddresses(places.kind)
+	if len(places.all) == 0 || !byEvent {
 		return places.visible
 	}
 	if overLink && e.Name == eventlog.EventAct {

@@ -157,8 +157,10 @@ func (s *service) current(hash auth.TokenHash) (*credential, *access.Scope) {
 		return c, nil
 	}
 	if paths := at.SettingNamed(settingPaths).Text(); paths != c.paths {
-		c.paths = paths
-		c.scope, _ = scopeOf(c.Path, paths) // nil if they are invalid
+		c.paths, c.scope = paths, nil
+		if scope, err := scopeOf(c.Path, paths); err == nil {
+			c.scope = scope.WithoutAddresses(s.env.Subjects)
+		}
 	}
 	return c, c.scope
 }

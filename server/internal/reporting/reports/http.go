@@ -150,6 +150,9 @@ func (s *Service) lookup(who access.Principal, text string) (tree.Context, error
 		}
 	}
 	for _, setting := range c.Schema.Settings {
+		if setting.Name == settingTo { // a run does not show its recipients
+			continue
+		}
 		entity := access.Entity{Path: path, Kind: c.Schema.Kind, Name: setting.Name, Sort: model.EntrySetting}
 		if err := s.cfg.Router.Decide(who, entity, model.RightView, false).Err(op, model.Address{Path: path}); err != nil {
 			return c, err

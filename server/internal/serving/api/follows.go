@@ -7,6 +7,7 @@ import (
 	"banyan/access"
 	"banyan/follow"
 	"banyan/model"
+	"banyan/proto"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
@@ -103,6 +104,9 @@ func followKey(p *auth.Policies, who access.Principal, path model.Path) (string,
 		key.WriteString("\nwithin")
 		write(who.Scope.Rules())
 	}
+	if who.Scope.HidesAddresses() {
+		key.WriteString("\nwithout addresses")
+	}
 	return key.String(), nil
 }
 
@@ -167,7 +171,12 @@ func (s personal) Varies(kind string) bool {
 	return access.HasSubject(kind) && kind != access.KindAlert
 }
 
-// Schema returns the schema unchanged: the tree holds no secret values.
-func (s personal) Schema(schema *model.Schema) (*model.Schema, error) { return schema, nil }
+// Schema leaves out the entries that the scope hides. Secrets can stay: the tree does not have their values.
+func (s personal) Schema(schema *model.Schema) (*model.Schema, error) {
+	if !s.scope.HidesAddresses() {
+		return schema, nil
+	}
+	return proto.DeriveSchema(schema, func(_ model.EntrySort, name string) bool { return !s.scope.HidesEntry(schema.Kind, name) })
+}
 
 func notFollowed(path model.Path) error { return access.NotFound("follow", model.Address{Path: path}) }

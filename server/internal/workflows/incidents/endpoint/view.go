@@ -108,6 +108,10 @@ func (v *view) partOf(in *index.Stored) *index.Stored {
 
 // sees reports whether the user may see an entry, which may not have arrived yet.
 func (v *view) sees(in *index.Stored, e *timeline.Entry) bool {
+	if fromDesk := e.Ticket != nil || e.Source != ""; fromDesk && v.who.Scope.HidesAddresses() {
+		return false // it may have the desk's errors, and the mail addresses of its users
+	}
+
 	path, _ := in.Context.Path.Child(e.ID)
 	subject := v.Subjects.Of(path)
 	if e.Arrived == 0 {
@@ -157,6 +161,9 @@ func (v *view) summary(in *index.Stored) *apiv1.Incident {
 		AcknowledgedAt: in.AcknowledgedAt.String(), MitigatedAt: in.MitigatedAt.String(), ResolvedAt: in.ResolvedAt.String(),
 		Escalated: in.Escalation.Tier > 0, MayAct: v.may(in.Function(keeper.FunctionAdd), model.RightOperate),
 		Includes: slices.DeleteFunc(slices.Clone(in.Includes), func(id string) bool { return v.incident(id) == nil }),
+	}
+	if t := m.GetTicket(); t != nil && v.who.Scope.HidesAddresses() {
+		t.Url, t.Assignee, t.Problem = "", "", ""
 	}
 	if in.Tier() > 0 {
 		v.describeMounted(m, in)
