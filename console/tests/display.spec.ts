@@ -118,6 +118,41 @@ test('a display rotates, outlasts a restart and an upgrade, and ends when revoke
   expect(seen.urls.filter((url) => url.split('#')[0]?.includes('bds_'))).toEqual([]);
 });
 
+test('the form proposes what the dashboards need, and a display reads no address', async ({ own, browser }) => {
+  for (const name of ['pump', 'fan', 'safe']) await own.at('hq', 'create', `/devices/${name}`, 'simulator');
+  await own.at('hq', 'create', '/channels/phones', 'webhook', 'url=http://127.0.0.1:1/topic-k7x2q');
+  const widgets = [
+    { type: 'value', title: 'Pump', variables: ['/devices/pump:state'] },
+    { type: 'value', title: 'Fan', query: 'count(setpoint{path="/devices/fan"})' },
+    { type: 'table', title: 'Phones', variables: ['/channels/phones:state', '/channels/phones:detail'] },
+  ];
+  await own.at('hq', 'create', '/dashboards/status', 'dashboard', `widgets=${JSON.stringify(widgets)}`);
+  const admin = await own.signIn(browser, 'hq');
+  await go(admin, 'admin?section=displays');
+  await button(admin, 'Add display').click();
+  const paths = admin.getByLabel('Paths', { exact: true });
+  await expect(paths).toHaveValue('');
+  await admin.getByLabel('Entry 1', { exact: true }).selectOption('/dashboards/status');
+  await expect(paths).toHaveValue('/devices/pump, /channels/phones, /devices/fan, /dashboards/status');
+
+  await fill(admin, { Label: 'Customers', Paths: '/devices/pump' });
+  await expect(admin.getByText('The dashboards also show /channels/phones, /devices/fan.')).toBeVisible();
+  await inspect(admin, 'needs');
+  await button(admin, 'Add to paths').click();
+  await admin.getByRole('dialog').getByRole('button', { name: 'Add display' }).click();
+  const link = await admin.getByTestId('link').innerText();
+
+  const { page } = await openDisplay(browser, link);
+  await expect(page.getByText('idle').first()).toBeVisible();
+  await inspect(page, 'status');
+  const headers = { Authorization: `Bearer ${link.split('display=')[1]}` };
+  const status = async (address: string) =>
+    (await page.request.get(`${own.url('hq')}api/v1/values${address}`, { headers })).status();
+  expect(await status('/devices/fan:state')).toBe(200);
+  expect(await status('/devices/safe:state')).toBe(404);
+  expect(await status('/channels/phones:url')).toBe(404);
+});
+
 test('a display moves to another member, and a half-filled form waits for its own', async ({ browser }) => {
   const net = await Network.up('network: wall\nnodes:\n  hq: {members: 3}\n');
   try {

@@ -1,16 +1,16 @@
 <!-- Adds a display, or edits its playlist and paths. -->
 <script lang="ts">
   import { onMount } from 'svelte';
-  import { asProblem } from '../../api/http';
   import { Action, Resource } from '../../api/resource.svelte';
   import { change, create, describe, find } from '../../api/tree';
-  import { base, slug, title, within } from '../../format/paths';
+  import { base, slug, title } from '../../format/paths';
   import { caption } from '../../format/words';
   import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import Dialog from '../../ui/Dialog.svelte';
+  import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { dashboardOf, resolve } from '../dashboards/model';
+  import { includes, minimal, needsOf } from '../dashboards/needs';
   import DisplayLinkDialog from './DisplayLinkDialog.svelte';
 
   let { path, close }: { path?: string; close: () => void } = $props();
@@ -27,11 +27,18 @@
   const dashboards = new Resource((signal) => find({ kind: 'dashboard', limit: 1000 }, signal));
   let label = $state('');
   let typedName = $state<string>();
-  let paths = $state('/');
+  let typedPaths = $state<string>();
   let dwell = $state('30s');
   let entries = $state([{ target: 'situation', span: '' }]);
   let revision = $state('');
   const name = $derived(typedName ?? slug(label));
+  const targets = $derived(entries.map(({ target }) => target.split('?')[0] ?? ''));
+  /** The dashboards of the playlist, as a text, so that only another choice loads their needs again. */
+  const shown = $derived(targets.filter((target) => target.startsWith('/')).join());
+  const needs = new Resource((signal) => needsOf(split(shown), signal));
+  const proposed = $derived(minimal([...(needs.value?.shown ?? []), ...(needs.value?.own ?? [])]));
+  const paths = $derived(typedPaths ?? proposed.join(', '));
+  const missing = $derived(needs.value?.shown.filter((needed) => !includes(split(paths), needed)) ?? []);
   const choices = $derived(
     new Map([
       ...VIEWS.map((view) => [view, caption(view)] as const),
@@ -43,7 +50,7 @@
     const stored = await describe(from);
     const settings = Object.fromEntries(stored.settings.map((s) => [s.name, s.value]));
     [label, revision] = [stored.label ?? '', stored.revision];
-    [paths, dwell] = [split(settings.paths).join(', '), String(settings.dwell ?? dwell)];
+    [typedPaths, dwell] = [split(settings.paths).join(', '), String(settings.dwell ?? dwell)];
     entries = split(settings.playlist ?? 'situation').map((entry) => {
       const [target = '', span = ''] = entry.split(/ +/);
       return { target, span };
@@ -51,25 +58,10 @@
   }
   onMount(() => void (path && action.run(() => load(path))));
 
-  /** Only site plans count, so that a dashboard's author cannot open more to a display. */
-  async function picturesOf(dashboard: string): Promise<string[]> {
-    const absent = (error: unknown) =>
-      ['not-found', 'denied', 'invalid'].includes(asProblem(error).kind) ? undefined : Promise.reject(error);
-    const context = await describe(dashboard).catch(absent);
-    if (context?.kind !== 'dashboard') return [];
-    const { root, widgets } = dashboardOf(context);
-    const plans = widgets.flatMap((w) => (w.type === 'plan' && w.path ? [resolve(root, w.path)] : []));
-    const found = await Promise.all(plans.map((plan) => describe(plan).catch(absent)));
-    return found.flatMap((plan) => (plan?.kind === 'site-plan' ? [plan.path] : []));
-  }
-
   async function save() {
-    const allowed = split(paths);
-    for (const { target } of entries) {
-      const [shown = ''] = target.split('?');
-      for (const needed of shown.startsWith('/') ? [shown, ...(await picturesOf(shown))] : [])
-        if (!allowed.some((root) => within(needed, root))) allowed.push(needed);
-    }
+    const listed = split(paths);
+    const { own } = await needsOf(split(shown));
+    const allowed = [...listed, ...own.filter((needed) => !includes(listed, needed))];
     const playlist = entries.map(({ target, span }) => `${target} ${span}`.trim()).join(', ');
     const texts = { paths: allowed.join(', '), playlist, dwell };
     if (path) {
@@ -143,16 +135,33 @@
       </div>
     </div>
     <datalist id="display-sites">
+      <option value="/**/devices">All devices</option>
       <option value="/">Everywhere</option>
       {#each sites.remote as site (site.via?.join())}<option value={site.path}>{sites.title(site)}</option>{/each}
     </datalist>
     <label class="field">
-      <span>Paths</span><input class="input mono" required list="display-sites" bind:value={paths} />
+      <span>Paths</span><input
+        class="input mono"
+        required
+        list="display-sites"
+        value={paths}
+        oninput={(e) => (typedPaths = e.currentTarget.value)}
+      />
     </label>
     <p class="hint">
       The display can view what is below these paths, separated by commas, and the dashboards of its playlist. It can
-      change nothing.
+      change nothing, and never reads where notifications go.
+      {#if targets.some((target) => !target.startsWith('/'))}Add the sites or devices that its views should show.{/if}
     </p>
+    {#if missing.length}
+      <div class="row">
+        <p class="hint grow wrap">The dashboards also show {missing.join(', ')}.</p>
+        <button type="button" class="button" onclick={() => (typedPaths = [...split(paths), ...missing].join(', '))}>
+          Add to paths
+        </button>
+      </div>
+    {/if}
+    <Failure problem={needs.problem} />
   {/if}
 </Dialog>
 

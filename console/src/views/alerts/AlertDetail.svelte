@@ -11,6 +11,7 @@
   import Trend from '../../history/Trend.svelte';
   import MaintenanceButton from '../../maintenance/MaintenanceButton.svelte';
   import { alerts } from '../../state/alerts.svelte';
+  import { display } from '../../state/display.svelte';
   import { labelOf } from '../../state/labels.svelte';
   import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
@@ -158,7 +159,7 @@
         {#each Object.entries(alert.labels ?? {}) as [name, value] (name)}<dt>{name}</dt>
           <dd>{value}</dd>{/each}
       </dl>
-      <Notified id={alert.id} />
+      {#if !display.active}<Notified id={alert.id} />{/if}
       <div class="row timeline">
         <h3 class="grow">Timeline</h3>
         <a class="link small" href={route.to('events', { q: `path:${alert.path}` })}>Events of this context</a>

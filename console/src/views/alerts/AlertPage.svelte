@@ -9,6 +9,7 @@
   import { toneOf } from '../../format/tones';
   import { capital } from '../../format/words';
   import { alerts } from '../../state/alerts.svelte';
+  import { display } from '../../state/display.svelte';
   import { labelOf, shownLabel } from '../../state/labels.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
@@ -90,7 +91,7 @@
           {#each Object.entries(alert.labels ?? {}) as [name, value] (name)}<dt>{name}</dt>
             <dd>{value}</dd>{/each}
         </dl>
-        <Notified id={alert.id} />
+        {#if !display.active}<Notified id={alert.id} />{/if}
         <a class="link" href={route.to('alerts', { alert: id })}>Timeline and other actions</a>
       </div>
       <footer class="stack tight" aria-live="polite">
