@@ -8,8 +8,6 @@ import (
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
-	"banyan/server/internal/core/controller"
-	"banyan/store"
 
 	"github.com/eclipse/paho.golang/packets"
 	"github.com/eclipse/paho.golang/paho"
@@ -25,10 +23,7 @@ func TestDeadMQTTGatewayIsTheRootCause(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	n := makeNode(t, "site")
-	must(n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{controller.Origin040.Record()}}))
-	n.stop()
-	n.start("site")
+	n := makeUpgradedNode(t, "site", "0.4.0")
 
 	address := porttest.Reserve(t)
 	n.set("/alerts/device-down", "delay", model.Duration(0))

@@ -16,7 +16,6 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/store"
 )
 
 const fullLinuxHost = `node_exporter_build_info{version="1.8.0"} 1
@@ -114,12 +113,7 @@ func TestDetectedChecksAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, fullLinuxHost) }))
 	defer exporter.Close()
-	n := makeNode(t, "site")
-	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{controller.Origin040.Record()}}); err != nil {
-		t.Fatal(err)
-	}
-	n.stop()
-	n.start("site")
+	n := makeUpgradedNode(t, "site", "0.4.0")
 
 	createFromText(t, n.Node, "/checks/at-once", "check-override", "check=filesystem", "delay=0s")
 	createFromText(t, n.Node, "/devices/plain", "prometheus", "url="+exporter.URL, "poll_interval=1s")

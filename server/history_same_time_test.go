@@ -9,21 +9,7 @@ import (
 	"banyan/access"
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/core/controller"
-	"banyan/store"
 )
-
-// makeNodeFrom030 returns a node that has come straight from release 0.3.0.
-func makeNodeFrom030(t *testing.T, name string) *linkedNode {
-	t.Helper()
-	n := makeNode(t, name)
-	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{controller.Origin030.Record()}}); err != nil {
-		t.Fatal(err)
-	}
-	n.stop()
-	n.start(name)
-	return n
-}
 
 // sendBurst creates /devices/m, and sends it the amounts 1 to 5 for one time.
 func sendBurst(t *testing.T, n *Node, at time.Time) {
@@ -37,7 +23,7 @@ func sendBurst(t *testing.T, n *Node, at time.Time) {
 
 func TestSumOverReadingsOfOneTimeWarns(t *testing.T) {
 	t.Parallel()
-	hq, site := startNode(t), makeNodeFrom030(t, "site")
+	hq, site := startNode(t), makeUpgradedNode(t, "site", "0.3.0")
 	createFromText(t, site.Node, "/history/old", "history-policy", "retention=30d") // it does not decide
 	at := loggerDay.Add(time.Hour)
 	sendBurst(t, site.Node, at)
@@ -103,12 +89,7 @@ func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
 
 func TestNewAlertStartsNoTaskAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
-	n := makeNode(t, "site")
-	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{controller.Origin040.Record()}}); err != nil {
-		t.Fatal(err)
-	}
-	n.stop()
-	n.start("site")
+	n := makeUpgradedNode(t, "site", "0.4.0")
 	createFromText(t, n.Node, "/tasks/any", "task", "on_alert=/alerts/**", "script=pass")
 	n.set("/alerts/history-overwritten", "delay", model.Duration(0))
 	sendBurst(t, n.Node, time.Now().Add(-time.Second))

@@ -23,11 +23,10 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/events/correlation"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/federation/linkadmin"
-	"banyan/server/internal/federation/links"
-	"banyan/server/internal/timeseries/query"
 	"banyan/store"
 )
 
@@ -50,6 +49,8 @@ type InitConfig struct {
 	Recipient string
 	// Password is the administrator's; one is generated if it is empty.
 	Password string
+	// Version is that of the program, for the node's history of versions. It may be empty.
+	Version string
 }
 
 // Init makes a node without a recovery key.
@@ -188,7 +189,9 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 	if err != nil {
 		return err
 	}
-	first := store.Commit{Class: store.ClassPeople, Time: model.TimeOf(time.Now()), Changes: []store.Change{controller.OriginNew.Record()}}
+	now := time.Now()
+	created := releases.History{{Release: releases.Current, Program: cfg.Version, Since: now.UTC()}}
+	first := store.Commit{Class: store.ClassPeople, Time: model.TimeOf(now), Changes: created.Records()}
 	schemas := map[string]model.SchemaHash{}
 	for _, schema := range []model.Schema{system.NodeSchema, controller.FolderSchema, devicehub.DevicesSchema, eventlog.EventsSchema, correlation.RulesSchema, linkadmin.LinksSchema, auth.UserSchema, checks.Schema} {
 		encoded, err := proto.NewSchema(schema)
@@ -203,12 +206,7 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 		if place.Kind == controller.KindNode && len(cfg.Hosts) > 0 {
 			create.Settings = []store.Setting{{Name: controller.SettingHosts, Value: model.String(strings.Join(cfg.Hosts, ","))}}
 		}
-		if place.Kind == controller.KindNode {
-			create.Settings = append(create.Settings, store.Setting{Name: query.SettingNamesDefault, Value: model.Bool(true)})
-		}
-		if place.Kind == controller.KindLinks {
-			create.Settings = []store.Setting{{Name: links.SettingAcceptOnAPI, Value: model.Bool(true)}}
-		}
+		create.Settings = append(create.Settings, releases.InitialSettings(place.Kind)...)
 		first.Changes = append(first.Changes, create)
 	}
 	// A node from an earlier release gets this at its start instead, with notifications off.

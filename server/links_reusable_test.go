@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/store"
 )
@@ -154,7 +156,9 @@ func TestReusableInvitationNeedsEveryMemberUpgraded(t *testing.T) {
 	hq := makeNode(t, "hq")
 	hq.stop()
 	hq.Node = hq.openedAt("hq", "127.0.0.1:0")
-	hq.peers.Links.Config.Storable = func(_, setting string) bool { return setting != "approval" }
+	older := hq.kinds.SettingNames()
+	older["link"] = slices.DeleteFunc(older["link"], func(setting string) bool { return setting == "approval" })
+	hq.releases.SetShared(&releases.Version{Kinds: older})
 	hq.run("hq")
 	hq.refusedBy(administrator, "newer than the cluster version", shopsInvitation("/sites/{name}", 1))
 }

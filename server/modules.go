@@ -75,20 +75,20 @@ import (
 // list is every module of a node. A new feature is one more line here. Observers are called, and
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) list() []controller.Module {
-	onCall := oncall.New(oncall.Config{Env: n.env(), Router: n.router, Policies: n.auth.Policies, Storable: n.storable})
+	onCall := oncall.New(oncall.Config{Env: n.env(), Router: n.router, Policies: n.auth.Policies})
 	n.router.Warners = []router.Warner{
 		{Folders: []model.Path{controller.LinksPath, controller.ExportsPath}, Warnings: n.withdrawal.Warnings},
 		{Folders: []model.Path{controller.UsersPath}, Warnings: n.authors.Warnings},
 		{Folders: []model.Path{oncall.Folder, controller.UsersPath}, Warnings: onCall.Warnings},
 	}
 	notifier := notify.New(notify.Config{
-		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, Storable: n.storable, CheckNames: n.checks.Names,
+		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, CheckNames: n.checks.Names,
 		OnCall: onCall, Consult: n.term.Consult,
 	})
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
 	n.api.Reports = reporter
 	incidentService := incidents.New(incidents.Config{
-		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Storable: n.storable, Notifier: notifier,
+		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Notifier: notifier,
 	})
 	n.api.Incidents = incidentService
 	n.api.Reviews = review.New(review.Config{Node: n.cfg.Name, Now: n.cfg.Now, Incident: incidentService.GetIncident, History: n.history.History})
@@ -180,7 +180,7 @@ func (n *Node) compose(context.Context) error {
 	env := n.env()
 	n.audit = audit.New(env.Commits, env.Now, env.Log.Named("audit"))
 	n.auth = auth.New(auth.Config{
-		Env: env, Audit: n.audit, Storable: n.storable, Sealer: n.sealer, Grants: func() map[string]*access.Grant { return n.peers.Grants() },
+		Env: env, Audit: n.audit, Sealer: n.sealer, Grants: func() map[string]*access.Grant { return n.peers.Grants() },
 		Authors: func() map[access.AuthorKey]*access.Restriction { return n.peers.Restrictions() },
 	})
 	n.authors = runas.NewRemote(runas.Config{Env: env, Sealer: n.sealer, Decider: n.auth.Policies.Decider, Changed: n.auth.Policies.Changed})
@@ -195,7 +195,7 @@ func (n *Node) compose(context.Context) error {
 		},
 	})
 	n.router.RecordAlert = n.logs.All[model.LogAlert].Record
-	n.brokers = broker.NewStorage(env, n.storable)
+	n.brokers = broker.NewStorage(env)
 	n.searcher = search.New(env, n.router)
 	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Decider: n.router.Decider, Links: func() *links.Links { return n.peers.Links }})
 	n.searcher.Withdrawn = n.withdrawal.Withdrawn
@@ -223,7 +223,7 @@ func (n *Node) compose(context.Context) error {
 	n.peers, err = linkadmin.New(linkadmin.Config{
 		Links: links.Config{
 			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
-			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router, Storable: n.storable,
+			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router,
 			Quotas: func() links.Quotas { return n.tenants }, PurgedAll: n.withdrawal.PurgedAll,
 			Mute: func() []peering.MuteNode { return n.mute.Nodes() },
 		},
@@ -237,9 +237,9 @@ func (n *Node) compose(context.Context) error {
 	n.topology = cabling.New(cabling.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
 	n.checks = checks.New(checks.Config{
 		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
-		Storable: n.storable, Neighbours: n.topology.Neighbours, Engine: func() checks.Engine { return n.alerts },
+		Neighbours: n.topology.Neighbours, Engine: func() checks.Engine { return n.alerts },
 	})
-	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive(), Storable: n.storable})
+	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive()})
 	n.models = models.New(models.Config{Env: env, Decider: n.router.Decider, Query: n.query, Receivers: n.receivers})
 	n.alerts = alerts.New(alerts.Config{
 		Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology,
@@ -286,11 +286,9 @@ func (n *Node) env() controller.Env {
 	return controller.Env{
 		Name: n.cfg.Name, ID: n.ID(), Dir: n.cfg.Data, Version: n.cfg.Version, Started: n.started, Now: n.cfg.Now,
 		Log: n.log, Tree: n.tree, Subjects: n.subjects, Store: n.store, Commits: n.commits, Kinds: n.kinds, Cluster: cluster.Of(n.term),
-		Origin: n.origin,
+		Releases: n.releases,
 	}
 }
-
-func (n *Node) storable(kind, setting string) bool { return n.cluster.Storable(kind, setting) }
 
 func (n *Node) measure() { n.system.Measure() }
 
@@ -302,7 +300,7 @@ func (n *Node) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 func (n *Node) register(context.Context) error {
 	n.modules = n.list()
 	for _, m := range n.modules {
-		if err := n.kinds.Declare(m.Kinds); err != nil {
+		if err := n.kinds.Declare(m.Kinds, n.releases); err != nil {
 			return fmt.Errorf("module %s: %w", m.Name, err)
 		}
 		if m.Observe != nil {

@@ -27,6 +27,7 @@ import (
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/subjects"
@@ -112,7 +113,8 @@ type Node struct {
 	system      *system.System
 	memory      *system.MemoryWatch
 
-	origin        controller.Origin
+	releases      *releases.Node
+	newRun        []store.Change            // what adds this version to the history; empty if it has run before
 	deviceSchemas map[model.SchemaHash]bool // with which devices are created
 
 	// driversWith makes the built-in drivers for other profiles. It is nil if the program brings its own.
@@ -162,7 +164,7 @@ func (n *Node) openStore(ctx context.Context) error {
 	} else if n.store, err = store.Open(ctx, storeConfig(&n.cfg, n.ID(), n.sealer)); err != nil {
 		return err
 	}
-	if n.origin, err = controller.ReadOrigin(ctx, n.store); err != nil {
+	if n.releases, n.newRun, err = releases.Open(ctx, n.store, n.cfg.Version, n.started); err != nil {
 		return err
 	}
 	n.subjects = subjects.New()

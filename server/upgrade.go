@@ -20,7 +20,7 @@ func (n *Node) hasOtherSchema(c *tree.Context) bool {
 
 // schemaNow returns the schema that an own context of a known kind has in this version.
 func (n *Node) schemaNow(c *tree.Context) *model.Schema {
-	return n.kinds[kindNow(c)].SchemaAfter(c.Schema, n.origin)
+	return n.kinds[kindNow(c)].SchemaAfter(c.Schema)
 }
 
 // kindNow returns the kind that an own context has in this version. A built-in folder of an earlier
@@ -77,9 +77,11 @@ func (n *Node) upgrade(ctx context.Context) error {
 			changes = append(changes, store.Set{Target: controller.Target(&c), Settings: []store.Setting{{Name: controller.SettingLinks, Value: one}}})
 		}
 	}
-	if len(changes) > 0 { // first, because the old schemas are the only other evidence of it
-		changes = slices.Insert(changes, 0, n.origin.Record())
+	if len(changes) == 0 {
+		return n.recordRun(ctx)
 	}
+
+	changes = slices.Concat(n.newRun, changes) // first, because the old schemas are the only other evidence of the history
 	for len(changes) > 0 {
 		some := changes[:min(len(changes), 5000)]
 		if _, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil {
@@ -92,6 +94,19 @@ func (n *Node) upgrade(ctx context.Context) error {
 		restore()
 	}
 	return nil
+}
+
+// recordRun adds this version to the node's history. A node with a full disk still starts, and tries
+// again next time.
+func (n *Node) recordRun(ctx context.Context) error {
+	if len(n.newRun) == 0 {
+		return nil
+	}
+	_, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: n.newRun})
+	if model.KindOf(err) == model.KindExhausted {
+		return nil
+	}
+	return err
 }
 
 // checkNothingDropped refuses to rebind a context that has a value for a setting which the schema

@@ -9,6 +9,8 @@ type Set struct {
 	Program string              `json:"program"`
 	Layouts map[string]int      `json:"layouts"` // the newest of each type of file
 	Kinds   map[string][]string `json:"kinds"`   // with their settings
+	// Release is Program without its suffix. The first release with trials leaves it out.
+	Release string `json:"release,omitempty"`
 }
 
 // held applies to the whole process, because a trial ends with a restart.

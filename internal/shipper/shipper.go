@@ -13,23 +13,6 @@ import (
 	"banyan/model"
 )
 
-// SettingName names the setting that turns these formats on. What existed in release 0.4.0 has it off,
-// because its rules may rely on the earlier reading.
-const SettingName = "shipper_formats"
-
-// Setting declares it.
-func Setting(description string) model.Setting {
-	return model.Setting{
-		Name: SettingName, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-		Description: description + " Off by default if this context was created by release 0.4.0 or earlier.",
-	}
-}
-
-// Defaults040 turns the setting off.
-func Defaults040() map[string]model.Value {
-	return map[string]model.Value{SettingName: model.Bool(false)}
-}
-
 // Parts are what a line says about its event. Each is zero if the line does not say.
 type Parts struct {
 	Time       model.Value // for the caller to parse

@@ -5,6 +5,7 @@
 //   - config: The configuration file and the listeners it names.
 //   - subjects: Knows what each alert, transition, override and maintenance window is about, for
 //     the authorizer.
+//   - releases: The table of what differs between releases, and the versions that a node has run.
 //   - controller: The contract for modules, kinds and their controllers, and Commits, the only
 //     write path.
 //   - jsonapi: Sends requests to the JSON APIs of other systems, and says whether a failed one may

@@ -54,7 +54,7 @@ store it. --host lists the names and addresses for the API certificate.`,
 			if keyFile != "" && setup.Contains(dir, keyFile) {
 				return cli.Usagef(cmd, "--recovery-key: %s is in the node's data directory and would be lost with it: choose a file elsewhere", keyFile)
 			}
-			return initNode(c, cmd, server.InitConfig{Dir: dir, Name: name, Hosts: setup.DefaultHosts(api, hosts)}, keyFile, setup.NodeFile(name, api, links))
+			return initNode(c, cmd, server.InitConfig{Dir: dir, Name: name, Hosts: setup.DefaultHosts(api, hosts), Version: c.Version}, keyFile, setup.NodeFile(name, api, links))
 		},
 	}
 	flags := cmd.Flags()

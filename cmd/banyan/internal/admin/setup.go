@@ -169,7 +169,7 @@ func (s *setupRun) createNode(ctx context.Context, file server.File) (password s
 		return "", err
 	}
 	hosts := setup.CertificateHosts(file.Listeners.API, s.node.hosts)
-	made, err := server.InitNode(ctx, server.InitConfig{Dir: file.Data, Name: file.Name, Hosts: hosts, Recipient: key.Recipient()})
+	made, err := server.InitNode(ctx, server.InitConfig{Dir: file.Data, Name: file.Name, Hosts: hosts, Recipient: key.Recipient(), Version: s.Version})
 	if made.Password == "" {
 		return "", err
 	}

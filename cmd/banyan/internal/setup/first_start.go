@@ -25,6 +25,7 @@ const UnfinishedFile = ".bootstrap"
 // FirstStart creates a node unattended. Call CreateNode, run the node, and then call Finish.
 type FirstStart struct {
 	File        server.File
+	Version     string            // of the program
 	Hosts       []string          // further names for the API certificate
 	Password    string            // the administrator's password
 	Recipient   string            // public half of the recovery key; optional
@@ -60,7 +61,7 @@ func (b *FirstStart) CreateNode(ctx context.Context) error {
 		return err
 	}
 	made, err := server.InitNode(ctx, server.InitConfig{
-		Dir: b.File.Data, Name: b.File.Name, Hosts: CertificateHosts(b.File.Listeners.API, b.Hosts), Password: b.Password,
+		Dir: b.File.Data, Name: b.File.Name, Hosts: CertificateHosts(b.File.Listeners.API, b.Hosts), Password: b.Password, Version: b.Version,
 	})
 	if err == nil {
 		b.Log.Info("node created", "id", made.NodeID.Short())

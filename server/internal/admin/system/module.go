@@ -3,6 +3,7 @@ package system
 import (
 	"fmt"
 	"regexp"
+	"sync/atomic"
 
 	"banyan/access"
 	"banyan/doctor"
@@ -34,6 +35,8 @@ type System struct {
 	jumps    doctor.Jumps // of the machine's clock
 	writes   writeMeter
 	measure  chan struct{} // capacity 1: publish the variables now
+
+	versionsPublished atomic.Bool
 }
 
 // Config holds the dependencies of System.

@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/fleet"
@@ -52,7 +53,7 @@ var NodeSchema = model.Schema{
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "Last row of the audit log, as NUMBER:HASH. Save it elsewhere to verify later that the log has not been altered."},
 	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables, cabling.SystemVariables,
-		history.SystemVariables, writeVariables, upgrades.SystemVariables, memoryVariables),
+		history.SystemVariables, writeVariables, upgrades.SystemVariables, memoryVariables, []model.Variable{releases.SystemVariable}),
 }
 
 // The variables of a node.
@@ -126,6 +127,9 @@ func (n *System) PublishSelf(c *tree.Context) {
 	}
 	for name, v := range n.Memory.values() {
 		add(name, v)
+	}
+	if n.versionsPublished.CompareAndSwap(false, true) { // they never change, and would cross every link each time
+		add(releases.SystemVariable.Name, n.Releases.History().Value())
 	}
 	add(certificateVariable.Name, n.certificateExpiry())
 	written, perDay := n.diskWrites()

@@ -4,14 +4,21 @@ import (
 	"testing"
 	"time"
 
-	"banyan/model"
+	"banyan/server/internal/core/releases"
 )
+
+// upgradedAt returns the Config of a node that came from release 0.4.0 at a time.
+func upgradedAt(at time.Time) *Config {
+	from, _ := releases.Parse("0.4.0")
+	cfg := &Config{}
+	cfg.Releases = releases.NewNode(releases.History{{Release: from}, {Release: releases.Current, Since: at}}, nil)
+	return cfg
+}
 
 func TestWhichAlertsFollowAnUpgrade(t *testing.T) {
 	t.Parallel()
 	const paths = "network paths are missing: member b cannot reach c"
 	upgraded := time.Unix(1e9, 0)
-	until := model.TimeOf(upgraded.Add(newFor))
 	for _, c := range []struct {
 		definition, value string
 		after             time.Duration
@@ -23,9 +30,10 @@ func TestWhichAlertsFollowAnUpgrade(t *testing.T) {
 		{"cluster-degraded", "member c is down", time.Hour, false},
 		{"link-down", "stale", time.Hour, false},
 	} {
-		cfg := Config{newUntil: map[string]model.Time{"history-overwritten": until, "cluster-degraded": until}}
+		cfg := upgradedAt(upgraded)
 		cfg.Now = func() time.Time { return upgraded.Add(c.after) }
-		if got := cfg.followsUpgrade(c.definition, c.value); got != c.want {
+		in := &instance{def: &definition{spec: &spec{builtin: c.definition}}}
+		if got := (&engine{Config: cfg}).upgradeMark(in, c.value); (got == "true") != c.want || got == "summary" {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
@@ -35,7 +43,7 @@ func TestSendersFoundAfterAnUpgradeAreSummarized(t *testing.T) {
 	t.Parallel()
 	upgraded := time.Unix(1e9, 0)
 	for after, want := range map[time.Duration]string{time.Minute: "summary", time.Hour: "true", 25 * time.Hour: ""} {
-		cfg := Config{newUntil: map[string]model.Time{"sender-problem": model.TimeOf(upgraded.Add(newFor))}}
+		cfg := upgradedAt(upgraded)
 		cfg.Now = func() time.Time { return upgraded.Add(after) }
 		if got := cfg.externalMark("sender-problem", ""); got != want {
 			t.Errorf("after %s: got %q, want %q", after, got, want)

@@ -54,9 +54,6 @@ func implied(c *tree.Context, setting string) bool {
 
 // createBuiltins creates the built-in definitions whose paths are free.
 func (s *Service) createBuiltins(ctx context.Context) error {
-	if err := s.noteAdded(ctx); err != nil {
-		return err
-	}
 	if root, there := s.Tree.Lookup(Root); !there || !controller.Own(&root) || s.Kinds[root.Schema.Kind].Whole {
 		s.Log.Warn("there are no built-in alerts, because their folder is used for something else", "path", Root)
 		return nil

@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"cmp"
-	"maps"
 	"strings"
 
 	"banyan/access"
@@ -40,11 +39,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		r.Labels = map[string]string{labelCheck: k.Name}
 		r.Description = lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
-	if mark := e.upgradeMark(in, r.Value); mark != "" {
-		labels := map[string]string{LabelAfterUpgrade: mark}
-		maps.Copy(labels, r.Labels)
-		r.Labels = labels
-	}
+	e.markAfterUpgrade(in, r)
 
 	label := cmp.Or(c.Label, in.path.Base())
 	if in.def.builtin == builtin.UpgradeFailed {
@@ -229,6 +224,7 @@ func (e *engine) regrade(in *instance, severity model.Severity) {
 		switch {
 		case in.describe != nil:
 			in.describe(r)
+			e.markAfterUpgrade(in, r)
 		case in.onVariable():
 			e.describeVariable(in, r)
 		}

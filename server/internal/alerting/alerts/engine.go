@@ -106,28 +106,29 @@ func (d *definition) awaitsFirstQuery() bool { return d.running() && d.selected 
 // instance is one alert of a definition: for a variable, or for a group of events.
 type instance struct {
 	lifecycle.Machine
-	def      *definition
-	key      string
-	identity string     // see lifecycle.Record
-	path     model.Path // of the subject
-	storedAt model.Path // where its context was last committed; used only by the writer
-	variable string
-	deadline model.Time // for which it is in the timers
-	dirty    bool
-	restored bool                    // it is from before the start, and has had no good input since
-	noted    model.Time              // when its record last got the current value of its series
-	lost     model.Time              // since when it waits for its variable to reappear
-	moving   model.Time              // when its subject began to move
-	describe func(*lifecycle.Record) // the latest result of a query
-	labels   map[string]string       // of that result
-	inputs   int                     // good variables that fed the series when it went over the limit
-	sample   *series.Sample          // that result
-	sources  []model.Path            // of that result, if it is about no single context
-	ended    series.Names            // the inputs that were not good when it went over the limit
-	began    model.Time              // when that was; zero after a restart
-	check    *checked                // nil unless a check decides it
-	level    rule.Level              // of its latest input, if it has levels
-	critical lifecycle.Timer         // for how long that has been critical
+	def         *definition
+	key         string
+	identity    string     // see lifecycle.Record
+	path        model.Path // of the subject
+	storedAt    model.Path // where its context was last committed; used only by the writer
+	variable    string
+	deadline    model.Time // for which it is in the timers
+	dirty       bool
+	restored    bool                    // it is from before the start, and has had no good input since
+	noted       model.Time              // when its record last got the current value of its series
+	lost        model.Time              // since when it waits for its variable to reappear
+	moving      model.Time              // when its subject began to move
+	describe    func(*lifecycle.Record) // the latest result of a query
+	labels      map[string]string       // of that result
+	inputs      int                     // good variables that fed the series when it went over the limit
+	sample      *series.Sample          // that result
+	sources     []model.Path            // of that result, if it is about no single context
+	ended       series.Names            // the inputs that were not good when it went over the limit
+	began       model.Time              // when that was; zero after a restart
+	inputsAdded time.Time               // when an upgrade added all those inputs; zero if any is older
+	check       *checked                // nil unless a check decides it
+	level       rule.Level              // of its latest input, if it has levels
+	critical    lifecycle.Timer         // for how long that has been critical
 	input
 }
 
@@ -211,6 +212,7 @@ func (h host) Describe(r *lifecycle.Record) {
 		h.describe(r)
 	case in.describe != nil:
 		in.describe(r)
+		e.markAfterUpgrade(in, r)
 	default:
 		e.describeVariable(in, r)
 	}

@@ -27,7 +27,7 @@ func TestWhichDefinitionsAnUpgradeWakes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cfg := &Config{newUntil: map[string]model.Time{addedSeconds: model.TimeOf(upgraded.Add(newFor))}}
+		cfg := upgradedAt(upgraded)
 		cfg.Now = func() time.Time { return upgraded.Add(c.after) }
 		in := &instance{def: &definition{spec: &spec{when: when}, loaded: c.loaded}}
 		in.value = model.Duration(3 * time.Second)

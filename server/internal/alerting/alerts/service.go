@@ -47,8 +47,6 @@ type Config struct {
 	API func() API
 	// Explainer says who was notified of an alert.
 	Explainer endpoint.Explainer
-
-	newUntil map[string]model.Time // by the name of an added definition; set before anything is evaluated
 }
 
 // API is what the alerts service shares with the other services of a node.

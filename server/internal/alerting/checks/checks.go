@@ -26,8 +26,6 @@ type Config struct {
 	Of       func(model.ContextID) ([]profiles.DeviceCheck, bool)
 	Drivers  []devices.Driver
 	Profiles func(controller.View) *profiles.Registry // as a batch would leave them
-	// Storable reports whether every member of a cluster can read a setting.
-	Storable func(kind, setting string) bool
 	// Neighbours returns the names of what a port of a device is cabled to.
 	Neighbours func(device, port model.Path) []string
 	// Engine returns what evaluates the checks, which is made after this module.

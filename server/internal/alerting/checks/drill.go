@@ -7,6 +7,7 @@ import (
 	"banyan/access"
 	"banyan/internal/invalid"
 	"banyan/model"
+	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
@@ -33,7 +34,7 @@ var drillFunction = model.Function{
 }
 
 // KnowsDrills reports whether every member of a cluster can tell a drill from an alert.
-func (s *Service) KnowsDrills() bool { return s.cfg.Storable(Kind, drillSetting.Name) }
+func (s *Service) KnowsDrills() bool { return s.cfg.Releases.AllCan(releases.Drills) }
 
 func (s *Service) drill(ctx context.Context, at *tree.Context, by access.Principal, path model.Path, asked model.Value) ([]model.Argument, error) {
 	if err := mayBelow(s.cfg.Tree, s.cfg.Router.Decider(), by, path, model.RightOperate); err != nil {

@@ -12,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -91,7 +92,7 @@ func (s *Service) quietenAdded(ctx context.Context) error {
 
 // finishUpgrade stores the switches as soon as it can: a member of an earlier release could not lead with them.
 func (s *Service) finishUpgrade(ctx context.Context) error {
-	for !s.cfg.Storable(Kind, SettingNotifyNew) || s.storeUpgrade(ctx) != nil {
+	for !s.cfg.Releases.AllCan(releases.AddedChecks) || s.storeUpgrade(ctx) != nil {
 		if !backoff.Sleep(ctx, time.Second) {
 			break
 		}
@@ -108,7 +109,7 @@ func (s *Service) storeUpgrade(ctx context.Context) error {
 	s.mu.Lock()
 	for _, c := range s.allScopes() {
 		if s.upgraded[c.Path] {
-			changes = append(changes, store.Set{Target: store.At(c.Path), Settings: []store.Setting{{Name: SettingNotifyNew, Value: model.Bool(false)}}})
+			changes = append(changes, store.Set{Target: store.At(c.Path), Settings: []store.Setting{{Name: SettingNotifyNew, Value: releases.AddedChecks.Row().Old}}})
 		}
 	}
 	s.mu.Unlock()
@@ -129,7 +130,7 @@ func (s *Service) createQuiet(ctx context.Context) error {
 		}
 		_, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{
 			store.PutSchema{Schema: schema},
-			store.Create{ID: s.cfg.Commits.NewID(), Path: path, Label: Label, Schema: schema.Hash, Settings: []store.Setting{{Name: SettingNotify, Value: model.Bool(false)}}},
+			store.Create{ID: s.cfg.Commits.NewID(), Path: path, Label: Label, Schema: schema.Hash, Settings: []store.Setting{{Name: SettingNotify, Value: releases.Checks.Row().Old}}},
 		}})
 		if model.KindOf(err) != model.KindExhausted { // a node at its limits must still start
 			return err

@@ -5,6 +5,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/core/releases"
 )
 
 // Kinds of contexts.
@@ -121,7 +122,7 @@ var Schema = model.Schema{
 		Description: "Whether the alerts of checks are notified. It is false after an upgrade from a release without checks.",
 	}, {
 		Name: SettingNotifyNew, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-		Description: "Whether that includes the built-in checks that release 0.3.0 lacked. It is false after an upgrade from that release.",
+		Description: "Whether that includes the built-in checks that release " + releases.AddedChecks.LastWithout() + " lacked. It is false after an upgrade from that release.",
 	}, drillSetting},
 	Functions: []model.Function{
 		{

@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/federation/links"
 	"banyan/tree"
 )
@@ -89,7 +90,7 @@ func (s *Service) run(ctx context.Context) error {
 		s.sites[path] = &site{last: time.Now()}
 	}
 
-	if s.cfg.Alerts.AddedAtThisStart(builtin.NotStored) {
+	if s.cfg.Releases.NewSince(releases.NodeAlerts).Equal(s.cfg.Started) {
 		s.gatherUntil = time.Now().Add(gatherFor)
 	}
 

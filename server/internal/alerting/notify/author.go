@@ -30,7 +30,7 @@ func (s *Service) signRoute(p *controller.Proposal) error {
 		return err
 	}
 	redirected := slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return slices.Contains(authorSettings, a.Name) })
-	if redirected && s.cfg.Storable(KindRoute, runas.SettingPrincipal) {
+	if redirected && s.cfg.Releases.CanStore(KindRoute, runas.SettingPrincipal) {
 		return runas.Sign(p)
 	}
 	return nil

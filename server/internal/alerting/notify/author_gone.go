@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/fault"
 	"banyan/model"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/runas"
 )
 
@@ -87,7 +88,7 @@ func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
 // rememberRights records the rights of the authors who are present, and forgets those of no route.
 func (d *dispatcher) rememberRights() {
 	decider := d.cfg.Router.Decider()
-	if decider == d.remembered || !d.allMembersCurrent() { // an older leader would let the records become outdated
+	if decider == d.remembered || !d.cfg.Releases.AllCan(releases.RoutesReachSomebody) { // an older leader would let the records become outdated
 		return
 	}
 	d.remembered = decider
@@ -109,9 +110,6 @@ func (d *dispatcher) rememberRights() {
 		}
 	}
 }
-
-// allMembersCurrent reports whether no member of the cluster runs release 0.4.0 or earlier.
-func (s *Service) allMembersCurrent() bool { return s.cfg.Storable(KindRoute, settingCombine) }
 
 // isOwnFailure reports whether an alert is about a route or one of its rotas. Even a channel that has stopped
 // gets it, since nobody else may be left to hear that the route reaches nobody.

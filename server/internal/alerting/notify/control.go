@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 	"banyan/tree"
 	"banyan/yamlfile"
 )
@@ -216,7 +217,7 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 
 // isTarget reports whether a route can name a kind. Older members of a cluster know only channels.
 func (s *Service) isTarget(kind string) bool {
-	return isChannel(kind) || oncall.IsTarget(kind) && s.cfg.Storable(KindEmail, personalSetting.Name)
+	return isChannel(kind) || oncall.IsTarget(kind) && s.cfg.Releases.AllCan(releases.PersonalChannels)
 }
 
 func checkChannel(p *controller.Proposal, use use, accepts func(kind string) bool) error {

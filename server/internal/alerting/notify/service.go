@@ -23,11 +23,9 @@ import (
 // Config is what the module needs.
 type Config struct {
 	controller.Env
-	// Storable reports whether every member of a cluster can read a setting.
-	Storable func(kind, setting string) bool
-	Alerts   alerts.Feed
-	Router   *router.Router
-	OnCall   *oncall.Service
+	Alerts alerts.Feed
+	Router *router.Router
+	OnCall *oncall.Service
 	// Pulse returns once the alert engine has committed all that it has.
 	Pulse func(ctx context.Context) error
 	// Address is the API listener's HOST:PORT, for links to the console.
@@ -81,8 +79,8 @@ func (s *Service) Module() controller.Module {
 			{Schema: xmppSchema, Kind: channel},
 			{Schema: heartbeatSchema, Kind: controller.Kind{Controller: heartbeats{service: s}, Folder: channelsPath}},
 			{
-				Schema: routeSchema, Defaults030: map[string]model.Value{settingGather: model.Duration(0)},
-				Kind: controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: runas.Implied, Shows: map[string]bool{functionCheck: true, functionTest: true}},
+				Schema: routeSchema,
+				Kind:   controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: runas.Implied, Shows: map[string]bool{functionCheck: true, functionTest: true}},
 			},
 		},
 		Roots:   []controller.Root{{Path: channelsPath, Label: "Channels"}, {Path: routesPath, Label: "Routes"}},

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"banyan/server/internal/alerting/notify/paging"
+	"banyan/server/internal/core/releases"
 )
 
 // stranded is a call to act that a lane cannot deliver at present.
@@ -50,7 +51,7 @@ func (d *dispatcher) unreached(to paging.Recipient, alert string) bool {
 	switch {
 	case to.Problem == "" && len(d.stranded) == 0:
 		return false
-	case !d.allMembersCurrent(): // an older leader would never run on_escalate after a skipped step
+	case !d.cfg.Releases.AllCan(releases.RoutesReachSomebody): // an older leader would never run on_escalate after a skipped step
 		return false
 	case to.Problem != "":
 		return true

@@ -134,7 +134,7 @@ func (s *Service) changeContact(r *http.Request, user *tree.Context) (any, error
 		if !slices.ContainsFunc(contact.Settings(), func(known model.Setting) bool { return known.Name == name }) {
 			return nil, invalid.Input("use email, phone, xmpp, telegram, ntfy, quiet_hours or timezone", "%.40q is not a contact setting", name)
 		}
-		if !s.cfg.Storable(controller.KindUser, name) {
+		if !s.cfg.Releases.CanStore(controller.KindUser, name) {
 			return nil, &model.Error{Kind: model.KindConflict, Detail: "addresses are newer than the cluster version", Remedy: "upgrade and start all members"}
 		}
 		setting := store.Setting{Name: name}

@@ -23,8 +23,6 @@ type Config struct {
 	controller.Env
 	Router   *router.Router
 	Policies *auth.Policies
-	// Storable reports whether every member of a cluster can read a setting.
-	Storable func(kind, setting string) bool
 }
 
 // Service is the module, and the controller of rotas.

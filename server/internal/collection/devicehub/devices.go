@@ -15,6 +15,7 @@ import (
 	"banyan/profiles"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
@@ -41,7 +42,7 @@ type Hub struct {
 	router   *router.Router
 	profiles *profiles.Registry
 	values   *store.Checkpoint
-	origin   controller.Origin
+	releases *releases.Node
 
 	options     devices.Config // of Manager
 	profilesIn  func(controller.View) *profiles.Registry
@@ -90,7 +91,7 @@ func New(cfg Config) (*Hub, error) {
 	h := &Hub{
 		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
-		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{}, origin: cfg.Origin,
+		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{}, releases: cfg.Releases,
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
 	}
@@ -241,7 +242,7 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 		return devices.Spec{}, false
 	}
 	spec := devices.Spec{ID: id, Path: c.Path, Kind: c.Schema.Kind, Settings: settingsOf(&c)}
-	addEarlierDefaults(spec.Settings, &c)
+	h.addEarlierDefaults(spec.Settings, &c)
 	if isolation.Root.Contains(c.Path) {
 		spec.Egress = isolation.Egress(h.tree, c.Path)
 	}

@@ -2,22 +2,14 @@ package devicehub
 
 import (
 	"banyan/devices"
-	"banyan/internal/shipper"
 	"banyan/model"
 	"banyan/tree"
 )
 
-// defaults040 returns the defaults with which a device from release 0.4.0 reads logs as it did.
-func defaults040(kind *model.Schema) map[string]model.Value {
-	if kind.SettingIndex(shipper.SettingName) < 0 {
-		return nil
-	}
-	return shipper.Defaults040()
-}
-
-// addEarlierDefaults spells those settings out, since a driver knows only today's defaults.
-func addEarlierDefaults(to devices.Settings, c *tree.Context) {
-	for name := range defaults040(c.Schema) {
+// addEarlierDefaults spells out the settings whose defaults a release has changed, since a driver knows
+// only today's.
+func (h *Hub) addEarlierDefaults(to devices.Settings, c *tree.Context) {
+	for _, name := range h.all[c.Schema.Kind].ChangedDefaults {
 		to[name] = c.SettingNamed(name)
 	}
 }
@@ -26,7 +18,7 @@ func addEarlierDefaults(to devices.Settings, c *tree.Context) {
 // the device has them. The kinds with such defaults have no shapes.
 func (h *Hub) keepDefaults(bound, wanted *model.Schema) *model.Schema {
 	if kind := h.all[wanted.Kind]; kind.Earlier != nil && wanted.Hash == kind.Schema.Hash {
-		return kind.SchemaAfter(bound, h.origin)
+		return kind.SchemaAfter(bound)
 	}
 	return wanted
 }

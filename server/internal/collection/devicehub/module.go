@@ -24,8 +24,7 @@ func (h *Hub) Module() controller.Module {
 	}
 	for _, schema := range h.Manager.Schemas() {
 		m.Kinds = append(m.Kinds, controller.Declaration{
-			Schema: *schema, Defaults040: defaults040(schema),
-			Kind: controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true},
+			Schema: *schema, Kind: controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true},
 		})
 	}
 	return m

@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -334,8 +335,8 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 	return encoded, nil
 }
 
-// ReadsPadding keeps the readings that release 0.3.0 took from the senders of a node.
-func (p *contextSink) ReadsPadding() bool { return p.hub.origin == controller.Origin030 }
+// ReadsPadding keeps the readings that an older release took from the senders of a node.
+func (p *contextSink) ReadsPadding() bool { return p.hub.releases.Keeps(releases.PaddedNumbers) }
 
 // StoredChildren lists the contexts directly below this one. A context that is still pending has
 // none.

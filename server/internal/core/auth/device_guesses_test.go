@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/releases"
 )
 
 func TestGuessesAtADeviceLoginAreLimited(t *testing.T) {
@@ -40,7 +41,8 @@ func TestGuessesAtADeviceLoginAreLimited(t *testing.T) {
 }
 
 func TestLoginWaitsForTheLastMembersUpgrade(t *testing.T) {
-	tokens := &Tokens{storable: func(string, string) bool { return false }}
+	tokens := &Tokens{releases: releases.NewNode(nil, nil)}
+	tokens.releases.SetShared(&releases.Version{})
 	if _, err := tokens.createLogin(t.Context(), nil, tokenTerms{}, nil); model.KindOf(err) != model.KindConflict {
 		t.Errorf("a login that an older member would lose: %v", err)
 	}

@@ -95,7 +95,7 @@ func (u *users) brokerAt(by access.Principal, text string) (tree.Context, error)
 
 // createLogin stores a login, unless the broker has one of that name.
 func (t *Tokens) createLogin(ctx context.Context, user *tree.Context, terms tokenTerms, conditions []store.Condition) ([]model.Argument, error) {
-	if !t.storable(controller.KindToken, settingLogin) {
+	if !t.releases.CanStore(controller.KindToken, settingLogin) {
 		return nil, &model.Error{
 			Kind: model.KindConflict, Detail: "device logins are newer than the cluster version",
 			Remedy: "upgrade and start all members; see `banyan cluster status`",

@@ -33,8 +33,6 @@ type Config struct {
 	Grants func() map[string]*access.Grant
 	// Authors returns the restrictions of other nodes' users who have saved something here. Optional.
 	Authors func() map[access.AuthorKey]*access.Restriction
-	// Storable reports whether all members of a cluster know a setting.
-	Storable func(kind, setting string) bool
 }
 
 // New makes the module. Nothing is read from the tree before the first request.
@@ -47,7 +45,7 @@ func New(cfg Config) *Auth {
 		Sessions: NewSessions(cfg.Name, cfg.Reached, cfg.Tree, cfg.Store, cfg.Audit),
 		Tokens: &Tokens{
 			node: cfg.Name, now: cfg.Now, reached: cfg.Reached, tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, kinds: cfg.Kinds, audit: cfg.Audit,
-			log: cfg.Log.Named("tokens"), wake: make(chan struct{}, 1), storable: cfg.Storable,
+			log: cfg.Log.Named("tokens"), wake: make(chan struct{}, 1), releases: cfg.Releases,
 		},
 		Senders: senders.New(cfg.Now),
 		Limits:  newLimits(cfg.Tree, cfg.Now),

@@ -15,6 +15,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
 
@@ -45,7 +46,7 @@ type Tokens struct {
 	wake    chan struct{} // a token was used for the first time
 
 	passwords *passwords
-	storable  func(kind, setting string) bool
+	releases  *releases.Node
 	creating  sync.Mutex // held while a device login is added
 
 	Mu      sync.Mutex // guards the fields below
@@ -164,7 +165,7 @@ func (t *Tokens) create(ctx context.Context, user *tree.Context, terms tokenTerm
 	expires := model.TimeOf(t.reached().Add(terms.lifetime))
 	settings := []store.Setting{{Name: settingHash, Value: model.Bytes(hash[:])}, {Name: settingExpires, Value: model.Instant(expires)}}
 	settings = append(settings, terms.loginSettings()...)
-	if t.storable(controller.KindToken, settingLifetime) {
+	if t.releases.CanStore(controller.KindToken, settingLifetime) {
 		settings = append(settings, store.Setting{Name: settingLifetime, Value: model.Duration(terms.lifetime)})
 	}
 	if terms.scoped {

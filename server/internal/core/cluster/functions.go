@@ -119,7 +119,7 @@ func (c *Cluster) init(_ context.Context, by access.Principal, g controller.Argu
 		return nil, err
 	case c.cfg.Term != nil:
 		return nil, &model.Error{Kind: model.KindExists, Detail: "this node is a cluster already", Remedy: "add members with `banyan cluster invite`"}
-	case c.version.Load() != nil:
+	case c.cfg.Releases.Shared() != nil:
 		return nil, onTrial("", "this version is on trial")
 	case c.cfg.Found == nil:
 		return nil, model.Errorf(model.KindUnsupported, "the program that runs this node cannot run a cluster")

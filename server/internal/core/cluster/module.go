@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"banyan/failover"
-	"banyan/internal/formats"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"
@@ -38,8 +36,7 @@ type Config struct {
 
 // Cluster is the module.
 type Cluster struct {
-	cfg     Config
-	version atomic.Pointer[version] // nil on a single node that is not on trial, and until a new cluster has stored one
+	cfg Config
 	// announced are the link addresses that were sent to peers; only watch uses it after New.
 	announced []string
 }
@@ -49,9 +46,6 @@ func New(cfg Config) *Cluster {
 	c := &Cluster{cfg: cfg}
 	if cfg.Term != nil {
 		c.announced = leadership{cfg.Term}.LinkAddresses()
-	}
-	if before := formats.Held(); before != nil { // like a cluster with one member that is not upgraded yet
-		c.version.Store(&version{Program: before.Program, Kinds: before.Kinds})
 	}
 	return c
 }

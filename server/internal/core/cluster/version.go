@@ -10,22 +10,18 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
 )
 
 const recordVersion = "version"
 
-// version is the cluster version: the last version of the program that all members ran, with its
-// kinds and their settings. Users can store nothing else, so that any member can take over during
-// a rolling upgrade. The list is derived from the schemas, so a new feature needs no number.
-type version struct {
-	Program string              `json:"program"`
-	Kinds   map[string][]string `json:"kinds"`
-}
-
-func (c *Cluster) ownVersion() *version {
-	return &version{Program: c.cfg.Version, Kinds: c.cfg.Kinds.SettingNames()}
+// ownVersion returns what becomes the cluster version once all members run this program. Users can
+// store no other kinds and settings than those of the cluster version, so that any member can take over
+// during a rolling upgrade. The list is derived from the schemas, so a new setting needs no number.
+func (c *Cluster) ownVersion() *releases.Version {
+	return &releases.Version{Program: c.cfg.Version, Kinds: c.cfg.Kinds.SettingNames(), Release: releases.Current}
 }
 
 // loadVersion fails if the cluster uses a kind that this program lacks. As the leader, it would
@@ -35,11 +31,11 @@ func (c *Cluster) loadVersion(ctx context.Context) error {
 	if err != nil || !found {
 		return err
 	}
-	v := &version{}
+	v := &releases.Version{}
 	if err := json.Unmarshal(raw, v); err != nil {
 		return model.Errorf(model.KindCorrupt, "the cluster version cannot be read: %w", err)
 	}
-	c.version.Store(v)
+	c.cfg.Releases.SetShared(v)
 	lacking := map[string]bool{}
 	for name := range v.Kinds {
 		if _, known := c.cfg.Kinds[name]; !known {
@@ -71,7 +67,7 @@ func (c *Cluster) raiseVersion(ctx context.Context) error {
 		if c.cfg.Term.AllRunThisVersion(ctx) {
 			put := store.PutRecord{Space: recordSpace, Key: recordVersion, Value: wanted}
 			if _, err := c.cfg.Commits.Do(ctx, store.Commit{Changes: []store.Change{put}}); err == nil {
-				c.version.Store(own)
+				c.cfg.Releases.SetShared(own)
 				c.cfg.Log.Info("all members run the same version", "version", own.Program)
 				break
 			}
@@ -87,7 +83,7 @@ func (c *Cluster) raiseVersion(ctx context.Context) error {
 
 // Gate refuses a new context or a setting that the cluster version does not have.
 func (c *Cluster) Gate(p *controller.Proposal) error {
-	v := c.version.Load()
+	v := c.cfg.Releases.Shared()
 	if v == nil {
 		return nil
 	}
@@ -112,7 +108,7 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 		if !s.Value.IsNone() && !slices.Contains(settings, s.Name) {
 			return refuse(s.Name, "this setting")
 		}
-		if hasRelatedRule(s) && !c.Storable(controller.KindExport, related) { // both came with one release
+		if hasRelatedRule(s) && !c.cfg.Releases.AllCan(releases.RelatedRules) {
 			return refuse(s.Name, "a rule with related")
 		}
 	}
@@ -130,15 +126,8 @@ func hasRelatedRule(s model.Argument) bool {
 	return isRules && slices.ContainsFunc(s.Value.Table().Columns, func(c model.Column) bool { return c.Name == related })
 }
 
-// Storable reports whether the cluster version has a setting. Gate does not see the settings that
-// the node adds by itself, so their modules ask.
-func (c *Cluster) Storable(kind, setting string) bool {
-	v := c.version.Load()
-	return v == nil || slices.Contains(v.Kinds[kind], setting)
-}
-
 func (c *Cluster) versionName() string {
-	if v := c.version.Load(); v != nil {
+	if v := c.cfg.Releases.Shared(); v != nil {
 		return v.Program
 	}
 	return ""

@@ -3,26 +3,25 @@ package cluster
 import (
 	"testing"
 
-	"banyan/internal/formats"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 )
 
-// It is not parallel, because a trial applies to the whole process.
 func TestAVersionOnTrialStoresNoNewKindOrSetting(t *testing.T) {
 	var cfg Config
 	cfg.Kinds = controller.Kinds{"old": {}, "new": {}}
-	formats.Hold(&formats.Set{Program: "1.0.0", Kinds: map[string][]string{"old": {"known"}}})
-	trial := New(cfg)
-	formats.Hold(nil)
 	afterwards := New(cfg)
+	cfg.Releases = releases.NewNode(nil, nil)
+	cfg.Releases.SetShared(&releases.Version{Program: "1.0.0", Kinds: map[string][]string{"old": {"known"}}})
+	trial := New(cfg)
 
 	for _, c := range []struct {
 		kind, setting string
 		isOld         bool
 	}{{"old", "known", true}, {"old", "added", false}, {"new", "known", false}} {
 		p := &controller.Proposal{Op: controller.OpCreate, Schema: &model.Schema{Kind: c.kind}, Settings: []model.Argument{{Name: c.setting, Value: model.Bool(true)}}}
-		if err := trial.Gate(p); (err == nil) != c.isOld || trial.Storable(c.kind, c.setting) != c.isOld {
+		if err := trial.Gate(p); (err == nil) != c.isOld || cfg.Releases.CanStore(c.kind, c.setting) != c.isOld {
 			t.Errorf("%+v on trial: %v", c, err)
 		}
 		if err := afterwards.Gate(p); err != nil {

@@ -11,38 +11,47 @@ import (
 // through stored settings. A cluster member of that release refuses to lead with a setting that it
 // does not know, and a settings file from before the upgrade would reset one.
 
-// earlierSchema encodes the schema with Defaults030 or Defaults040, or returns nil if there are none.
-func (d *Declaration) earlierSchema() (*model.Schema, error) {
-	defaults := d.Defaults030
-	if len(d.Defaults040) > 0 {
-		defaults = d.Defaults040
-	}
-	if len(defaults) == 0 {
-		return nil, nil
-	}
+// addEarlier encodes a declared schema once for each set of earlier defaults.
+func (k *Kind) addEarlier(declared model.Schema, sets []map[string]model.Value) error {
+	for _, defaults := range sets {
+		schema := declared
+		schema.Settings = slices.Clone(schema.Settings)
+		for name, value := range defaults {
+			at := schema.SettingIndex(name)
+			if at < 0 {
+				return model.Errorf(model.KindInternal, "the kind %s lacks the setting %s, whose default has changed", schema.Kind, name)
+			}
+			schema.Settings[at].Default = value
+			if !slices.Contains(k.ChangedDefaults, name) {
+				k.ChangedDefaults = append(k.ChangedDefaults, name)
+			}
+		}
 
-	schema := d.Schema
-	schema.Settings = slices.Clone(schema.Settings)
-	for name, value := range defaults {
-		schema.Settings[schema.SettingIndex(name)].Default = value
+		encoded, err := proto.NewSchema(schema)
+		if err != nil {
+			return err
+		}
+		k.Earlier = append(k.Earlier, encoded)
 	}
-	return proto.NewSchema(schema)
+	return nil
 }
 
-// SchemaAfter returns the schema that this version gives a context which has the schema stored.
-func (k Kind) SchemaAfter(stored *model.Schema, origin Origin) *model.Schema {
-	if k.Earlier == nil || origin != Origin030 && !k.anyOrigin {
-		return k.Schema
-	}
-
-	for i := range k.Earlier.Settings {
-		earlier := &k.Earlier.Settings[i]
-		if earlier.Default.Equal(k.Schema.Settings[i].Default) {
-			continue
+// SchemaAfter returns the schema that this version gives a context which has the schema stored: the
+// oldest one that changes none of its defaults.
+func (k Kind) SchemaAfter(stored *model.Schema) *model.Schema {
+	for _, earlier := range k.Earlier {
+		differs := func(name string) bool {
+			at := stored.SettingIndex(name)
+			return at >= 0 && !stored.Settings[at].Default.Equal(earlier.Settings[earlier.SettingIndex(name)].Default)
 		}
-		if at := stored.SettingIndex(earlier.Name); at < 0 || stored.Settings[at].Default.Equal(earlier.Default) {
-			return k.Earlier
+		if !slices.ContainsFunc(k.ChangedDefaults, differs) {
+			return earlier
 		}
 	}
 	return k.Schema
+}
+
+// IsEarlier reports whether a schema is one of Earlier.
+func (k Kind) IsEarlier(s *model.Schema) bool {
+	return slices.ContainsFunc(k.Earlier, func(earlier *model.Schema) bool { return earlier.Hash == s.Hash })
 }

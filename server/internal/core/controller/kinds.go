@@ -6,6 +6,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
@@ -108,10 +109,10 @@ func (Passive) Write(context.Context, *tree.Context, string, model.Value) error 
 type Kind struct {
 	Schema     *model.Schema
 	Controller Controller
-	// Earlier is Schema with the earlier defaults of its declaration, or nil if that has none.
-	Earlier *model.Schema
-	// anyOrigin means that Earlier applies whatever release the node was upgraded from.
-	anyOrigin bool
+	// Earlier has Schema with the defaults of earlier releases, the oldest first, and ChangedDefaults
+	// names the settings in which they differ. Both come from the table of releases.
+	Earlier         []*model.Schema
+	ChangedDefaults []string
 	// Fixed means that users cannot create or remove contexts of this kind.
 	Fixed bool
 	// Whole means that the descendants of such a context are part of it, and are removed with it.
@@ -151,11 +152,9 @@ func (k Kinds) Add(schema model.Schema, kind Kind) error {
 }
 
 // Declare adds the kinds of a module.
-func (k Kinds) Declare(kinds []Declaration) error {
+func (k Kinds) Declare(kinds []Declaration, node *releases.Node) error {
 	for _, d := range kinds {
-		d.Kind.anyOrigin = len(d.Defaults040) > 0
-		var err error
-		if d.Kind.Earlier, err = d.earlierSchema(); err != nil {
+		if err := d.Kind.addEarlier(d.Schema, node.EarlierDefaults(d.Schema.Kind)); err != nil {
 			return err
 		}
 		if err := k.Add(d.Schema, d.Kind); err != nil {

@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/doctor"
 	"banyan/model"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
 	"banyan/tree"
@@ -32,7 +33,8 @@ type Env struct {
 	Commits  *Commits
 	Kinds    Kinds   // of all modules; complete before the tree is loaded
 	Cluster  Cluster // nil on a single node
-	Origin   Origin  // the release that the node was upgraded from
+	// Releases says how the versions that the node and its cluster have run affect its behaviour.
+	Releases *releases.Node
 }
 
 // Cutoff returns the time before which data is older than age, for deleting it. Unlike Now, it does
@@ -113,11 +115,6 @@ type Module struct {
 type Declaration struct {
 	Schema model.Schema
 	Kind   Kind
-	// Defaults030 has other defaults, by setting, for the contexts that a node already had when it was
-	// upgraded from 0.3.0 or earlier. With them such a context behaves as it did.
-	Defaults030 map[string]model.Value
-	// Defaults040 is the same for the contexts that 0.4.0 or earlier stored. A kind has only one of the two.
-	Defaults040 map[string]model.Value
 }
 
 // Root is an ordinary top-level folder that the node creates at start where the path is free.

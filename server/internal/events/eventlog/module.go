@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"banyan/internal/shipper"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
@@ -81,8 +80,8 @@ func (l *Logs) Module() controller.Module {
 	m := controller.Module{
 		Name: "eventlog",
 		Kinds: []controller.Declaration{{
-			Schema: EventsSchema, Defaults040: shipper.Defaults040(),
-			Kind: controller.Kind{Controller: eventLogs{logs: l.All}, Fixed: true, Shows: map[string]bool{FunctionQuarantine: true}},
+			Schema: EventsSchema,
+			Kind:   controller.Kind{Controller: eventLogs{logs: l.All}, Fixed: true, Shows: map[string]bool{FunctionQuarantine: true}},
 		}},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
 			l.observeLogs(changed, removed)

@@ -113,7 +113,7 @@ func linkExists(c *tree.Context) error {
 // linkCommit returns the commit that creates a link.
 func (l *Enrolment) linkCommit(path model.Path, settings []store.Setting) store.Commit {
 	schema := l.Kinds[controller.KindLink].Schema
-	if l.Config.Storable(controller.KindLink, links.SettingServerName) {
+	if l.Config.Releases.CanStore(controller.KindLink, links.SettingServerName) {
 		settings = append(settings, store.Setting{Name: links.SettingServerName, Value: model.Bool(true)})
 	}
 	return store.Commit{Changes: []store.Change{
@@ -179,7 +179,7 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 	if g[links.SettingSecrets].Bool() {
 		settings[links.SettingSecrets] = model.Bool(true)
 	}
-	related, storable := g[links.SettingRelated], l.Config.Storable(controller.KindExport, links.SettingRelated)
+	related, storable := g[links.SettingRelated], l.Config.Releases.CanStore(controller.KindExport, links.SettingRelated)
 	if related.Bool() && !storable {
 		return &model.Error{Kind: model.KindConflict, Detail: "related is newer than the cluster version", Remedy: "upgrade all members first"}
 	}

@@ -34,7 +34,7 @@ func (l *Enrolment) mountTerms(g controller.Arguments) (settings []store.Setting
 		if g[term.Name].IsNone() {
 			continue
 		}
-		if !l.Config.Storable(controller.KindMount, term.Name) {
+		if !l.Config.Releases.CanStore(controller.KindMount, term.Name) {
 			return nil, &model.Error{Kind: model.KindConflict, Detail: term.Name + " is newer than the cluster version", Remedy: "upgrade all members of " + l.Self.Name + " first"}
 		}
 		settings = append(settings, store.Setting{Name: term.Name, Value: g[term.Name]})

@@ -61,7 +61,7 @@ func (l *Enrolment) InviteMany(ctx context.Context, g controller.Arguments, by s
 // checkClusterVersion refuses while a member could become the leader that knows no approvals, and
 // would send secrets to any probe.
 func (l *Enrolment) checkClusterVersion() error {
-	if l.Config.Storable(controller.KindLink, links.SettingApproval) {
+	if l.Config.Releases.CanStore(controller.KindLink, links.SettingApproval) {
 		return nil
 	}
 	return &model.Error{Kind: model.KindConflict, Detail: "reusable invitations are newer than the cluster version", Remedy: "upgrade all members first"}

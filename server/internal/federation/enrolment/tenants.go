@@ -4,6 +4,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/federation/offsite"
 	"banyan/store"
 )
@@ -26,7 +27,7 @@ func (l *Enrolment) probeSettings(g controller.Arguments, joinerDials bool) ([]s
 		return nil, nil
 	case !joinerDials:
 		return nil, errProbeDials
-	case !l.Config.Storable(isolation.Kind, isolation.SettingMaxProbes): // an older leader would not confine it
+	case !l.Config.Releases.AllCan(releases.TenantProbes): // an older leader would not confine it
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "probes of tenants are newer than the cluster version", Remedy: "upgrade all members first"}
 	}
 	return []store.Setting{{Name: offsite.SettingKeepBackups, Value: model.Int64(0)}}, nil

@@ -105,8 +105,8 @@ func (f *Federation) Module() controller.Module {
 			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, enrolment.FunctionProbes: true, links.FunctionNodes: true, links.FunctionListening: true, uptake.FunctionName: true, FunctionMoves: true, FunctionPreviewMove: true}}},
 			{Schema: linkSchema, Kind: controller.Kind{Controller: linkController{f}, Folder: controller.LinksPath, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
 			{
-				Schema: ExportSchema, Defaults030: links.NoConsent(),
-				Kind: controller.Kind{Controller: exportController{f}, Folder: controller.ExportsPath, Shows: map[string]bool{links.FunctionPreview: true}},
+				Schema: ExportSchema,
+				Kind:   controller.Kind{Controller: exportController{f}, Folder: controller.ExportsPath, Shows: map[string]bool{links.FunctionPreview: true}},
 			},
 			{Schema: mountSchema, Kind: controller.Kind{Controller: mountController{f}, Folder: controller.MountsPath}},
 		},
@@ -123,4 +123,6 @@ func (f *Federation) Module() controller.Module {
 }
 
 // AddKinds adds the kinds of links.
-func (f *Federation) AddKinds(kinds controller.Kinds) error { return kinds.Declare(f.Module().Kinds) }
+func (f *Federation) AddKinds(kinds controller.Kinds) error {
+	return kinds.Declare(f.Module().Kinds, f.Links.Config.Releases)
+}

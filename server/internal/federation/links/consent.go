@@ -8,10 +8,11 @@ import (
 	"banyan/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
-// consent is something that exports have granted only since release 0.4.0.
+// consent is something that exports have granted only since releases.ExportConsent.
 type consent struct {
 	to          access.Withheld
 	kind        string      // of the contexts that it concerns
@@ -34,19 +35,10 @@ func ConsentSettings() (settings []model.Setting) {
 	for _, c := range consents {
 		settings = append(settings, model.Setting{
 			Name: c.to.Setting(), Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-			Description: c.description + " An export from release 0.3.0 or earlier has this off until you set it.",
+			Description: c.description + " An export from release " + releases.ExportConsent.LastWithout() + " or earlier has this off until you set it.",
 		})
 	}
 	return settings
-}
-
-// NoConsent returns their defaults for an export from release 0.3.0 or earlier.
-func NoConsent() map[string]model.Value {
-	defaults := map[string]model.Value{}
-	for _, c := range consents {
-		defaults[c.to.Setting()] = model.Bool(false)
-	}
-	return defaults
 }
 
 func readWithheld(setting func(string) model.Value) (withheld access.Withheld) {

@@ -31,8 +31,6 @@ type Config struct {
 	Authors   *runas.Remote
 	Policies  *auth.Policies
 	Router    *router.Router
-	// Storable reports whether every member of a cluster can read a setting.
-	Storable func(kind, setting string) bool
 	// Quotas is first called when a tenant has a probe.
 	Quotas func() Quotas
 	// PurgedAll reports whether a revoked link has been purged.

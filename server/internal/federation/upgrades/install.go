@@ -13,6 +13,7 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/upgrades/files"
 	"banyan/store"
@@ -122,7 +123,7 @@ func (s *Service) install(_ context.Context, by access.Principal, given controll
 
 func (s *Service) prepareTrial(o *offer) error {
 	trial := &release.Trial{Version: o.version, Rollout: o.rollout, Roles: s.linkedRoles()}
-	trial.Formats = formats.Set{Program: s.Version, Layouts: store.Layouts(), Kinds: s.Kinds.SettingNames()}
+	trial.Formats = formats.Set{Program: s.Version, Layouts: store.Layouts(), Kinds: s.Kinds.SettingNames(), Release: releases.Current.String()}
 
 	if err := s.folder.Unpack(o.Signed, s.Keys, s.files.Path(o.program.Gzip)); err != nil {
 		return err

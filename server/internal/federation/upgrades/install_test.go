@@ -11,6 +11,7 @@ import (
 	"banyan/internal/release/releasetest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
 
@@ -61,7 +62,7 @@ func TestOnlyANewerVersionIsInstalled(t *testing.T) {
 }
 
 func TestATrialRecordsTheFormatsOfTheVersionBefore(t *testing.T) {
-	want := formats.Set{Program: "1.1.0", Layouts: store.Layouts(), Kinds: map[string][]string{"pump": {"speed"}}}
+	want := formats.Set{Program: "1.1.0", Layouts: store.Layouts(), Kinds: map[string][]string{"pump": {"speed"}}, Release: releases.Current.String()}
 	if got, trial := installAt(t, "1.2.0", ""); trial == nil || !reflect.DeepEqual(trial.Formats, want) {
 		t.Errorf("got %q and the trial %+v, want the formats %+v", got, trial, want)
 	}

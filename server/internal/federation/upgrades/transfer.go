@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
@@ -33,7 +34,7 @@ func (s *Service) receive(_ context.Context, by access.Principal, given controll
 
 // isRelay reports whether the node stores files without having opted in. The exports of an earlier release did not grant that.
 func (s *Service) isRelay() bool {
-	return s.Origin == controller.OriginNew && slices.Contains(s.linkedRoles(), pki.RoleConsumer.String())
+	return !s.Releases.Keeps(releases.UpgradeRelay) && slices.Contains(s.linkedRoles(), pki.RoleConsumer.String())
 }
 
 // forward acts with the caller's rights, so it reaches only what the caller could send to directly.

@@ -127,8 +127,7 @@ func DeclaredSetting(d *model.Setting) *apiv1.ExportSetting {
 // kindOf returns the key of a context's kind, and sends the kind if it is new.
 func (e *exporter) kindOf(c *tree.Context) uint32 {
 	known := e.api.Router.Kinds[c.Schema.Kind]
-	hasEarlierDefaults := known.Earlier != nil && c.Schema.Hash == known.Earlier.Hash
-	if key, there := e.own[c.Schema.Kind]; there && controller.Own(c) && !hasEarlierDefaults {
+	if key, there := e.own[c.Schema.Kind]; there && controller.Own(c) && !known.IsEarlier(c.Schema) {
 		return key
 	}
 	key, there := e.keys[c.Schema.Hash]

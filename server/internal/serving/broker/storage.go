@@ -11,6 +11,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/serving/broker/engine"
 	"banyan/server/internal/serving/broker/journal"
@@ -20,15 +21,14 @@ import (
 
 // Storage holds the journals of a node's brokers, and deletes those of removed ones.
 type Storage struct {
-	env      controller.Env
-	storable func(kind, setting string) bool
-	removed  chan struct{}
-	open     sync.Map // the context IDs whose journal is in use
+	env     controller.Env
+	removed chan struct{}
+	open    sync.Map // the context IDs whose journal is in use
 }
 
-// NewStorage makes it. storable reports whether every member of a cluster knows a setting.
-func NewStorage(env controller.Env, storable func(kind, setting string) bool) *Storage {
-	return &Storage{env: env, storable: storable, removed: make(chan struct{}, 1)}
+// NewStorage makes it.
+func NewStorage(env controller.Env) *Storage {
+	return &Storage{env: env, removed: make(chan struct{}, 1)}
 }
 
 // Module registers the deletion.
@@ -133,7 +133,7 @@ func (d *disk) Load(ctx context.Context) (stored engine.Stored, err error) {
 // Write implements engine.Disk.
 func (d *disk) Write(ctx context.Context, changes []byte, whole bool) error {
 	s := d.storage
-	return d.Append(ctx, changes, whole, journal.Stamp{Context: d.id, Epoch: s.env.Store.Epoch().Ordinal, Mixed: !s.storable(Kind, settingMaxQueued)})
+	return d.Append(ctx, changes, whole, journal.Stamp{Context: d.id, Epoch: s.env.Store.Epoch().Ordinal, Mixed: !s.env.Releases.AllCan(releases.BrokerSessions)})
 }
 
 // CheckSpace implements engine.Disk.

@@ -96,7 +96,7 @@ func New(cfg Config) *History {
 	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
 	h.handed.set(map[model.ContextID]lineage{})
 	h.forecast.Store(&plan.Forecast{})
-	settings, rules := settingsOf(nil, cfg.Origin)
+	settings, rules := settingsOf(nil, cfg.Releases)
 	h.copies.Store(&rules)
 	h.archive = archive.New(archive.Config{
 		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
@@ -124,7 +124,7 @@ func (h *History) Module() controller.Module {
 	return controller.Module{
 		Name: "history",
 		Kinds: []controller.Declaration{
-			{Schema: policySchemaFor(h.cfg.Origin), Kind: controller.Kind{Controller: policies{}, Folder: folder}},
+			{Schema: policySchemaFor(h.cfg.Releases), Kind: controller.Kind{Controller: policies{}, Folder: folder}},
 			{Schema: unitSchema, Kind: controller.Kind{Controller: unitController{}, Folder: folder}},
 			{Schema: storageSchema, Kind: controller.Kind{Controller: storage{}}},
 			{Schema: copySchema, Kind: controller.Kind{Controller: copies{history: h}, Folder: folder}},
@@ -175,7 +175,7 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 	}
 	if reconfigure {
-		settings, rules := settingsOf(h.configured, h.cfg.Origin)
+		settings, rules := settingsOf(h.configured, h.cfg.Releases)
 		h.archive.Configure(settings)
 		h.copies.Store(&rules)
 		h.orphans.stale.Store(true)

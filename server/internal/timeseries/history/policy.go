@@ -12,6 +12,7 @@ import (
 	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/cadence"
 	"banyan/tree"
@@ -151,7 +152,7 @@ func (p *selection) matches(a model.Address) bool {
 }
 
 // settingsOf turns the contexts below /history into settings of the archive, and rules for copies.
-func settingsOf(configured map[model.ContextID]tree.Context, origin controller.Origin) (*archive.Settings, copyRules) {
+func settingsOf(configured map[model.ContextID]tree.Context, node *releases.Node) (*archive.Settings, copyRules) {
 	limits := tree.Context{Schema: &storageSchema}
 	var all []policy
 	var copied copyRules
@@ -174,7 +175,7 @@ func settingsOf(configured map[model.ContextID]tree.Context, origin controller.O
 	}
 	all = append(all, defaultPolicy)
 	for i := range all {
-		all[i].inherit(origin)
+		all[i].inherit(node)
 	}
 
 	var recorded []model.Pattern

@@ -6,7 +6,7 @@ import (
 	"banyan/access"
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 )
 
 // The setting that says whether another value for the time of a stored reading is a correction.
@@ -24,22 +24,22 @@ const burstHint = "add a history-policy with same_time=keep to store each readin
 // maxNamedBursts is how many variables doctor names.
 const maxNamedBursts = 10
 
-// policySchemaFor returns the schema of policies. Release 0.3.0 knew no corrections, so on a node that
-// comes from it same_time stays undecided until a user sets it.
-func policySchemaFor(origin controller.Origin) model.Schema {
+// policySchemaFor returns the schema of policies. On a node that comes from a release without
+// corrections, same_time stays undecided until a user sets it.
+func policySchemaFor(node *releases.Node) model.Schema {
 	schema := policySchema
-	if origin == controller.Origin030 {
+	if node.Keeps(releases.Corrections) {
 		schema.Settings = slices.Clone(schema.Settings)
 		s := &schema.Settings[schema.SettingIndex(settingSameTime)]
-		s.Default = model.String("")
+		s.Default = releases.Corrections.Row().Old
 		s.Description += " If it is empty, both are kept, and sums warn of that."
 	}
 	return schema
 }
 
 // inherit makes an undecided policy keep all readings on a node that has always done so.
-func (p *policy) inherit(origin controller.Origin) {
-	if !p.decided && origin == controller.Origin030 {
+func (p *policy) inherit(node *releases.Node) {
+	if !p.decided && node.Keeps(releases.Corrections) {
 		p.KeepsSameTime = true
 		p.DoubtsSameTime = true
 	}

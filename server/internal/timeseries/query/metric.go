@@ -9,6 +9,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
@@ -28,7 +29,7 @@ const (
 )
 
 // The settings of /system. Init sets the second, which settings files leave out: a file resets what it
-// omits, and must not thereby switch a new node to the names of release 0.2.0.
+// omits, and must not thereby switch a new node to the old names.
 const (
 	SettingPrometheusNames = "prometheus_names"
 	SettingNamesDefault    = "prometheus_names_default"
@@ -40,7 +41,7 @@ var SystemSettings = []model.Setting{{
 	Description: "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write. While it is not set, prometheus_names_default applies.",
 }, {
 	Name: SettingNamesDefault, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-	Description: "True unless release 0.2.0 or an earlier one created this node. Set prometheus_names instead.",
+	Description: "True unless release " + releases.PrometheusNames.LastWithout() + " or an earlier one created this node. Set prometheus_names instead.",
 }}
 
 // Implied is a controller.Kind.Implied for /system.

@@ -11,6 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/receiver/wire"
@@ -37,9 +38,9 @@ var schema = model.Schema{
 		{Name: "forget_after", Type: model.TypeDuration, Default: model.Duration(30 * 24 * time.Hour), Right: model.RightConfigure,
 			Description: "A series without samples for so long is removed, and its history can no longer be read."},
 		{Name: settingStandard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types. Off by default for a receiver that release 0.4.0 or an earlier one created."},
+			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types. " + offForOlder(releases.StandardNames)},
 		{Name: settingExtended, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-			Description: "Whether deltas, native and exponential histograms, and OTLP resources with too many attributes are stored. They count against max_series. Off by default for a receiver that release 0.4.0 or an earlier one created."},
+			Description: "Whether deltas, native and exponential histograms, and OTLP resources with too many attributes are stored. They count against max_series. " + offForOlder(releases.ExtendedIntake)},
 	},
 	Variables: []model.Variable{
 		{Name: "series", Type: model.TypeInt64, Description: "Series below this context."},
@@ -52,27 +53,29 @@ var schema = model.Schema{
 	},
 }
 
+func offForOlder(c releases.Change) string {
+	return "Off by default for a receiver that release " + c.LastWithout() + " or an earlier one created."
+}
+
 // Config is what the module is made of.
 type Config struct {
 	controller.Env
 	Router  *router.Router
 	Archive *archive.Archive
-	// Storable reports whether every member of a cluster can read a setting.
-	Storable func(kind, setting string) bool
 }
 
 // standardNames is false until all members of a cluster know the setting. After a failover, an older
 // one would store each series a second time.
 func (cfg *Config) standardNames(receiver *tree.Context) bool {
-	return receiver.SettingNamed(settingStandard).Bool() && cfg.Storable(kindReceiver, settingStandard)
+	return receiver.SettingNamed(settingStandard).Bool() && cfg.Releases.AllCan(releases.StandardNames)
 }
 
-// optionsOf returns how a receiver decodes requests. What release 0.4.0 rejected needs a setting, so
-// that after an upgrade it cannot take the capacity of the series which that release stored.
+// optionsOf returns how a receiver decodes requests. What older releases rejected needs a setting, so
+// that after an upgrade it cannot take the capacity of the series which they stored.
 func (cfg *Config) optionsOf(receiver *tree.Context) wire.Options {
 	options := wire.Options{Standard: cfg.standardNames(receiver)}
 	switch {
-	case !cfg.Storable(kindReceiver, settingExtended):
+	case !cfg.Releases.AllCan(releases.ExtendedIntake):
 		options.Restriction = "upgrade all members of the cluster, then turn on the receiver's " + settingExtended
 	case !receiver.SettingNamed(settingExtended).Bool():
 		options.Restriction = "check that max_series allows for them, then run: banyan set " + receiver.Path.String() + ":" + settingExtended + " true"
@@ -100,8 +103,7 @@ func (r *Receivers) Module() controller.Module {
 	return controller.Module{
 		Name: "receiver",
 		Kinds: []controller.Declaration{{
-			Schema: schema, Defaults040: map[string]model.Value{settingStandard: model.Bool(false), settingExtended: model.Bool(false)},
-			Kind: controller.Kind{Controller: r, Folder: folder, Whole: true},
+			Schema: schema, Kind: controller.Kind{Controller: r, Folder: folder, Whole: true},
 		}},
 		Observe: r.observe,
 		Tasks:   []controller.Task{{Name: "receiver", Run: r.run}},

@@ -7,6 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
 
@@ -16,27 +17,26 @@ import (
 
 func TestStandardNamesAreOffForReleasedReceivers(t *testing.T) {
 	kinds := controller.Kinds{}
-	if err := kinds.Declare(New(Config{}).Module().Kinds); err != nil {
+	if err := kinds.Declare(New(Config{}).Module().Kinds, nil); err != nil {
 		t.Fatal(err)
 	}
 	kind, released := kinds[kindReceiver], schema
 	released.Settings = slices.Clone(schema.Settings[:3])
-	upgraded := &Config{Storable: func(string, string) bool { return true }}
+	upgraded := &Config{}
 
-	for _, origin := range []controller.Origin{controller.Origin030, controller.Origin040} {
-		stored := &released
-		for start := range 3 {
-			if upgraded.standardNames(&tree.Context{Schema: stored}) {
-				t.Errorf("origin %v: on after %d starts", origin, start)
-			}
-			stored = kind.SchemaAfter(stored, origin)
+	stored := &released
+	for start := range 3 {
+		if upgraded.standardNames(&tree.Context{Schema: stored}) {
+			t.Errorf("on after %d starts", start)
 		}
-		if !upgraded.standardNames(&tree.Context{Schema: kind.SchemaAfter(kind.Schema, origin)}) {
-			t.Errorf("origin %v: off for a new receiver", origin)
-		}
+		stored = kind.SchemaAfter(stored)
+	}
+	if !upgraded.standardNames(&tree.Context{Schema: kind.SchemaAfter(kind.Schema)}) {
+		t.Error("off for a new receiver")
 	}
 
-	mixed := &Config{Storable: func(string, string) bool { return false }}
+	mixed := &Config{Env: controller.Env{Releases: releases.NewNode(nil, nil)}}
+	mixed.Releases.SetShared(&releases.Version{Kinds: map[string][]string{"route": {"gather"}}})
 	if mixed.standardNames(&tree.Context{Schema: kind.Schema}) {
 		t.Error("on while a member of the cluster does not know the setting")
 	}
@@ -44,17 +44,17 @@ func TestStandardNamesAreOffForReleasedReceivers(t *testing.T) {
 
 func TestReleasedReceiversRejectWhatTheyDid(t *testing.T) {
 	kinds := controller.Kinds{}
-	if err := kinds.Declare(New(Config{}).Module().Kinds); err != nil {
+	if err := kinds.Declare(New(Config{}).Module().Kinds, nil); err != nil {
 		t.Fatal(err)
 	}
 	kind, released := kinds[kindReceiver], schema
 	released.Settings = schema.Settings[:3]
-	cfg := &Config{Storable: func(string, string) bool { return true }}
+	cfg := &Config{}
 	if got := cfg.optionsOf(&tree.Context{Schema: kind.Schema}).Restriction; got != "" {
 		t.Errorf("a new receiver: %s", got)
 	}
 
-	options := cfg.optionsOf(&tree.Context{Path: model.MustPath("/metrics/old"), Schema: kind.SchemaAfter(&released, controller.Origin040)})
+	options := cfg.optionsOf(&tree.Context{Path: model.MustPath("/metrics/old"), Schema: kind.SchemaAfter(&released)})
 	check := func(batch *wire.Batch, err error) {
 		t.Helper()
 		if err != nil || len(batch.Series) != 1 || batch.Series[0].Key != "plain" {

@@ -34,7 +34,6 @@ type Config struct {
 	Notifier *notify.Service
 	Search   func(context.Context, *apiv1.SearchRequest) (*apiv1.SearchResponse, error)
 	Grants   func() map[string]*access.Grant
-	Storable func(kind, setting string) bool
 }
 
 // Service is the incidents module.
@@ -57,7 +56,7 @@ func New(cfg Config) *Service {
 			Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x, Outbox: endpoint.NewOutbox(cfg.Env, cfg.Router), Search: cfg.Search, Grants: cfg.Grants,
 			Reaches: cfg.Notifier.Reaches,
 		},
-		keeper:   &keeper.Keeper{Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x, Storable: cfg.Storable},
+		keeper:   &keeper.Keeper{Env: cfg.Env, Router: cfg.Router, Alerts: cfg.Alerts, Index: x},
 		notifier: cfg.Notifier, assigned: map[string]model.Time{},
 	}
 }

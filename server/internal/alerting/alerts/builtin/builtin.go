@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/core/cluster"
 	"banyan/store"
 )
 
@@ -61,14 +60,6 @@ var ReportKinds = []string{"table", "availability-report", "alert-report", "cons
 // Kinds are the only kinds for which the condition of a built-in definition can hold. The
 // state of every other context need not be watched.
 var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
-
-// Added are the definitions that release 0.4.0 lacks. Each but SenderProblem and NodeCloned has at most
-// one alert for a node, which sums it up.
-var Added = []string{"history-overwritten", UpgradeFailed, NotStored, SenderProblem, NodeCloned, memoryLow, outOfMemory}
-
-// Extended are the definitions that find more than in release 0.4.0, each with the beginning of a
-// watched value that holds only such findings. They too have at most one alert.
-var Extended = map[string]string{"cluster-degraded": cluster.OnlyPaths, "broker-blocked": "max_devices is reached"}
 
 // Definitions are the definitions that every node has. They apply to own contexts only, since a
 // mounted node raises these alerts itself. Their delays outlast a restart of the other end.

@@ -43,7 +43,9 @@ type Observer struct {
 	Query   *query.Engine
 	Records Records
 	Who     access.Principal
-	Time    time.Time // of the latest observation; At is earlier by the rule's offset
+	// Added returns a function that says when an upgrade has added a variable, or returns zero.
+	Added func() func(model.Address) time.Time
+	Time  time.Time // of the latest observation; At is earlier by the rule's offset
 
 	listed struct { // when the sources of alerts were last listed
 		at       time.Time
@@ -61,6 +63,8 @@ type Outcome struct {
 	Inputs, Good Set                // the variables that the query selects
 	Values       map[string]float64 // of those series by their keys, if the query only compares them with a number
 	Measured     Set                // the series that have data, whether or not the query's filter passes them
+	added        Set                // the inputs that an upgrade has added
+	addedAt      time.Time          // the latest of those upgrades
 	left         Set                // the inputs that their sources no longer have
 	Ended        Names              // of an alerting rule: the inputs that are not good
 }

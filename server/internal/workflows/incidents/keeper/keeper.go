@@ -39,8 +39,6 @@ type Keeper struct {
 	Router *router.Router
 	Alerts alerts.Feed
 	Index  *index.Index
-	// Storable reports whether every member of a cluster can read a setting.
-	Storable func(kind, setting string) bool
 
 	mu        sync.Mutex            // held from reading an incident until its change is committed
 	firstSeen map[string]model.Time // of mounted alerts that wait for a policy
@@ -190,7 +188,7 @@ func (k *Keeper) checkCapacity(all []*draft, maxUnresolved int) error {
 	}
 
 	switch {
-	case !k.Storable(access.KindIncident, index.SettingRecord):
+	case !k.Releases.CanStore(access.KindIncident, index.SettingRecord):
 		return &model.Error{Kind: model.KindConflict, Detail: "incidents are newer than the cluster version", Remedy: "upgrade and start all members"}
 	case unresolved >= maxUnresolved:
 		return model.Errorf(model.KindExhausted, "%d incidents of this node are unresolved, which is the limit; resolve some", maxUnresolved)
