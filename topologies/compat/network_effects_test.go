@@ -17,12 +17,6 @@ const (
 	counter = "/devices/counter" // pads its numbers with zeros
 )
 
-// effects is what one round of readings and faults has left behind.
-type effects struct {
-	weights, counts []string
-	pages           map[string]int // by receiver and fault
-}
-
 // receivers is the webhooks and chats of a network, told apart by the path of their URL.
 type receivers struct {
 	mu     sync.Mutex // guards bodies
@@ -120,14 +114,14 @@ func (net *network) exercise(round string) effects {
 	}
 
 	found := effects{
-		weights: net.valuesSince(began, scale+":weight", "5"), counts: net.valuesSince(began, counter+"/values:value", "13"),
-		pages: map[string]int{},
+		"weights": fmt.Sprint(net.valuesSince(began, scale+":weight", "5")),
+		"counts":  fmt.Sprint(net.valuesSince(began, counter+"/values:value", "13")),
 	}
 	for _, receiver := range []string{"hook", "chat", "local", "old"} {
-		found.pages[receiver+" boiler"] = net.receivers.count(receiver, boiler)
-		found.pages[receiver+" door"] = net.receivers.count(receiver, door)
+		found[receiver+" boiler"] = fmt.Sprint(net.receivers.count(receiver, boiler))
+		found[receiver+" door"] = fmt.Sprint(net.receivers.count(receiver, door))
 	}
-	net.t.Logf("%s the upgrade: %+v", round, found)
+	net.t.Logf("%s, %s: %q", net.hq.version.name, round, found)
 	return found
 }
 

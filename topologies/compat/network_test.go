@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"reflect"
 	"regexp"
 	"slices"
 	"testing"
@@ -23,6 +22,7 @@ const cleanUps = 35 * time.Second
 // TestHeavyNetworkUpgradesWithoutManualSteps has a release run headquarters and two sites, one of which
 // revokes its link. The programs are replaced, and nobody changes a setting. All that was stored must
 // still be there, and the same senders and faults must have the same effects as under the release.
+// So must they in a fresh network that the same commands have set up.
 func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 	release, current := versions(t)
 	if !release.has(t, "checks") {
@@ -36,7 +36,13 @@ func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 	net.hq.cli("call", monthlyReport+":store")
 	net.gone.cli("links", "revoke", "hq")
 	net.hq.await("revoked|refused", "get", "/links/gone:state")
-	time.Sleep(cleanUps) // 0.4.0 deletes the report and the copy now, so compare with what is left
+	cleaned := time.After(cleanUps) // 0.4.0 deletes the report and the copy now, so compare with what is left
+	t.Run("fresh", func(t *testing.T) {
+		fresh := newNetwork(t, current)
+		fresh.addSendersAndRoutes()
+		before.requireOnFresh(t, release, fresh.exercise("before"))
+	})
+	<-cleaned
 	net.hq.cli("call", monthlyReport+":store")
 	stored := net.takeInventory()
 	if stored.copyOfGone == release.is040(t) {
@@ -51,9 +57,7 @@ func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 	time.Sleep(cleanUps)
 	stored.requireAt(net)
 
-	if after := net.exercise("after"); !reflect.DeepEqual(after, before) {
-		t.Errorf("the release gave\n%+v\nand the upgraded network gives\n%+v", before, after)
-	}
+	before.requireOnUpgraded(t, release, net.exercise("after"))
 }
 
 // TestHeavyUpgradeKeepsAReportOverARevokedSite: a report over two sites stays, although one of them has

@@ -19,6 +19,8 @@ import (
 // timeout bounds each command and request. It is generous because only a failure reaches it.
 const timeout = 90 * time.Second
 
+const currentName = "this checkout"
+
 // version is one of the two sides of a comparison.
 type version struct {
 	name    string
@@ -39,7 +41,7 @@ func versions(t *testing.T) (release, current version) {
 		t.Fatal(err)
 	}
 	release = version{filepath.Base(dir), filepath.Join(dir, "src"), filepath.Join(dir, "banyan")}
-	return release, version{"this checkout", root, filepath.Join(root, "bin", "banyan")}
+	return release, version{currentName, root, filepath.Join(root, "bin", "banyan")}
 }
 
 // run runs the program with home as its working directory and profile folder, and returns its
@@ -78,12 +80,29 @@ func (v version) has(t *testing.T, command string) bool {
 // predates040 reports whether a release is 0.3.0 or an earlier one.
 func (v version) predates040(t *testing.T) bool { return !v.has(t, "incidents") }
 
-// is040 reports whether a release is 0.4.0, whose losses of data later ones do not share. They have a
-// file VERSION.
-func (v version) is040(t *testing.T) bool {
-	_, err := os.Stat(filepath.Join(v.source, "VERSION"))
-	return err != nil && !v.predates040(t)
+// is040 reports whether a release is 0.4.0, whose losses of data later ones do not share.
+func (v version) is040(t *testing.T) bool { return v.minor(t) == 4 }
+
+// minor returns the second number of a release's version, such as 4 for 0.4.0.
+func (v version) minor(t *testing.T) int {
+	t.Helper()
+	text, _ := os.ReadFile(filepath.Join(v.source, "VERSION")) // releases up to 0.4.0 have none
+	var minor int
+	if _, err := fmt.Sscanf(string(text), "0.%d.", &minor); err == nil {
+		return minor
+	}
+
+	// Each of those brought a command.
+	minor = 1
+	for _, command := range []string{"cluster", "checks", "incidents"} {
+		if v.has(t, command) {
+			minor++
+		}
+	}
+	return minor
 }
+
+func (v version) isCurrent() bool { return v.name == currentName }
 
 // surface is a set of facts that programs may rely on, such as "banyan get --json".
 type surface map[string]bool
