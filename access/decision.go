@@ -48,7 +48,7 @@ func (d Decision) Explain() string {
 	return verdict + " by " + d.Node + d.reason()
 }
 
-// reason returns the part of Explain after the node's name. Do not reword it: versions up to 0.2.0
+// reason returns the part of Explain after the node's name. Do not reword it: older releases
 // choose a hint by matching this text. Users see it through model.ErrorCode.Plain.
 func (d Decision) reason() string {
 	if d.Restricted && d.Cause <= CauseGrant {

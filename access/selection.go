@@ -73,13 +73,13 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 		p.people = &compiled
 	}
 	p.key, p.source = partKey(e, paths, people), e
-	if !p.whole { // releases up to 0.3.0 selected other contexts, so their consumers must compare
+	if !p.whole { // older releases selected other contexts, so their consumers must compare
 		p.key += " related=" + strconv.FormatBool(e.Related)
 	}
 	if e.Withheld&WithheldIncidents != 0 {
 		p.key += " without incidents"
 	}
-	if !p.whole || p.mayOmitBelow(kindDevices) { // those up to 0.4.0 sent summaries, and whole records of alerts
+	if !p.whole || p.mayOmitBelow(kindDevices) { // older ones also sent summaries, and whole records of alerts
 		p.key += " masked"
 	}
 	return &Selection{name: e.Name, right: e.Right, parts: []*part{p}, key: hash(p.key)}, nil

@@ -95,7 +95,7 @@ func EverythingBelow(path model.Path) Entity {
 }
 
 // anyChild is the last segment of a path in Subject.Named that stands for all below its parent. To
-// release 0.4.0 it is an ordinary child, which only a rule with a wildcard matches.
+// an older release it is an ordinary child, which only a rule with a wildcard matches.
 const anyChild = "_all_below"
 
 // NameAllBelow returns the entry of Subject.Named that stands for everything below a path.

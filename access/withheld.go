@@ -7,7 +7,7 @@ import (
 	"banyan/model"
 )
 
-// Withheld is a set of the things that exports have granted only since release 0.4.0. An export from
+// Withheld is a set of the things that exports have granted only since a later release. An export from
 // before that withholds them until its owner agrees. Unlike a kind or a name that is left out, they
 // do not keep an export from counting as one of the whole tree, so it grants all that it did.
 type Withheld uint8
@@ -64,8 +64,8 @@ func (s *Selection) withheldAction(e *Entity) Withheld {
 	return needed
 }
 
-// filterName is the name of an export in a restriction, which also carries what it withholds. Nodes
-// of 0.4.0 ignore the name, but would refuse the whole restriction for a new field.
+// filterName is the name of an export in a restriction, which also carries what it withholds. Older
+// nodes ignore the name, but would refuse the whole restriction for a new field.
 func filterName(w Withheld) string {
 	if w == 0 {
 		return "export"

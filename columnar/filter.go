@@ -12,7 +12,7 @@ const (
 	filterProbes       = 5
 )
 
-// splitMarks are in every filter written after release 0.3.0. Earlier filters lack the words that
+// splitMarks are in every filter that is written today. Older filters lack the words that
 // touch a script without spaces, such as Chinese. There are so many that no filter has all by chance.
 var splitMarks = []string{"#1", "#2", "#3", "#4", "#5", "#6", "#7", "#8"}
 

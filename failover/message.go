@@ -19,15 +19,13 @@ const (
 	kindForward  = "forward"  // the bytes of a client's connection
 	kindSnapshot = "snapshot" // files
 	kindCopies   = "copies"   // the names that are wanted, then files
-	// Version 0.2.0 refuses the next four as unsupported.
-	kindHistory = "history" // nothing; the reply says whether the caller's files belong to the leader's history
-	kindItems   = "items"   // the last shared revision, then batches of what the member stores
-	kindRebuild = "rebuild" // nothing
-	kindMoved   = "moved"   // nothing; the caller has new addresses
-	// Version 0.2.0 refuses this one too.
+	// Older members refuse the following as unsupported.
+	kindHistory   = "history"   // nothing; the reply says whether the caller's files belong to the leader's history
+	kindItems     = "items"     // the last shared revision, then batches of what the member stores
+	kindRebuild   = "rebuild"   // nothing
+	kindMoved     = "moved"     // nothing; the caller has new addresses
 	kindCompanion = "companion" // the protocol of GroupConfig.Companion
-	// Versions up to 0.3.0 refuse this one.
-	kindOwner = "owner" // nothing; the body is for GroupConfig.Answer
+	kindOwner     = "owner"     // nothing; the body is for GroupConfig.Answer
 	// Older members refuse this one as well.
 	kindConsult = "consult" // a frame for GroupConfig.Consulted, then a frame with its answer
 

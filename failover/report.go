@@ -26,7 +26,7 @@ type report struct {
 	// Ports are the addresses at which it listens for devices.
 	Ports []string `json:"ports,omitempty"`
 
-	// Version 0.2.0 sends none of the following.
+	// An older release sends none of the following.
 	Compares   bool            `json:"compares,omitempty"` // always true
 	Serving    bool            `json:"serving,omitempty"`  // it runs the node
 	Voters     []raft.ServerID `json:"voters,omitempty"`
@@ -40,7 +40,7 @@ type report struct {
 	Events     []store.Holding `json:"events,omitempty"`  // by model.Log
 	Digest     *digest         `json:"digest,omitempty"`
 
-	// Paths is nil from versions up to 0.4.0, and soon after a start.
+	// Paths is nil from older releases, and soon after a start.
 	Paths *pathReport `json:"paths,omitempty"`
 }
 

@@ -79,7 +79,7 @@ func (s *MemberStatus) Reaches(name string) bool {
 
 // addPaths fills in what the reports say about the paths between members. A path counts only if its
 // destination is known to run and to report paths itself. So a member that is down, has just started,
-// or runs version 0.4.0 or earlier has no missing path in either direction.
+// or is too old to report has no missing path in either direction.
 func addPaths(all []MemberStatus, reports []*report) {
 	for to := range all {
 		id := all[to].id()

@@ -6,7 +6,7 @@ import (
 )
 
 // ErrorCode is the reason for a refusal, where a program needs more than the kind. Codes are stable
-// on the wire. Versions up to 0.2.0 send none, drop them when they relay an error, and recognise
+// on the wire. Older releases send none, drop them when they relay an error, and recognise
 // these refusals by their wording, which therefore must not change on the wire.
 type ErrorCode string
 

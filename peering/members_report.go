@@ -11,7 +11,7 @@ import (
 // Uptake is what a peer that dials this node has done with the addresses that this node announces.
 type Uptake struct {
 	Software string // the peer's version
-	// Reports is false for releases up to 0.3.0, which tell none of the following.
+	// Reports is false for older releases, which tell none of the following.
 	Reports bool
 	Follows bool     // it accepts announced addresses
 	Known   []string // the announced addresses that it would dial after a restart

@@ -55,12 +55,12 @@ type DeviceCheck struct {
 	// only when its own value changes, and every two minutes.
 	Steady bool
 
-	// Added marks a built-in check that release 0.3.0 did not have. On an upgraded node it notifies
+	// Added marks a built-in check that Profile.Adds reports as newer. On an upgraded node it notifies
 	// nobody until a user allows that.
 	Added bool
 
 	// Detected marks a check of an exporter's profile that the device does not name, or a driver's new one.
-	// Release 0.4.0 did not apply those, so what they find soon after an upgrade starts no task.
+	// Older releases did not apply those, so what they find soon after an upgrade starts no task.
 	Detected bool
 
 	// ClearWhen is an expression that must hold as well before an alert leaves its level.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -218,24 +217,6 @@ func (l *EventLog) files() ([]uint64, error) {
 	}
 	slices.Sort(ordinals)
 	return ordinals, l.removeTexts()
-}
-
-// removeTexts removes the files in which releases up to 0.3.0 stored their full-text indexes.
-func (l *EventLog) removeTexts() error {
-	names, err := filepath.Glob(filepath.Join(l.dir, "*.text*"))
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		of, _, _ := strings.Cut(filepath.Base(name), ".")
-		if _, err := strconv.ParseUint(of, 10, 63); err != nil {
-			continue
-		}
-		if err := os.Remove(name); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (l *EventLog) file(ordinal uint64) string {

@@ -211,8 +211,8 @@ func (c *configurer) sides(ctx context.Context, l *Link) error {
 	return nil
 }
 
-// withoutRelated switches off an invitation's default, so that the file decides. Releases up to
-// 0.3.0 have no such parameter.
+// withoutRelated switches off an invitation's default, so that the file decides. Older releases
+// have no such parameter.
 func (c *configurer) withoutRelated(ctx context.Context, l *Link, arguments map[string]string) error {
 	provider, _ := c.topology.Ends(l)
 	info, _, err := c.nodes[provider.Node].client.there(ctx, linksPath)

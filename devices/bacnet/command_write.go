@@ -17,7 +17,7 @@ import (
 const deliveryChecks = 3
 
 // deliver writes a command. If no acknowledgement comes, it reads whether the value has arrived. If it
-// has not, the request is retransmitted, on which programs for 0.4.0 rely. That cannot tell a lost
+// has not, the request is retransmitted, on which existing programs rely. That cannot tell a lost
 // request from a pulse that has come and gone, so a caller who asks for confirmation gets none.
 func (s *session) deliver(ctx context.Context, c *instruction) error {
 	began := time.Now()

@@ -35,7 +35,7 @@ type override struct {
 	// Lost is set while the slot is empty before its time, as after a restart of the device.
 	Lost bool `json:"lost,omitempty"`
 
-	// Version 0.4.0 neither stores nor reads the rest, and its overrides are released.
+	// An older release neither stores nor reads the rest, and its overrides are released.
 	predecessor
 	Sent     string `json:"sent,omitempty"`     // the digest of the value; once it is Seen, as the device has stored it
 	Seen     bool   `json:"seen,omitempty"`     // no other value than Sent can be the node's

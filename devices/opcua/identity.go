@@ -64,7 +64,7 @@ func (d Driver) identitiesOf(s devices.Settings) (identities, error) {
 }
 
 // nodeIdentities returns the certificate that all members of a cluster share, and then this member's
-// own if it has another: up to version 0.3.0 each generated one, and a server may trust only that.
+// own if it has another: in older releases each generated one, and a server may trust only that.
 func (d Driver) nodeIdentities(ctx context.Context) ([]*identity, error) {
 	file := filepath.Join(d.Dir, identityFile)
 	if d.Secret == nil {

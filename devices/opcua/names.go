@@ -149,12 +149,6 @@ func (n *namer) storedHash(c claim) string {
 	return ""
 }
 
-// matches reports whether a stored owner is the node. Up to version 0.3.0, a variable's owner had
-// the namespace index, and an object had none.
-func (c claim) matches(owner string) bool {
-	return owner == c.owner || owner == mapping.Clip(c.node.String())
-}
-
 // inherits reports whether a node may have the name of an owner that has not claimed it.
 func (n *namer) inherits(c claim, owner string) bool {
 	was, identifier := splitID(owner)

@@ -134,7 +134,7 @@ func objectSchema(owner string, variables []model.Variable) *model.Schema {
 	return &model.Schema{Kind: objectKind, Description: description, Variables: variables}
 }
 
-// ownerOf returns the node ID of an object. Further pages have none, nor have objects of version 0.3.0.
+// ownerOf returns the node ID of an object. Further pages have none, nor have objects of an older release.
 func ownerOf(schema *model.Schema) string {
 	if owner, found := strings.CutPrefix(schema.Description, ownerPrefix); found {
 		return owner

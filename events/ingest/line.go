@@ -30,7 +30,7 @@ func (d *plainLogs) event() (model.Event, error) {
 		return model.Event{}, d.err
 	}
 
-	if l.unsuited && isReserved(l.Name) { // release 0.4.0 refused this line, so nothing relies on its name
+	if l.unsuited && isReserved(l.Name) { // an older release refused this line, so nothing relies on its name
 		d.scratch.add("name", model.String(l.Name))
 		l.Name = "log"
 	}
@@ -112,7 +112,7 @@ func (d *plainLogs) takeOwn(l *line, key string) bool {
 	return false
 }
 
-// allowsName reports whether a line may give its event a name. In release 0.4.0, a request could use
+// allowsName reports whether a line may give its event a name. In older releases, a request could use
 // the names of the node's own events.
 func (d *plainLogs) allowsName(name string) bool {
 	if isReserved(name) {

@@ -11,7 +11,7 @@ import { eachNode, type CheckNode } from '../../state/checks.svelte';
 type Subject =
   'path' | 'device' | 'label' | 'check' | 'variable' | 'description' | 'learns' | 'plain' | 'where' | 'by_state';
 type Outcome = 'state' | 'value' | 'unit' | 'alert' | 'detail';
-/** Columns that a node of release 0.3.0 lacks. */
+/** Columns that an older node lacks. */
 type Later = 'lost' | 'new' | 'severity' | 'strict';
 type Limit = 'warning' | 'critical' | 'hysteresis' | 'threshold_unit' | 'below' | 'delay' | 'source' | 'overrides';
 

@@ -29,7 +29,7 @@ func (s *Service) carriedTerms(m *siteMove) []model.Argument {
 	return slices.DeleteFunc(s.termsOf(m), func(term model.Argument) bool { return !s.carries(m, term.Name) })
 }
 
-// carries reports whether the region's invitation takes a setting of the mount. That of release 0.4.0
+// carries reports whether the region's invitation takes a setting of the mount. That of an older release
 // takes none, and a site that has arrived is not invited again.
 func (s *Service) carries(m *siteMove, setting string) bool {
 	region, there := s.linksAt(m.Region)

@@ -13,7 +13,7 @@ import (
 )
 
 // missingChecks returns the changes that give a tenant the two contexts that its checks need, where
-// their paths are free. Release 0.2.0 can load both, as it does those of the node. They have no
+// their paths are free. An older release can load both, as it does those of the node. They have no
 // labels, or a settings file would list them, and could not create the tenant on another node.
 func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store.Change) {
 	add := func(at model.Path, kind string, settings []store.Setting) {

@@ -102,7 +102,7 @@ func (s *Service) missing(tenant *tree.Context) (requests []router.Request) {
 		return nil
 	}
 	placed, there := s.Tree.Lookup(home)
-	knowsProbes := there && placed.Schema.SettingIndex(isolation.SettingMaxProbes) >= 0 // a worker of 0.3.0 does not
+	knowsProbes := there && placed.Schema.SettingIndex(isolation.SettingMaxProbes) >= 0 // an older worker does not
 	create := router.Request{Op: controller.OpCreate, Path: home, Kind: isolation.Kind, Label: tenant.Label}
 	for _, setting := range tenantSchema.Settings {
 		switch wanted := tenant.SettingNamed(setting.Name); {

@@ -188,7 +188,7 @@ func (m *match) group() *instance {
 			stored[i] = lifecycle.Digest(parts[i])
 		}
 	}
-	if in := d.instances[lifecycle.Digest(fmt.Sprintf("%q", parts))]; in != nil { // as up to release 0.3.0
+	if in := d.instances[lifecycle.Digest(fmt.Sprintf("%q", parts))]; in != nil { // as older releases named it
 		return in
 	}
 

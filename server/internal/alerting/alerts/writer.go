@@ -318,7 +318,7 @@ func (e *engine) restore(c *tree.Context) {
 	in := &instance{Machine: lifecycle.Machine{Record: r}, def: d, key: r.Key, path: r.Path, variable: r.Variable, restored: true, labels: r.Labels}
 	in.identity = r.Identity
 	in.storedAt = c.Path
-	if subject, there := e.Tree.Lookup(r.Path); there && r.Subject.IsZero() { // stored by a release up to 0.3.0
+	if subject, there := e.Tree.Lookup(r.Path); there && r.Subject.IsZero() { // stored by an older release
 		r.Subject = subject.ID
 	}
 	if r.Series != nil {

@@ -176,7 +176,7 @@ func (l *Learned) load(ctx context.Context) error {
 		}
 		var m Memo
 		if json.Unmarshal(value, &m) != nil {
-			m = Memo{InUse: true} // release 0.3.0 stores one byte
+			m = Memo{InUse: true} // an older release stores one byte
 		}
 		l.parts[p] = m
 		l.setLapsed(p, m.Expected)

@@ -23,7 +23,7 @@ import (
 const (
 	maxOverrides = 10_000
 	maxDelay     = 366 * 24 * time.Hour
-	// onceCounted had thresholds in release 0.3.0. Settings files that give them must still apply.
+	// onceCounted had thresholds in an older release. Settings files that give them must still apply.
 	onceCounted = "systemd-unit"
 )
 

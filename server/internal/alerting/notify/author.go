@@ -24,7 +24,7 @@ var authorSettings = []string{
 	settingChannel, settingEscalate, settingFallback, settingSeverity, settingPaths, settingDefinitions, settingTags, settingLabels, settingSchedule,
 }
 
-// signRoute records the author. While a cluster has members of 0.3.0, routes have none.
+// signRoute records the author. While a cluster has members that cannot store one, routes have none.
 func (s *Service) signRoute(p *controller.Proposal) error {
 	if err := runas.RefuseGiven(p); err != nil {
 		return err

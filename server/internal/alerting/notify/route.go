@@ -20,7 +20,7 @@ type route struct {
 	paging.Policy
 	path               string
 	within             model.Path    // it matches only alerts that are defined there: its tenant, or the root
-	author             *runas.Author // nil if a release up to 0.3.0 saved it
+	author             *runas.Author // nil if an older release saved it
 	severity           model.Severity
 	paths, definitions []model.Pattern
 	tags, labels       tags.Selector

@@ -27,7 +27,7 @@ const (
 	roundPauseFactor = 4
 	maxRoundPause    = 24 * time.Hour
 
-	// The record has the turns of each channel, by its path. A leader of 0.4.0 would drop it from the
+	// The record has the turns of each channel, by its path. An older leader would drop it from the
 	// module's own space.
 	transferSpace = "notify-transfers"
 	transferKey   = "turns"

@@ -27,7 +27,7 @@ const (
 
 var ruleColumns = []model.Column{{Name: "pattern", Type: model.TypeString}, {Name: "right", Type: model.TypeString}}
 
-// relatedColumn is stored only if a rule uses it, because releases up to 0.3.0 refuse it.
+// relatedColumn is stored only if a rule uses it, because older releases refuse it.
 var relatedColumn = model.Column{Name: "related", Type: model.TypeBool}
 
 func rulesSetting(description string) model.Setting {

@@ -32,7 +32,7 @@ type sessionRecord struct {
 	Expires  time.Time `json:"expires"`
 	Used     time.Time `json:"used"`
 	From     string    `json:"from"`
-	Restore  string    `json:"restore"` // see LastRestore; empty in records of release 0.2.0
+	Restore  string    `json:"restore"` // see LastRestore; empty in records of an older release
 }
 
 // LastRestore identifies the node's latest restore from a backup. A credential that is stored with
@@ -60,8 +60,8 @@ func passwordDigest(hash string) []byte {
 	return sum[:16]
 }
 
-// load resumes the stored sessions, and makes sessions durable from now on. Release 0.2.0 kept its
-// records current only in a cluster, so a single node discards those.
+// load resumes the stored sessions, and makes sessions durable from now on. Records without Restore were
+// kept current only in a cluster, so a single node discards those.
 func (s *sessions) load(ctx context.Context, commits *controller.Commits, clustered bool) error {
 	records := map[string]sessionRecord{}
 	err := s.store.Records(ctx, sessionSpace, "", func(key string, value []byte) error {

@@ -54,7 +54,7 @@ func (t *Tokens) HolderOf(ctx context.Context, hash TokenHash, address string) (
 }
 
 // Expiry returns when the token of a context expires, and how long before that its use should be
-// reported. Release 0.4.0 did not store lifetimes, so its tokens are taken to have the default.
+// reported. An older release did not store lifetimes, so its tokens are taken to have the default.
 func Expiry(token *tree.Context) (at time.Time, notice time.Duration) {
 	lifetime := defaultTokenLifetime
 	if stored := token.SettingNamed(settingLifetime); !stored.IsNone() {

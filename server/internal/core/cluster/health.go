@@ -30,7 +30,7 @@ const (
 )
 
 // OnlyPaths begins a cluster_problem that consists of missing network paths alone. It tells alerting
-// that release 0.4.0 would have raised no alert.
+// that older releases would have raised no alert.
 const OnlyPaths = "network paths are missing: "
 
 // problemsOf says what is wrong with a cluster, and which members differ. Each is empty if there is

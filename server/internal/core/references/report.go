@@ -123,7 +123,7 @@ func Results(notes []Note) []model.Argument {
 	return []model.Argument{{Name: resultName, Value: model.TableValue(table)}}
 }
 
-// Notes decodes a report. It returns false if there is none, as from a release up to 0.3.0.
+// Notes decodes a report. It returns false if there is none, as from an older release.
 func Notes(results []model.Argument) (notes []Note, reported bool) {
 	for _, result := range results {
 		table := result.Value.Table()

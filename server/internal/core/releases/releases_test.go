@@ -172,3 +172,14 @@ func TestReleaseOfAVariable(t *testing.T) {
 		}
 	}
 }
+
+func FuzzRelease(f *testing.F) {
+	f.Add("0.5.0")
+	f.Add("1.-2.03")
+	f.Fuzz(func(t *testing.T, text string) {
+		var r Release
+		if err := r.UnmarshalText([]byte(text)); err == nil && (r <= 0 || r.String() != text) {
+			t.Errorf("%q is read as %s", text, r)
+		}
+	})
+}

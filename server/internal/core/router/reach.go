@@ -12,7 +12,7 @@ import (
 	"banyan/tree"
 )
 
-// Releases up to 0.3.0 ignore a request's restriction, and act with the export's rights. That is
+// Older releases ignore a request's restriction, and act with the export's rights. That is
 // safe if the request stays at its own path, which this node has authorized, or if the caller has
 // the right on all of the owner. Any other request is sent so that those releases refuse it.
 

@@ -187,7 +187,7 @@ func (q *Request) Whole(who access.Principal) []byte {
 		Person: who.Chain.Person.Name, Node: who.Chain.Person.Node, Across: who.Link,
 		Arguments: digestArguments(q.Arguments), DryRun: q.DryRun && len(q.Document) == 0, Extra: q.extra, Document: q.Document,
 	}
-	if q.Confirm { // an owner of 0.4.0 digests it as an unknown field, and may be upgraded before a retry
+	if q.Confirm { // an older owner digests it as an unknown field, and may be upgraded before a retry
 		form.Extra = append([]byte(confirmField), q.extra...)
 	}
 	edits := q.Edits

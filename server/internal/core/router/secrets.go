@@ -12,7 +12,7 @@ import (
 )
 
 // Mirrors do not show whether a secret is set, so a settings file cannot be compared with them alone.
-// The question goes to the owner as a dry run whose edits change nothing. Releases up to 0.3.0
+// The question goes to the owner as a dry run whose edits change nothing. Older releases
 // refuse that as invalid.
 
 // secretColumns are those of the answer: one row for each secret that the caller may set.

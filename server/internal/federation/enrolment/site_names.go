@@ -116,7 +116,7 @@ func (l *Enrolment) isOrWasUsed(ctx context.Context, point model.Path) (bool, er
 	if _, retired, err := l.Store.Record(ctx, spaceRetired, point.String()); err != nil || retired {
 		return retired, err
 	}
-	return l.HasHistory(ctx, point) // releases up to 0.4.0 left no record
+	return l.HasHistory(ctx, point) // older releases left no record
 }
 
 func (l *Enrolment) hasContexts(below model.Path) (found bool) {

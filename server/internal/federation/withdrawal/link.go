@@ -22,7 +22,7 @@ const (
 type answer struct {
 	verdicts       []Verdict
 	exportsChanged bool // if not, it has withdrawn nothing that it owns
-	tooOld         bool // it runs 0.3.0 or earlier, and every verdict is Unchanged
+	tooOld         bool // it cannot be asked, and every verdict is Unchanged
 }
 
 // Confirmed reports for each entry below a mount whether the provider says that it was not withdrawn.
@@ -67,7 +67,7 @@ func (s *Service) ask(ctx context.Context, m *links.Mount, entries []Entry, rela
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 
-	// With a principal and a limit, 0.2.0 and 0.3.0 take it for a request for no series.
+	// With a principal and a limit, older releases take it for a request for no series.
 	l := s.cfg.Links()
 	who := l.PrincipalOf(access.Principal{Chain: access.Chain{Person: access.Person{Name: "history"}}})
 	response, err := l.Hub.AskWithdrawn(ctx, m.Link, &linkv1.HistoryRequest{Principal: who, Export: m.Export, Limit: 1, Withdrawn: q})

@@ -67,7 +67,7 @@ func relay(own, theirs Verdict, held Distance) Verdict {
 	return own
 }
 
-// encodeVerdicts fills in an answer. A consumer of 0.4.0 reads only its retentions.
+// encodeVerdicts fills in an answer. An older consumer reads only its retentions.
 func encodeVerdicts(verdicts []Verdict, answer *linkv1.WithdrawnResponse) {
 	for _, v := range verdicts {
 		retention := linkv1.Retention_RETENTION_KEEP
@@ -83,7 +83,7 @@ func encodeVerdicts(verdicts []Verdict, answer *linkv1.WithdrawnResponse) {
 	}
 }
 
-// decodeVerdict reads the answer for entry i. A provider of 0.4.0 says neither that something is
+// decodeVerdict reads the answer for entry i. An older provider says neither that something is
 // covered or purged, nor who has withdrawn it.
 func decodeVerdict(answer *linkv1.WithdrawnResponse, i int, ownedByProvider bool) Verdict {
 	is := func(flags []bool) bool { return i < len(flags) && flags[i] }

@@ -20,7 +20,7 @@ import (
 
 const (
 	roundEvery = 10 * time.Second
-	// recheckEvery catches a change further down that no node on the way has passed on, as 0.4.0 does not.
+	// recheckEvery catches a change further down that no node on the way has passed on, as older ones do not.
 	recheckEvery = 24 * time.Hour
 )
 

@@ -150,7 +150,7 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 	if j.change, j.next = c.Change, (time.Time{}); key == "" {
 		return
 	}
-	if j.Stored.IsZero() { // as 0.2.0 wrote it
+	if j.Stored.IsZero() { // as an older release wrote it
 		j.Stored = j.Done
 	}
 	if _, _, j.next = backlog(schedule, now.In(zone), now); !j.retry.After(now) || changed || j.onlyDeferred {

@@ -29,7 +29,7 @@ const (
 	resultSources  = "sources"
 	resultOrigin   = "origin"
 	resultWithheld = "withheld"
-	// relayed is an argument that only a node can add, and that one of 0.2.0 refuses. So a request
+	// relayed is an argument that only a node can add, and that an older one refuses. So a request
 	// that has it has passed no node that would skip the check.
 	relayed = "relayed"
 )

@@ -4,7 +4,7 @@ import "strings"
 
 // The buckets of native histograms differ between senders and over time, so a sum by le or a rate of
 // their series is wrong. They are therefore stored with neither the suffix nor the label of classic
-// buckets: remote stores and nodes of release 0.4.0, which cannot align them, do not select them.
+// buckets: remote stores and older nodes, which cannot align them, do not select them.
 const (
 	// Label marks the bucket series of a native histogram. Its value is a Form.
 	Label = "banyan_histogram"

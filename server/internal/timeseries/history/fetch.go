@@ -144,7 +144,7 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 		return h.Fetch(ctx, who, &coarser)
 	}
 
-	// Buffers, copies and owners of 0.4.0 have yet to be thinned.
+	// Buffers, copies and older owners have yet to be thinned.
 	for i := 0; i < len(out) && !q.Counted; i++ {
 		out[i].Points = q.Steps.Thin(out[i].Points)
 	}

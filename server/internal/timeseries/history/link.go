@@ -20,7 +20,7 @@ const (
 	askWithin = 10 * time.Second
 	// servedAtOnce is how many requests of one link are worked on; the others wait.
 	servedAtOnce = 8
-	// linkRevision is the revision of the history messages. That of 0.2.0 is 0.
+	// linkRevision is the revision of the history messages. The first was 0.
 	linkRevision = 1
 )
 

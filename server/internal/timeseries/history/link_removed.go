@@ -16,7 +16,7 @@ import (
 // maxUnitBytes bounds the unit that a provider names for a removed series.
 const maxUnitBytes = 256
 
-// askRemoved lists the removed series below a path of a mount. A provider of 0.2.0 has none.
+// askRemoved lists the removed series below a path of a mount. An older provider has none.
 // unlisted is as in Unlisted.
 func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below model.Path) (found []Removed, partial bool, unlisted []model.Path, err error) {
 	link, peer, known := h.cfg.Links().Provider(point.Link)

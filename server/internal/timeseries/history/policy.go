@@ -237,7 +237,7 @@ type storage struct{ controller.Passive }
 func (storage) Check(_ context.Context, p *controller.Proposal) error {
 	bytes := p.After("max_bytes").Int64()
 	for i, s := range p.Settings {
-		// It is reset instead: to a cluster's member of release 0.2.0, a stored 0 would leave no space.
+		// It is reset instead: to an older member of a cluster, a stored 0 would leave no space.
 		if s.Name == "max_bytes" && bytes == 0 {
 			p.Settings[i].Value = model.Value{}
 		}

@@ -14,12 +14,12 @@ import (
 
 // The settings of a pushed series. No metric's name has a dot.
 const (
-	// SettingLabels holds its labels as release 0.2.0 reads them: none has the name of a built-in one.
+	// SettingLabels holds its labels as an older release reads them: none has the name of a built-in one.
 	SettingLabels = devices.SettingSeriesLabels
 	// SettingSent holds them as they were sent, if that differs.
 	SettingSent = "series.sent"
 	// SettingStandard has as its default the name that OpenTelemetry's specification gives its metric.
-	// Release 0.4.0 ignores it, and so goes on using MetricName.
+	// An older release ignores it, and so goes on using MetricName.
 	SettingStandard = "series.standard"
 )
 
@@ -36,7 +36,7 @@ func isSeries(kind string) bool {
 }
 
 // MetricName returns the Prometheus name of a pushed or scraped metric, and nothing for any other
-// schema. What release 0.2.0 has scraped has none.
+// schema. What an older release has scraped has none.
 func MetricName(schema *model.Schema) string {
 	if !isSeries(schema.Kind) {
 		return ""

@@ -88,7 +88,7 @@ func metricOf(schema *model.Schema, variable string) (name string, released bool
 }
 
 // storedMetricOf returns the Prometheus name of a variable, or none. released is false for one that is
-// newer than release 0.2.0, and so only has that name.
+// newer than releases.PrometheusNames, and so only has that name.
 func storedMetricOf(schema *model.Schema, variable string) (name string, released bool) {
 	family := history.MetricName(schema)
 	if family == "" || schema.Kind == archive.KindReceived {

@@ -31,7 +31,7 @@ type naming struct {
 	dropsTarget   bool // without or ignoring names job or instance
 
 	owned   map[string]bool // built-in labels that the query or its metrics use for something else
-	all     bool            // it is written for Banyan's labels, and gets them as in release 0.2.0
+	all     bool            // it is written for Banyan's labels, and gets them as before releases.PrometheusNames
 	clashes map[target]bool // that have series with the same labels from several sources
 }
 

@@ -18,7 +18,7 @@ import (
 type mode int
 
 const (
-	asVariables mode = iota // like any other variable, as in release 0.2.0
+	asVariables mode = iota // like any other variable, as before releases.PrometheusNames
 	asMetrics               // with their Prometheus names and labels
 	asRenamed               // as asMetrics, but only those whose variables have another name
 )
@@ -73,7 +73,7 @@ func selectorOf(matchers []*labels.Matcher) selector {
 }
 
 // floatSelectorsOf returns the ways to read some matchers. The first that finds anything counts: without
-// the setting, a metric's name is still understood where release 0.2.0 had no result.
+// the setting, a metric's name is still understood where the old names have no result.
 func (e *Engine) floatSelectorsOf(matchers []*labels.Matcher) []*selector {
 	s := new(selectorOf(matchers))
 	if e.prometheusNames() {
@@ -149,7 +149,7 @@ func (s *selector) variablesOf(schema *model.Schema) []pick {
 	return found
 }
 
-// prefersVariable reports whether a query is written for the labels of release 0.2.0, where a series
+// prefersVariable reports whether a query is written for the old labels, where a series
 // with these labels of its own matches under both of its names.
 func (s *selector) prefersVariable(own map[string]string) bool {
 	return slices.ContainsFunc(builtIn, func(name string) bool {

@@ -51,7 +51,7 @@ type series struct {
 	latest model.Sample // as it was published
 	active bool         // it has not ended
 	listed bool         // targets has noted it as stale
-	// released is set if release 0.2.0 made its context, which does not say how the series was sent.
+	// released is set if an older release made its context, which does not say how the series was sent.
 	released bool
 	identity
 }
@@ -181,14 +181,6 @@ func (x *index) place(below model.Path, key wire.Key, taken map[model.Path]bool)
 		}
 	}
 	return path, title, err
-}
-
-// released returns the series that release 0.2.0 stored for a key that is unknown, or nil.
-func (x *index) released(key wire.Key) *series {
-	if old := x.series[key.AsVariable()]; old != nil && old.released && key.HasASCIIName() {
-		return old
-	}
-	return nil
 }
 
 func labelsSetting(name string, labels map[string]string) store.Setting {

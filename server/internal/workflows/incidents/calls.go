@@ -144,7 +144,7 @@ func (c *caller) callFor(ctx context.Context, in *index.Stored, a *alerts.Alert)
 		call.Labels[labelCall] = timeline.Digest(in.Round, in.Escalation.Arrived)
 	case !in.Waits(), !projected.Waits():
 
-	// Release 0.4.0 has acknowledged the call of an incident that was merged or escalated.
+	// An older release has acknowledged the call of an incident that was merged or escalated.
 	case in.Called == 0:
 		passedOn := len(c.all.Including(in.ID)) > 0 || in.Escalation.Tier > 0
 		call.Active = in.Tier() == 0 && !passedOn

@@ -63,7 +63,7 @@ var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing"
 
 // Definitions are the definitions that every node has. They apply to own contexts only, since a
 // mounted node raises these alerts itself. Their delays outlast a restart of the other end.
-// They use only settings that release 0.2.0 has: one of its members may lead a cluster that is being
+// They use only settings that the first release with alerts has: its member may lead a cluster that is being
 // upgraded, and would stop at a setting that it does not know. Each needs an entry in RaisedWhen.
 var Definitions = map[string]map[string]model.Value{
 	"link-down": {
@@ -212,7 +212,7 @@ var Definitions = map[string]map[string]model.Value{
 		"delay": model.Duration(time.Minute), "close_after": model.Duration(0),
 	},
 	External: {"close_after": model.Duration(0)},
-	// Its watch and its condition are not used. They make it a valid definition for release 0.2.0.
+	// Its watch and its condition are not used. They make it a valid definition for older releases.
 	Checks: {"watch": model.String("/checks:none"), "when": model.String("false"), "flap_count": model.Int64(10)},
 }
 

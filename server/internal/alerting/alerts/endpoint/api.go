@@ -270,13 +270,6 @@ func (s *Server) RequestOf(a *index.Alert, action *lifecycle.Action) router.Requ
 	return q
 }
 
-// takesStage asks the owner's schema, since a release refuses a parameter that it does not know.
-// Acknowledging has it since 0.3.0, and shelving since the release after that.
-func takesStage(s *model.Schema, action string) bool {
-	i := s.FunctionIndex(action)
-	return i >= 0 && slices.ContainsFunc(s.Functions[i].Parameters, func(f model.Field) bool { return f.Name == lifecycle.ParameterStage })
-}
-
 // ActOnAlert sends an action to the alert's owner, through the durable queue if that is another node.
 func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*apiv1.ActOnAlertResponse, error) {
 	now := s.Now()

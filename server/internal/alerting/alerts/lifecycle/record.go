@@ -203,9 +203,6 @@ type End struct {
 	Reason    string     `json:"reason,omitempty"`    // empty if its input recovered
 }
 
-// withdrawnIn020 are the reasons with which release 0.2.0 clears an alert that did not recover.
-var withdrawnIn020 = []string{"its definition was removed", "its definition was disabled", "it is no longer watched"}
-
 // End returns how the occurrence ended, or the zero value while it is active and open.
 func (r *Record) End() End {
 	if r.Active && r.Open() {
@@ -218,7 +215,7 @@ func (r *Record) End() End {
 		end.Reason = "cleared by " + e.By + ": " + e.Text
 	case e.By != "":
 		end.Reason = "cleared by " + e.By
-	case r.Basis == "" && r.ClosedAt == r.ClearedAt && slices.Contains(withdrawnIn020, e.Text):
+	case r.Basis == "" && r.ClosedAt == r.ClearedAt && slices.Contains(legacyWithdrawals, e.Text):
 		end.Withdrawn = true
 	}
 	return end

@@ -31,7 +31,7 @@ func (s Shelf) covers(r *Record) bool {
 	return r.Severity <= s.Severity && !dataIsBack
 }
 
-// shelf returns the record's Shelf. Releases up to 0.3.0 store only ShelvedUntil, which then covers
+// shelf returns the record's Shelf. Older releases store only ShelvedUntil, which then covers
 // the given severity.
 func (r *Record) shelf(severity model.Severity) Shelf {
 	if r.Shelf.Until == 0 && r.ShelvedUntil != 0 {

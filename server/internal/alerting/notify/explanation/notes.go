@@ -35,7 +35,7 @@ func DeliveryNote(route model.ContextID, d Delivery) (text string, fields []mode
 	return fmt.Sprintf("%s notification to %s: %s (%s)", d.Event, d.Channel, d.Outcome, d.Detail), fields
 }
 
-// deliveryLine matches that text, which is all that releases up to 0.3.0 record.
+// deliveryLine matches that text, which is all that older releases record.
 var deliveryLine = regexp.MustCompile(`(?s)^(\S+) notification to (?:(` + userPattern + `) through )?(\S+): (\S+) \((.*?)\)?$`)
 
 // UnsentNote is the timeline entry for an alert that a route has not sent. Its text mentions no

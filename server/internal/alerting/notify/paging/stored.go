@@ -10,7 +10,7 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// storedEntry is the stored form of an Entry, or of a closure. Releases up to 0.3.0 read and write
+// storedEntry is the stored form of an Entry, or of a closure. Older releases read and write
 // it too, and lead a cluster in turns with later ones during an upgrade. So their fields keep their
 // meaning, and an added field only refines them: an older leader drops it.
 type storedEntry struct {
@@ -45,7 +45,7 @@ type storedEntry struct {
 	UnknownShown bool           `json:"unknown_shown,omitempty"`
 	Again        bool           `json:"again,omitempty"`
 
-	// Added after 0.3.0.
+	// Added with releases.OutageSummaries.
 	DoneFor  Reason     `json:"done_for,omitempty"`
 	HeldFor  Reason     `json:"held_for,omitempty"`
 	AgainFor Reason     `json:"again_for,omitempty"`
@@ -54,7 +54,7 @@ type storedEntry struct {
 	Site     model.Path `json:"site,omitzero"`
 	Began    time.Time  `json:"began,omitzero"`
 
-	// Added after 0.4.0, and used only once no member runs that release.
+	// Added with releases.RoutesReachSomebody, and used only once all members have that.
 	Unmarked bool       `json:"unmarked,omitempty"`
 	Deferred []Deferral `json:"deferred,omitempty"`
 }
@@ -126,7 +126,7 @@ func (s *storedEntry) sent() Sent {
 		Severity: s.Told, Worsened: s.ToldWorse, Severities: s.Announced, Chain: s.Chain, Folded: s.Folded,
 		Unmarked: s.Unmarked, Deferred: s.Deferred,
 	}
-	if !s.First.IsZero() && s.Told == 0 { // stored by release 0.2.0
+	if !s.First.IsZero() && s.Told == 0 { // stored by an older release
 		sent.Severity = s.Alert.Level()
 		sent.Severities = []string{s.Alert.Severity}
 	}

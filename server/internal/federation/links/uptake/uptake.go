@@ -175,7 +175,7 @@ func (l *Tracker) peerFacts(ctx, asking context.Context, c *tree.Context, check 
 		return p
 	}
 
-	// Releases up to 0.3.0 do not report, but their settings tell the same.
+	// Older releases do not report, but their settings tell the same.
 	if end := l.peersEnd(c); end != nil {
 		p.mounted, p.tooOld = true, end.Schema.SettingIndex(links.SettingPeerMembers) < 0
 		p.Follows, p.Known = end.SettingNamed(links.SettingFollowMembers).Bool(), links.SplitAddresses(end.SettingNamed(links.SettingAddresses).Text())

@@ -15,7 +15,7 @@ type peerFacts struct {
 	dialled  bool // by this node
 	provider bool
 	line     peering.State
-	old      bool // it has answered as releases up to 0.3.0 do
+	old      bool // it has answered as older releases do
 	mounted  bool // Follows and Known were read from the peer's mounted settings
 	tooOld   bool // to learn addresses
 }
@@ -54,7 +54,7 @@ func (p *peerFacts) judge(announced []string, check bool) verdict {
 	case !p.connected():
 		return verdict{false, "offline", "the link is " + cmp.Or(string(p.line), "not running") + "; it must connect once at an address that it knows"}
 	case p.old && !p.mounted:
-		return verdict{false, "unconfirmed", "it runs 0.3.0 or earlier, which does not confirm addresses; look at the link's peer_members there, or upgrade it"}
+		return verdict{false, "unconfirmed", "it runs " + oldReleases + ", which does not confirm addresses; look at the link's peer_members there, or upgrade it"}
 	case slices.ContainsFunc(announced, peering.IsLocalAddress):
 		return verdict{false, "pending", "it has not stored " + missing + "; a peer on another machine ignores loopback and link-local addresses"}
 	}
@@ -66,7 +66,7 @@ func (p *peerFacts) judgeReach(announced []string, check bool) verdict {
 	unreached := lacking(announced, p.Reached)
 	switch {
 	case !check && p.old:
-		return verdict{true, "learned", "it runs 0.3.0 or earlier, and forgets an address that is no longer announced, even the one in use"}
+		return verdict{true, "learned", "it runs " + oldReleases + ", and forgets an address that is no longer announced, even the one in use"}
 	case !check:
 		return verdict{true, "learned", ""}
 	case p.Checked && unreached == "":
@@ -76,7 +76,7 @@ func (p *peerFacts) judgeReach(announced []string, check bool) verdict {
 	case !p.connected():
 		return verdict{false, "unchecked", "it has learned the addresses, but is not connected"}
 	case p.old:
-		return verdict{false, "unchecked", "it has learned the addresses, but runs 0.3.0 or earlier, which cannot try them"}
+		return verdict{false, "unchecked", "it has learned the addresses, but runs " + oldReleases + ", which cannot try them"}
 	case !p.provider:
 		return verdict{false, "unchecked", "it has learned the addresses, but a consumer cannot be asked to try them"}
 	}

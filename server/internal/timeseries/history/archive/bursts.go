@@ -87,7 +87,7 @@ func (a *Archive) Bursts() (keys []Key) {
 }
 
 // doubtfulSameTime returns Result.SameTime for ordered points. Readings that share a time are stored a
-// millisecond apart, as release 0.3.0 stored them too.
+// millisecond apart, as an older release stored them too.
 func (a *Archive) doubtfulSameTime(key Key, points []Point) int64 {
 	isMetric := key.Via == disk.ViaReceiver || key.Kind == devices.KindScraped || key.Kind == devices.KindScrapeTarget
 	if isMetric { // a second value for a time has always been rejected

@@ -46,7 +46,7 @@ type storedLog struct {
 	Path   uint64
 	Via    model.NodeID
 	Schema int
-	// Data has the records of the log, unless Columns has its points. 0.3.0 knows only Data.
+	// Data has the records of the log, unless Columns has its points. An older release knows only Data.
 	Data, Columns []byte
 }
 

@@ -15,7 +15,7 @@ func ExactKeyOf(name string, labels []Label) (Key, error) {
 	return keyOf(name, labels, buckets.StoredMetric, buckets.StoredLabel)
 }
 
-// Folded is the key that release 0.4.0 gives a series, which has only ASCII in its names.
+// Folded is the key that an older release gives a series, which has only ASCII in its names.
 type Folded struct {
 	Key   Key
 	Lossy bool // it lacks a label

@@ -54,21 +54,6 @@ func (k Key) Split() (name string, labels map[string]string) {
 // reserved are the labels that queries give every variable.
 var reserved = []string{"kind", "node", "node_id", "path"}
 
-// AsVariable returns the key as release 0.2.0 has it: the name is that of a variable, which has no
-// colons, and a label with a reserved name has the prefix exported_.
-func (k Key) AsVariable() Key {
-	name, all := k.Split()
-	var labels []Label
-	for label, value := range all {
-		if !slices.Contains(reserved, label) {
-			labels = append(labels, Label{label, value})
-		} else if all["exported_"+label] == "" {
-			labels = append(labels, Label{"exported_" + label, value})
-		}
-	}
-	return join(plain(name), labels, len(k))
-}
-
 // KeyOf validates a series. Names are reduced to letters, digits, underscores and, in that of the
 // metric, colons. Empty labels are dropped. Of two labels with one name the first counts. It reorders labels.
 func KeyOf(name string, labels []Label) (Key, error) {
@@ -153,7 +138,7 @@ func (s *Series) SharesPoint(other *Series) bool {
 type Options struct {
 	// Standard follows OpenTelemetry's specification for Prometheus.
 	Standard bool
-	// Restriction, unless empty, rejects what release 0.4.0 did, and says how to have that stored.
+	// Restriction, unless empty, rejects what an older release did, and says how to have that stored.
 	Restriction string
 }
 
@@ -209,7 +194,7 @@ func (b *Batch) addNamed(name, unit string, labels []Label, samples []Sample, na
 		return
 	}
 	key, folded, err := KeysOf(name, labels)
-	if err != nil && folded != nil && b.IsRestricted() { // release 0.4.0 has room for it
+	if err != nil && folded != nil && b.IsRestricted() { // an older release has room for it
 		key, folded, err = folded.Key, nil, nil
 	}
 	if err != nil {

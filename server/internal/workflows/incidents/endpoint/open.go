@@ -69,7 +69,7 @@ func (v *view) openAt(ctx context.Context, root model.Path, q *apiv1.OpenInciden
 	if !there || !controller.Sees(v.decider, v.who, &folder) {
 		return "", &model.Error{
 			Kind: model.KindDenied, Detail: "you cannot open an incident at " + root.String(),
-			Remedy: "a node must be there that is newer than 0.3.0, and you need operate on its /incidents/**, or operate+related on the first alert's device",
+			Remedy: "a node must be there that is newer than " + lastWithoutIncidents + ", and you need operate on its /incidents/**, or operate+related on the first alert's device",
 		}
 	}
 

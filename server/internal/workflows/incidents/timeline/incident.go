@@ -40,7 +40,7 @@ type Record struct {
 	Group  string     `json:"group,omitempty"` // a digest of that policy and what it grouped by
 
 	// Called is when a user last opened it, reopened it or raised its severity. It is zero if a policy
-	// or an alert has opened it, and in a record that release 0.4.0 wrote.
+	// or an alert has opened it, and in a record that an older release wrote.
 	Called model.Time `json:"called,omitempty"`
 	// Raised means that nobody has responded since a user raised its severity.
 	Raised bool `json:"raised,omitempty"`

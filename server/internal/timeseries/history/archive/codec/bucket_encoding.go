@@ -9,7 +9,7 @@ import (
 	"banyan/server/internal/timeseries/history/archive/rollup"
 )
 
-// EncodeBuckets encodes rollups as release 0.2.0 does, without the fields that it lacks.
+// EncodeBuckets encodes rollups in their first format, without the fields that were added later.
 func EncodeBuckets(buckets []Bucket) []byte {
 	to := AppendTimes(binary.AppendUvarint(nil, uint64(len(buckets))), buckets)
 	for _, b := range buckets {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 
@@ -16,7 +15,7 @@ import (
 // the type that they had, and a block in the other one begins with otherTypeMark.
 const (
 	otherTypeMark = 0 // the encoding begins with the number of points, and no block is empty
-	// mixedVersion is the schema version of a file with such a series, which 0.3.0 would misread.
+	// mixedVersion is the schema version of a file with such a series, which an older release would misread.
 	mixedVersion = 4
 )
 
@@ -63,28 +62,6 @@ func decodeSamples(data []byte, stored, wanted model.Type) ([]Point, error) {
 	stored, data = typeOfBlock(data, stored)
 	points, err := codec.DecodePoints(stored, data, BlockRows)
 	return codec.Retype(points, stored, wanted), err
-}
-
-// joinRetyped makes one series of the two that releases up to 0.3.0 have for a variable whose type
-// was changed.
-func (tx *Tx) joinRetyped(ctx context.Context) error {
-	const pairs = `SELECT iif(a.last > b.last, a.key, b.key) FROM series a
-		JOIN series b ON b.key = replace(a.key, ' int64 ', ' float64 ') WHERE instr(a.key, ' int64 ')`
-	var newer []Key
-	var text string
-	err := EachRow(ctx, tx, pairs, nil, []any{&text}, func() error {
-		if key, err := ParseKey(text); err == nil {
-			newer = append(newer, key)
-		}
-		return nil
-	})
-
-	for i := 0; i < len(newer) && err == nil; i++ {
-		if err = tx.joinOlder(ctx, newer[i]); errors.Is(err, codec.ErrDamaged) {
-			err = nil // they stay apart, and the file opens
-		}
-	}
-	return err
 }
 
 func (tx *Tx) joinOlder(ctx context.Context, key Key) error {

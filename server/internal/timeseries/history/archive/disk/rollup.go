@@ -131,7 +131,7 @@ func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) er
 
 	var tail []Bucket
 	err := rollups.replace(ctx, tx, s.ID, from, codec.EndOfTime, func(old []Bucket) []Bucket {
-		// Later ones were made by release 0.2.0.
+		// Later ones were made by an older release.
 		all := append(rollup.Fold(old[:codec.FirstFrom(old, s.rolled+1)], buckets[0], Hour), buckets[1:]...)
 		if merging {
 			tail = all[len(all)-1:] // its hour is not over

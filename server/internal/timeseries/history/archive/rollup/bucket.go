@@ -21,7 +21,7 @@ type Bucket struct {
 
 	Holds bool // the last point is a good sample
 	Gap   bool // the period has a point that is not
-	// Estimated is set if release 0.2.0 made the rollup, if it was changed after its samples were
+	// Estimated is set if an older release made the rollup, if it was changed after its samples were
 	// deleted, if it was cut out of a longer one, or if it has incomplete results of a recording rule.
 	Estimated bool
 }
@@ -153,23 +153,6 @@ func (b Bucket) split(at int64) (early, late Bucket) {
 	early.hold(b.Mean(), int64(held*float64(early.LastTime-early.Begin)))
 	late.hold(b.Mean(), int64(held*float64(late.LastTime-late.Begin)))
 	return early, late
-}
-
-// Estimate fills in what a rollup of release 0.2.0 lacks, as if its samples were evenly spread.
-func (b *Bucket) Estimate() {
-	b.Begin, b.Estimated = b.LastTime, true
-	if b.Count == 0 {
-		return
-	}
-	if !b.Holds {
-		b.Last = b.Max
-	}
-	if b.Count > 1 || !b.Holds {
-		b.Begin = b.Time
-	}
-	b.First, b.FirstTime, b.ReadTime = b.Min, b.Begin, b.LastTime
-	b.Increase = b.Max - b.Min + Rise(b.Max, b.Last)
-	b.hold(b.Sum/float64(b.Count), b.LastTime-b.Begin)
 }
 
 // Erase applies a deletion to a rollup without samples that has points outside the range. If it has

@@ -60,14 +60,6 @@ func (p Periods) spread(previous Bucket, buckets []Bucket, now int64) {
 	}
 }
 
-// Estimate completes the buckets of a read of release 0.2.0, and marks them as estimated.
-func Estimate(buckets []Bucket, step, now int64) {
-	for i := range buckets {
-		buckets[i].Estimate()
-	}
-	Periods{Step: step}.spread(Bucket{}, buckets, now)
-}
-
 // Fill returns a bucket for each period from the one that contains from, until just before until,
 // which should not be in the future. The buckets are those of a Collector.
 //

@@ -18,7 +18,7 @@ type Run struct {
 	Known int64 // the highest number that any member is known to have
 	// Closed says that the leader has stopped, so that Known is final.
 	Closed bool
-	// Earlier marks what a member stored before it copied history: as a single node, or under 0.2.0.
+	// Earlier marks what a member stored before it copied history: as a single node, or under an older release.
 	// It counts as one frame, which no log has, and its gaps are stored in its series.
 	Earlier bool
 	Own     bool // this member recorded it

@@ -79,7 +79,7 @@ func (l *Log) replay(ctx context.Context) error {
 }
 
 // correctedRun is no run. Its row in replica_synced says that the corrections of all logged frames
-// were stored. Release 0.3.0 logs them without storing them, and deletes that row when it starts.
+// were stored. An older release logs them without storing them, and deletes that row when it starts.
 const correctedRun = -1
 
 // replayCorrections stores those that this member has ignored before it was upgraded.

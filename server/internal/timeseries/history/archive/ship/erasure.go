@@ -11,7 +11,7 @@ import (
 
 const (
 	// An erasure's Key is erasureMark and then the sorted identities in hex, because it is stored for
-	// good and must name nothing. Members up to 0.3.0 pass it on, and delete nothing.
+	// good and must name nothing. Older members pass it on, and delete nothing.
 	erasureMark  = "erase:"
 	identityText = 2 * 16
 	// keptFrames is how many of the newest frames an erasure rewrites. It drops the others, and a

@@ -45,7 +45,7 @@ type Point struct {
 	Bits  uint64
 	Text  string
 	Code  uint16
-	Float bool // never set, since 0.3.0 would ignore it
+	Float bool // never set, since an older release would ignore it
 }
 
 // Part is an addition to one series.
