@@ -110,8 +110,8 @@ var table = []Row{
 		Sentence: "The node passes [upgrades](reference/fleet-upgrades.md) on to the sites below it only if it has a key for upgrades itself.",
 	},
 	MQTTAvailability: {
-		Release: v050, Effect: KeptByNode, Imposed: true,
-		Sentence: "A topic or a field such as `online` is plain data, and does not say that an MQTT device [is down](reference/mqtt-availability.md).",
+		Release: v050, Effect: KeptByNode, Imposed: true, Kinds: []string{"mqtt-broker"}, Settings: []string{"plain_data"}, Old: model.String("#"),
+		Sentence: "A message such as `offline` at the broker is [plain data](reference/mqtt-availability.md#plain-data), and does not say that a device is down.",
 	},
 	MQTTDevicesDown: {
 		Release: v050, Effect: NewFindings,
