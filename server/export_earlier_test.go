@@ -10,7 +10,7 @@ import (
 func TestContextWithEarlierDefaultsIsExported(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
-	putSeries(t, n.Node, "/metrics/old", *n.kinds["metrics-receiver"].Earlier[0])
+	putSeries(t, n.Node, "/metrics/old", *n.kinds["metrics-receiver"].Earlier)
 	stream, err := n.api(n.token).Export(t.Context(), &apiv1.ExportRequest{Path: "/metrics/old"})
 	if err != nil {
 		t.Fatal(err)

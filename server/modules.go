@@ -286,7 +286,7 @@ func (n *Node) env() controller.Env {
 	return controller.Env{
 		Name: n.cfg.Name, ID: n.ID(), Dir: n.cfg.Data, Version: n.cfg.Version, Started: n.started, Now: n.cfg.Now,
 		Log: n.log, Tree: n.tree, Subjects: n.subjects, Store: n.store, Commits: n.commits, Kinds: n.kinds, Cluster: cluster.Of(n.term),
-		Releases: n.releases,
+		Releases: n.releases, Origin: controller.Origin(n.releases.History().Origin()),
 	}
 }
 
@@ -300,7 +300,7 @@ func (n *Node) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 func (n *Node) register(context.Context) error {
 	n.modules = n.list()
 	for _, m := range n.modules {
-		if err := n.kinds.Declare(m.Kinds, n.releases); err != nil {
+		if err := controller.DeclareKinds(n.kinds, m.Kinds, n.releases); err != nil {
 			return fmt.Errorf("module %s: %w", m.Name, err)
 		}
 		if m.Observe != nil {

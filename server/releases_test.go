@@ -188,13 +188,13 @@ func TestEachNodeKeepsItsOwnDefaultThroughAFurtherRelease(t *testing.T) {
 			history = history.With(releases.Run{Release: mustRelease(t, release)})
 		}
 		kinds := controller.Kinds{}
-		if err := kinds.Declare([]controller.Declaration{{Schema: *withDefault(madeUp)}}, releases.NewNode(history, rows)); err != nil {
+		if err := controller.DeclareKinds(kinds, []controller.Declaration{{Schema: *withDefault(madeUp)}}, releases.NewNode(history, rows)); err != nil {
 			t.Fatal(err)
 		}
 
 		schema := c.stored
 		for start := range 2 {
-			schema = kinds["route"].SchemaAfter(schema)
+			schema = kinds["route"].SchemaFor(schema)
 			if got := schema.Settings[at].Default; !got.Equal(c.want) {
 				t.Errorf("after %q, start %d: the default is %v, want %v", c.ran, start+1, got, c.want)
 			}

@@ -20,7 +20,7 @@ func (n *Node) hasOtherSchema(c *tree.Context) bool {
 
 // schemaNow returns the schema that an own context of a known kind has in this version.
 func (n *Node) schemaNow(c *tree.Context) *model.Schema {
-	return n.kinds[kindNow(c)].SchemaAfter(c.Schema)
+	return n.kinds[kindNow(c)].SchemaFor(c.Schema)
 }
 
 // kindNow returns the kind that an own context has in this version. A built-in folder of an earlier

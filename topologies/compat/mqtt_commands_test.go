@@ -47,7 +47,7 @@ var mqttCommands = map[string]mqttCommand{
 func TestMQTTCommandsEqualTheReleases(t *testing.T) {
 	release, current := versions(t)
 	n := newNode(t, release, "site")
-	if !strings.Contains(n.cli("kinds"), "mqtt-broker") {
+	if !release.has(t, "kinds") || !strings.Contains(n.cli("kinds"), "mqtt-broker") {
 		t.Log("this release has no broker")
 		return
 	}

@@ -9,7 +9,7 @@ import (
 // addEarlierDefaults spells out the settings whose defaults a release has changed, since a driver knows
 // only today's.
 func (h *Hub) addEarlierDefaults(to devices.Settings, c *tree.Context) {
-	for _, name := range h.all[c.Schema.Kind].ChangedDefaults {
+	for _, name := range h.all[c.Schema.Kind].ChangedDefaults() {
 		to[name] = c.SettingNamed(name)
 	}
 }
@@ -18,7 +18,7 @@ func (h *Hub) addEarlierDefaults(to devices.Settings, c *tree.Context) {
 // the device has them. The kinds with such defaults have no shapes.
 func (h *Hub) keepDefaults(bound, wanted *model.Schema) *model.Schema {
 	if kind := h.all[wanted.Kind]; kind.Earlier != nil && wanted.Hash == kind.Schema.Hash {
-		return kind.SchemaAfter(bound)
+		return kind.SchemaFor(bound)
 	}
 	return wanted
 }

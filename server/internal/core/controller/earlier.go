@@ -22,8 +22,8 @@ func (k *Kind) addEarlier(declared model.Schema, sets []map[string]model.Value) 
 				return model.Errorf(model.KindInternal, "the kind %s lacks the setting %s, whose default has changed", schema.Kind, name)
 			}
 			schema.Settings[at].Default = value
-			if !slices.Contains(k.ChangedDefaults, name) {
-				k.ChangedDefaults = append(k.ChangedDefaults, name)
+			if !slices.Contains(k.changedDefaults, name) {
+				k.changedDefaults = append(k.changedDefaults, name)
 			}
 		}
 
@@ -31,27 +31,31 @@ func (k *Kind) addEarlier(declared model.Schema, sets []map[string]model.Value) 
 		if err != nil {
 			return err
 		}
-		k.Earlier = append(k.Earlier, encoded)
+		k.earlier = append(k.earlier, encoded)
+		k.Earlier = k.earlier[0]
 	}
 	return nil
 }
 
-// SchemaAfter returns the schema that this version gives a context which has the schema stored: the
+// SchemaFor returns the schema that this version gives a context which has the schema stored: the
 // oldest one that changes none of its defaults.
-func (k Kind) SchemaAfter(stored *model.Schema) *model.Schema {
-	for _, earlier := range k.Earlier {
+func (k Kind) SchemaFor(stored *model.Schema) *model.Schema {
+	for _, earlier := range k.earlier {
 		differs := func(name string) bool {
 			at := stored.SettingIndex(name)
 			return at >= 0 && !stored.Settings[at].Default.Equal(earlier.Settings[earlier.SettingIndex(name)].Default)
 		}
-		if !slices.ContainsFunc(k.ChangedDefaults, differs) {
+		if !slices.ContainsFunc(k.changedDefaults, differs) {
 			return earlier
 		}
 	}
 	return k.Schema
 }
 
-// IsEarlier reports whether a schema is one of Earlier.
+// IsEarlier reports whether a schema is that of the kind with earlier defaults.
 func (k Kind) IsEarlier(s *model.Schema) bool {
-	return slices.ContainsFunc(k.Earlier, func(earlier *model.Schema) bool { return earlier.Hash == s.Hash })
+	return slices.ContainsFunc(k.earlier, func(earlier *model.Schema) bool { return earlier.Hash == s.Hash })
 }
+
+// ChangedDefaults names the settings whose earlier defaults a context can keep. The caller must not change the list.
+func (k Kind) ChangedDefaults() []string { return k.changedDefaults }

@@ -109,10 +109,12 @@ func (Passive) Write(context.Context, *tree.Context, string, model.Value) error 
 type Kind struct {
 	Schema     *model.Schema
 	Controller Controller
-	// Earlier has Schema with the defaults of earlier releases, the oldest first, and ChangedDefaults
-	// names the settings in which they differ. Both come from the table of releases.
-	Earlier         []*model.Schema
-	ChangedDefaults []string
+	// Earlier is Schema with the oldest defaults that a context of this node can keep, or nil if it can keep none.
+	Earlier *model.Schema
+	// earlier has one such schema for each release that has changed a default, the oldest first, and
+	// changedDefaults names the settings in which they differ. Both come from the table of releases.
+	earlier         []*model.Schema
+	changedDefaults []string
 	// Fixed means that users cannot create or remove contexts of this kind.
 	Fixed bool
 	// Whole means that the descendants of such a context are part of it, and are removed with it.
@@ -151,8 +153,11 @@ func (k Kinds) Add(schema model.Schema, kind Kind) error {
 	return nil
 }
 
-// Declare adds the kinds of a module.
-func (k Kinds) Declare(kinds []Declaration, node *releases.Node) error {
+// Declare adds the kinds of a module, as a new node has them.
+func (k Kinds) Declare(kinds []Declaration) error { return DeclareKinds(k, kinds, nil) }
+
+// DeclareKinds adds the kinds of a module, with the earlier defaults that their contexts can keep on a node.
+func DeclareKinds(k Kinds, kinds []Declaration, node *releases.Node) error {
 	for _, d := range kinds {
 		if err := d.Kind.addEarlier(d.Schema, node.EarlierDefaults(d.Schema.Kind)); err != nil {
 			return err

@@ -64,13 +64,17 @@ func readFromSchema(ctx context.Context, s *store.Store) (History, error) {
 	return nil, nil
 }
 
+// Origin returns what 0.5.0 knows instead of a history.
+func (h History) Origin() string {
+	if !h.predates(v050) {
+		return ""
+	}
+	return max(h[0].Release, v030).String()
+}
+
 // originRecord is for 0.5.0, which may run the node again in a cluster or after a failed trial.
 func (h History) originRecord() store.Change {
-	var origin []byte
-	if h.predates(v050) {
-		origin = []byte(max(h[0].Release, v030).String())
-	}
-	return store.PutRecord{Space: recordSpace, Key: originKey, Value: origin}
+	return store.PutRecord{Space: recordSpace, Key: originKey, Value: []byte(h.Origin())}
 }
 
 // releaseBySettings recognizes the releases up to 0.5.0, which do not name themselves in a Version.

@@ -17,7 +17,7 @@ import (
 
 func TestStandardNamesAreOffForReleasedReceivers(t *testing.T) {
 	kinds := controller.Kinds{}
-	if err := kinds.Declare(New(Config{}).Module().Kinds, nil); err != nil {
+	if err := kinds.Declare(New(Config{}).Module().Kinds); err != nil {
 		t.Fatal(err)
 	}
 	kind, released := kinds[kindReceiver], schema
@@ -29,9 +29,9 @@ func TestStandardNamesAreOffForReleasedReceivers(t *testing.T) {
 		if upgraded.standardNames(&tree.Context{Schema: stored}) {
 			t.Errorf("on after %d starts", start)
 		}
-		stored = kind.SchemaAfter(stored)
+		stored = kind.SchemaFor(stored)
 	}
-	if !upgraded.standardNames(&tree.Context{Schema: kind.SchemaAfter(kind.Schema)}) {
+	if !upgraded.standardNames(&tree.Context{Schema: kind.SchemaFor(kind.Schema)}) {
 		t.Error("off for a new receiver")
 	}
 
@@ -44,7 +44,7 @@ func TestStandardNamesAreOffForReleasedReceivers(t *testing.T) {
 
 func TestReleasedReceiversRejectWhatTheyDid(t *testing.T) {
 	kinds := controller.Kinds{}
-	if err := kinds.Declare(New(Config{}).Module().Kinds, nil); err != nil {
+	if err := kinds.Declare(New(Config{}).Module().Kinds); err != nil {
 		t.Fatal(err)
 	}
 	kind, released := kinds[kindReceiver], schema
@@ -54,7 +54,7 @@ func TestReleasedReceiversRejectWhatTheyDid(t *testing.T) {
 		t.Errorf("a new receiver: %s", got)
 	}
 
-	options := cfg.optionsOf(&tree.Context{Path: model.MustPath("/metrics/old"), Schema: kind.SchemaAfter(&released)})
+	options := cfg.optionsOf(&tree.Context{Path: model.MustPath("/metrics/old"), Schema: kind.SchemaFor(&released)})
 	check := func(batch *wire.Batch, err error) {
 		t.Helper()
 		if err != nil || len(batch.Series) != 1 || batch.Series[0].Key != "plain" {
