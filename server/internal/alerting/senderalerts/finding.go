@@ -28,10 +28,10 @@ type finding struct {
 
 // find returns a sender's worst problem.
 func (s *service) find(sender *tree.Context, h *senders.History) (f finding, found bool) {
-	losing := h.Losses.Ongoing(s.Now()) && !s.hasOtherAlert(&h.Losses.Outcome)
+	worst := h.Worst(s.Now(), s.hasOtherAlert(&h.Losses.Outcome))
 	f, found = s.expiry(sender, h)
-	if losing && (!found || h.Losses.Total()) {
-		f, found = s.losses(sender, h), true
+	if worst != nil && (!found || worst.Total()) {
+		f, found = s.losses(sender, worst, h.To), true
 	}
 	if found && sender.Schema.Kind == controller.KindToken {
 		f.Description += " The token's ID is " + sender.Path.Base() + ". Removing the token ends this alert."
@@ -52,22 +52,22 @@ func (s *service) hasOtherAlert(o *senders.Outcome) bool {
 	}
 }
 
-func (s *service) losses(sender *tree.Context, h *senders.History) finding {
-	f := finding{to: cmp.Or(h.Losses.To, h.To), seen: h.Losses.Last}
-	f.Description = h.Losses.Hint
-	f.Named = slices.Clone(h.Losses.Named)
+func (s *service) losses(sender *tree.Context, l *senders.Losses, lastTo model.Path) finding {
+	f := finding{to: cmp.Or(l.To, lastTo), seen: l.Last}
+	f.Description = l.Hint
+	f.Named = slices.Clone(l.Named)
 	if to := s.subjectFor(f.to); to.Path == f.to && access.HasSummaries(to.Schema) { // the cause can name any part
 		f.Named = append(f.Named, access.NameAllBelow(to.Path))
 	}
 
 	f.Severity, f.Message = model.SeverityWarning, "some data "
-	if h.Losses.Total() {
+	if l.Total() {
 		f.Severity, f.Message = model.SeverityError, "the data "
 	}
-	if h.Losses.Command {
+	if l.Command {
 		f.Message = "a command "
 	}
-	f.Message += origin(sender) + " is not accepted: " + h.Losses.Cause
+	f.Message += origin(sender) + " is not accepted: " + l.Cause
 	return f
 }
 

@@ -27,6 +27,7 @@ type History struct {
 	First, Last time.Time
 	To          model.Path // its last destination
 	Losses      Losses
+	Commands    Losses // the refused ones, which no other outcome ends
 
 	pause time.Duration // the longest between two requests
 }
@@ -53,9 +54,12 @@ func (h *History) note(now time.Time, o Outcome) {
 		h.To = o.To
 	}
 
-	if o.Cause != "" {
+	switch {
+	case o.Command:
+		h.Commands.add(now, o)
+	case o.Cause != "":
 		h.Losses.add(now, o)
-	} else if h.Losses.recovered.IsZero() {
+	case h.Losses.recovered.IsZero():
 		h.Losses.recovered = now
 	}
 }
@@ -64,6 +68,21 @@ func (h *History) note(now time.Time, o Outcome) {
 // than a few of its longest pauses.
 func (h *History) InUse(now time.Time, idle time.Duration) bool {
 	return now.Sub(h.Last) < max(idle, missedTurns*h.pause)
+}
+
+// Worst returns the ongoing losses that matter most, or nil. If the sender's data has an alert of its own,
+// only commands count.
+func (h *History) Worst(now time.Time, dataHasAlert bool) *Losses {
+	losing := h.Losses.Ongoing(now) && !dataHasAlert
+	switch {
+	case losing && h.Losses.Total():
+		return &h.Losses
+	case h.Commands.Ongoing(now):
+		return &h.Commands
+	case losing:
+		return &h.Losses
+	}
+	return nil
 }
 
 func (l *Losses) add(now time.Time, o Outcome) {
