@@ -24,7 +24,7 @@ func (g *Gateway) Command(ctx context.Context, at []string, variable string, val
 func (g *Gateway) command(ctx context.Context, at []string, variable string, value model.Value, publish func(send) error) error {
 	m := g.memberAt(at, variable, value)
 	if m == nil {
-		return errNotHeard()
+		return g.unsubscribed(errNotHeard())
 	}
 
 	m.mu.Lock()
@@ -42,13 +42,21 @@ func (g *Gateway) command(ctx context.Context, at []string, variable string, val
 		return model.Errorf(model.KindDenied, "this value can reach a lock, so it was not sent; use the function publish, which needs configure")
 	case state == "" && !isQuiet, g.listensItself(&st, o.topic):
 	case isQuiet:
-		return errNotHeard()
+		return g.unsubscribed(errNotHeard())
 	default:
 		if err := o.admitOffline(ctx, state); err != nil {
-			return err
+			return model.Errorf(model.KindUnavailable, "%w; if its report is only data, name the topic in %s", g.unsubscribed(err), SettingPlainData)
 		}
 	}
 	return o.issue(ctx, g.cfg.Strict, &m.mu, publish)
+}
+
+// unsubscribed adds to a refusal that a subscription would have let the command pass.
+func (g *Gateway) unsubscribed(refusal error) error {
+	if g.cfg.Listeners == nil {
+		return refusal
+	}
+	return model.Errorf(model.KindUnavailable, "%w; it has no subscription of its own to the command's topic", refusal)
 }
 
 // address completes the topic of a device's command.

@@ -15,9 +15,14 @@ type Listener struct {
 // subjects records whose availability a connection reports. A device speaks of itself, and a gateway of several.
 type subjects struct {
 	mu      sync.Mutex // guards the rest
-	byTopic []string   // the scope of its will, or else of its first availability topic
-	byField []string   // its first topic with the field online
-	several bool
+	byTopic subject    // its will and its availability topics
+	byField subject    // its topics with the field online
+}
+
+// subject is the first scope that a connection has reported on.
+type subject struct {
+	scope   []string
+	several bool // others have followed
 }
 
 func (s *subjects) note(scope []string, isField bool) {
@@ -27,17 +32,23 @@ func (s *subjects) note(scope []string, isField bool) {
 	if isField {
 		first = &s.byField
 	}
-	if *first == nil {
-		*first = scope
+	if first.scope == nil {
+		first.scope = scope
 	}
-	s.several = s.several || !slices.Equal(*first, scope)
+	first.several = first.several || !slices.Equal(first.scope, scope)
 }
 
 // self returns the scope that the connection reports on as its own, which may be nil.
 func (s *subjects) self() (scope []string, isGateway bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.byTopic, s.several
+	return s.byTopic.scope, s.byTopic.several
+}
+
+func (s *subjects) hasSeveralFields() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byField.several
 }
 
 // standing is what is known about the connection of a device that may not be there.
@@ -103,9 +114,30 @@ func (st *standing) isDevice(l Listener) bool {
 		device = o.scope
 	}
 
-	// A wildcard counts only for the client that publishes as the device, and must not reach beyond that.
 	levels := strings.Split(l.Filter, "/")
 	wildcard := slices.IndexFunc(levels, func(level string) bool { return level == "+" || level == "#" })
 	publishes := st.sender != nil && l.Sender.succeeds(st.sender)
-	return wildcard < 0 || (publishes || isAround) && wildcard >= len(device)-1
+	switch {
+	case wildcard < 0:
+		return true
+	case !publishes && !isAround: // it may be the device's second connection, or its first since the start
+		names := st.member.names
+		return names[0] == topicsFolder && wildcard >= len(names)-1 && !slices.ContainsFunc(st.reports, mayBeEarlierWill)
+	case wildcard >= len(device)-1:
+		return true
+	}
+
+	// The filter reaches beyond the device. Its publisher is no logger, but may be a gateway.
+	servesSiblings := isAround && levels[wildcard] == "+" && wildcard >= len(self)-1
+	return publishes && !servesSiblings && !st.mayPassOn(l.Sender)
+}
+
+// mayBeEarlierWill reports whether an outage can stand for a connection that was lost before the start.
+func mayBeEarlierWill(o outage) bool { return o.by == nil && !o.exact }
+
+// mayPassOn reports whether a client shows a sign of a gateway or a bridge, though no proof.
+func (st *standing) mayPassOn(from *Sender) bool {
+	isBridge := strings.HasPrefix(from.will.topic, "$")
+	isGatewayReport := func(o outage) bool { return o.sticky && !o.ofClient }
+	return isBridge || from.subjects.hasSeveralFields() || slices.ContainsFunc(st.reports, isGatewayReport)
 }

@@ -11,9 +11,9 @@ const shed = `ups/set {"outlet":false}`
 func TestAConnectedDeviceTakesCommandsWhileReportedOffline(t *testing.T) {
 	for _, report := range []string{`ups {"online":false}`, "ups/status offline", "ups/availability offline"} {
 		for _, will := range []string{"", report, "ups/LWT Offline"} {
-			for _, filter := range []string{"ups/set", "ups/#"} {
+			for _, filter := range []string{"ups/set", "ups/#", "ups/+"} {
 				atSite(t, func(s *site) {
-					s.connect("logger", "").subscribes("#").subscribes("ups/#")
+					s.connect("logger", "").subscribes("#").subscribes("+/set")
 					ups := s.connect("ups", will).says(`ups {"outlet":true}`, report)
 					s.set("ups:outlet", "false", notSent)
 
@@ -40,13 +40,48 @@ func TestADeviceMaySubscribeOverASecondConnection(t *testing.T) {
 	})
 }
 
+func TestThePublisherOfADeviceIsNoLogger(t *testing.T) {
+	for _, c := range []struct{ will, filter, messages string }{
+		{"", "rack/#", `rack/ups {"online":false}`},
+		{"", "+/+/set", `rack/ups {"online":false}`},
+		{"", "#", "rack/ups/status offline"},
+		{"rack/status offline", "rack/#", `rack/ups {"online":false}`},
+		{"rack/ups/status offline", "rack/+/set", `rack/ups {"online":false}`},
+		{"", "rack/ups/set", `rack/ups {"online":false}; rack/other {"online":false}`},
+		{"", "rack/ups/#", `rack/ups {"online":false}; rack/other {"online":true}`},
+	} {
+		atSite(t, func(s *site) {
+			s.connect("logger", "").subscribes(strings.Replace(c.filter, "ups", "+", 1))
+			ups := s.connect("ups", c.will).says(`rack/ups {"outlet":true}`).says(strings.Split(c.messages, "; ")...)
+			s.set("rack/ups:outlet", "false", "no subscription of its own to the command's topic; if its report is only data, name the topic in plain_data")
+			ups.subscribes(c.filter)
+			s.set("rack/ups:outlet", "false", "rack/"+shed)
+		})
+	}
+}
+
+func TestAWildcardWithinADeviceCountsUnlessItHasDied(t *testing.T) {
+	atSite(t, func(s *site) {
+		s.connect("sub", "").subscribes("ups/#")
+		s.connect("pub", "").says(`ups {"outlet":true,"online":false}`).leaves()
+		s.set("ups:outlet", "false", shed)
+		s.connect("pub", "ups/status offline").says(`ups {"outlet":true}`).dies()
+		s.set("ups:outlet", "false", notSent)
+
+		s.restart("ups/status offline")
+		s.connect("sub", "").subscribes("ups/#")
+		s.set("ups:outlet", "false", "0 sent, unavailable: the device has not published since the broker started; it has no subscription")
+	})
+}
+
 func TestAGatewayIsNotItsDevice(t *testing.T) {
 	for _, c := range []struct{ will, filter, messages string }{
 		{"", "g/#", "g/a/availability offline"},
 		{"g/status offline", "g/+/set", `g/a {"online":false}`},
 		{"g/status offline", "g/a/set", "g/a/availability offline"},
 		{"", "g/a/set", "g/b/status online; g/a/status offline"},
-		{"", "g/a/set", `g/a {"online":false}; g/b {"online":true}`},
+		{"", "g/#", `g/a {"online":false}; g/b {"online":true}`},
+		{"$SYS/broker/connection/g/state 0", "#", "g/a/status offline"},
 		{"", "g/a/set", `g/bridge/devices [{"friendly_name":"a"}]; g/a/availability offline`},
 	} {
 		atSite(t, func(s *site) {
@@ -66,13 +101,14 @@ func TestAGatewayIsNotItsDevice(t *testing.T) {
 func TestAQuietDeviceTakesCommandsAfterARestart(t *testing.T) {
 	for _, c := range []struct{ report, address, will, filter, want string }{
 		{`yard/valve {"state":"ON"}`, "yard/valve:state", "", "yard/valve/set", `yard/valve/set {"state":"OFF"}`},
+		{`yard/valve {"state":"ON"}`, "yard/valve:state", "", "yard/valve/#", `yard/valve/set {"state":"OFF"}`},
 		{`/Süd/valve {"state":"ON"}`, strings.TrimPrefix(keyOfTopic("/Süd/valve"), "topics/") + ":state", "", "/Süd/valve/set", "/Süd/valve/set"},
 		{`tele/plug/STATE {"POWER":"ON"}`, "tele/plug/STATE:POWER", "tele/plug/LWT Offline", "cmnd/plug/#", "cmnd/plug/POWER OFF"},
 	} {
 		atSite(t, func(s *site) {
 			s.connect("a", c.will).says("yard 1", c.report)
 			s.restart(c.report)
-			s.connect("logger", "").subscribes("#").subscribes("yard/valve/#").says("yard 2")
+			s.connect("logger", "").subscribes("#").subscribes("yard/#").says("yard 2")
 			s.set(c.address, "OFF", notSent)
 			if n := s.Counts().Devices; n != 1 {
 				t.Errorf("after a refused command, %d devices count as present", n)
