@@ -86,7 +86,8 @@ func (b *branch) keep() {
 	b.to.Keep(slices.AppendSeq(segments, maps.Keys(b.stored)))
 }
 
-// ForgetTopic removes a topic and all below it, whether or not they have had a message.
+// ForgetTopic removes a topic and all below it, whether or not they have had a message. It also
+// forgets the locks there; LearnLocks brings back those that are still listed.
 func (g *Gateway) ForgetTopic(topic string) error {
 	topic = strings.TrimSuffix(topic, "/#")
 	place, err := g.cfg.Mapping.Place(topic)
@@ -99,7 +100,8 @@ func (g *Gateway) ForgetTopic(topic string) error {
 	}
 	top := keyOf(names)
 	inside := func(key string) bool { return key == top || strings.HasPrefix(key, top+"/") }
-	if !g.removeBranch(names, inside) {
+	hadLock := g.targets.forget(topic)
+	if !g.removeBranch(names, inside) && !hadLock {
 		return model.Errorf(model.KindInvalid, "there is no context for the topic %.80q", topic)
 	}
 

@@ -15,8 +15,8 @@ func (g *Gateway) Restore(retained iter.Seq2[string, []byte]) {
 	sender := &Sender{Replays: true, restores: true}
 	for topic, payload := range retained {
 		g.zigbee.learn(topic, payload, g.cfg.MaxDevices)
-		g.targets.learn(topic, payload, g.cfg.MaxDevices)
 	}
+	g.LearnLocks(retained)
 
 	var offline []*outage
 	for topic, payload := range retained {

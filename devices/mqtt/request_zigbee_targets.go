@@ -20,10 +20,14 @@ type zigbeeTargets struct {
 	mu      sync.RWMutex // guards the rest, and the targets
 	bases   map[string]bool
 	byTopic map[string]*zigbeeTarget
+
+	changed    bool // since Gateway.KnownLocks last returned them
+	incomplete bool // an earlier run knew more locks than it could store
 }
 
 // zigbeeTarget is the name or the address of a device, or the name or the number of a group.
 type zigbeeTarget struct {
+	base    string
 	topic   string // on which it reports; empty until a list describes it
 	isLock  bool
 	members []*zigbeeTarget
@@ -70,6 +74,7 @@ func (z *zigbeeTargets) learn(topic string, payload []byte, maxDevices int) {
 	}
 	for i := range list {
 		z.describe(base, &list[i], limit)
+		z.changed = true
 	}
 }
 
@@ -91,6 +96,7 @@ func (z *zigbeeTargets) describe(base string, e *zigbeeEntry, limit int) {
 		}
 		t := z.target(base+"/"+name, limit)
 		if e.isLock() || !t.isLock {
+			t.base = base
 			t.topic = own
 			t.isLock = e.isLock()
 		}
@@ -123,6 +129,13 @@ func (z *zigbeeTargets) basesOf(topic string) (bases []string) {
 	return bases
 }
 
+// mayLackBase reports whether a gateway that has announced itself may be unknown.
+func (z *zigbeeTargets) mayLackBase(maxDevices int) bool {
+	z.mu.RLock()
+	defer z.mu.RUnlock()
+	return z.incomplete || len(z.bases) >= targetsPerDevice*maxDevices
+}
+
 // resolution is what the target of a command stands for.
 type resolution struct {
 	device, endpoint string   // the topic on which it reports, and the level after its name
@@ -147,6 +160,7 @@ func (z *zigbeeTargets) resolve(target string) (r resolution) {
 	}
 
 	r.device = t.topic
+	r.doubtful = r.doubtful || z.incomplete
 	for _, reached := range append([]*zigbeeTarget{t}, t.members...) {
 		r.doubtful = r.doubtful || reached.topic == ""
 		if reached.isLock {

@@ -44,6 +44,7 @@ type broker struct {
 	disk      *disk
 	losses    losses
 	trail     trail
+	locks     storedLocks
 }
 
 var (
@@ -104,6 +105,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		return err
 	}
 	defer b.disk.release()
+	defer b.saveLocks(ctx)
 	defer b.recordCommands(ctx, true)
 	defer b.recordLosses(context.WithoutCancel(ctx), publish)
 	publish.Publish(b.report())
@@ -115,6 +117,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		select {
 		case now := <-ticker.C:
 			b.gateway.Tick(now)
+			b.saveLocks(ctx)
 			b.recordLosses(ctx, publish)
 			b.recordCommands(ctx, false)
 		case err := <-ended:
@@ -162,6 +165,9 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 		Strict: o.strict, OperateOutputs: o.operateOutputs, ProtectCommands: o.protectCommands,
 		Subscribed: func(topic string) bool { return b.server.HasReceiver(topic) }, Listeners: b.listeners,
 	})
+	if err := b.loadLocks(ctx); err != nil {
+		return nil, nil, err
+	}
 	b.server, err = engine.New(ctx, engine.Config{
 		Disk: b.disk, Absent: b.absent,
 		Sessions: sessions.Config{MaxQueued: o.maxQueued, MaxQueuedBytes: int64(o.maxQueuedBytes), MaxExpiry: o.sessionExpiry, Lost: b.losses.add, Cutoff: b.Cutoff},

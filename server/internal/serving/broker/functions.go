@@ -70,6 +70,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	switch function {
 	case functionForget:
 		if topic := text("topic"); topic != "" {
+			defer b.gateway.LearnLocks(b.server.Retained())
 			return nil, b.gateway.ForgetTopic(topic)
 		}
 		return nil, b.gateway.Forget()

@@ -19,7 +19,7 @@ import (
 	"banyan/tree"
 )
 
-// Storage holds the journals of a node's brokers, and deletes those of removed ones.
+// Storage holds the journals and the known locks of a node's brokers, and deletes those of removed ones.
 type Storage struct {
 	env     controller.Env
 	removed chan struct{}
@@ -58,17 +58,19 @@ func (s *Storage) run(ctx context.Context) error {
 }
 
 func (s *Storage) sweep(ctx context.Context) error {
-	var orphans []model.ContextID
-	err := s.env.Store.Records(ctx, journal.Space, journal.HeadPrefix, func(_ string, value []byte) error {
-		var last journal.Stamp
+	orphans := map[model.ContextID]bool{}
+	collect := func(_ string, value []byte) error {
+		var last journal.Stamp // a lockRecord names its context in the same way
 		if json.Unmarshal(value, &last) == nil && len(s.env.Tree.ByID(last.Context)) == 0 {
-			orphans = append(orphans, last.Context)
+			orphans[last.Context] = true
 		}
 		return nil
-	})
-	for _, id := range orphans {
+	}
+	err := errors.Join(s.env.Store.Records(ctx, journal.Space, journal.HeadPrefix, collect), s.env.Store.Records(ctx, lockSpace, "", collect))
+	for id := range orphans {
 		absent := records{s.env.Store, s.env.Commits, store.Condition{Target: store.ByID(id), Absent: true}}
-		err = errors.Join(err, journal.Erase(ctx, absent, journalName(id)))
+		locks := store.DeleteRecord{Space: lockSpace, Key: journalName(id)}
+		err = errors.Join(err, journal.Erase(ctx, absent, journalName(id)), absent.Commit(ctx, []store.Change{locks}))
 	}
 	return err
 }
