@@ -58,15 +58,15 @@ func concernsFirmware(level string) bool {
 }
 
 // Request reports whether a message is a command, and what that needs. The answer depends on the payload
-// and on what gateways have announced, so it must not be cached.
-func (g *Gateway) Request(r *Route, payload []byte) (_ Request, isCommand bool) {
+// and on what gateways have announced, so it must not be cached. A message is held if it is retained or a last will.
+func (g *Gateway) Request(r *Route, payload []byte, isHeld bool) (_ Request, isCommand bool) {
 	p := &r.Place
 	if !p.concernsFirmware && !p.profileCommand {
 		return Request{}, false
 	}
 
 	levels := strings.Split(r.Topic, "/")
-	in := g.zigbeeIntent(levels, payload).and(tasmotaIntent(levels, payload)).and(shellyIntent(levels, payload))
+	in := g.zigbeeIntent(levels, payload, isHeld).and(tasmotaIntent(levels, payload)).and(shellyIntent(levels, payload))
 	request := Request{Need: p.Need, Action: in.action, Guarded: in.effect == reachesLock}
 	isOperable := in.effect == switchesOutput && g.cfg.OperateOutputs
 	switch {

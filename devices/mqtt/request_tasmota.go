@@ -70,23 +70,32 @@ func tasmotaEffect(name, value string) effect {
 	return configuresDevice
 }
 
-// zigbeeBridgeOutputs are what ZbSend can send to lights, relays and covers.
-var zigbeeBridgeOutputs = regexp.MustCompile(`^(power|dimmer\w*|color\w*|ct|hue\w*|sat|rgb|shutter\w*)$`)
+var (
+	// zigbeeBridgeOutputs are what ZbSend can send to lights, relays and covers.
+	zigbeeBridgeOutputs = regexp.MustCompile(`^(power|dimmer\w*|color\w*|ct|hue\w*|sat|rgb|shutter\w*)$`)
+	// thermostatAttributes are in the standard cluster of thermostats. Tuya's are not: its locks share their cluster.
+	thermostatAttributes = regexp.MustCompile(
+		`^((un)?occupied(heating|cooling)setpoint|(min|max)(heat|cool)setpointlimit|systemmode|localtemperaturecalibration)$`)
+)
 
-// sparesLocks reports whether the value of ZbSend only reads, or sets outputs by their names.
+// sparesLocks reports whether the value of ZbSend only reads, or sets outputs and thermostats by their names.
 func sparesLocks(value []byte) bool {
 	members := membersOf(value)
 	for name := range members {
-		if !slices.Contains([]string{"device", "group", "endpoint", "read", "send"}, name) {
+		if !slices.Contains([]string{"device", "group", "endpoint", "read", "send", "write"}, name) {
 			return false
 		}
 	}
+	return members != nil && namesOnly(members["send"], zigbeeBridgeOutputs) && namesOnly(members["write"], thermostatAttributes)
+}
 
-	sent := membersOf(members["send"])
-	for name := range sent {
-		if !zigbeeBridgeOutputs.MatchString(name) {
+// namesOnly reports whether a value is absent, or an object whose names all match.
+func namesOnly(value []byte, allowed *regexp.Regexp) bool {
+	members := membersOf(value)
+	for name := range members {
+		if !allowed.MatchString(name) {
 			return false
 		}
 	}
-	return members != nil && (sent != nil || members["send"] == nil)
+	return members != nil || value == nil
 }

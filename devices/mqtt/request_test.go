@@ -24,7 +24,7 @@ func (s *site) request(text string) (Request, bool) {
 	topic, payload, _ := strings.Cut(text, " ")
 	place, err := s.cfg.Mapping.Place(topic)
 	s.must(err)
-	return s.Request(&Route{Topic: topic, Place: place}, []byte(payload))
+	return s.Request(&Route{Topic: topic, Place: place}, []byte(payload), s.retains)
 }
 
 // require checks what messages need by default, with ProtectCommands, and with OperateOutputs as well.
@@ -63,7 +63,7 @@ func TestZigbeeCommandsInEveryForm(t *testing.T) {
 	atSite(t, func(s *site) {
 		s.connect("z", "").says(houseGroups, houseDevices)
 		s.require(asGuarded, lockCommands...)
-		s.require(asGuarded, "z/new/set/state TOGGLE", "z/unlisted/set/command {}", "zigbee2mqtt/a/set/state TOGGLE", "other/a/set/state_l1 unlock")
+		s.require(asGuarded, "z/new/set/state TOGGLE", "z/unlisted/set/command {}", "zigbee2mqtt/a/set/state TOGGLE")
 		s.require(asGuarded, `z/hall/set {"state":"ON"}`, "pump/set 1", "shellies/a/light/0/set {}")
 		s.require(asOutput, "z/hall/set/state TOGGLE", "z/0xa0/set/state ON", "z/hall/left/set/state ON", "z/hall/set/state_left ON",
 			"z/hall/door/light/set/state ON")
@@ -77,6 +77,21 @@ func TestZigbeeCommandsInEveryForm(t *testing.T) {
 				t.Errorf("%s is decided at %v, and not at the lock", text, request.Contexts)
 			}
 		}
+	})
+}
+
+func TestLockIsAnOrdinaryWordWhereNoGatewayCanHearIt(t *testing.T) {
+	words := []string{"app/screen/set/state LOCK", "other/a/set/state_l1 unlock"}
+	atSite(t, func(s *site) {
+		s.connect("z", "").says(houseDevices)
+		s.require(asOption, words...)
+		s.retains = true
+		s.require(asGuarded, words...)
+	})
+	atSite(t, func(s *site) {
+		s.cfg.MaxDevices = 1
+		s.restart("a/bridge/state online", "b/bridge/state online", "c/bridge/state online", "d/bridge/state online")
+		s.require(asGuarded, words...)
 	})
 }
 
@@ -152,6 +167,10 @@ func TestTasmotaCommandsInEveryForm(t *testing.T) {
 			`cmnd/a/ZbSend {"Device":"door","Send":"0101!01","send":{"Power":1}}`, `cmnd/a/ZbSend {"Device":"door","Write":{"0101/0023":1}}`,
 			"cmnd/a/Backlog Power ON;BacklogZbPermitJoin 1", "cmnd/a/Backlog cmnd/a/ZbPermitJoin 1", `cmnd/a/Json {"ZbPermitJoin":1}`,
 			"cmnd/a/Rule1 on Time#Minute do ZbPermitJoin 1 endon", "cmnd/a/"+strings.Repeat("x", 130)+"/ZbPermitJoin/POWER 1")
+		s.require(asOption, `cmnd/a/ZbSend {"Device":"0x1234","Write":{"OccupiedHeatingSetpoint":21,"SystemMode":4}}`)
+		s.require(asGuarded, `cmnd/a/ZbSend {"Device":"door","Write":{"OccupiedHeatingSetpoint":21,"0101/0023":1}}`,
+			`cmnd/a/ZbSend {"Device":"door","Cluster":257,"Write":{"SystemMode":1}}`, `cmnd/a/ZbSend {"Device":"door","Write":{"TuyaTempTarget":1}}`,
+			`cmnd/a/ZbSend {"Device":"door","Write":{"SystemMode":1},"Send":"0101!01"}`, `cmnd/a/ZbSend {"Device":"door","Write":"0101/0023"}`)
 		s.require(asData, "cmnd/a/POWER ", "cmnd/a/Status 0", "cmnd/a/STATE ", "cmnd/a/ZbStatus2 ", "stat/a/POWER ON", "a/cmnd 1")
 	})
 }
@@ -190,7 +209,7 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		g.targets.learn(topic, []byte(payload), g.cfg.MaxDevices)
-		if request, is := g.Request(&Route{Topic: topic, Place: place}, []byte(payload)); is && len(request.Contexts) == 0 {
+		if request, is := g.Request(&Route{Topic: topic, Place: place}, []byte(payload), true); is && len(request.Contexts) == 0 {
 			t.Errorf("%q is a command for no context", text)
 		}
 	})

@@ -25,7 +25,7 @@ var bridgeQueries = []string{
 }
 
 // zigbeeIntent reads a message as each gateway would that receives it.
-func (g *Gateway) zigbeeIntent(levels []string, payload []byte) (in intent) {
+func (g *Gateway) zigbeeIntent(levels []string, payload []byte, isHeld bool) (in intent) {
 	topic := strings.Join(levels, "/")
 	bases := g.targets.basesOf(topic)
 	for _, base := range bases {
@@ -43,7 +43,11 @@ func (g *Gateway) zigbeeIntent(levels []string, payload []byte) (in intent) {
 		return bridgeIntent(strings.TrimSuffix(topic, at[0]), topic)
 	}
 	if c, is := zigbeeCommandOf(levels, 1, payload); is && c.movesLock() {
-		return intent{reachesLock, c.action(), []string{c.target}}
+		in = intent{configuresDevice, c.action(), []string{c.target}}
+		if isHeld || g.targets.mayLackBase(g.cfg.MaxDevices) { // a gateway that connects later receives what is held
+			in.effect = reachesLock
+		}
+		return in
 	}
 	if last := len(levels) - 1; last > 0 && levels[last] == commandLevel {
 		in.effect = configuresDevice

@@ -3,6 +3,8 @@ package mqtt
 import (
 	"fmt"
 	"testing"
+
+	"github.com/eclipse/paho.golang/paho"
 )
 
 func TestProtectedCommandsNeedWhatASetNeeds(t *testing.T) {
@@ -23,6 +25,30 @@ func TestALockIsGuardedAtItsOwnContext(t *testing.T) {
 
 	s = s.restart()
 	contains(t, s.connect(token).refusal("z/0x01/set", `{"state":"UNLOCK"}`), "ben needs configure on "+topics+"/z/door")
+}
+
+func TestALockIsKnownUntilItIsForgotten(t *testing.T) {
+	s := single(t)
+	const list = `[{"friendly_name":"door","ieee_address":"0x01","definition":{"exposes":[{"type":%q}]}}]`
+	token := s.user("olga", topics+"/** operate")
+	s.connect(token).retain("z/bridge/devices", fmt.Sprintf(list, "lock"))
+	s.call("forget", "topic=z/door") // it is still listed
+	s.connect(token).retain("z/bridge/devices", fmt.Sprintf(list, "switch"))
+
+	s = s.restart()
+	contains(t, s.connect(token).refusal("z/door/set/state", "TOGGLE"), "olga needs configure")
+	s.call("forget", "topic=z/door")
+	s.connect(token).publish("z/door/set/state", "TOGGLE")
+	s = s.restart()
+	s.connect(token).publish("z/0x01/set/state", "TOGGLE")
+}
+
+func TestTheWordLockIsNotRetainedForAFutureGateway(t *testing.T) {
+	s := single(t)
+	operator := s.connect(s.user("olga", topics+"/** operate"))
+	operator.publish("app/screen/set/state", "LOCK")
+	_, err := operator.Publish(t.Context(), &paho.Publish{Topic: "app/screen/set/state", Payload: []byte("LOCK"), QoS: 1, Retain: true})
+	contains(t, fmt.Sprint(err), "not authorized")
 }
 
 func TestConnectedDevicesTakeCommandsAfterARestart(t *testing.T) {

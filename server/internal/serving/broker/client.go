@@ -180,7 +180,7 @@ func (c *client) CheckWill(topic string, payload []byte) error {
 		return err
 	}
 	place, err := c.checkPublish(d, topic)
-	request, isCommand := c.broker.gateway.Request(&mqtt.Route{Topic: topic, Place: place}, payload)
+	request, isCommand := c.broker.gateway.Request(&mqtt.Route{Topic: topic, Place: place}, payload, true)
 	if isCommand && err == nil {
 		err = c.checkCommand(&request)
 	}
@@ -245,7 +245,7 @@ func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged boo
 // take hands a device's message to the gateway.
 func (c *client) take(m engine.Message, acknowledged bool) (result engine.Result) {
 	r, err := c.route(m.Topic)
-	if request, isCommand := c.broker.gateway.Request(r, m.Payload); isCommand {
+	if request, isCommand := c.broker.gateway.Request(r, m.Payload, m.Retain); isCommand {
 		if err == nil {
 			err = c.checkCommand(&request)
 		}
