@@ -80,6 +80,7 @@ type transfers struct {
 	*Service
 	inquiries map[string]*inquiry // the latest of each silent channel
 	asking    sync.WaitGroup
+	own       Prober // tries a receiver from here, in the way in which the voters do
 }
 
 // runTransfers lets other members try what this leader cannot deliver, until ctx ends.

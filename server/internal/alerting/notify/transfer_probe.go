@@ -28,21 +28,43 @@ type probeReply struct {
 	Answered bool `json:"answered"`
 }
 
-// askVoter reports whether the receiver of a channel answers another member. An error means that
-// the member could not be asked.
-func (s *Service) askVoter(ctx context.Context, member, path string) (answered bool, err error) {
-	c, found := s.cfg.Tree.Lookup(model.MustPath(path))
+// askVoter reports whether the receiver of a channel answers another member, but not this one. An error
+// means that the member could not be asked.
+func (t *transfers) askVoter(ctx context.Context, member, path string) (answered bool, err error) {
+	c, found := t.cfg.Tree.Lookup(model.MustPath(path))
 	if !found {
 		return false, nil
 	}
-	get, err := s.settingsOf(ctx, &c)
+	get, err := t.settingsOf(ctx, &c)
 	if err != nil {
 		return false, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, get(settingTimeout).Duration()+consultMargin)
-	defer cancel()
-	raw, err := s.cfg.Consult(ctx, member, marshal(newProbeRequest(c.Schema, get)))
+	request := marshal(newProbeRequest(c.Schema, get))
+	consult := func(ctx context.Context, request []byte) ([]byte, error) {
+		ctx, cancel := context.WithTimeout(ctx, get(settingTimeout).Duration()+consultMargin)
+		defer cancel()
+		return t.cfg.Consult(ctx, member, request)
+	}
+	return doesBetter(ctx, request, consult, t.own.Serve)
+}
+
+// probe tries a receiver from one member.
+type probe func(ctx context.Context, request []byte) ([]byte, error)
+
+// doesBetter reports whether a voter gets an answer that the leader does not. A server that answers both
+// fails only on messages, and would do so for any leader.
+func doesBetter(ctx context.Context, request []byte, voter, leader probe) (bool, error) {
+	answered, err := voter.answered(ctx, request)
+	if !answered {
+		return false, err
+	}
+	answeredHere, err := leader.answered(ctx, request)
+	return !answeredHere, err
+}
+
+func (p probe) answered(ctx context.Context, request []byte) (bool, error) {
+	raw, err := p(ctx, request)
 	if err != nil {
 		return false, err
 	}

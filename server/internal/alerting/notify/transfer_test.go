@@ -86,6 +86,17 @@ func TestLeaderStepsDownOnlyForAVoterThatDoesBetter(t *testing.T) {
 	}
 }
 
+func TestVoterDoesBetterOnlyIfTheLeaderGetsNoAnswer(t *testing.T) {
+	gets := func(answered bool) probe {
+		return func(context.Context, []byte) ([]byte, error) { return marshal(probeReply{Answered: answered}), nil }
+	}
+	for _, c := range []struct{ voter, leader, want bool }{{true, false, true}, {true, true, false}, {false, false, false}, {false, true, false}} {
+		if got, err := doesBetter(t.Context(), nil, gets(c.voter), gets(c.leader)); got != c.want || err != nil {
+			t.Errorf("%+v: got %v, %v", c, got, err)
+		}
+	}
+}
+
 func TestVoterWithAnAnswerGoesBeforeOneThatCannotBeAsked(t *testing.T) {
 	ask := func(ctx context.Context, member string) (bool, error) {
 		if member == "old" {
