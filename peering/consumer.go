@@ -279,6 +279,7 @@ func (c *Consumer) begin(w *linkv1.Welcome) error {
 	if !m.cfg.FixedName {
 		m.cfg.Peer.Name = w.GetName()
 	}
+	m.remoteHops.setUpgraded(Upgraded{From: w.GetUpgradedFrom(), At: model.Time(w.GetUpgradedAt())})
 	c.welcomed, c.peerName, c.version = true, m.cfg.Peer.Name, min(protocolVersion, w.GetVersion())
 	c.heartbeats.negotiateInterval(w.GetBeatMilliseconds())
 	m.learned = nil

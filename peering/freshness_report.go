@@ -86,6 +86,9 @@ func (h *HopFreshness) like(told *HopFreshness, passed model.Time, beat time.Dur
 	if told.moves() {
 		expected += passed
 	}
+	if h.Upgraded != told.Upgraded {
+		return false
+	}
 	return h.Path == told.Path && h.From == told.From && h.To == told.To && h.State == told.State && h.Since == told.Since && h.Interval == told.Interval &&
 		time.Duration(h.AsOf-expected).Abs() <= 2*beat && (h.Lag-told.Lag).Abs() <= max(50*time.Millisecond, told.Lag/2) &&
 		(h.Skew-told.Skew).Abs() <= time.Second && slices.EqualFunc(h.Lanes, told.Lanes, func(a, b LaneLag) bool {

@@ -48,6 +48,8 @@ type HubConfig struct {
 	Lines Lines
 	// Software is the program's version. Inspect adds to this node's report on a link for the peer.
 	Software string
+	// Upgraded is sent to consumers, which pass it on with the freshness of their mounts.
+	Upgraded Upgraded
 	Inspect  func(link string, told *linkv1.InspectResponse)
 	// Execute runs a request from the consumer of the named link.
 	Execute func(ctx context.Context, link string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error)

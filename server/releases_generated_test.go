@@ -87,6 +87,9 @@ func differences() string {
 	var kept, findings, clusters []string
 	for i, row := range releases.Table() {
 		from := "Up to " + releases.Change(i).LastWithout()
+		if row.Restored {
+			from = releases.Change(i).LastWithout()
+		}
 		switch row.Effect {
 		case releases.NewFindings:
 			findings = append(findings, markdownRow(from, row.Sentence))

@@ -52,7 +52,7 @@ func TestHistoryOutlastsTheUpgrade(t *testing.T) {
 		for _, run := range n.releases.History() {
 			list = append(list, run.Release.String())
 		}
-		return slices.Compact(list)
+		return list
 	}
 	current := releases.Current.String()
 	if got := ran(); !slices.Equal(got, []string{current}) {

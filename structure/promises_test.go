@@ -27,11 +27,11 @@ var promiseIDs = strings.Fields(`
 	K1 K2 K3 K4 K5 K6 K7 K8 K9
 	Q1 Q2
 	T1 T2 T3 T4 T5 T6 T7 T9
-	U1 U2 U3 U4 U5 U6 U7 U8 U9 U10 U11 U12 U13
+	U1 U2 U3 U4 U5 U6 U7 U8 U9 U10 U11 U12 U13 U14
 	M1 M2 M3 M4 M5 M6
 	R1 R2 R3 R4 R6 R7 R8
 	S1 S2 S3
-	C1 C2 C3 C4 C5 C6`)
+	C1 C2 C3 C4 C5 C6 C7 C8 C9`)
 
 // promise is one row of docs/promises.md.
 type promise struct {

@@ -1039,8 +1039,12 @@ type Welcome struct {
 	Resume           Resume                 `protobuf:"varint,8,opt,name=resume,proto3,enum=banyan.link.v1.Resume" json:"resume,omitempty"`
 	Bindings         uint32                 `protobuf:"varint,9,opt,name=bindings,proto3" json:"bindings,omitempty"`                                          // the number of bindings from an earlier session that are still valid
 	BeatMilliseconds uint32                 `protobuf:"varint,10,opt,name=beat_milliseconds,json=beatMilliseconds,proto3" json:"beat_milliseconds,omitempty"` // the heartbeat interval in both directions: the longer of the two requested
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The release that it ran before a recent upgrade, as major * 1,000,000 + minor * 1,000 + patch, and the
+	// time of that upgrade by its clock. Both are 0 if there was none. They are unknown to 0.5.0.
+	UpgradedFrom  uint32 `protobuf:"varint,11,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`
+	UpgradedAt    int64  `protobuf:"fixed64,12,opt,name=upgraded_at,json=upgradedAt,proto3" json:"upgraded_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
@@ -1139,6 +1143,20 @@ func (x *Welcome) GetBindings() uint32 {
 func (x *Welcome) GetBeatMilliseconds() uint32 {
 	if x != nil {
 		return x.BeatMilliseconds
+	}
+	return 0
+}
+
+func (x *Welcome) GetUpgradedFrom() uint32 {
+	if x != nil {
+		return x.UpgradedFrom
+	}
+	return 0
+}
+
+func (x *Welcome) GetUpgradedAt() int64 {
+	if x != nil {
+		return x.UpgradedAt
 	}
 	return 0
 }
@@ -1618,6 +1636,8 @@ type HopFreshness struct {
 	SkewNanoseconds     int64                  `protobuf:"zigzag64,8,opt,name=skew_nanoseconds,json=skewNanoseconds,proto3" json:"skew_nanoseconds,omitempty"` // how far the clock of `from` is ahead of the clock of `to`
 	Lanes               []*LaneLag             `protobuf:"bytes,9,rep,name=lanes,proto3" json:"lanes,omitempty"`
 	IntervalNanoseconds int64                  `protobuf:"zigzag64,10,opt,name=interval_nanoseconds,json=intervalNanoseconds,proto3" json:"interval_nanoseconds,omitempty"` // minimum interval between samples; 0 is live, negative is never
+	UpgradedFrom        uint32                 `protobuf:"varint,11,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`                        // as in the Welcome of `from`
+	UpgradedAt          int64                  `protobuf:"fixed64,12,opt,name=upgraded_at,json=upgradedAt,proto3" json:"upgraded_at,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -1718,6 +1738,20 @@ func (x *HopFreshness) GetLanes() []*LaneLag {
 func (x *HopFreshness) GetIntervalNanoseconds() int64 {
 	if x != nil {
 		return x.IntervalNanoseconds
+	}
+	return 0
+}
+
+func (x *HopFreshness) GetUpgradedFrom() uint32 {
+	if x != nil {
+		return x.UpgradedFrom
+	}
+	return 0
+}
+
+func (x *HopFreshness) GetUpgradedAt() int64 {
+	if x != nil {
+		return x.UpgradedAt
 	}
 	return 0
 }
@@ -8836,7 +8870,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x11beat_milliseconds\x18\f \x01(\rR\x10beatMilliseconds\x124\n" +
 	"\binterest\x18\r \x01(\v2\x18.banyan.link.v1.InterestR\binterest\x12-\n" +
 	"\x12differences_memory\x18\x0e \x01(\x04R\x11differencesMemory\x12#\n" +
-	"\rreturns_marks\x18\x0f \x01(\bR\freturnsMarks\"\xc8\x02\n" +
+	"\rreturns_marks\x18\x0f \x01(\bR\freturnsMarks\"\x8e\x03\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\fR\x04node\x12\x12\n" +
@@ -8848,7 +8882,10 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06resume\x18\b \x01(\x0e2\x16.banyan.link.v1.ResumeR\x06resume\x12\x1a\n" +
 	"\bbindings\x18\t \x01(\rR\bbindings\x12+\n" +
 	"\x11beat_milliseconds\x18\n" +
-	" \x01(\rR\x10beatMilliseconds\"\x87\x01\n" +
+	" \x01(\rR\x10beatMilliseconds\x12#\n" +
+	"\rupgraded_from\x18\v \x01(\rR\fupgradedFrom\x12\x1f\n" +
+	"\vupgraded_at\x18\f \x01(\x10R\n" +
+	"upgradedAt\"\x87\x01\n" +
 	"\x05Known\x120\n" +
 	"\aorigins\x18\x01 \x03(\v2\x16.banyan.link.v1.OriginR\aorigins\x128\n" +
 	"\bcontexts\x18\x02 \x03(\v2\x1c.banyan.link.v1.KnownContextR\bcontexts\x12\x12\n" +
@@ -8880,7 +8917,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x02by\x18\x06 \x01(\tR\x02by\"S\n" +
 	"\tFreshness\x120\n" +
 	"\x04hops\x18\x01 \x03(\v2\x1c.banyan.link.v1.HopFreshnessR\x04hops\x12\x14\n" +
-	"\x05clock\x18\x02 \x01(\x10R\x05clock\"\xe7\x02\n" +
+	"\x05clock\x18\x02 \x01(\x10R\x05clock\"\xad\x03\n" +
 	"\fHopFreshness\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12'\n" +
 	"\x04from\x18\x02 \x01(\v2\x13.banyan.link.v1.HopR\x04from\x12#\n" +
@@ -8892,7 +8929,10 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x10skew_nanoseconds\x18\b \x01(\x12R\x0fskewNanoseconds\x12-\n" +
 	"\x05lanes\x18\t \x03(\v2\x17.banyan.link.v1.LaneLagR\x05lanes\x121\n" +
 	"\x14interval_nanoseconds\x18\n" +
-	" \x01(\x12R\x13intervalNanoseconds\"f\n" +
+	" \x01(\x12R\x13intervalNanoseconds\x12#\n" +
+	"\rupgraded_from\x18\v \x01(\rR\fupgradedFrom\x12\x1f\n" +
+	"\vupgraded_at\x18\f \x01(\x10R\n" +
+	"upgradedAt\"f\n" +
 	"\aLaneLag\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.banyan.link.v1.LaneKindR\x04kind\x12-\n" +
 	"\x12behind_nanoseconds\x18\x02 \x01(\x12R\x11behindNanoseconds\"$\n" +

@@ -21,8 +21,7 @@ const (
 )
 
 const (
-	// newFor is how long after an upgrade its findings are marked.
-	newFor = 24 * time.Hour
+	newFor = releases.NewFor
 	// summarizedFor outlasts the longest delay of a built-in check.
 	summarizedFor = 20 * time.Minute
 )

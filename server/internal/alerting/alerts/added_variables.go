@@ -24,7 +24,7 @@ func (e *engine) addedVariables() func(model.Address) time.Time {
 	recent := e.Now().Add(-newFor)
 	return func(a model.Address) time.Time {
 		c, there := e.Tree.Lookup(a.Path)
-		if !there {
+		if !there || !releases.MayBeNew(c.Schema.Kind, a.Name) {
 			return time.Time{}
 		}
 
@@ -41,8 +41,8 @@ func (e *engine) addedVariables() func(model.Address) time.Time {
 	}
 }
 
-// historyOf returns the versions that the owner of a context has run. Those of another node are known
-// only if it exports its /system.
+// historyOf returns the versions that the owner of a context has run. If another node does not
+// export its /system, only its recent upgrade is known, from the links.
 func (e *engine) historyOf(c *tree.Context) releases.History {
 	if controller.Own(c) {
 		return e.Releases.History()
@@ -53,8 +53,14 @@ func (e *engine) historyOf(c *tree.Context) releases.History {
 		path, _ := above.Child(controller.SystemPath.Base()) // no longer than a path that exists
 		system, there := e.Tree.Lookup(path)
 		if there && system.Schema.Kind == controller.KindNode && slices.Equal(system.Route, c.Route) {
-			return releases.HistoryOf(e.latest(path, releases.SystemVariable.Name).Value)
+			if history := releases.HistoryOf(e.latest(path, releases.SystemVariable.Name).Value); history != nil {
+				return history
+			}
 		}
+	}
+
+	if upgraded := e.Upgraded(c); upgraded.From != 0 {
+		return releases.History{{Release: releases.Release(upgraded.From)}, {Release: releases.Current, Since: upgraded.At.Std()}}
 	}
 	return nil
 }

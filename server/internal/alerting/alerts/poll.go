@@ -19,6 +19,7 @@ import (
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 )
 
 // maxPolls is how many definitions run their queries at a time, and again those of tenants.
@@ -68,6 +69,7 @@ func (e *engine) runQueries(ctx context.Context) error {
 				who := d.author.Principal
 				d.poll = &poll{spec: d.spec, Observer: series.Observer{Evaluator: series.NewEvaluator(d.rule, e.rangeOf(who, d.rule.Query)), Query: e.Query, Records: e.Records, Who: who}}
 				d.poll.Added = e.addedVariables
+				d.poll.PatternsSince = e.Releases.NewSince(releases.PatternsMatchPlainNames)
 			}
 			if p := d.poll; e.now >= p.due || time.Duration(p.due-e.now) > d.rule.Every { // or the clock was set back
 				p.running = true

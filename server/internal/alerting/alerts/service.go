@@ -7,6 +7,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/peering"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/alerting/alerts/drill"
 	"banyan/server/internal/alerting/alerts/endpoint"
@@ -21,6 +22,7 @@ import (
 	"banyan/server/internal/events/eventlog"
 	recorder "banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
+	"banyan/tree"
 
 	"connectrpc.com/connect"
 	"github.com/prometheus/client_golang/prometheus"
@@ -41,6 +43,8 @@ type Config struct {
 	Unconfirmed func(model.ContextID) bool
 	// Restarting reports whether a restart explains for now that a link is down.
 	Restarting func(link string) bool
+	// Upgraded returns the recent upgrade of the node that owns a mounted context.
+	Upgraded func(c *tree.Context) peering.Upgraded
 	// FailedUpgrade returns the /system of the site that has stopped a roll-out, if one has.
 	FailedUpgrade func() (model.Path, bool)
 	// API returns the node's API, which is made after this module.

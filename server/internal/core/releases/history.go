@@ -68,12 +68,26 @@ func (h History) With(start Run) History {
 		return r.OnTrial && !confirmed
 	})
 
+	if len(h) == 1 && h[0].Release == start.Release && h[0].Program == "" { // its creator was not told its version
+		h[0].Program = start.Program
+	}
+
 	at := slices.IndexFunc(h, func(r Run) bool { return r.Release == start.Release && r.Program == start.Program })
 	if at < 0 {
 		return append(h, start)
 	}
 	h[at].OnTrial = false
 	return h
+}
+
+// UpgradeAfter returns the first change of release after a time, with the release before it, or zeros.
+func (h History) UpgradeAfter(t time.Time) (from Release, at time.Time) {
+	for i := 1; i < len(h); i++ {
+		if h[i].Release > h[i-1].Release && h[i].Since.After(t) {
+			return h[i-1].Release, h[i].Since
+		}
+	}
+	return 0, time.Time{}
 }
 
 // predates reports whether the node is older than a release.

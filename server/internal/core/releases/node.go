@@ -66,7 +66,13 @@ func (n *Node) keeps(r *Row) bool {
 }
 
 // NewSince returns when an upgrade brought a change to the node, or zero if it has always had it.
-func (n *Node) NewSince(c Change) time.Time { return n.History().Reached(table[c].Release) }
+func (n *Node) NewSince(c Change) time.Time {
+	r := &table[c]
+	if r.Restored && !n.History().hasRun(r.Release.previous()) {
+		return time.Time{}
+	}
+	return n.History().Reached(r.Release)
+}
 
 // AllCan reports whether every member of the cluster has a change. During the trial of an upgrade, the
 // version before it counts as a member.

@@ -33,6 +33,8 @@ const (
 	BrokerDeviceLimit
 	RoutesReachSomebody
 	Drills
+
+	PatternsMatchPlainNames
 )
 
 var (
@@ -153,5 +155,10 @@ var table = []Row{
 	Drills: {
 		Release: v050, Effect: NeedsAllMembers,
 		Sentence: "Operators can start [drills](reference/drills.md).",
+	},
+
+	PatternsMatchPlainNames: {
+		Release: v060, Effect: NewFindings, Restored: true,
+		Sentence: "A pattern for `__name__` also finds a pushed series by its [name without the unit](reference/opentelemetry.md).",
 	},
 }

@@ -35,6 +35,20 @@ var variables = sync.OnceValue(func() map[Variable]Release {
 	return all
 })
 
+// MayBeNew reports whether any release after the first with alerts has added a variable to contexts of a
+// kind. It is a quick test before OfVariable.
+func MayBeNew(kind, name string) bool { return laterVariables()[Variable{Kind: kind, Name: name}] }
+
+var laterVariables = sync.OnceValue(func() map[Variable]bool {
+	later := map[Variable]bool{}
+	for v, release := range variables() {
+		if release > v020 {
+			later[Variable{Kind: v.Kind, Name: v.Name}] = true
+		}
+	}
+	return later
+})
+
 // Device is what decides about the variables of a device and of the contexts below it.
 type Device struct {
 	Kind     string

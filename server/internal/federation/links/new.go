@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
@@ -83,6 +84,9 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Self, hub.Epoch, hub.Chain, hub.Tree = l.Self, cfg.Store.Epoch(), cfg.Store.ChangeChain(), cfg.Tree
 	hub.Certificate, hub.CertificateFor, hub.Pins, hub.Frames = l.Leaf.Current, l.Leaf.For, l, cfg.Frames
 	hub.Logger, hub.Now, hub.Software = cfg.Log, cfg.Now, cfg.Version
+	if from, at := cfg.Releases.History().UpgradeAfter(cfg.Started.Add(-releases.NewFor)); from != 0 {
+		hub.Upgraded = peering.Upgraded{From: uint32(from), At: model.TimeOf(at)}
+	}
 	hub.Beat, hub.Reconnect, hub.Dial, hub.Lines = cfg.Options.Beat, cfg.Options.Reconnect, l.dialer(), &l.Rehearsed.lines
 	hub.Execute, hub.Look, hub.Explain, hub.Changed = l.Serve, l.AnswerLook, l.ExplainTo, l.publish
 	hub.Meet, hub.Succeed, hub.Twins, hub.Permitted = l.Meet, l.succeed, l.twins, l.Permitted

@@ -3,11 +3,12 @@ package series
 import (
 	"time"
 
+	"banyan/model"
 	"banyan/server/internal/timeseries/query"
 )
 
-// findAdded notes the inputs that an upgrade has added.
-func (v *Observer) findAdded(o *Outcome, inputs []query.Input) {
+// findAdded notes the good inputs that an upgrade has added.
+func (v *Observer) findAdded(o *Outcome, inputs []query.Input, selectors query.Selectors) {
 	if v.Added == nil {
 		return
 	}
@@ -15,22 +16,30 @@ func (v *Observer) findAdded(o *Outcome, inputs []query.Input) {
 	o.added = Set{}
 	addedAt := v.Added()
 	for i := range inputs {
-		at := addedAt(inputs[i].Address)
+		in := &inputs[i]
+		if in.Quality.Level != model.Good {
+			continue
+		}
+
+		at := addedAt(in.Address)
+		if selectors.FindByPlainPattern(in) {
+			at = v.PatternsSince
+		}
 		if at.IsZero() {
 			continue
 		}
-		o.added.Add(inputs[i].Labels)
+		o.added.Add(in.Labels)
 		if at.After(o.addedAt) {
 			o.addedAt = at
 		}
 	}
 }
 
-// InputsAdded returns when an upgrade added all the inputs of a series. It returns zero if any of them is
+// InputsAdded returns when an upgrade added all the good inputs of a series. It returns zero if any of them is
 // older, because the alert may then be one that people rely on.
 func (o *Outcome) InputsAdded(of map[string]string) time.Time {
 	added := o.added.Agreeing(of)
-	if added == 0 || added < o.Inputs.Agreeing(of) {
+	if added == 0 || added < o.Good.Agreeing(of) {
 		return time.Time{}
 	}
 	return o.addedAt
