@@ -1,7 +1,6 @@
 package receiver
 
 import (
-
 	"banyan/server/internal/timeseries/receiver/wire"
 )
 
