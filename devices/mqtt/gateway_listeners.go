@@ -120,9 +120,9 @@ func (st *standing) isDevice(l Listener) bool {
 	switch {
 	case wildcard < 0:
 		return true
-	case !publishes && !isAround: // it may be the device's second connection, or its first since the start
+	case !publishes && !isAround: // it may be the device's first connection since the start, or a logger
 		names := st.member.names
-		return names[0] == topicsFolder && wildcard >= len(names)-1 && !slices.ContainsFunc(st.reports, mayBeEarlierWill)
+		return names[0] == topicsFolder && wildcard >= len(names)-1 && len(st.reports) == 0
 	case wildcard >= len(device)-1:
 		return true
 	}
@@ -131,9 +131,6 @@ func (st *standing) isDevice(l Listener) bool {
 	servesSiblings := isAround && levels[wildcard] == "+" && wildcard >= len(self)-1
 	return publishes && !servesSiblings && !st.mayPassOn(l.Sender)
 }
-
-// mayBeEarlierWill reports whether an outage can stand for a connection that was lost before the start.
-func mayBeEarlierWill(o outage) bool { return o.by == nil && !o.exact }
 
 // mayPassOn reports whether a client shows a sign of a gateway or a bridge, though no proof.
 func (st *standing) mayPassOn(from *Sender) bool {

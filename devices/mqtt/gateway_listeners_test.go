@@ -13,7 +13,7 @@ func TestAConnectedDeviceTakesCommandsWhileReportedOffline(t *testing.T) {
 		for _, will := range []string{"", report, "ups/LWT Offline"} {
 			for _, filter := range []string{"ups/set", "ups/#", "ups/+"} {
 				atSite(t, func(s *site) {
-					s.connect("logger", "").subscribes("#").subscribes("+/set")
+					s.connect("logger", "").subscribes("#").subscribes("+/set").subscribes("ups/#")
 					ups := s.connect("ups", will).says(`ups {"outlet":true}`, report)
 					s.set("ups:outlet", "false", notSent)
 
@@ -60,11 +60,11 @@ func TestThePublisherOfADeviceIsNoLogger(t *testing.T) {
 	}
 }
 
-func TestAWildcardWithinADeviceCountsUnlessItHasDied(t *testing.T) {
+func TestALoggerOfOneDeviceDoesNotStandInForIt(t *testing.T) {
 	atSite(t, func(s *site) {
 		s.connect("sub", "").subscribes("ups/#")
 		s.connect("pub", "").says(`ups {"outlet":true,"online":false}`).leaves()
-		s.set("ups:outlet", "false", shed)
+		s.set("ups:outlet", "false", notSent)
 		s.connect("pub", "ups/status offline").says(`ups {"outlet":true}`).dies()
 		s.set("ups:outlet", "false", notSent)
 
