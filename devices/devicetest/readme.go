@@ -12,30 +12,30 @@ func (s *suite) isDescribed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	generated := linkedSettings(t, string(text), s.driver.Kind())
-	var names []string
-	for _, e := range s.own.Settings {
-		if !strings.Contains(generated, "`"+e.Name+"`") {
-			names = append(names, e.Name)
+	readme, kind := string(text), s.driver.Kind()
+	requireIn := func(described, name string) {
+		if !strings.Contains(described, "`"+name+"`") {
+			t.Errorf("neither README.md nor the reference that it links to names `%s`", name)
 		}
 	}
+
+	settings := readme + linkedSection(t, readme, "device-settings.md", kind)
+	for _, e := range s.own.Settings {
+		requireIn(settings, e.Name)
+	}
+	entries := readme + linkedSection(t, readme, "kinds.md", kind)
 	for _, e := range s.own.Variables {
-		names = append(names, e.Name)
+		requireIn(entries, e.Name)
 	}
 	for _, e := range s.own.Functions {
-		names = append(names, e.Name)
-	}
-	for _, name := range names {
-		if !strings.Contains(string(text), "`"+name+"`") {
-			t.Errorf("README.md does not name `%s`", name)
-		}
+		requireIn(entries, e.Name)
 	}
 }
 
-// linkedSettings returns a kind's section of the generated reference, if its README links to it.
-func linkedSettings(t *testing.T, readme, kind string) string {
+// linkedSection returns a kind's section of a generated page, if its README links to it.
+func linkedSection(t *testing.T, readme, file, kind string) string {
 	t.Helper()
-	link := regexp.MustCompile(`\]\(([\w./]+/device-settings\.md)#` + regexp.QuoteMeta(kind) + `\)`).FindStringSubmatch(readme)
+	link := regexp.MustCompile(`\]\(([\w./]+/` + regexp.QuoteMeta(file) + `)#` + regexp.QuoteMeta(kind) + `\)`).FindStringSubmatch(readme)
 	if link == nil {
 		return ""
 	}
