@@ -4,11 +4,8 @@ package nats
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
-
-	"github.com/nats-io/nats.go/jetstream"
 
 	"banyan/devices"
 	"banyan/devices/internal/consumer"
@@ -100,18 +97,7 @@ var _ devices.Streamer = (*device)(nil)
 
 // Poll measures the group's lag. It changes nothing at the server.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
-	return d.connected(ctx, func(ctx context.Context, s *session) error {
-		info, err := s.groupInfo(ctx)
-		switch {
-		case errors.Is(err, jetstream.ErrConsumerNotFound): // Stream is about to create it
-			d.ReportUnknownLag(publish)
-		case err != nil:
-			return err
-		default:
-			d.Report(publish, int64(info.NumPending)+int64(info.NumAckPending))
-		}
-		return nil
-	})
+	return d.connected(ctx, func(ctx context.Context, s *session) error { return s.reportLag(ctx, publish) })
 }
 
 // Repeatable is true: a poll only reads.

@@ -2,7 +2,6 @@ package nats
 
 import (
 	"encoding/json"
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -87,23 +86,6 @@ func (b *broker) publish(subject string, values ...string) {
 		must(b.t, err)
 	}
 	<-b.api.PublishAsyncComplete()
-	waittest.Until(b.t, "the group has counted the messages", b.counted)
-}
-
-// counted reports whether the group's lag includes all messages. The server confirms a message first
-// and counts it later, so a lag of 0 would otherwise not mean that all have been read.
-func (b *broker) counted() bool {
-	group, err := b.api.Consumer(b.t.Context(), "LOGS", "banyan")
-	if errors.Is(err, jetstream.ErrConsumerNotFound) {
-		return true
-	}
-	must(b.t, err)
-	stream, err := b.api.Stream(b.t.Context(), "LOGS")
-	must(b.t, err)
-
-	info, state := group.CachedInfo(), stream.CachedInfo().State
-	passed := max(info.Delivered.Stream, state.FirstSeq-1)
-	return info.Config.FilterSubject != "" || passed+info.NumPending >= state.LastSeq
 }
 
 func (b *broker) Expire() { must(b.t, b.stream.Purge(b.t.Context())) }
