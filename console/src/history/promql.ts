@@ -1,7 +1,9 @@
 // Just enough of PromQL's syntax to complete a query and to confine it to a subtree.
 
 const STRING = /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|`[^`]*`?/.source;
-const TOKEN = new RegExp(`${STRING}|#.*|\\[[^\\]]*\\]?|\\d[\\w.]*|[a-zA-Z_:][\\w:]*|=~|!~|!=|\\s+|[^]`, 'g');
+/** Also a duration. */
+const NUMBER = /\.?\d(?:[eE][+-]\d|[\w.])*/.source;
+const TOKEN = new RegExp(`${STRING}|#.*|\\[[^\\]]*\\]?|${NUMBER}|[a-zA-Z_:][\\w:]*|=~|!~|!=|\\s+|[^]`, 'g');
 
 const words = (text: string) => text.split(' ');
 const GROUPING = words('by without on ignoring group_left group_right');
