@@ -168,6 +168,10 @@ console: $(CONSOLE_TOOLS) ## rebuild console/dist from console/src; commit the r
 console-lint: $(CONSOLE_TOOLS)
 	cd console && npm run --silent lint && npm run --silent check
 
+.PHONY: console-test
+console-test: $(CONSOLE_TOOLS) ## run the console's unit tests, which need no browser
+	cd console && npm test --silent
+
 .PHONY: console-check
 console-check: $(CONSOLE_TOOLS)
 	cd console && npm run --silent build -- --check
@@ -184,7 +188,7 @@ console-firefox: peers-long build $(CONSOLE_TOOLS) ## run an operator's main tas
 	cd console && npx playwright test --project firefox
 
 .PHONY: console-gate
-console-gate: peers-browser build $(CONSOLE_TOOLS)
+console-gate: peers-browser console-test build $(CONSOLE_TOOLS)
 	cd console && npx playwright test --project stories --grep @gate
 
 .PHONY: console-bench

@@ -1,6 +1,5 @@
 import type { Page } from '@playwright/test';
 import { resolve } from 'node:path';
-import { confined, selectorsOf } from '../src/history/promql';
 import { BERLIN, button, expect, fill, go, submit, test } from './fixtures';
 import type { Network } from './network';
 
@@ -127,22 +126,4 @@ test('a dashboard shows nothing doubtful as good, nothing hidden, and text as te
     await net.topology('start', 'hamburg');
   }
   await expect(widget(page, 'Power').locator('.stale')).toHaveCount(0, { timeout: 90_000 });
-});
-
-test("a mounted dashboard's query is confined to its node", () => {
-  const cases = {
-    'sum by (node) (power) > bool 5': 'sumby(node)(power{IN})>bool5',
-    'sum(rate(a[5m] offset 1h)) without (kind)': 'sum(rate(a{IN}[5m]offset1h))without(kind)',
-    'a / on (node) group_left b # c': 'a{IN}/on(node)group_leftb{IN}',
-    '{"flow.in", path!="/x"} or vector(1e3)': '{IN,"flow.in",path!="/s.1/x"}orvector(1e3)',
-    'a{path=~"/x|/y", kind="path"}': 'a{IN,path=~"/s[.]1(?:/x|/y)",kind="path"}',
-    'label_replace(a, "b", "{c}", "path", "d")': 'label_replace(a{IN},"b","{c}","path","d")',
-  };
-  for (const [query, wanted] of Object.entries(cases))
-    expect(confined(query, '/s.1').replaceAll(' ', '').replaceAll('path=~"/s\\\\.1/.*"', 'IN')).toBe(wanted);
-});
-
-test('the selectors of a query are found', () => {
-  const query = 'sum by (node) (rate(a{b="}"}[5m] offset 1h)) / on (kind) {"c.d"} + e > bool e # f';
-  expect(selectorsOf(query)).toEqual(['a{b="}"}', '{"c.d"}', 'e']);
 });

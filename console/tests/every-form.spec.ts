@@ -2,7 +2,6 @@
 import type { Locator } from '@playwright/test';
 import type { Control, Kind } from '../src/api/types';
 import { caption } from '../src/format/words';
-import { fromCron, NEVER, toCron } from '../src/forms/cron';
 import { inspect } from './accessible';
 import { button, expect, fill, go, submit } from './fixtures';
 import { test } from './solo';
@@ -59,11 +58,4 @@ test('a picker creates what is missing', async ({ own, browser }) => {
     'escalate: 5m /users/admin',
   ]);
   await page.context().close();
-});
-
-test('a schedule is put into words only if they say the same', () => {
-  expect(fromCron('30 6 12 * *')).toEqual({ ...NEVER, every: 'month', day: 12, time: '06:30' });
-  expect(toCron({ ...NEVER, every: 'week', weekday: 'fri', time: '00:05' })).toBe('5 0 * * fri');
-  for (const text of ['0 6 31 * *', '0 6 1 * mon', '0 6 1 2 *', '*/5 * * * *', '0 6 * * mon,fri', '@every 1h'])
-    expect(fromCron(text), text).toBeUndefined();
 });

@@ -2,7 +2,6 @@ import type { Page } from '@playwright/test';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { shownAs, shownLimits } from '../src/history/traffic';
 import { inspect } from './accessible';
 import { button, expect, fill, go, submit } from './fixtures';
 import { dashboardSteps, take } from './short-tasks';
@@ -101,8 +100,4 @@ test('the traffic of a port is shown in bits, and its limits stay in bytes', asy
   } finally {
     exporter.close();
   }
-  expect(shownLimits({ warning: 5 }, { labels: { __name__: 'out_rate' }, unit: 'B/s', values: [] })).toEqual({
-    warning: 40,
-  });
-  expect(shownAs('read_rate', 5, 'B/s')).toEqual({ value: 5, unit: 'B/s' });
 });

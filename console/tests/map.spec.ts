@@ -3,8 +3,6 @@ import { expect } from '@playwright/test';
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { layout } from '../src/views/network/map/layout';
-import { arrange, type Cable } from '../src/views/network/map/model';
 import { inspect } from './accessible';
 import { button } from './fixtures';
 import { Network, program } from './network';
@@ -132,33 +130,4 @@ test('find the busiest port of a site, and follow its cables', async ({ browser 
     agents.kill();
     await net.down();
   }
-});
-
-test('with 200 switches, every device and every cable has a place of its own', () => {
-  const cables: Cable[] = [];
-  const connect = (a: string, ...others: string[]) =>
-    cables.push(...others.map((b) => ({ a, a_port: `${cables.length}`, b, b_id: b, b_monitored: true }) as Cable));
-  connect('core-1', 'core-2', 'core-2');
-  for (let i = 0; i < 18; i++) connect(`dist-${i}`, 'core-1', 'core-2');
-  for (let i = 0; i < 180; i++) {
-    const pair = 2 * Math.floor(i / 20);
-    connect(`access-${i}`, `dist-${pair}`, `dist-${pair}`, `dist-${pair + 1}`);
-  }
-  for (let i = 0; i < 5; i++) connect(`ring-${i}`, `ring-${(i + 1) % 5}`);
-  connect('loop', 'loop');
-  const stations = arrange(cables, (path) => path);
-  expect(stations.filter(({ level }) => level === 0).map(({ id }) => id)).toEqual([
-    'core-1',
-    'core-2',
-    'loop',
-    'ring-0',
-  ]);
-
-  const { boxes } = layout(stations);
-  expect(boxes).toHaveLength(206);
-  const overlapping = boxes.filter((a) =>
-    boxes.some((b) => a !== b && a.x <= b.x && b.x < a.x + a.width && a.y <= b.y && b.y < a.y + a.height),
-  );
-  expect(overlapping).toEqual([]);
-  expect(new Set(boxes.flatMap(({ x, lanes }) => lanes.map(({ y }) => `${x} ${y}`))).size).toBe(cables.length);
 });
