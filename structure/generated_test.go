@@ -3,6 +3,7 @@ package structure
 import (
 	"bufio"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -42,6 +43,28 @@ func TestGeneratedCode(t *testing.T) {
 	for source, seen := range sources {
 		if !seen {
 			t.Errorf("proto/%s has no Go code; run 'make gen'", source)
+		}
+	}
+}
+
+// TestGeneratedCodeIsMarked asks git whether .gitattributes covers each Go file with a "Code generated" header.
+func TestGeneratedCodeIsMarked(t *testing.T) {
+	if _, err := os.Stat(filepath.Join(root, ".git")); err != nil {
+		t.Skip("git reads attributes only in a checkout")
+	}
+	args := []string{"-C", root, "check-attr", "linguist-generated", "--"}
+	for _, file := range readModule(t) {
+		if file.generated {
+			args = append(args, file.path)
+		}
+	}
+	out, err := exec.CommandContext(t.Context(), "git", args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("git check-attr: %v\n%s", err, out)
+	}
+	for line := range strings.Lines(string(out)) {
+		if name, state, _ := strings.Cut(strings.TrimSpace(line), ": linguist-generated: "); state != "set" {
+			t.Errorf("%s is generated; mark it linguist-generated in .gitattributes", name)
 		}
 	}
 }
