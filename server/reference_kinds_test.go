@@ -21,13 +21,16 @@ const (
 func kindsPage(n *Node) string {
 	sharedVariables := sharedRows(n, variableRows)
 	sharedFunctions := sharedRows(n, functionRows)
+	kinds := declaredKinds(n)
+	variableFamilies := shareRows(entryFamilies, kinds, variableRows, sharedVariables)
+	functionFamilies := shareRows(entryFamilies, kinds, functionRows, sharedFunctions)
 
 	var page strings.Builder
 	page.WriteString(kindsIntroduction + "\n## All devices\n")
 	page.WriteString(markdownTable(variableColumns, sharedVariables))
 	page.WriteString(markdownTable(functionColumns, sharedFunctions))
 
-	for _, s := range declaredKinds(n) {
+	for _, s := range kinds {
 		fmt.Fprintf(&page, "\n## %s\n\n%s ", s.Kind, markdownText.Replace(s.Description))
 		variables := variableRows(s)
 		functions := functionRows(s)
@@ -41,8 +44,14 @@ func kindsPage(n *Node) string {
 		default:
 			page.WriteString("It has no settings.\n")
 		}
-		page.WriteString(markdownTable(variableColumns, variables))
-		page.WriteString(markdownTable(functionColumns, functions))
+		page.WriteString(linkedTable(s.Kind, "variable", variableColumns, variables, variableFamilies))
+		page.WriteString(linkedTable(s.Kind, "function", functionColumns, functions, functionFamilies))
+	}
+
+	for i, f := range entryFamilies {
+		page.WriteString(f.introduction())
+		page.WriteString(markdownTable(variableColumns, variableFamilies[i].rows))
+		page.WriteString(markdownTable(functionColumns, functionFamilies[i].rows))
 	}
 	return page.String()
 }

@@ -19,6 +19,7 @@ const settingsColumns = "Setting | Values | Default | Meaning"
 func deviceSettingsPage(n *Node) string {
 	var page strings.Builder
 	shared := sharedRows(n, settingRows)
+	families := shareRows(deviceSettingFamilies, deviceKinds(n), settingRows, shared)
 	page.WriteString("# Settings of devices\n\n" + settingsIntroduction)
 	page.WriteString("\n## All devices\n\nEvery device has these settings. A kind lists one of them again only if its row differs.\n")
 	page.WriteString(markdownTable(settingsColumns, shared))
@@ -26,13 +27,14 @@ func deviceSettingsPage(n *Node) string {
 	for _, s := range deviceKinds(n) {
 		fmt.Fprintf(&page, "\n## %s\n\n%s", s.Kind, markdownText.Replace(s.Description))
 		page.WriteString(" It also has the settings of [all devices](#all-devices).\n")
-		page.WriteString(markdownTable(settingsColumns, withoutRows(settingRows(s), shared)))
+		page.WriteString(linkedTable(s.Kind, "setting", settingsColumns, withoutRows(settingRows(s), shared), families))
 	}
-	return page.String()
+	return page.String() + sharedSettings(families)
 }
 
 func otherSettingsPage(n *Node) string {
 	var page strings.Builder
+	families := shareRows(otherSettingFamilies, declaredKinds(n), settingRows, nil)
 	page.WriteString("# Settings of other kinds\n\n" + settingsIntroduction)
 	for _, s := range declaredKinds(n) {
 		rows := settingRows(s)
@@ -44,9 +46,17 @@ func otherSettingsPage(n *Node) string {
 		if folder := n.kinds[s.Kind].Folder; !folder.IsRoot() {
 			fmt.Fprintf(&page, " Its folder is `%s`.", folder)
 		}
-		page.WriteString("\n" + markdownTable(settingsColumns, rows))
+		page.WriteString("\n" + linkedTable(s.Kind, "setting", settingsColumns, rows, families))
 	}
-	return page.String()
+	return page.String() + sharedSettings(families)
+}
+
+func sharedSettings(families []family) string {
+	var sections strings.Builder
+	for _, f := range families {
+		sections.WriteString(f.introduction() + markdownTable(settingsColumns, f.rows))
+	}
+	return sections.String()
 }
 
 func settingRows(s *model.Schema) (rows []string) {

@@ -58,24 +58,25 @@ func sharedRows(n *Node, rowsOf func(*model.Schema) []string) (shared []string) 
 	kinds := deviceKinds(n)
 	var all []string
 	byName, byText := map[string]int{}, map[string]int{}
-	nameOf := func(row string) string { return strings.Split(row, "`")[1] }
 	for _, s := range kinds {
 		for _, row := range rowsOf(s) {
 			if byText[row] == 0 {
 				all = append(all, row)
 			}
 			byText[row]++
-			byName[nameOf(row)]++
+			byName[rowName(row)]++
 		}
 	}
 
 	for _, row := range all {
-		if byName[nameOf(row)] == len(kinds) && byText[row] > len(kinds)/2 {
+		if byName[rowName(row)] == len(kinds) && byText[row] > len(kinds)/2 {
 			shared = append(shared, row)
 		}
 	}
 	return shared
 }
+
+func rowName(row string) string { return strings.Split(row, "`")[1] }
 
 func withoutRows(rows, shared []string) []string {
 	return slices.DeleteFunc(rows, func(row string) bool { return slices.Contains(shared, row) })
