@@ -33,7 +33,8 @@ func TestCLIReference(t *testing.T) {
 	}
 }
 
-// reference renders the command tree as Markdown: an index by group, then every command.
+// reference renders the command tree as Markdown: an index by group, every command, and then
+// the flags and paragraphs that several commands share.
 func reference(root *cobra.Command) string {
 	var page strings.Builder
 	page.WriteString("<!-- Generated from the help texts in cmd/banyan by `make gen`. Do not edit. -->\n\n")
@@ -49,29 +50,33 @@ func reference(root *cobra.Command) string {
 		}
 		page.WriteString("\n")
 	}
-	referenceBelow(&page, root, "##")
+	shared := findSharedHelp(root)
+	referenceBelow(&page, root, "##", shared)
+	writeSharedHelp(&page, shared)
 	return strings.TrimSuffix(page.String(), "\n")
 }
 
-func referenceBelow(page *strings.Builder, parent *cobra.Command, heading string) {
+func referenceBelow(page *strings.Builder, parent *cobra.Command, heading string, shared []sharedHelp) {
 	for _, cmd := range parent.Commands() {
 		if !cmd.IsAvailableCommand() {
 			continue
 		}
 		fmt.Fprintf(page, "%s %s\n\n%s.\n\n", heading, cmd.CommandPath(), cmd.Short)
+		paragraphs, flags, links := withoutSharedHelp(cmd, shared)
+
 		// Help texts are plain text: Markdown would misread patterns such as /devices/**.
-		parts := []string{parent.CommandPath() + " " + cmd.Use}
-		if cmd.Long != "" {
-			parts = append(parts, cmd.Long)
-		}
-		if flags := cmd.LocalFlags().FlagUsages(); flags != "" {
-			parts = append(parts, "Flags:\n"+strings.TrimRight(flags, "\n"))
+		parts := append([]string{parent.CommandPath() + " " + cmd.Use}, paragraphs...)
+		if flags.HasAvailableFlags() {
+			parts = append(parts, flagList(flags))
 		}
 		if cmd.Example != "" {
 			parts = append(parts, "Examples:\n"+cmd.Example)
 		}
 		codeBlock(page, strings.Join(parts, "\n\n"))
-		referenceBelow(page, cmd, "###")
+		if len(links) > 0 {
+			fmt.Fprintf(page, "Shared: %s.\n\n", strings.Join(links, "; "))
+		}
+		referenceBelow(page, cmd, "###", shared)
 	}
 }
 
