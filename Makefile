@@ -74,12 +74,15 @@ package: ## build a deb, an rpm and a tarball for each of ARCHES (amd64 arm64 ar
 release: bin/tools/cyclonedx-gomod ## build the packages into dist, with the chart, the changelog, SBOMs, checksums, and a manifest that RELEASE_KEY signs
 	@tools/release dist $(ARCHES)
 
-.PHONY: package-check chart-check install-check
+.PHONY: package-check chart-check clone-check install-check
 package-check: peers-long bin/tools/cyclonedx-gomod
 	@tools/check-packages
 
 chart-check: peers-long build
 	@tools/check-chart
+
+clone-check:
+	@tools/check-clone
 
 install-check: package ## as root: try the packages in a fresh Debian root and under qemu
 	@tools/check-install
@@ -89,7 +92,7 @@ install-check: package ## as root: try the packages in a fresh Debian root and u
 # Real agents, servers and clients that the product is tested against. The script lists what it is
 # about to install, so it comes first among a target's prerequisites.
 .PHONY: peers peers-browser peers-long
-peers:
+peers: ## list the servers and clients that `make test FULL=1` needs, and offer to install them
 	@tools/peers
 peers-browser:
 	@tools/peers browser
@@ -103,8 +106,13 @@ TESTRUN := go run ./internal/testrun
 SUITE_PACKAGES := $(addsuffix /node_modules/.package-lock.json,clients/typescript devices/opcua/testdata/server topologies/mqtt/edge topologies/testdata/bacnet topologies/testdata/senders)
 
 .PHONY: test test-long test-due test-race
-test: peers ## run the everyday tests; first lists and installs the packages they need
+ifeq ($(filter-out 0,$(FULL)),)
+test: ## run the quick tests, which install nothing; FULL=1 runs all of the gate's, as root and with real servers
+	@$(TESTRUN) tests quick $(ARGS)
+else
+test: peers
 	@$(TESTRUN) tests gate $(ARGS)
+endif
 
 test-long: peers-long $(SUITE_PACKAGES) ## run all long suites, or those in SUITE, and record the results
 	@$(TESTRUN) suites $(SUITE)
@@ -144,7 +152,7 @@ soak: ## soak for DURATION (10m) with SEED (drawn): ONLY=network, or tests like 
 	while read -r package name; do
 		[ -n "$$package" ] || continue
 		echo "$$package $$name for $(DURATION)"
-		BANYAN_SOAK='$(DURATION)' go test -v -count 1 -timeout 0 -run "^$$name\$$" "$$package"
+		BANYAN_FULL=1 BANYAN_SOAK='$(DURATION)' go test -v -count 1 -timeout 0 -run "^$$name\$$" "$$package"
 	done <<<"$$tests"
 
 .PHONY: bench-data

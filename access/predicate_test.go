@@ -10,6 +10,7 @@ import (
 	_ "github.com/mattn/go-sqlite3"
 	"pgregory.net/rapid"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -85,6 +86,7 @@ func hold(t interface{ Fatalf(string, ...any) }, db *sql.DB, rows []Entity, p Pr
 }
 
 func TestPredicates(t *testing.T) {
+	needs.Time(t)
 	db, rows := database(t)
 	rapid.Check(t, func(t *rapid.T) {
 		p, err := NewPolicy(genRules.Draw(t, "own"))
@@ -144,6 +146,7 @@ func TestExactPredicates(t *testing.T) {
 
 // TestLargestPredicates: what the limits allow, SQLite takes.
 func TestLargestPredicates(t *testing.T) {
+	needs.Time(t)
 	db, rows := database(t)
 	var list []Rule
 	for i := range MaxRules {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -47,6 +48,7 @@ func rightAt(d *Decider, who Principal, path, kind string) model.Right {
 }
 
 func TestOwnerAllowsWhatEveryHopAllows(t *testing.T) {
+	needs.Time(t)
 	rng := seedtest.Rand(t)
 	text := func(most int, segments ...string) (s string) {
 		for range 1 + rng.IntN(most) {

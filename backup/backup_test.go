@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/pki"
@@ -310,9 +311,7 @@ func TestRestoreRefusals(t *testing.T) {
 
 // TestNoRoom: on a full disk neither a backup nor a restore leaves anything, and both say what it is.
 func TestNoRoom(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Fatal("a small file system needs root")
-	}
+	needs.Root(t)
 	f := newFixture(t, "berlin")
 	f.fill2(4000)
 	small := t.TempDir()

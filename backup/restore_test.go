@@ -9,14 +9,13 @@ import (
 	"syscall"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestRestoreToHome: the home directory of a service has hidden files from the beginning, and what root restores there is the service's.
 func TestRestoreToHome(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Fatal("giving files away needs root")
-	}
+	needs.Root(t)
 	f := newFixture(t, "berlin")
 	file, _ := f.make()
 	home := t.TempDir()

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // parts is a file in memory.
@@ -79,6 +81,7 @@ func sample(random *rand.Rand, count int) (rows []Row) {
 
 // TestScanEqualsFilter compares random queries with a filter over the rows that were written.
 func TestScanEqualsFilter(t *testing.T) {
+	needs.Time(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	rows := sample(random, 1000)
 	p := write(t, rows, 64)

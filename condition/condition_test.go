@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -159,6 +160,7 @@ func BenchmarkHolds(b *testing.B) {
 
 // TestQuickIsWhatCELSays: expressions drawn from all that is decided quickly, on values of all types, are what CEL's interpreter says.
 func TestQuickIsWhatCELSays(t *testing.T) {
+	needs.Time(t)
 	draw := seedtest.Rand(t)
 	one := func(of ...string) string { return of[draw.IntN(len(of))] }
 	var expression func(depth int) string

@@ -21,6 +21,7 @@ import (
 	"banyan/devices/snmp"
 	"banyan/devices/sql"
 	"banyan/devices/tcp"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -39,6 +40,7 @@ func shippedProfiles(t *testing.T) *profiles.Registry {
 
 // TestTableOfShippedChecks compares the manual's table with what drivers and profiles declare.
 func TestTableOfShippedChecks(t *testing.T) {
+	needs.Time(t)
 	const page, begin, end = "../docs/reference/shipped-checks.md", "-update-checks -->\n", "<!-- end of the table -->"
 	registry := shippedProfiles(t)
 	from := map[string][]string{}
@@ -88,7 +90,7 @@ func TestTableOfShippedChecks(t *testing.T) {
 			t.Fatal(err)
 		}
 	case fresh != string(text):
-		t.Errorf("%s is out of date; run go test ./devices -run ShippedChecks -update-checks", page)
+		t.Errorf("%s is out of date; run go test ./devices -run TestTableOfShippedChecks -update-checks", page)
 	}
 }
 

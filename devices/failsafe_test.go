@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"banyan/condition"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 
@@ -62,6 +63,7 @@ func healthSources(t *testing.T, p *profiles.Profile, table string) (sources []m
 
 // TestEveryShippedStateIsChecked fails for a state that no check reads, unless it is marked as informative.
 func TestEveryShippedStateIsChecked(t *testing.T) {
+	needs.Time(t)
 	eachScope(t, func(p *profiles.Profile, table string, points []profiles.Point) {
 		var texts []string
 		for _, c := range p.Checks {
@@ -85,6 +87,7 @@ func TestEveryShippedStateIsChecked(t *testing.T) {
 // TestNoShippedCheckIsOKOnAnUnnamedState gives each state that decides a check a value that its
 // profile does not know. That must fail wherever some named value would.
 func TestNoShippedCheckIsOKOnAnUnnamedState(t *testing.T) {
+	needs.Time(t)
 	tried := 0
 	eachScope(t, func(p *profiles.Profile, table string, points []profiles.Point) {
 		for _, source := range healthSources(t, p, table) {

@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 )
 
 // TestATenthThatHangsMakesNobodyLate: of 2,000 devices every tenth takes its whole timeout at each poll, from the first one on, or from one instant on.
 func TestATenthThatHangsMakesNobodyLate(t *testing.T) {
+	needs.Time(t)
 	for name, from := range map[string]time.Duration{"from the start": 0, "at once": 30 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

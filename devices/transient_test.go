@@ -8,12 +8,14 @@ import (
 	"banyan/condition"
 	"banyan/devices/host"
 	"banyan/devices/zabbix"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
 
 // TestDriversAgreeOnWhatComesAndGoes gives the checks of Linux hosts the same mounts and interfaces.
 func TestDriversAgreeOnWhatComesAndGoes(t *testing.T) {
+	needs.Time(t)
 	sources := map[string][]profiles.DeviceCheck{"host": host.Driver{}.Checks(), "zabbix": zabbix.Driver{}.Checks()}
 	for _, kind := range []string{"snmp", "prometheus"} {
 		for _, p := range shippedProfiles(t).All(kind) {

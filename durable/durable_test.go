@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 )
 
 // onDisk does something on a disk that loses what is not fsynced, lets the power go, and looks at what is left.
 func onDisk(t *testing.T, seed uint64, plan disk.Plan, do func(dir string) error, look func(dir string)) {
 	t.Helper()
+	needs.Root(t)
 	d, dir := disk.New(seed), t.TempDir()
 	mount := func() func() error {
 		unmount, err := d.Mount(dir)
@@ -66,6 +68,7 @@ func TestDoneOutlivesACut(t *testing.T) {
 
 // TestOldOrNew: a cut before any step of replacing a file leaves the old content or the new one.
 func TestOldOrNew(t *testing.T) {
+	needs.Root(t)
 	met := map[string]int{}
 	for seed := range uint64(40) {
 		d, dir := disk.New(seed), t.TempDir()

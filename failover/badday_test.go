@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/failover"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -34,6 +35,7 @@ func (g *group) states(want ...string) {
 const up = failover.StateUp
 
 func TestLeaderWithAHungDiskStepsDown(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	g.write(0, 3)
@@ -60,6 +62,7 @@ func TestLeaderWithAHungDiskStepsDown(t *testing.T) {
 
 // When the storage of all members stalls, no election would help.
 func TestLeaderStaysWhenAllDisksHang(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	g.write(0, 3)
@@ -114,6 +117,7 @@ func loseWrites(t *testing.T, elections int) *group {
 }
 
 func TestRevertedMemberDoesNotSplitTheData(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		elections, later int
@@ -197,6 +201,7 @@ func query(t *testing.T, dir, statement string) (number int) {
 }
 
 func TestRevertedMemberThatIsOnlyBehindCatchesUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := loseWrites(t, 0)
 	g.start(g.members[0])
@@ -209,6 +214,7 @@ func TestRevertedMemberThatIsOnlyBehindCatchesUp(t *testing.T) {
 
 // Even the leader gives way to the majority.
 func TestMemberWithOtherContentStops(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	g.write(0, 3)
@@ -228,6 +234,7 @@ func TestMemberWithOtherContentStops(t *testing.T) {
 }
 
 func TestDamagedMemberIsRebuilt(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	garble := func(name string) func(dir, _ string) error {
 		return func(dir, _ string) error {
@@ -267,6 +274,7 @@ func TestDamagedMemberIsRebuilt(t *testing.T) {
 
 // A member that has forgotten a write that it acknowledged must not elect one that never had it.
 func TestMemberDoesNotVoteWhileItIsRebuilt(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	m := g.members
@@ -290,6 +298,7 @@ func TestMemberDoesNotVoteWhileItIsRebuilt(t *testing.T) {
 }
 
 func TestMembersTakeNewAddresses(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	g.write(0, 3)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/store"
 )
@@ -26,6 +27,7 @@ var smallSegments = store.EventLogConfig{SegmentBytes: 128 << 10}
 // writes, begins a segment, seals one and drops the oldest, and while it starts on what the cut before has left. Each time every event is there that was
 // confirmed, once and with its number, unless it was dropped. It turns red for the planted fault synchronous-normal.
 func TestPowerCutsOfEvents(t *testing.T) {
+	needs.Time(t)
 	cuts := int(number(t, "CUTS", 20))
 	random := seedtest.Rand(t)
 	var l *lossy

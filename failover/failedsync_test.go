@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 )
 
 // TestRestartAfterAFailedFsync: where an fsync of the log has failed and the node was started again on the same machine, it finds in the machine's memory
 // what is not on the disk. What it confirms behind that outlives a power cut all the same.
 func TestRestartAfterAFailedFsync(t *testing.T) {
+	needs.Time(t)
 	for seed := range uint64(12) {
 		l := newLossy(t, rand.New(rand.NewPCG(seed, 0)))
 		f := &failing{op: disk.OpSync, name: "data/node/node.db-wal", nth: 6, on: true}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 )
 
@@ -79,6 +80,7 @@ var shortLife = []string{killOps + "=6", killLog + "=32768"}
 // confirmed is there after a restart, after a power cut, and after a power cut that follows what the node did after the restart: the memory of the machine
 // shows that what a failed fsync has lost.
 func TestEachFailingStep(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	kinds, order := stepsOfALife(t, random)
 	tried, ended := 0, 0

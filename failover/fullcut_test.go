@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 )
 
@@ -15,6 +16,7 @@ import (
 // What was confirmed is there, what was refused was not done by halves, and the node goes on when there is room. 6 cuts, or as often as the environment
 // variable CUTS says; more where a quick machine was through with them before anything was refused.
 func TestPowerCutsOfAFullDisk(t *testing.T) {
+	needs.Time(t)
 	cuts := int(number(t, "CUTS", 6))
 	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))

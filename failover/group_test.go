@@ -16,6 +16,7 @@ import (
 
 	"banyan/failover"
 	"banyan/failover/failovertest"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
@@ -232,6 +233,7 @@ func (g *group) transferTo(m *member) (now *leader) {
 }
 
 func TestMemberBehindTheLogFetchesASnapshot(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	g.write(0, 5)
@@ -259,6 +261,7 @@ func TestMemberBehindTheLogFetchesASnapshot(t *testing.T) {
 }
 
 func TestLeaderWithAFullDiskStops(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	g.write(0, 5)
@@ -276,6 +279,7 @@ func TestLeaderWithAFullDiskStops(t *testing.T) {
 }
 
 func TestSubtreesChangeOnEveryMember(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 2)
 	g.write(0, 20)
@@ -296,6 +300,7 @@ func TestSubtreesChangeOnEveryMember(t *testing.T) {
 }
 
 func TestMembershipGuards(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	var token string

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"banyan/failover"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/store"
 )
@@ -57,6 +58,7 @@ func (g *group) findsEvents(m *member, want int) {
 }
 
 func TestMemberWithoutAnEventFileIsRebuilt(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, ordinal := range map[string]int{"the oldest": 1, "one in the middle": 2, "while it leads": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -80,6 +82,7 @@ func TestMemberWithoutAnEventFileIsRebuilt(t *testing.T) {
 
 // Only the damaged member has the whole log, so it wins the election. It must not run the node.
 func TestMemberWithoutAnEventFileDoesNotLead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := withEventFiles(t)
 	m := g.members
@@ -115,6 +118,7 @@ func TestMemberWithoutAnEventFileDoesNotLead(t *testing.T) {
 
 // A loss that all share stops nobody, and does not hide a further one on two members at once.
 func TestEventsThatNoMemberHasStopNobody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := withEventFiles(t)
 	for _, m := range g.members {
@@ -135,6 +139,7 @@ func TestEventsThatNoMemberHasStopNobody(t *testing.T) {
 }
 
 func TestDifferenceNamesTheQueueOfARecord(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	m := g.members[1]

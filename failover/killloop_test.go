@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/failover/failovertest"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/store"
@@ -38,6 +39,7 @@ const refusedLine = "refused"
 //
 //	BANYAN_FAULT=answer-before-commit go test -tags sqlite_fts5,faults -run TestKillLoop ./failover
 func TestKillLoop(t *testing.T) {
+	needs.Time(t)
 	kills := int(number(t, "KILLS", 20))
 	random := seedtest.Rand(t)
 	dir, ledger := t.TempDir(), failovertest.NewLedger(killWriters)

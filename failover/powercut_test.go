@@ -13,6 +13,7 @@ import (
 
 	"banyan/failover/failovertest"
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 )
 
@@ -47,6 +48,7 @@ func quickDir(t *testing.T) string {
 
 // life lets a process write on the disk until the power goes, or until it ends by itself. It returns what that said then.
 func (l *lossy) life(plan disk.Plan, environment ...string) (output string, ended error) {
+	needs.Root(l)
 	l.Helper()
 	environment = append(environment, killDir+"="+filepath.Join(l.dir, "data", "node"), killNext+"="+strings.Trim(fmt.Sprint(l.ledger.Next()), "[]"))
 	return l.run(plan, "TestKilledProcess", environment, func(line string) {
@@ -129,6 +131,7 @@ func (l *lossy) copy() (dir string) {
 // in the first ones of a new directory, while it commits, while it moves its log, while it starts on what the cut before has left. Each time what is left
 // is what was confirmed. It turns red for the planted faults synchronous-normal and names-not-kept.
 func TestPowerCuts(t *testing.T) {
+	needs.Time(t)
 	cuts := int(number(t, "CUTS", 20))
 	random := seedtest.Rand(t)
 	var l *lossy

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"banyan/failover"
+	"banyan/internal/needs"
 )
 
 func TestRecoveryWarnsOfMembersThatMayServe(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	g := newGroup(t, 2)
 	standby := g.members[1]

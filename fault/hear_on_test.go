@@ -7,9 +7,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 func TestEverythingIsHeard(t *testing.T) {
+	needs.Time(t)
 	defer func(before string) { hearFolder = before }(hearFolder)
 	hearFolder = t.TempDir()
 	here, there := net.Pipe()

@@ -7,9 +7,12 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func TestChosenFaultIsTheOnlyOne(t *testing.T) {
+	needs.Time(t)
 	before := active
 	defer func() { active = before }()
 	for _, chosen := range append(Names(), "") {
@@ -26,6 +29,7 @@ func TestChosenFaultIsTheOnlyOne(t *testing.T) {
 }
 
 func TestMisspeltFaultStopsTheProgram(t *testing.T) {
+	needs.Time(t)
 	defer func() {
 		if recover() == nil {
 			t.Error("a name that is not declared was accepted")
@@ -35,6 +39,7 @@ func TestMisspeltFaultStopsTheProgram(t *testing.T) {
 }
 
 func TestClockIsOffByWhatItsFileSays(t *testing.T) {
+	needs.Time(t)
 	defer func(before string) { clockFile = before }(clockFile)
 	clockFile = filepath.Join(t.TempDir(), "clock")
 	for _, c := range []struct {

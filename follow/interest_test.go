@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/tree"
@@ -291,6 +292,7 @@ func TestSlotsOfAnother(t *testing.T) {
 
 // A walk over random interests, publications and pauses, against what each pace promises.
 func TestInterestWalk(t *testing.T) {
+	needs.Time(t)
 	first, runs := *interestSeed, uint64(1)
 	if first == 0 {
 		first, runs = 1, 40

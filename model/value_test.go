@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
+
 	"pgregory.net/rapid"
 )
 
@@ -61,6 +63,7 @@ func checkRoundTrip(t interface{ Fatalf(string, ...any) }, v Value) {
 }
 
 func TestValuesRoundTrip(t *testing.T) {
+	needs.Time(t)
 	for _, v := range everyValue() {
 		checkRoundTrip(t, v)
 	}
@@ -76,6 +79,7 @@ func TestValuesRoundTrip(t *testing.T) {
 
 // TestLargestTableRoundTrips: a cell may take several times its bytes in JSON.
 func TestLargestTableRoundTrips(t *testing.T) {
+	needs.Time(t)
 	table := &Table{Columns: []Column{{"a", TypeTime}, {"b", TypeTime}}}
 	for len(table.Rows) < MaxTableRows-2 {
 		table.Rows = append(table.Rows, []Value{Instant(-1), Instant(math.MaxInt64)})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
@@ -148,6 +149,7 @@ func (b *busyHQ) outages() (sum int) {
 
 // Each site has more to send than its window, and HQ needs several heartbeats to apply all windows.
 func TestLinksStayUpWhileHQCatchesUp(t *testing.T) {
+	needs.Time(t)
 	const sites, contexts, speed = 8, 10_000, 1 << 20
 	unlimited := newBusyHQ(t, sites, contexts, false)
 	before := unlimited.run(speed)
@@ -170,6 +172,7 @@ func TestLinksStayUpWhileHQCatchesUp(t *testing.T) {
 
 // One full frame of each site would take HQ longer than a heartbeat.
 func TestFramesShrinkForASlowHQ(t *testing.T) {
+	needs.Time(t)
 	const sites, contexts, speed = 12, 4000, 200 << 10
 	b := newBusyHQ(t, sites, contexts, true)
 	b.run(100 * speed)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -94,6 +95,7 @@ func TestRequestThatLastsHoldsUpNobody(t *testing.T) {
 // A request that would unpack to as much as one neighbour may have under way is unpacked when what it did before is done, and half a second after that was
 // unpacked at the earliest.
 func TestLargeRequestIsUnpackedWhenThereIsRoom(t *testing.T) {
+	needs.Time(t)
 	synctest.Test(t, func(t *testing.T) {
 		table := &modelv1.Table{Columns: []*modelv1.Column{{Name: "a"}}}
 		for range model.MaxTableRows {

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/tree"
 )
 
 // A consumer that was away while more contexts went than are held for a comparison is told of all of them, keeps what is there, and goes on.
 func TestManyAreGone(t *testing.T) {
+	needs.Time(t)
 	const count = moreKnown + 5000
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/stays")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
@@ -235,6 +236,7 @@ func TestWithdrawnWhileCut(t *testing.T) {
 
 // A link that carries nothing stands, is seen to break, and says how it is.
 func TestLinkWithoutFeeds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)

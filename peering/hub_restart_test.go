@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/pki"
 
@@ -27,6 +28,7 @@ func (b *betweenLinks) Forget(func(string) bool) {
 // TestRevokedLinkDoesNotSpeakForItsReplacement checks that a consumer keeps its mirror while the link that
 // has replaced a revoked one restarts or is disabled.
 func TestRevokedLinkDoesNotSpeakForItsReplacement(t *testing.T) {
+	needs.Time(t)
 	for name, change := range map[string]func(*LinkConfig){
 		"restarted": func(c *LinkConfig) { c.Beat = time.Second },
 		"disabled":  func(c *LinkConfig) { *c = off(*c) },

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -65,6 +66,7 @@ func (d drawnDemand) check(t *testing.T, what string) {
 
 // What several want, what is wanted below a mount and by who sees a part as the root, and what rules say of it, against the meaning path by path.
 func TestDemandsAddUp(t *testing.T) {
+	needs.Time(t)
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		one, other := drawDemand(r), drawDemand(r)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 
@@ -45,6 +46,7 @@ func (k *slowKeeper) Keep([]Gone, []Row, Place) {
 
 // A relay cannot apply its site's changes for several heartbeats.
 func TestHeavyBusyNodeKeepsItsLinks(t *testing.T) {
+	needs.Time(t)
 	const beat = 2 * time.Second
 	known, keeper := pins{}, &slowKeeper{}
 	hq, region, site := newLinkedBeating(t, "hq", known, beat), newLinkedBeating(t, "region", known, beat), newLinkedBeating(t, "site", known, beat)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -54,6 +55,7 @@ func TestComingAndGoingIsCounted(t *testing.T) {
 
 // A mount where something comes and goes all the time does not fill up: what went is counted no more when the ring has moved on, though others went since.
 func TestComingAndGoingForLong(t *testing.T) {
+	needs.Time(t)
 	if err := churned(t, 2000, 1000); err != nil {
 		t.Error(err)
 	}

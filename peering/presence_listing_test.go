@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/tree"
 
@@ -15,6 +16,7 @@ import (
 // TestHiddenDoesNotCutListings: how a long listing is cut into frames, and whether it wants a connection of its own, depends on what is shown and on nothing else:
 // not on how much lies between, after or instead of it that is hidden, there or removed.
 func TestHiddenDoesNotCutListings(t *testing.T) {
+	needs.Time(t)
 	list := func(shown, hidden int) (frames []string) {
 		north, berlin := newNode("north"), newNode("berlin")
 		for _, n := range []*node{north, berlin} {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto"
@@ -280,12 +281,14 @@ func tellStory(t *testing.T, seed uint64, hidden, views bool) []string {
 // TestHiddenIsNotEvenThere: the same story with and without a part that is hidden from the tiers above makes the same frames in the same order, byte for
 // byte but for the numbers that count changes and contexts: neither presence nor count, size or time tells the two apart.
 func TestHiddenIsNotEvenThere(t *testing.T) {
+	needs.Time(t)
 	compareStories(t, 60, false, "delta", "samples", "overlays", "beat", "bindings", "schema", "welcome", "freshness", "ack", "hello")
 }
 
 // TestHiddenIsNotEvenCompared is the same with exports that change, so that consumers say what they have and all is compared. Within a batch the
 // latest values then come in the order in which they lie in memory, which is not looked at, and restarts of an owner are left out.
 func TestHiddenIsNotEvenCompared(t *testing.T) {
+	needs.Time(t)
 	compareStories(t, 30, true, "known", "delta", "freshness")
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/tree"
@@ -259,6 +260,7 @@ func TestListingSurvivesTheBulkConnection(t *testing.T) {
 
 // Either end goes away in the middle of a listing and comes back.
 func TestListingSurvivesItsEnds(t *testing.T) {
+	needs.Time(t)
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
 	const count = 20_000

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/tree"
 )
@@ -21,6 +22,7 @@ func (k *rowKeeper) Forget() { k.rows = nil }
 // TestRestartedConsumerNeedsNoHeartbeat checks that a consumer that starts from its mirror is current
 // while the clock stands still, although the bindings are more than the provider's window holds.
 func TestRestartedConsumerNeedsNoHeartbeat(t *testing.T) {
+	needs.Time(t)
 	const contexts = 80_000
 	hq, berlin := newNode("hq"), newNode("berlin")
 	puts := make([]tree.Put, contexts)

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"banyan/doorstep"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/pki"
 
@@ -407,6 +408,7 @@ func TestSlowPeerGetsTheFullTime(t *testing.T) {
 
 // Dialling and the diagnosis give one cause and one remedy.
 func TestCauseIsNamed(t *testing.T) {
+	needs.Time(t)
 	fixed := func(b box) func(*wan) box { return func(*wan) box { return b } }
 	status := func(code int) func(*wan) box { return func(w *wan) box { return w.answering(code) } }
 	for name, c := range map[string]struct {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/delta"
@@ -266,6 +267,7 @@ func TestListingThenLive(t *testing.T) {
 // TestHandlesFitIntoFrames: when all samples of many contexts come at once, as after an interrupted listing, all handles are needed at once. In one frame they
 // were more than a frame may have, and the session could never begin.
 func TestHandlesFitIntoFrames(t *testing.T) {
+	needs.Time(t)
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.tree = tree.New(tree.Config{RingFor: 1}) // it keeps 16 chunks, however young
 	berlin.view = followView(berlin, everything{})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -22,7 +23,7 @@ import (
 
 // The simulation runs a few nodes with their links in one goroutine: every frame is delivered by itself, urgent and bulk frames independently, and
 // between any two of them anything may happen that the state machines must bear. At the end everything heals, and each consumer must have exactly
-// what its provider shows. go test -run Simulation -sim.seed N -sim.runs 1 -v repeats one run.
+// what its provider shows. go test -run TestSimulation -sim.seed N -sim.runs 1 -v repeats one run.
 var (
 	simSeed = flag.Uint64("sim.seed", 0, "first seed; 0 takes the fixed ones")
 	simRuns = flag.Int("sim.runs", 12, "how many seeds of each network are run")
@@ -891,6 +892,7 @@ var networks = map[string]func(*sim){
 }
 
 func TestSimulation(t *testing.T) {
+	needs.Time(t)
 	for _, name := range slices.Sorted(maps.Keys(networks)) {
 		t.Run(name, func(t *testing.T) {
 			first := *simSeed

@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/tree"
@@ -154,6 +155,7 @@ func (n *node) fill(path, label, tale string, schema *model.Schema, route ...tre
 // TestWithdrawnIsOutOfReach: after an export was narrowed nothing of what it hides now can be reached in the memory of the tiers above: whole contexts
 // with path, label, kind, route and values, and single entries of others; neither while they are linked nor where they were cut meanwhile.
 func TestWithdrawnIsOutOfReach(t *testing.T) {
+	needs.Time(t)
 	for _, cut := range []bool{false, true} {
 		t.Run(fmt.Sprintf("cut=%v", cut), func(t *testing.T) {
 			hq, north, berlin := newNode("hq"), newNode("north"), newNode("berlin")

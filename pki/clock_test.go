@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 const day = 24 * time.Hour
@@ -61,6 +63,7 @@ func TestWrongClocksLinkWithValidCertificates(t *testing.T) {
 }
 
 func TestWrongClocksLetNobodyElseIn(t *testing.T) {
+	needs.Time(t)
 	for name, c := range map[string]struct {
 		put  func(*scene)
 		want Refusal

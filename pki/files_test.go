@@ -24,6 +24,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"
@@ -398,10 +399,7 @@ func TestFiles(t *testing.T) {
 
 // TestCurl: curl with ca.pem accepts the API's certificate, and without it does not.
 func TestCurl(t *testing.T) {
-	curl, err := exec.LookPath("curl")
-	if err != nil {
-		t.Fatal("curl is missing; install it: what people use must take our certificates")
-	}
+	curl := needs.Program(t, "curl")
 	a, err := Create(t.TempDir(), "hq", time.Now())
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -279,6 +280,7 @@ func TestAccepted(t *testing.T) {
 
 // TestOwnIDOnly: among many pinned nodes, each root vouches for its own ID and for no other.
 func TestOwnIDOnly(t *testing.T) {
+	needs.Time(t)
 	var nodes []*Authority
 	for i := range 5 {
 		nodes = append(nodes, newAuthority(t, fmt.Sprint("node", i)))
@@ -452,6 +454,7 @@ func TestFlood(t *testing.T) {
 // TestStrangersFillNoLog: a flood of refused strangers is a bounded number of lines, which say how many there are not; each still hears a number, and a
 // known peer's refusal is always there.
 func TestStrangersFillNoLog(t *testing.T) {
+	needs.Time(t)
 	s := newScene(t, "link")
 	var log logged
 	s.accept.Logger, s.accept.Notes = log.logger(), &Notes{}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -39,6 +40,7 @@ func older(t testing.TB, name string) *Authority {
 // A peer that was away while a root was succeeded takes the newest one by the certificate alone, and learns which root it is to be pinned in place of; at
 // both ends, whoever dials.
 func TestSuccessionIsFollowed(t *testing.T) {
+	needs.Time(t)
 	for _, missed := range []int{1, 3, MostSuccessions} {
 		a, b := older(t, "hq"), older(t, "berlin")
 		rootsA, rootsB := rotated(t, a, missed), rotated(t, b, missed)

@@ -9,6 +9,8 @@ import (
 	"math/big"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // Where nobody is invited, a stranger hears so whatever it shows: nothing of that was verified.
@@ -25,6 +27,7 @@ func TestUninvitedIsNotVerified(t *testing.T) {
 // What a stranger can have verified is bounded: one root of those it shows, one signature for each succession, and none of successions that do not begin at a
 // pinned root. Allocations stand for the work here, since they are the same on each machine.
 func TestStrangersWorkIsBounded(t *testing.T) {
+	needs.Time(t)
 	type way struct {
 		node  *Authority
 		roots []*x509.Certificate

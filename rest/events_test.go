@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -35,6 +36,7 @@ func (r refusing) Count(context.Context, *apiv1.CountRequest) (*apiv1.CountRespo
 
 // TestRefusalsOfEventsAreDescribed: what the operations on events are refused with stands in the document. A path or a saved search may not be there, and a single log may be slow.
 func TestRefusalsOfEventsAreDescribed(t *testing.T) {
+	needs.Time(t)
 	described := describe(t, New(Config{}))
 	both := []model.ErrorKind{model.KindInvalid, model.KindNotFound, model.KindTimeout}
 	for path, kinds := range map[string][]model.ErrorKind{"/events": both, "/tail": both, "/search": both[:2], "/count": both[:2]} {

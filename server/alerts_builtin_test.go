@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/tree"
@@ -12,6 +13,7 @@ import (
 
 // TestBuiltinAlertsFire publishes a bad value into the variable that each definition watches.
 func TestBuiltinAlertsFire(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -50,6 +52,7 @@ func TestBuiltinAlertsFire(t *testing.T) {
 }
 
 func TestClusterAlertFollowsItsCause(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq")
 	n.set("/alerts/cluster-degraded", "delay", model.Duration(0))

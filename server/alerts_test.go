@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -18,6 +19,7 @@ import (
 
 // TestAlertFeed uses alerts as the notification module does.
 func TestAlertFeed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -65,6 +67,7 @@ func TestAlertFeed(t *testing.T) {
 // TestTransitionIsLoggedAfterACrash puts a node into the state that a crash between the commit of
 // an alert and the write to the event log leaves behind.
 func TestTransitionIsLoggedAfterACrash(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)

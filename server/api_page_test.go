@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -18,6 +19,7 @@ import (
 
 // TestLongEventsAreRead: an answer has room for what is in it, however long events are, and none is missing: neither from pages nor from a stream that begins before them.
 func TestLongEventsAreRead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	const all = 60
@@ -55,6 +57,7 @@ func TestLongEventsAreRead(t *testing.T) {
 
 // TestReadersTakeTurns: while as many go through the log as may, others wait for a while, and are told to come again. Who hears only what comes does not wait.
 func TestReadersTakeTurns(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.stop()

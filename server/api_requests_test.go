@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -16,6 +17,7 @@ import (
 
 // TestPagesOfRequests: whoever goes through the open requests page by page sees each that stays open, though the last one of a page ends before the next is read.
 func TestPagesOfRequests(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	asks, as := n.Node.api, auth.WithCaller(t.Context(), auth.Caller{Principal: n.admin()})

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -16,6 +17,7 @@ import (
 
 // TestWatchKeepsTheOrder: what changes somewhere in the tree has a watch look at everything anew, while samples wait to be told. Each of them is told once, and in order.
 func TestWatchKeepsTheOrder(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim", model.Argument{Name: auth.SettingEnabled, Value: model.Bool(false)})

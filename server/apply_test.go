@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -65,6 +66,7 @@ func refusals(err error) map[int]string {
 
 // TestBatchBuildsOnItself makes contexts that need each other, in one commit.
 func TestBatchBuildsOnItself(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	before := n.commits.Done.Load()
@@ -97,6 +99,7 @@ func TestBatchBuildsOnItself(t *testing.T) {
 
 // TestBatchIsRefusedAsAWhole: whatever is wrong, nothing is done, and each edit that is wrong by itself is named.
 func TestBatchIsRefusedAsAWhole(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	made := n.simulator("/devices/sim")
@@ -151,6 +154,7 @@ func TestBatchIsRefusedAsAWhole(t *testing.T) {
 
 // TestBatchRefusalsAreBounded: ten thousand wrong edits make one short answer.
 func TestBatchRefusalsAreBounded(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	var edits []router.Edit
@@ -165,6 +169,7 @@ func TestBatchRefusalsAreBounded(t *testing.T) {
 
 // TestBatchGivesNobodyMore: inside a batch the rights of the asker are those that the edits before left them.
 func TestBatchGivesNobodyMore(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	bob := n.user("bob", rule("/users/**", model.RightAdminister), rule("/roles/**", model.RightAdminister), rule("/devices/a/**", model.RightConfigure))
@@ -187,6 +192,7 @@ func TestBatchGivesNobodyMore(t *testing.T) {
 
 // TestBatchIsDoneOnce sends a batch again.
 func TestBatchIsDoneOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	q := batchOf(create("/devices/a", "simulator", hourly()), create("/users/carol", controller.KindUser, textArgument(auth.SettingPassword, "correct horse")))
@@ -204,6 +210,7 @@ func TestBatchIsDoneOnce(t *testing.T) {
 
 // TestDryRunDoesNothing judges as the batch would be, and leaves the tree.
 func TestDryRunDoesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	commits := n.commits.Done.Load()
@@ -222,6 +229,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 // TestBatchEqualsSingleRequests does random edits in batches at one node and one by one at another: what is refused and what becomes of the tree is
 // the same. A batch that judged by the tree of before, or left out a check, ends here.
 func TestBatchEqualsSingleRequests(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	batched, single := startNode(t), startNode(t)
 	random := seedtest.Rand(t)
@@ -298,6 +306,7 @@ func shown(t *tree.Tree) []string {
 
 // TestBatchOverLinks sends a batch through two nodes to the owner, which judges it anew.
 func TestBatchOverLinks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "configure")
@@ -342,6 +351,7 @@ func TestBatchOverLinks(t *testing.T) {
 
 // TestExport reads a node's settings as the API tells them.
 func TestExport(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim", step(3))
@@ -398,6 +408,7 @@ func exported(t *testing.T, n *running, token string) (map[uint32]*apiv1.ExportK
 
 // TestApplyOverTheAPI sends a batch as JSON and reads the refusal.
 func TestApplyOverTheAPI(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	answer := n.json("/banyan.api.v1.TreeService/Apply", `{"edits":[

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/audit"
@@ -40,6 +41,7 @@ func (r *running) audited(after uint64) []string {
 
 // TestAuditOfRequests: each request leaves the rows that it should, whole chains included, and what only shows leaves none.
 func TestAuditOfRequests(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -100,6 +102,7 @@ func TestAuditOfRequests(t *testing.T) {
 
 // TestAuditComesBeforeTheEffect: while something runs its row is on disk, and what cannot be recorded does not run.
 func TestAuditComesBeforeTheEffect(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	seen := ""
@@ -133,6 +136,7 @@ func TestAuditComesBeforeTheEffect(t *testing.T) {
 
 // TestAuditOfLogins: who came in, who did not, and who went.
 func TestAuditOfLogins(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("alice", rule("/**", model.RightView))
@@ -161,6 +165,7 @@ func TestAuditOfLogins(t *testing.T) {
 
 // TestAuditUnderAFlood: refusals of one source are written up to a bound, and counted above it; those of another one are written still.
 func TestAuditUnderAFlood(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	eve, bob := n.user("eve"), n.user("bob")
@@ -188,6 +193,7 @@ func TestAuditUnderAFlood(t *testing.T) {
 
 // TestAuditIsTrimmed: by count and by age, never below the least, and the chain holds.
 func TestAuditIsTrimmed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	if err := n.stop(); err != nil {
@@ -239,6 +245,7 @@ func TestAuditIsTrimmed(t *testing.T) {
 
 // TestAuditIsRead by the functions, and stands in a variable.
 func TestAuditIsRead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("bob", rule("/system", model.RightConfigure))
@@ -270,6 +277,7 @@ func TestAuditIsRead(t *testing.T) {
 // TestAuditOfLinks: the owner has the whole chain; the node where somebody asked has that it was handed on, and how it came out; who joined is told, and
 // who tried to.
 func TestAuditOfLinks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "configure")

@@ -4,12 +4,14 @@ import (
 	"os"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/backups"
 )
 
 func TestBackupsCreateOnlyTheNodesOwnDirectory(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, _ := runAhead(t)
 	plan := func() controller.Arguments {

@@ -5,6 +5,7 @@ import (
 
 	"banyan/access"
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -14,6 +15,7 @@ import (
 // TestKeyOfBackups: who may administer the node itself and not everything cannot have its backups sealed to a key of their own, in which they would read
 // what is hidden from them.
 func TestKeyOfBackups(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	key, err := backup.NewKey()

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/offsite"
@@ -15,6 +16,7 @@ import (
 
 // TestBackupForConsumersFails: where no backup can be made for the consumer, the link says so and the doctor does, until one is made.
 func TestBackupForConsumersFails(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, _ := gateway(t, 1)
 	keeps(hq, berlin)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
@@ -23,6 +24,7 @@ import (
 // Backups come by themselves as soon as there is a place for them, as many as are to be kept stay, others' files there are left alone, and a restart makes
 // none before its time. What fails is shown with its reason, and tried again.
 func TestBackupsBySchedule(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	key, err := backup.NewKey()
 	if err != nil {
@@ -111,6 +113,7 @@ func TestBackupsBySchedule(t *testing.T) {
 
 // Backups that somebody put among those of the schedule, to keep them, are not removed when others come, and put off none that is due.
 func TestBackupsOfPeopleStay(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	key, err := backup.NewKey()
 	if err != nil {
@@ -165,6 +168,7 @@ func runAhead(t *testing.T) (n *running, ahead *atomic.Int64) {
 // TestBackupsBeforeRootIsBorn: where the clock was set back behind the time at which the root was made, backups keep to their schedule, and one is made anew when
 // the clock is past it again.
 func TestBackupsBeforeRootIsBorn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, ahead := runAhead(t)
 	if err := n.authority.Rotate(n.cfg.Now().Add(time.Hour), n.cfg.Certificates.Root); err != nil {
@@ -184,6 +188,7 @@ func TestBackupsBeforeRootIsBorn(t *testing.T) {
 
 // TestBackupsAfterClockWasAhead: those that were made while the clock was ahead put off none for as long as it was, and make room for newer ones.
 func TestBackupsAfterClockWasAhead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, ahead := runAhead(t)
 	place := t.TempDir()
@@ -205,6 +210,7 @@ func TestBackupsAfterClockWasAhead(t *testing.T) {
 
 // An invitation that a backup holds does not work after a restore: it may have been used since.
 func TestRestoredInvitationIsEnded(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	key, err := backup.NewKey()
 	if err != nil {
@@ -238,6 +244,7 @@ func TestRestoredInvitationIsEnded(t *testing.T) {
 // TestBackupWithEvents: a node that is restored with its events has all of before the backup, finds their words, and goes on; the node above it has what happened in either
 // life, once.
 func TestBackupWithEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	key, err := backup.NewKey()
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -66,6 +67,7 @@ func (r *running) awaitAudit(parts ...string) (log string) {
 }
 
 func TestPublishedCommandsNeedTheirRightsAndAreAudited(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const topics = "/devices/broker/topics"
 	n := startSignInNode(t, nil)

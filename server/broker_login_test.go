@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
 func TestDeviceLoginIsGoodOnlyAtItsBroker(t *testing.T) {
+	needs.Program(t, "mosquitto_pub")
 	t.Parallel()
 	const password = "plug-pw"
 	n := startNamed(t, "site")

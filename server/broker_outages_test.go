@@ -4,6 +4,7 @@ import (
 	"net"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -16,6 +17,7 @@ import (
 // TestDeadMQTTGatewayIsTheRootCause also checks that only a device that may be asleep waits for the summary
 // after an upgrade, and that a restart leaves the alert active.
 func TestDeadMQTTGatewayIsTheRootCause(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	must := func(_ any, err error) {
 		t.Helper()

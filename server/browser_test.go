@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 )
@@ -79,6 +80,7 @@ func signIn(n *running, name, password string) *tab {
 }
 
 func TestSessionCookie(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	(&tab{running: n}).expect(http.StatusUnauthorized, "POST", "/console/session", `{"name":"admin","password":"not the password"}`)
@@ -100,6 +102,7 @@ func TestSessionCookie(t *testing.T) {
 }
 
 func TestCrossOriginRequestChangesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	b := signIn(n, AdminName, n.password)
@@ -122,6 +125,7 @@ func TestCrossOriginRequestChangesNothing(t *testing.T) {
 }
 
 func TestCookieIsInsecureOnLoopbackOnly(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	b, credentials := &tab{running: n}, `{"name":"admin","password":"`+n.password+`"}`
@@ -134,6 +138,7 @@ func TestCookieIsInsecureOnLoopbackOnly(t *testing.T) {
 }
 
 func TestTicketWorksOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	b := &tab{running: n}
@@ -187,6 +192,7 @@ func (l *liveLines) until(parts ...string) string {
 }
 
 func TestLiveConnectionCarriesStreams(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	b := signIn(n, AdminName, n.password)
@@ -208,6 +214,7 @@ func TestLiveConnectionCarriesStreams(t *testing.T) {
 }
 
 func TestLiveConnectionHasItsSessionsRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	n.user("bob", rule("/devices/**", model.RightView))

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/audit"
@@ -131,6 +132,7 @@ func certified(t *testing.T, secrets []model.Argument) []model.Argument {
 // of every method and every route to the administrator, errors, the log at its finest, metrics, the audit log, the files, a backup, and the
 // node at the other end of a link.
 func TestSecretsStayWhereTheyAre(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "node")
 	key, err := backup.NewKey()

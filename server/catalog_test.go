@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -29,6 +30,7 @@ func (r *running) expectREST(token, method, target, body string, status int, par
 }
 
 func TestCatalogOverREST(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/a")
@@ -55,6 +57,7 @@ func TestCatalogOverREST(t *testing.T) {
 }
 
 func TestSpreadsheets(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	file := func(text string) string {
@@ -93,6 +96,7 @@ func TestOwnPassword(t *testing.T) {
 // TestMovedDevicesRun also moves a device away and straight back, which leaves its
 // spec unchanged.
 func TestMovedDevicesRun(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	ctx := auth.WithCaller(t.Context(), auth.Caller{Principal: administrator})
@@ -123,6 +127,7 @@ func TestMovedDevicesRun(t *testing.T) {
 }
 
 func TestJoinWithSecrets(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	secrets := model.Argument{Name: links.SettingSecrets, Value: model.Bool(true)}
@@ -137,6 +142,7 @@ func TestJoinWithSecrets(t *testing.T) {
 }
 
 func TestFindByStatus(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/fine")

@@ -10,6 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
@@ -19,6 +20,7 @@ import (
 
 // TestCeilings: what is too much is refused with what to do, whatever makes it, and the doctor tells.
 func TestCeilings(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)
@@ -67,6 +69,7 @@ func TestCeilings(t *testing.T) {
 // TestConnectionsAreCounted: only those on which somebody proved who they are; one more of these is refused and told what to do, and is served when
 // another was closed.
 func TestConnectionsAreCounted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)

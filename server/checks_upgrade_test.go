@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/auth"
@@ -17,6 +18,7 @@ import (
 // TestUpgradedNodeHasQuietChecks starts a node without /checks, as an earlier release leaves it, and
 // then one whose user has a folder of that name.
 func TestHeavyUpgradedNodeHasQuietChecks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)

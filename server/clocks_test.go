@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
@@ -54,6 +55,7 @@ func (r *running) doctorSaysBehind(token string) bool {
 }
 
 func TestClockBehindRevivesNoCredential(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, setClock := settable(t)
 	session := n.login(AdminName, n.password)
@@ -89,6 +91,7 @@ func TestClockBehindRevivesNoCredential(t *testing.T) {
 }
 
 func TestCorrectedClockLocksNobodyOut(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, setClock := settable(t)
 	token := n.ok(n.login(AdminName, n.password), "call /users/admin:create_token", "name=x")["token"]
@@ -106,6 +109,7 @@ func TestCorrectedClockLocksNobodyOut(t *testing.T) {
 }
 
 func TestClockAheadExpiresNoReportsOrAuditRows(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, setClock := settable(t)
 	n.must(creation("/reports/daily", "availability-report", "format=csv"))
@@ -131,6 +135,7 @@ func TestClockAheadExpiresNoReportsOrAuditRows(t *testing.T) {
 }
 
 func TestSinkGetsAllOfAWrongClock(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, setClock := settable(t)
 	dir := t.TempDir()
@@ -151,6 +156,7 @@ func TestSinkGetsAllOfAWrongClock(t *testing.T) {
 }
 
 func TestScheduledReportsGoOnAfterACorrection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, setClock := settable(t)
 	env, report := n.env(), model.MustPath("/reports/often")
@@ -171,6 +177,7 @@ func TestScheduledReportsGoOnAfterACorrection(t *testing.T) {
 }
 
 func TestAlertTimersGoOnAfterACorrection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, setClock := settable(t)
 	setClock(aYear)

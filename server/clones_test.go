@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/federation/links"
 )
 
 // Without its mirrors, hq is like the member of a cluster that has just taken over.
 func TestKnownCloneStaysRefusedUntilChosen(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -51,6 +53,7 @@ func TestKnownCloneStaysRefusedUntilChosen(t *testing.T) {
 }
 
 func TestSetAsideMakesRoomForANewNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	if _, err := SetAside(n.dir); model.KindOf(err) != model.KindConflict {

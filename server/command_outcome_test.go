@@ -10,6 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/command"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/store"
 )
@@ -36,6 +37,7 @@ func (s *stubborn) Write(ctx context.Context, _ int, _ model.Value, _ devices.Pu
 }
 
 func TestCommandOutcomeReachesEveryTier(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	device := &stubborn{plc: newPLC()}
 	site, region, hq := makeNodeWith(t, "site", []devices.Driver{device}), makeNode(t, "region"), makeNode(t, "hq")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -70,6 +71,7 @@ func (p *plumbing) compareCount(q inquiry, away []*linkedNode) {
 // TestCountIsAsByHand compares counts over three tiers with what was appended, as TestSearchIsAsByHand does with searches: each event counts once, whichever way it is
 // known, and what somebody may not see does not count for them.
 func TestCountIsAsByHand(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p, questions := layPipes(t), 30
 	if os.Getenv("TRIALS") == "full" {
@@ -102,6 +104,7 @@ func TestCountIsAsByHand(t *testing.T) {
 
 // TestCountIsWholeOrNothing: where the time is over before all events were looked at, those that were are not told as if they were all.
 func TestCountIsWholeOrNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	system, _ := n.tree.Lookup(controller.SystemPath)

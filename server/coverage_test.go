@@ -12,6 +12,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/devices/simulator"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -34,6 +35,7 @@ func coverageAt(t testing.TB, n *Node, who access.Principal) *rest.Coverage {
 }
 
 func TestCoverageOfSettings(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, _ := gateway(t, 1)
 	keeps(hq, berlin)
@@ -56,6 +58,7 @@ func TestCoverageOfSettings(t *testing.T) {
 }
 
 func TestHeavyCoverageOfATenant(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		site, in := tlsSite(t), newInbox(t)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/modelv1"
@@ -37,6 +38,7 @@ type rewording struct {
 
 // TestReleasedSchemaHashes: rewording a description does not change a released schema hash.
 func TestReleasedSchemaHashes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	current := builtinSchemas(t)
 	if *recordSchemas {

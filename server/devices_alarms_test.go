@@ -9,6 +9,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
@@ -95,6 +96,7 @@ func (n *linkedNode) acknowledgeAlarm() {
 }
 
 func TestDeviceAlarmFollowsItsDevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p := newPanel(true)
 	p.childless = true
@@ -146,6 +148,7 @@ func TestDeviceAlarmFollowsItsDevice(t *testing.T) {
 }
 
 func TestDeviceAlarmIsWithdrawn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "site", []devices.Driver{newPanel(true)})
 	createDDC(n, "/devices/a")
@@ -171,6 +174,7 @@ func TestDeviceAlarmIsWithdrawn(t *testing.T) {
 
 // TestAcknowledgementReachesTheDevice acknowledges an alarm that is over, which closes its alert.
 func TestAcknowledgementReachesTheDevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p := newPanel(false)
 	p.answer = errNoAnswer
@@ -201,6 +205,7 @@ func TestAcknowledgementReachesTheDevice(t *testing.T) {
 }
 
 func TestEnrollmentIsHiddenWithWhatItWatches(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p := newPanel(true)
 	p.alarms[0].Child, p.alarms[0].Watched = "", "fan"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
@@ -70,6 +71,7 @@ func rested(n *linkedNode, parent string) {
 
 // TestAnyLabelCanBeFound: what a device calls its parts is not up to the node, and one odd name hides no other.
 func TestAnyLabelCanBeFound(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, _, device := finder(t)
 	odd := map[string]string{"tab": "a\tb\n", "long": strings.Repeat("x", 1023) + "ä", "bytes": "a\xffb", "plain": "Größe"}
@@ -93,6 +95,7 @@ func TestAnyLabelCanBeFound(t *testing.T) {
 
 // TestFoundWhileTheDiskIsFull: publishers that a device got then work once there is room, and errors say what is wrong until then.
 func TestFoundWhileTheDiskIsFull(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, disk, device := finder(t)
 	disk.refuses.Store(true)
@@ -128,6 +131,7 @@ func TestFoundWhileTheDiskIsFull(t *testing.T) {
 
 // TestFoundWhileTheDiskIsSlow: a commit that is done after all, when nobody waits for it any more, is not tried again for ever.
 func TestFoundWhileTheDiskIsSlow(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, disk, device := finder(t)
 	relay, other := mustChild(t, device, "r1", "R 1", relaySchema), mustChild(t, device, "r2", "R 2", relaySchema)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/collection/devicehub"
 	"banyan/server/internal/core/controller"
@@ -95,6 +96,7 @@ func batchRequest(edits ...router.Edit) router.Request {
 }
 
 func TestObligationsKeepADeviceRunning(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "site", []devices.Driver{&ddc{}})
 	ref := func(path string) model.Value { return model.Ref(model.Address{Path: model.MustPath(path)}) }
@@ -134,6 +136,7 @@ func TestObligationsKeepADeviceRunning(t *testing.T) {
 }
 
 func TestNoObligationBetweenCheckAndRemoval(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "site", []devices.Driver{&ddc{}})
 	createDDC(n, "/devices/ahu")
@@ -152,6 +155,7 @@ func TestNoObligationBetweenCheckAndRemoval(t *testing.T) {
 }
 
 func TestPermitStaysWithItsEquipment(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	site, hq := makeNodeWith(t, "site", []devices.Driver{&ddc{}}), makeNodeWith(t, "hq", []devices.Driver{&ddc{}})
 	linkUp(site, hq, "site", "/site", "configure")
@@ -185,6 +189,7 @@ func TestPermitStaysWithItsEquipment(t *testing.T) {
 }
 
 func TestSurveyMatchesDevicesByIdentity(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	driver := &ddc{}
 	for address, instances := range map[string][]int64{"127.0.0.1": {1, 2, 3, 4, 5}, "127.0.0.2": {2, 4, 5}} {

@@ -14,6 +14,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/collection/devicehub"
@@ -73,6 +74,7 @@ func cells(table *model.Table, column string) []string {
 
 // TestDiscovery finds, creates what is not there yet, and keeps the community to itself.
 func TestDiscovery(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{&radio{}, newPLC()})
 	n.waits("/devices:discovery_state", is("idle good"))
@@ -159,6 +161,7 @@ func TestDiscoveryHidesDevices(t *testing.T) {
 
 // TestDiscoveryIsBounded: one runs at a time, an authorized user can cancel it, and it ends at the caller's deadline.
 func TestDiscoveryIsBounded(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{&radio{}})
 	call := func(ctx context.Context, who access.Principal, function string, arguments ...model.Argument) (map[string]model.Value, error) {

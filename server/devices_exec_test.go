@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -31,6 +32,7 @@ func addProgram(t *testing.T, dir, name, text string) string {
 }
 
 func TestRelayNamesTheOwnerOfALocalSetting(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, region, berlin := makeNode(t, "hq"), makeNode(t, "region"), makeNode(t, "berlin")
 	linkUp(berlin, region, "berlin", "/berlin", "configure")
@@ -51,6 +53,7 @@ func TestRelayNamesTheOwnerOfALocalSetting(t *testing.T) {
 // TestWhatRunsIsSetAtTheNode: a program that was set at the node runs, and its points are read at the other end of a link; who may do everything
 // there can neither create a device that runs something nor say what an existing one runs, and can set the rest.
 func TestWhatRunsIsSetAtTheNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "administer")

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -14,6 +15,7 @@ import (
 // TestFoundContextsKeepTheirNames: after a device is started anew, a newcomer whose name sanitises
 // alike does not take over an existing context.
 func TestFoundContextsKeepTheirNames(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/more" {

@@ -11,6 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -140,6 +141,7 @@ func (n *linkedNode) settled(path, variable string) tree.Context {
 
 // TestShapeOfADevice: the context has what the profile says, keeps it over restarts without a commit, and follows the profile.
 func TestShapeOfADevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	driver := newPLC()
 	n := makeNodeWith(t, "berlin", []devices.Driver{driver})
@@ -196,6 +198,7 @@ func TestShapeOfADevice(t *testing.T) {
 
 // TestLastValuesSurviveAnotherShape: what both shapes have keeps its last value, also where the device does not run.
 func TestLastValuesSurviveAnotherShape(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{newPLC()})
 	createPLC(n, "/devices/plc")
@@ -228,6 +231,7 @@ func TestLastValuesSurviveAnotherShape(t *testing.T) {
 
 // TestChildrenTakeValues of a device that wants them, from who may, here and over a link; nothing else can be done to them.
 func TestChildrenTakeValues(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	site, hq := makeNodeWith(t, "site", []devices.Driver{newPLC()}), makeNode(t, "hq")
 	linkUp(site, hq, "site", "/sites/site", "operate")
@@ -277,6 +281,7 @@ func TestChildrenTakeValues(t *testing.T) {
 
 // TestWhatDevicesMayNotFind: users, nodes, other devices, and anything that has settings.
 func TestWhatDevicesMayNotFind(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	driver := newPLC()
 	n := makeNodeWith(t, "berlin", []devices.Driver{driver})
@@ -297,6 +302,7 @@ func TestWhatDevicesMayNotFind(t *testing.T) {
 
 // TestParentsAreOwnDevices: what is known to be wrong is refused, and what may still come is not.
 func TestParentsAreOwnDevices(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{newPLC()})
 	createPLC(n, "/devices/gw")

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -51,6 +52,8 @@ func rootSize(t *testing.T) float64 {
 
 // TestHeavyDebianPlugins runs monitoring-plugins-basic from where it is installed.
 func TestHeavyDebianPlugins(t *testing.T) {
+	needs.Time(t)
+	needs.Program(t, "/usr/lib/nagios/plugins/check_load")
 	t.Parallel()
 	const folder = "/usr/lib/nagios/plugins"
 	n, mail := startNode(t), newInbox(t)

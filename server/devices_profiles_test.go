@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -12,6 +13,7 @@ import (
 // A change restarts the devices that have the old version before they take another message, and
 // leaves alone one that started with the new version.
 func TestStoredProfileTakesEffectWithItsCommit(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	source := func(scale int) string {

@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/collection/devicehub"
@@ -28,6 +29,7 @@ node_filesystem_avail_bytes{fstype="ext4",mountpoint="/"} 1e8
 
 // TestDevicesAreProposed: the node tries only the given address, and only for a user who could create the device.
 func TestDevicesAreProposed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", nil)
 	var requests atomic.Int64
@@ -110,6 +112,7 @@ func TestDevicesAreProposed(t *testing.T) {
 
 // TestDetectedChecksAfterAnUpgrade: only what a profile finds without being named is marked as new.
 func TestDetectedChecksAfterAnUpgrade(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, fullLinuxHost) }))
 	defer exporter.Close()

@@ -6,6 +6,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -14,6 +15,7 @@ import (
 // TestSecretsAreNotLedAway: who may configure a device and can read none of its secrets cannot have them sent elsewhere, by a single set or in a batch,
 // at home or over a link; giving them anew, taking them away, and whatever moves nothing stays allowed. So is everything to who may administer.
 func TestSecretsAreNotLedAway(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	mallory := n.user("mallory", rule("/devices/**", model.RightConfigure))
@@ -84,6 +86,7 @@ func TestSecretsAreNotLedAway(t *testing.T) {
 
 // TestParentTellsOfNothingHidden: a device that is hidden cannot be made a parent, with the same words as one that is not there.
 func TestParentTellsOfNothingHidden(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	eve := n.user("eve", rule("/devices/hall/**", model.RightNone), rule("/devices/**", model.RightConfigure))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -16,6 +17,7 @@ const sqlProfile = "kind: sql\noptions: {queries: {q: SELECT 1 AS one}}\npoints:
 // TestSQLTextIsSetAtTheNode: an administrator of another node can choose a shipped profile, but has
 // no way to supply queries.
 func TestSQLTextIsSetAtTheNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "administer")
@@ -54,6 +56,7 @@ func TestSQLTextIsSetAtTheNode(t *testing.T) {
 }
 
 func TestTenantSetsNoSQLText(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	acme := c.addTenant("acme")

@@ -7,6 +7,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/collection/devicehub"
 	"banyan/server/internal/core/auth"
@@ -17,6 +18,7 @@ import (
 
 // TestDeviceIsTestedBeforeItExists: a test polls once, creates nothing, and needs the rights to create.
 func TestDeviceIsTestedBeforeItExists(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", nil)
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
@@ -65,7 +65,7 @@ func startZabbixAgent(t *testing.T) (address string, secure []string) {
 		}
 	}
 	var output safeBuffer
-	cmd := exec.CommandContext(t.Context(), devicetest.Program(t, "zabbix_agentd", "zabbix-agent"), "-f", "-c", filepath.Join(dir, "conf"))
+	cmd := exec.CommandContext(t.Context(), needs.Program(t, "zabbix_agentd"), "-f", "-c", filepath.Join(dir, "conf"))
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, 10*time.Second
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it ends its workers
 	if err := cmd.Start(); err != nil {
@@ -80,6 +80,7 @@ func startZabbixAgent(t *testing.T) (address string, secure []string) {
 }
 
 func TestHeavyZabbixAgent(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	address, secure := startZabbixAgent(t)
 	n := startNode(t)
@@ -102,6 +103,7 @@ func TestHeavyZabbixAgent(t *testing.T) {
 // TestHeavyZabbixCommandsAreAllowedAtTheSite: a profile and settings from above can name a command,
 // but only the site can let it run.
 func TestHeavyZabbixCommandsAreAllowedAtTheSite(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	address, _ := startZabbixAgent(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")

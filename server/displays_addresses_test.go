@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
@@ -79,6 +80,7 @@ func (r *running) bodyOf(token, target string) string {
 // TestDisplayReadsNoAddress asks for the addresses of a node and of its site in every way that gives
 // them to an administrator.
 func TestDisplayReadsNoAddress(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, r.URL.Path[1:]+" is unknown", http.StatusNotFound)
@@ -145,6 +147,7 @@ func (r *running) expectNoAddressInStreams(token, channel string) {
 
 // TestDisplaySeesOnlyTheStateOfDestinations keeps the lists in package access in step with the kinds.
 func TestDisplaySeesOnlyTheStateOfDestinations(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(displayRequest(lobby, "/"))

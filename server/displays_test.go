@@ -15,6 +15,7 @@ import (
 
 	"banyan/access"
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
@@ -57,6 +58,7 @@ func (r *running) expectStatus(what string, want int, token, url string) string 
 }
 
 func TestCredentialsSurviveARestartButNotARestore(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const who = "/api/v1/session"
 	key, err := backup.NewKey()
@@ -102,6 +104,7 @@ func TestCredentialsSurviveARestartButNotARestore(t *testing.T) {
 }
 
 func TestDisplayLastsForYears(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, ahead := runAhead(t)
 	n.must(displayRequest(lobby, "/"))
@@ -112,6 +115,7 @@ func TestDisplayLastsForYears(t *testing.T) {
 }
 
 func TestDisplaySeesItsPathsWithinItsIssuersRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(setRequest("/system", auth.SettingAPIRate, model.Int64(0)))
@@ -187,6 +191,7 @@ func TestDisplaySeesItsPathsWithinItsIssuersRights(t *testing.T) {
 }
 
 func TestDisplayEndsWithItsCredential(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	n.simulator("/devices/sim")
@@ -227,6 +232,7 @@ func TestDisplayEndsWithItsCredential(t *testing.T) {
 }
 
 func TestDisplaySettingsAreChecked(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for _, bad := range [][2]string{
@@ -248,6 +254,7 @@ func TestDisplaySettingsAreChecked(t *testing.T) {
 // TestDisplayChangesNothing gives a display everything that an administrator can, and tries every
 // method, route, setting, variable and function.
 func TestDisplayChangesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startConsoleNode(t)
 	n.simulator("/devices/sim")

@@ -8,6 +8,7 @@ import (
 
 	"banyan/devices"
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/admin/system"
@@ -42,6 +43,7 @@ func worst(t *testing.T, found []doctor.Finding, check string) doctor.Finding {
 
 // TestDoctor: a node that is well says so for everything that a test can answer for, and what is made wrong is told with what to do.
 func TestDoctor(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	found := n.system.Examine(t.Context(), n.admin())
@@ -75,6 +77,7 @@ func TestDoctor(t *testing.T) {
 
 // TestDoctorNamesNothingHidden: who may ask for the node and not see its devices learns how many do not work, and not which.
 func TestDoctorNamesNothingHidden(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/canary", model.Argument{Name: devices.SettingEnabled, Value: model.Bool(true)})
@@ -93,6 +96,7 @@ func TestDoctorNamesNothingHidden(t *testing.T) {
 
 // TestExamine looks at the directory of a node that runs, of one that does not, and of one that is damaged.
 func TestExamine(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	file := n.cfg.File
@@ -136,6 +140,7 @@ func TestExamine(t *testing.T) {
 
 // TestDoctorNamesDamagedEvents: a node starts though an old file of its events is damaged, and says which one.
 func TestDoctorNamesDamagedEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	kept := n.logs.All[model.LogEvent].Kept

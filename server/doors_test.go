@@ -26,6 +26,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/peering"
 	"banyan/pki"
@@ -257,6 +258,7 @@ func knockOver(t *testing.T, raw net.Conn, protocol string, row badCard) (conn *
 // TestDoorMatrix shows each bad certificate at each door, with each protocol that the door takes. Doors and protocols are those of the code: a door without a
 // column here fails.
 func TestDoorMatrix(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
@@ -347,6 +349,7 @@ func linkMethods() map[string]string {
 // TestLinkMethodsByProtocol asks for each method between nodes over each kind of connection that a node takes: who joins gets nothing of a link, and who is
 // linked cannot join over that.
 func TestLinkMethodsByProtocol(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north := makeNode(t, "hq"), makeNode(t, "north")
 	invitation := hq.call("/links", "invite", textArgument("name", "north"), textArgument("role", "provider"), textArgument("right", "view"))

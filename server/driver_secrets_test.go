@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/server/internal/core/config"
 )
 
 // A new leader, like a restored node, has the store but not the file of the member that led before.
 func TestOPCUACertificateComesFromTheStore(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "site")
 	made, err := Init(t.Context(), dir, "site", nil)

@@ -4,9 +4,11 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 )
 
 func TestExportWithoutAKindOfDeviceLacksTheCounts(t *testing.T) {
+	needs.Time(t)
 	drivers, err := CheckingDrivers()
 	if err != nil {
 		t.Fatal(err)

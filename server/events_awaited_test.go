@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -16,6 +17,7 @@ import (
 
 // TestReadersWaitForContexts: an event that comes before its context is told, and understood by rules, as one of that context, and those behind it after it.
 func TestReadersWaitForContexts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	berlin.device("/devices/pump")
@@ -60,6 +62,7 @@ func TestReadersWaitForContexts(t *testing.T) {
 
 // TestContextsAreAwaitedOnce: for as long as an event may come before its context, by whatever clock, and not again for a context that has not come.
 func TestContextsAreAwaitedOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq")
 	now := time.Now()

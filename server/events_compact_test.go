@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -22,6 +23,7 @@ func (n *linkedNode) compactEvents() {
 // TestCompactedEventsAnswerAlike: conditions of every sort count and find the same before and after
 // /events:compact, and damage is named by the answer and by the doctor.
 func TestCompactedEventsAnswerAlike(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -17,6 +18,7 @@ import (
 // TestHeavyLostEventFileIsReported: searches and counts on the node and above it, its gaps and the
 // doctor all name a lost file, until it is back.
 func TestHeavyLostEventFileIsReported(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

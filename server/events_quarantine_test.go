@@ -3,6 +3,7 @@ package server
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -40,6 +41,7 @@ func poisoned(t testing.TB) ([]model.KeptEvent, model.CountedRange) {
 
 // TestQuarantine: an event that cannot be read is kept with its bytes between the others, is listed until somebody settles it, and is read once that is possible.
 func TestQuarantine(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	events, of := poisoned(t)
@@ -68,6 +70,7 @@ func TestQuarantine(t *testing.T) {
 
 // TestQuarantinedEventIsReadLater: bytes that a later version can read become the event that they are. It belongs to a context of the node that told it, or to none.
 func TestQuarantinedEventIsReadLater(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

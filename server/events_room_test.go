@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
@@ -20,6 +21,7 @@ import (
 // TestEventsLeaveRoomForAlerts: when a disk is nearly full, events are refused, and who is asked says why; alerts, settings and what is written of them in the audit
 // log have the rest. The node alerts by itself, and takes events again when there is room.
 func TestEventsLeaveRoomForAlerts(t *testing.T) {
+	needs.Root(t)
 	// Not parallel: its small disk has run full on a starved machine.
 	disk := t.TempDir()
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=64m"); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/simulator"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -57,6 +58,7 @@ func messagesOf(events []*apiv1.Event) string {
 // TestEventsAreForWhoSeesTheirContext: of other contexts neither the events nor their number are told, in pages, from either end, while they come, and
 // after the context was removed.
 func TestEventsAreForWhoSeesTheirContext(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/shown")
@@ -112,6 +114,7 @@ func TestEventsAreForWhoSeesTheirContext(t *testing.T) {
 
 // TestAppendedEventsComeBack: with every type of field, by each filter, and what is wrong is refused with the number of the event.
 func TestAppendedEventsComeBack(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	given := &apiv1.Event{
@@ -186,6 +189,7 @@ func (m *meter) Poll(ctx context.Context, to devices.Publisher) error {
 
 // TestDevicesGoOnAtTheirMark: a device records each line once, whoever stops in between.
 func TestDevicesGoOnAtTheirMark(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	driver := &meterReader{lines: []string{"a", "b", "c", "d", "e", "f"}}
 	with := func(c *config.Config) { c.Drivers = []devices.Driver{simulator.Driver{}, driver} }
@@ -216,6 +220,7 @@ func TestDevicesGoOnAtTheirMark(t *testing.T) {
 // TestTheNodeTellsWhatItSees: a device that turns, and what somebody does or may not do, are events of the context that they are about. What was done to none that is here is
 // not for who may only see the node.
 func TestTheNodeTellsWhatItSees(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -270,6 +275,7 @@ func TestTheNodeTellsWhatItSees(t *testing.T) {
 
 // TestEventsWhere: a condition chooses among what somebody may see, and knows of the fields what he may.
 func TestEventsWhere(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/shown")

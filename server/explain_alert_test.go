@@ -4,9 +4,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 func TestHeavyTenantIsToldOnlyOfItsOwnRoutes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c, in := startCloud(t, false), newInbox(t)
 	acme, globex := c.addTenant("acme", "allow="+in.address), c.addTenant("globex", "allow="+in.address)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -19,6 +20,7 @@ import (
 
 // TestExplainRight: the rule that decides, where it stands, and what is told to people who ask about themselves.
 func TestExplainRight(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -73,6 +75,7 @@ func TestExplainRight(t *testing.T) {
 
 // TestExplainSaysWhatIsDone: over two links, whoever is told that they may not is refused, in the same words and by the same node.
 func TestExplainSaysWhatIsDone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "operate")
@@ -144,6 +147,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 
 // TestExplainRightProblems plants what keeps people from what they want, and wants it named with its remedy.
 func TestExplainRightProblems(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "operate")

@@ -3,11 +3,13 @@ package server
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 // A settings file leaves out the contexts of kinds that cannot be created.
 func TestContextWithEarlierDefaultsIsExported(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	putSeries(t, n.Node, "/metrics/old", *n.kinds["metrics-receiver"].Earlier)

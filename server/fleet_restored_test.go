@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/federation/backups"
 )
 
 func TestHeavyFleetRestoredProbeGetsItsAssignmentAgain(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, key := gateway(t, 1)
 	berlin.set("/system", "accept_fleet", model.Bool(true))

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -21,6 +22,7 @@ func declaredKinds(n *Node) (all []*model.Schema) {
 }
 
 func TestFormsFitTheirKinds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq").Node
 	for _, s := range declaredKinds(n) {
@@ -70,6 +72,7 @@ func offers(c *model.Control, values string) bool {
 
 // A description that lists words, or speaks of another context, gives away a setting that needs a picker.
 func TestChoicesAndReferencesAreDeclared(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	needsPicker := regexp.MustCompile(`(^|: )[\w.-]+(, [\w.-]+)* or [\w.-]+[.;]|(?i)^(the )?(paths? of|(path |context )?patterns (of|for)|(minimum )?severity|time zone|device profile|role names|a cron)`)
 	exempt := []string{"sql:socket", "prometheus-targets:metrics_path", "postgres-sink:table"} // of other systems

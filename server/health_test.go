@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1/apiv1connect"
 
 	"google.golang.org/grpc"
@@ -15,6 +16,7 @@ import (
 
 // TestHealthService uses the standard client, without a token.
 func TestHealthService(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	trust := credentials.NewClientTLSFromCert(n.roots, "")

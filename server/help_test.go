@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"banyan/internal/help"
+	"banyan/internal/needs"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/config"
 )
 
 func TestEveryKindAndBuiltInAlertHasHelp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var topics []string
 	for kind := range startConsoleNode(t).kinds {
@@ -28,6 +30,7 @@ func TestEveryKindAndBuiltInAlertHasHelp(t *testing.T) {
 }
 
 func TestManualIsPublicAndRateLimited(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "node")
 	made, err := Init(t.Context(), dir, "berlin", nil)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -188,6 +189,7 @@ func (r *running) hiddenAnswers(token string, streams bool) map[string]string {
 // TestEveryAnswerHidesAlike: each method of the API and each route is asked about something that is not there, and in the same words once it is there and
 // hidden, with requests of others for it that are kept: status, headers, code, message, details and trailers are the same bytes.
 func TestEveryAnswerHidesAlike(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/open")
@@ -223,6 +225,7 @@ func TestEveryAnswerHidesAlike(t *testing.T) {
 
 // TestExplainingForOthersHidesAlike: who administers people, and may not see a place, is told of what others may do there as if nothing were there.
 func TestExplainingForOthersHidesAlike(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("eve", rule("/devices/hall/**", model.RightNone), rule("/**", model.RightAdminister))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -177,6 +178,7 @@ func (h *hiddenLink) answers(at model.Address, operations []string) map[string]s
 // TestEveryAnswerOverALinkHidesAlike: what a neighbour is not shown, whole contexts and single entries of others, is answered in the same bytes as what is not
 // there: each operation, once and kept, looked for, and explained with each right.
 func TestEveryAnswerOverALinkHidesAlike(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for i, methods := 0, linkv1.File_banyan_link_v1_link_proto.Services().ByName("LinkService").Methods(); i < methods.Len(); i++ {
 		if name := string(methods.Get(i).Name()); !slices.Contains(hiddenCalls, name) && hiddenSilent[name] == "" {
@@ -233,6 +235,7 @@ func (c counting) Forward(ctx context.Context, who access.Principal, q router.Re
 // of them only, nothing waits for the disk for one of them only. That is what would make a class of times, whatever the machine does besides; steps in
 // memory are within each other's spread, which TestHiddenTakesAsLong looks at.
 func TestHiddenCostsAsMuch(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	h := startHidden(t)
 	var forwarded uint64
@@ -283,6 +286,7 @@ func TestHiddenCostsAsMuch(t *testing.T) {
 // about half of the cases. A step more (a sleep, a hop, a walk through a tree) is told by that long before it shows in an average, and what else the
 // machine does hits both alike. It looks again before it says so.
 func TestHiddenTakesAsLong(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it compares response times.
 	h := startHidden(t)
 	links := h.berlin.peers

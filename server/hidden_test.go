@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -101,6 +102,7 @@ func wholeError(t *testing.T, err error) []byte {
 
 // TestHiddenIsAbsent: who may see nothing of it gets the same bytes before something is there and when it is.
 func TestHiddenIsAbsent(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("eve", rule("/devices/hall/**", model.RightNone), rule("/devices/**", model.RightConfigure), rule("/system/**", model.RightView))
@@ -131,6 +133,7 @@ func TestHiddenIsAbsent(t *testing.T) {
 
 // TestListShowsTheWay: what may be seen can be reached from the root, over places of which nothing else is told.
 func TestListShowsTheWay(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder, Label: "The hall"})
@@ -158,6 +161,7 @@ func TestListShowsTheWay(t *testing.T) {
 
 // TestListGoesOn pages through children of which some are hidden.
 func TestListGoesOn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {

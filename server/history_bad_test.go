@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -14,6 +15,7 @@ import (
 )
 
 func TestHeavyDeadDeviceMarksTotalsAndBlindsNoAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	for _, path := range []string{"/devices/a", "/devices/b"} {
@@ -50,6 +52,7 @@ func TestHeavyDeadDeviceMarksTotalsAndBlindsNoAlert(t *testing.T) {
 }
 
 func TestHeavySumWithoutBadSamplesIsIncomplete(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	start := time.Now().Add(-24 * time.Hour).Truncate(time.Hour)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
@@ -19,6 +20,7 @@ func (n *linkedNode) alertsOf(definition, text string) bool {
 }
 
 func TestHeavyHistoryLimitsRaiseAlerts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "plant")
 	system := func(name string) model.Value {

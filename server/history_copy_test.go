@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -71,6 +72,7 @@ func waitComplete(t *testing.T, n *Node, job string, until time.Time) {
 }
 
 func TestCopyEqualsTheOwnersHistoryAfterAnOutage(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const own, inRegion, atHQ = "/devices/sim", "/site/devices/sim", "/region/site/devices/sim"
 	hq, region, site := makeNode(t, "hq"), makeNode(t, "region"), makeNode(t, "site")
@@ -176,6 +178,7 @@ func TestCopyEqualsTheOwnersHistoryAfterAnOutage(t *testing.T) {
 }
 
 func TestHistoryInBackups(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	key, err := backup.NewKey()
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -66,6 +67,7 @@ func waitForAmount(t *testing.T, n *Node, text string, at time.Time, want string
 }
 
 func TestCorrectionsReachCopiesAndSinks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, region, site, dir := makeNode(t, "hq"), makeNode(t, "region"), makeNode(t, "site"), t.TempDir()
 	createFromText(t, site.Node, "/profiles/logger", "device-profile", "source="+loggerProfile("type: int64"))
@@ -124,6 +126,7 @@ func TestCorrectionsReachCopiesAndSinks(t *testing.T) {
 }
 
 func TestCurrentReadingIsCountedOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "site")
 	createFromText(t, n.Node, "/profiles/logger", "device-profile", "source="+loggerProfile("unit: kWh"))
@@ -138,6 +141,7 @@ func TestCurrentReadingIsCountedOnce(t *testing.T) {
 }
 
 func TestSumOverAHoleSaysSo(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	linkUp(site, hq, "site", "/site", "view")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -12,6 +13,7 @@ import (
 )
 
 func TestHeavyShortGapBlindsNoAlertOrTask(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "plant")
 	createFromText(t, n.Node, "/devices/pump", "simulator", "poll_interval=100ms")
@@ -44,6 +46,7 @@ func TestHeavyShortGapBlindsNoAlertOrTask(t *testing.T) {
 }
 
 func TestHeavyChartOfADarkSiteSurvivesARestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	createFromText(t, site.Node, "/devices/sim", "simulator", "poll_interval=100ms")

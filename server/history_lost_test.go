@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/timeseries/history/archive"
@@ -14,6 +15,7 @@ import (
 )
 
 func TestLostHistoryIsAGap(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "site")
 	recorded := func(path string, after time.Time) {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -79,6 +80,7 @@ func waitForJobs(t *testing.T, n *Node, jobs ...string) {
 }
 
 func TestHeavyLateDataAndDeletionsReachEveryWayOut(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const own, hidden, atHQ = "/devices/sim", "/devices/hidden", "/region/site/devices/sim"
 	hq, region, site, dir := makeNode(t, "hq"), makeNode(t, "region"), makeNode(t, "site"), t.TempDir()
@@ -168,6 +170,7 @@ func TestHeavyLateDataAndDeletionsReachEveryWayOut(t *testing.T) {
 }
 
 func TestHeavySinkEndsTheSeriesOfARemovedDevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site, dir := makeNode(t, "hq"), makeNode(t, "site"), t.TempDir()
 	createFromText(t, site.Node, "/devices/sim", "simulator", "points=1", "poll_interval=1h")
@@ -183,6 +186,7 @@ func TestHeavySinkEndsTheSeriesOfARemovedDevice(t *testing.T) {
 }
 
 func TestHeavyChartOfADarkSiteIsNotBlank(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	for _, path := range []string{"/devices/sim", "/devices/withdrawn"} {
@@ -231,6 +235,7 @@ func TestHeavyChartOfADarkSiteIsNotBlank(t *testing.T) {
 
 // With TRIALS=full the site has the 460,000 variables of the reference site.
 func TestHeavyWaysOutTakeALargeSite(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	variables := 21_000
 	if os.Getenv("TRIALS") == "full" {

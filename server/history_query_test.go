@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -68,6 +69,7 @@ func waitForAnswer(t *testing.T, n *Node, text string, at func() time.Time, want
 }
 
 func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	end := time.Now().Add(-time.Hour).Truncate(time.Minute)
@@ -195,6 +197,7 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 }
 
 func TestHeavyQueryNamesWhatLimitsAndRetentionTook(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	end := time.Now().Add(-40 * 24 * time.Hour).Truncate(time.Hour).Add(-time.Minute / 2)

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -40,7 +41,7 @@ import (
 func runPeer(t *testing.T, program string, arguments ...string) {
 	t.Helper()
 	var output safeBuffer
-	cmd := exec.CommandContext(t.Context(), program, arguments...)
+	cmd := exec.CommandContext(t.Context(), needs.Program(t, program), arguments...)
 	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("%v: tools/peers installs it", err)
@@ -53,6 +54,7 @@ func runPeer(t *testing.T, program string, arguments ...string) {
 }
 
 func TestRemoteWriteToVictoriaMetrics(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	store := &url.URL{Scheme: "http", Host: porttest.Reserve(t)}
 	runPeer(t, "victoria-metrics", "-httpListenAddr", store.Host, "-storageDataPath", t.TempDir(), "-retentionPeriod", "2", "-memory.allowedBytes", "100MB")
@@ -149,6 +151,7 @@ func TestRemoteWriteToVictoriaMetrics(t *testing.T) {
 }
 
 func TestPushedMetrics(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	push := func(path, token, media string, body []byte) string {
@@ -258,6 +261,7 @@ func TestPushedMetrics(t *testing.T) {
 }
 
 func TestRemoteWriteFromPrometheus(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, dir := startNode(t), t.TempDir()
 	createFromText(t, n.Node, "/metrics/plant", "metrics-receiver", "stale_after=1s", "forget_after=1h")

@@ -8,6 +8,7 @@ import (
 
 	"banyan/access"
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -22,6 +23,7 @@ func sendBurst(t *testing.T, n *Node, at time.Time) {
 }
 
 func TestSumOverReadingsOfOneTimeWarns(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeUpgradedNode(t, "site", "0.3.0")
 	createFromText(t, site.Node, "/history/old", "history-policy", "retention=30d") // it does not decide
@@ -65,6 +67,7 @@ func TestSumOverReadingsOfOneTimeWarns(t *testing.T) {
 }
 
 func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "site")
 	n.set("/alerts/history-overwritten", "delay", model.Duration(0))
@@ -88,6 +91,7 @@ func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
 }
 
 func TestNewAlertStartsNoTaskAfterAnUpgrade(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeUpgradedNode(t, "site", "0.4.0")
 	createFromText(t, n.Node, "/tasks/any", "task", "on_alert=/alerts/**", "script=pass")

@@ -9,9 +9,12 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func TestStopDuringARemoteWriteRepeatsNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, store, at := makeNode(t, "site"), startRemoteStore(t, time.Time{}), time.Now().Add(-30*time.Minute)
 	target, err := url.Parse(store.url)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -118,6 +119,7 @@ func comparedQueries() []string {
 }
 
 func TestQueriesThroughALink(t *testing.T) {
+	needs.Program(t, "promtool")
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	end := time.Now().Add(-2 * time.Hour).Truncate(time.Second)

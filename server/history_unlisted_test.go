@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive"
 )
 
 func TestHeavySiteTwoLinksAwayThatCannotListRemovedDevicesIsNamed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin, hamburg := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin"), makeNode(t, "hamburg")
 	berlin.stop()
@@ -44,6 +46,7 @@ func TestHeavySiteTwoLinksAwayThatCannotListRemovedDevicesIsNamed(t *testing.T) 
 }
 
 func TestHeavyCopyThatLeavesVariablesOutRaisesAnAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	createFromText(t, site.Node, "/devices/b", "simulator", "poll_interval=1h")

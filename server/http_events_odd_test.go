@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 )
 
 // TestOddLinesOverHTTP sends a batch of over 4 MiB twice, with one key.
 func TestOddLinesOverHTTP(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	empty := model.Event{Name: "log"}
@@ -42,6 +44,7 @@ func TestOddLinesOverHTTP(t *testing.T) {
 }
 
 func TestOddLineOverMQTT(t *testing.T) {
+	needs.Program(t, "mosquitto_pub")
 	t.Parallel()
 	n, port := startNamed(t, "site"), porttest.ReservePort(t)
 	n.ok(n.token, "create /devices/broker mqtt-broker", "listen=127.0.0.1:"+port)

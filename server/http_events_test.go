@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
@@ -24,6 +25,7 @@ import (
 
 // TestNobodySpeaksForARule: who could append an event with the greatest number to those of a rule would silence it, since its numbers go on behind the last one.
 func TestNobodySpeaksForARule(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/rules/x"), Kind: correlation.KindRule, Arguments: []model.Argument{textArgument("when", "true")}})
@@ -46,6 +48,7 @@ func (s stuck) Read([]byte) (int, error) {
 
 // TestSlowSendersHoldUpNobody: as many as have a turn at once are being read, and another one is served all the same.
 func TestSlowSendersHoldUpNobody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	in := api.NewRoutes(n.Node.api, api.Routes)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/rest"
 
 	"connectrpc.com/connect"
@@ -14,6 +15,7 @@ import (
 
 // TestStreamsEndWithTheNode: whoever watches hears that the node stops, over each interface and version of HTTP, and can tell it from a connection that broke.
 func TestStreamsEndWithTheNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	old := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.roots, NextProtos: []string{"http/1.1"}}}}

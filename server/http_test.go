@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -22,6 +23,7 @@ import (
 
 // TestInfo: a stranger learns which node it is, and nothing of how it is.
 func TestInfo(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("bob", rule("/devices", model.RightView))
@@ -44,6 +46,7 @@ func TestInfo(t *testing.T) {
 
 // TestOldHTTP: a stream over HTTP/1.1 works, as through an old proxy.
 func TestOldHTTP(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	old := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.roots, NextProtos: []string{"http/1.1"}}}}
@@ -66,6 +69,7 @@ func TestOldHTTP(t *testing.T) {
 
 // TestLargeBodyIsRefused before it is decoded.
 func TestLargeBodyIsRefused(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	status, raw := n.post(apiv1connect.TreeServiceSetProcedure, n.token, `{"address":"/users/admin:roles","text":"`+strings.Repeat("x", api.MaxBodyBytes)+`"}`)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/pki"
 	"banyan/server/internal/admin/system"
@@ -49,6 +50,7 @@ func clockedAt(t *testing.T, dir, name, links string, off *atomic.Int64) *linked
 // A root is succeeded when it is due: at once where nobody is linked, else only while another node vouches for the clock, or did and the clock was not set
 // since. A node whose clock says that its root has expired serves people with a provisional one, and has the old one again when the clock is right.
 func TestRootIsDue(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var off atomic.Int64
 	alone := makeNode(t, "alone")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -64,6 +65,7 @@ func (n *linkedNode) still(path string) {
 
 // Through three tiers on which nobody looks nothing is told, a look at the top makes what it is about live, and its end ends that.
 func TestALookReachesTheOwner(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
@@ -136,6 +138,7 @@ func TestALookReachesTheOwner(t *testing.T) {
 
 // What streams are about is what is wanted live while they stand.
 func TestStreamsLook(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -11,6 +12,7 @@ import (
 
 // TestKeptBatchIsKnownAgain: a batch that is sent again with its ID is answered with what became of it, and another one with that ID is refused.
 func TestKeptBatchIsKnownAgain(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeTiers(t)
 	batch := func(step float64) router.Request {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/router"
 	"banyan/store"
@@ -14,6 +15,7 @@ import (
 // TestLedgerForgetsAFlood keeps more requests that came over one link and were refused than are remembered: the ledger goes back to its size at once, and what
 // was made here, which is older, is still known. None of them takes memory.
 func TestLedgerForgetsAFlood(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq")
 	now := model.TimeOf(time.Now())

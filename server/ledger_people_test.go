@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -20,6 +21,7 @@ import (
 // TestRequestsAreNotInherited removes a user, and makes another one of the same name, who may see nothing: what the first one asked for is not theirs,
 // neither what waits nor what was done, at this node or elsewhere.
 func TestRequestsAreNotInherited(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeTiers(t)
 	alice := func(r model.Right, pattern string) router.Request {
@@ -67,6 +69,7 @@ func TestRequestsAreNotInherited(t *testing.T) {
 
 // The first digits of a request's ID are enough where no other request that who asks may see begins so; what is hidden from them makes nothing ambiguous.
 func TestRequestsByTheirFirstDigits(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq")
 	asks := n.Node.api
@@ -119,6 +122,7 @@ func TestRequestsByTheirFirstDigits(t *testing.T) {
 // TestRequestOutlivesATokenNotRead stops a node again that has just started and has read no token yet: what was asked for by one is not refused for that,
 // and is once the token was removed.
 func TestRequestOutlivesATokenNotRead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	made := n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/users/admin"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -80,6 +81,7 @@ func (n *linkedNode) outcomes(id [16]byte) string {
 
 // TestKeptRequestIsDoneWhenTheOwnerIsBack makes requests while their owner is away, restarts the node where they were made, and lets the owner come back.
 func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeTiers(t)
 	n.berlin.stop()
@@ -135,6 +137,7 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 // TestResultOfALostAnswerIsLookedFor cuts the link over which the owner's answer would have come: whoever made the request hears of its end by asking
 // what became of it, and with that what it gave.
 func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeTiers(t)
 	enable := func(on bool) {
@@ -167,6 +170,7 @@ func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 
 // A request is for what was there when it was made. Where another node has been mounted at the path since, it is not done there.
 func TestKeptRequestIsNotForAnother(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeTiers(t)
 	n.berlin.stop()
@@ -188,6 +192,7 @@ func TestKeptRequestIsNotForAnother(t *testing.T) {
 
 // TestKeptRequestEnds tries every other end: over before it could be sent, cancelled, refused by its owner, refused since who made it is gone.
 func TestKeptRequestEnds(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it has a time limit of a second or two.
 	n := makeTiers(t)
 	refused, err := n.hq.execute(farSet("poll_interval", model.Duration(time.Millisecond), time.Minute))
@@ -245,6 +250,7 @@ func TestKeptRequestEnds(t *testing.T) {
 
 // TestKeptRequestIsSealed looks for what was asked for in all files of the nodes on the way.
 func TestKeptRequestIsSealed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeTiers(t)
 	for _, at := range []*linkedNode{n.north, n.berlin} {

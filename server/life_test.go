@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/config"
@@ -21,6 +22,7 @@ import (
 )
 
 func TestInit(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir() // others may look into it
 	made, err := Init(t.Context(), dir, "berlin", []string{"berlin.example.org", "192.0.2.7"})
@@ -64,6 +66,7 @@ func TestInit(t *testing.T) {
 
 // TestInitCompletes what was left half-made.
 func TestInitCompletes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)
@@ -84,6 +87,7 @@ func TestInitCompletes(t *testing.T) {
 
 // TestRestart: what was confirmed is there, values come back stale with their old time, sessions go on.
 func TestRestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	created := n.simulator("/devices/sim", model.Argument{Name: "points", Value: model.Int64(3)})
@@ -147,6 +151,7 @@ func (hung) Close() error { return nil }
 
 // TestStopWithEverythingHung: a device that hangs, calls of it, streams nobody reads, and a connection that says nothing.
 func TestStopWithEverythingHung(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)
@@ -196,6 +201,7 @@ func TestStopWithEverythingHung(t *testing.T) {
 
 // TestMarkKeepsValues: a device that fails marks its values and those of what it found, and keeps them readable.
 func TestMarkKeepsValues(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim", model.Argument{Name: "points", Value: model.Int64(3)})
@@ -237,6 +243,7 @@ func TestMarkKeepsValues(t *testing.T) {
 
 // TestNeverReadIsMarked: also variables that never had a value say why.
 func TestNeverReadIsMarked(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/off"), Kind: "simulator", Arguments: []model.Argument{{Name: devices.SettingEnabled, Value: model.Bool(false)}}})
@@ -273,6 +280,7 @@ func TestChildrenFollowTheirDevice(t *testing.T) {
 
 // TestUpgradeRebinds contexts that another version made.
 func TestUpgradeRebinds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)
@@ -315,6 +323,7 @@ func (n newer) Schema() *model.Schema {
 
 // TestDowngradeKeepsSettings: an older version refuses to start rather than drop a stored setting.
 func TestDowngradeKeepsSettings(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)

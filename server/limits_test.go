@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -41,6 +42,7 @@ func (r *running) setLimits(rate, burst, streams int64) {
 // TestTooManyRequests: what a token may is one count over REST, JSON and gRPC, and another one for each token; it comes back with time, and a change
 // of the settings holds at once.
 func TestTooManyRequests(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, clock := limited(t)
 	other := n.login(AdminName, n.password)
@@ -108,6 +110,7 @@ func asConnect(err error, to **connect.Error) bool {
 
 // TestRateOfAUser goes before that of the node.
 func TestRateOfAUser(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, _ := limited(t)
 	n.user("robot", rule("/devices/**", model.RightView))
@@ -127,6 +130,7 @@ func TestRateOfAUser(t *testing.T) {
 
 // TestStrangersAreCountedByAddress: what they may ask is less, wrong tokens and tries to log in count, and a valid token is not held up by them.
 func TestStrangersAreCountedByAddress(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, clock := limited(t)
 	refused := 0
@@ -166,6 +170,7 @@ func TestStrangersAreCountedByAddress(t *testing.T) {
 
 // TestStrangersHaveBoundedRoom: more addresses than are counted apart share one count, and whoever has gone makes room.
 func TestStrangersHaveBoundedRoom(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, clock := limited(t)
 	address := func(i int) string {
@@ -198,6 +203,7 @@ func TestStrangersHaveBoundedRoom(t *testing.T) {
 
 // TestTooManyStreams of one token, whatever they are; one that ends makes room.
 func TestTooManyStreams(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.setLimits(0, 1, 3)
@@ -221,6 +227,7 @@ func TestTooManyStreams(t *testing.T) {
 
 // TestRequestsRaceForWhatIsLeft: of many at the same time exactly as many get in as may.
 func TestRequestsRaceForWhatIsLeft(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, _ := limited(t)
 	n.setLimits(1, 100, 0)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"
@@ -45,6 +46,7 @@ func (n *linkedNode) kept(before map[string]string) {
 // A node that its peer does not take any more, since it came back with an older root, comes back by one invitation to the link that is there; everything that
 // is set stays. The token works once, for that node only, and not at a link that is not there.
 func TestJoinAgain(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, other := makeNode(t, "hq"), makeNode(t, "berlin"), makeNode(t, "other")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -93,6 +95,7 @@ func TestJoinAgain(t *testing.T) {
 
 // A node that was away until its root had expired comes back the same way: it makes the next root when it joins, and the other end pins that.
 func TestExpiredNodeJoinsAgain(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var off atomic.Int64
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -43,6 +44,7 @@ func (n *linkedNode) restartAt(name, address string) {
 }
 
 func TestPeersFollowAnAnnouncedAddress(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, top := makeNode(t, "hq"), makeNode(t, "berlin"), makeNode(t, "top")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -81,6 +83,7 @@ func TestPeersFollowAnAnnouncedAddress(t *testing.T) {
 }
 
 func TestPeersThatHaveNotLearnedAreListed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, dark, strict := makeNode(t, "hq"), makeNode(t, "dark"), makeNode(t, "strict")
 	for name, site := range map[string]*linkedNode{"dark": dark, "strict": strict} {
@@ -146,6 +149,7 @@ func allowListProxy(t *testing.T, allowed *sync.Map) string {
 }
 
 func TestAnnouncedAddressGoesThroughTheProxy(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -173,6 +177,7 @@ func TestAnnouncedAddressGoesThroughTheProxy(t *testing.T) {
 // A revoked link keeps dialling to tell its peer. Once the nodes are linked again, that would take the
 // new link's connection.
 func TestRevokedLinkLeavesItsSuccessorAlone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -201,6 +206,7 @@ func TestRevokedLinkLeavesItsSuccessorAlone(t *testing.T) {
 
 // A busy node may see the removal of a link and a new one with its name and peer as one change.
 func TestLinkThatIsCreatedAgainInheritsNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

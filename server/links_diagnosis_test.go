@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/peering/dialing"
@@ -188,6 +189,7 @@ func deaf(t *testing.T) string {
 
 // TestExplainLink plants a problem each, and wants it named with its remedy.
 func TestExplainLink(t *testing.T) {
+	needs.Time(t)
 	useShortBeat(t)
 	for name, plant := range map[string]func(p *pair){
 		"nothing is wrong": func(p *pair) {

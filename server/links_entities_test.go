@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
@@ -15,6 +16,7 @@ import (
 // TestWhatAnExportLeavesOut is gone at the consumer and absent to it at the provider: what is asked for over the link is answered in the same words as
 // for something that nobody has.
 func TestWhatAnExportLeavesOut(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
@@ -20,6 +21,7 @@ import (
 
 // TestEventWaitsForItsContext: an event of another node whose context has not come yet keeps its number open, and only for as long as that may still come.
 func TestEventWaitsForItsContext(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	probe := model.NodeID{7}
@@ -53,6 +55,7 @@ func TestEventWaitsForItsContext(t *testing.T) {
 // TestNumbersAreSettledInTheEnd: what a consumer may not know of moves no offer, and is told as a number all the same once the question has waited for its time: else
 // it would be lost to it when it is dropped.
 func TestNumbersAreSettledInTheEnd(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -85,6 +88,7 @@ func TestNumbersAreSettledInTheEnd(t *testing.T) {
 
 // TestProviderHearsWhatIsLost: when a consumer has lost events, the node that dropped them records how many, once, and more only after a while.
 func TestProviderHearsWhatIsLost(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -124,6 +128,7 @@ func (n *linkedNode) messagesNamed(name string, of model.Log, words store.Words)
 
 // TestMountChoosesEvents: a mount's condition says which events come, by what the other node shows of them; without it those come that it had left out, and none again.
 func TestMountChoosesEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -164,6 +169,7 @@ func TestMountChoosesEvents(t *testing.T) {
 
 // TestEventsOfTwoExports: what one export does not show comes over the other one, whichever is asked first, and what one shows later comes as well.
 func TestEventsOfTwoExports(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -195,6 +201,7 @@ func TestEventsOfTwoExports(t *testing.T) {
 
 // TestRemovedDeviceIsTold: what happened to a device comes to the node above when it has been removed meanwhile, and only what the export showed.
 func TestRemovedDeviceIsTold(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -218,6 +225,7 @@ func TestRemovedDeviceIsTold(t *testing.T) {
 // TestContextsMayComeAfterAnOutage: what a node is told of a mounted one is not whole while their link is down or catches up, and a moment longer. Until then nobody says of an
 // event without a context that it may not be told, however old it is.
 func TestContextsMayComeAfterAnOutage(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -252,6 +260,7 @@ func TestContextsMayComeAfterAnOutage(t *testing.T) {
 
 // TestLinksOfOneExportAreTold: a link hears of an event, though another one that has the same export has looked at it before and wants only what is worse.
 func TestLinksOfOneExportAreTold(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -283,6 +292,7 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 
 // TestLongEventWithReference: an event that is as long as one may be, and refers to something, does not get too long by where that is mounted.
 func TestLongEventWithReference(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	r := &replication.Copying{Links: n.peers.Replication, Point: router.MountPoint{Path: model.MustPath("/sites/berlin")}}
@@ -301,6 +311,7 @@ func TestLongEventWithReference(t *testing.T) {
 
 // TestLostAtOneMountOnly: what a provider has lost does not count as lost while another mount still brings it.
 func TestLostAtOneMountOnly(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	in, of := n.peers, model.EventSource{Origin: model.NodeID{7}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
@@ -326,6 +337,7 @@ func TestLostAtOneMountOnly(t *testing.T) {
 
 // TestConsumerTakesTurnsAtALog: while the event log is read for a consumer, its further questions for events wait, and those for alerts do not.
 func TestConsumerTakesTurnsAtALog(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
@@ -357,6 +369,7 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 
 // TestRemovedExportsAreForgotten: exports that come and go leave nothing behind of what was offered through them.
 func TestRemovedExportsAreForgotten(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")

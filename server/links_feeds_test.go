@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/auth"
@@ -54,6 +55,7 @@ func (n *linkedNode) has(path string) bool {
 // TestWithdrawnMirrorIsDeleted: of what is withdrawn, or of a link that is revoked, no byte stays in the files of whoever had it, and a restart does not
 // bring it back. Of a link that is switched off all stays.
 func TestWithdrawnMirrorIsDeleted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const canary = "canary7391"
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -99,6 +101,7 @@ func TestWithdrawnMirrorIsDeleted(t *testing.T) {
 
 // TestLinkIsNotForgottenUntold: the link of a consumer that is away is not removed before it was revoked, since nobody else may tell the consumer to purge.
 func TestLinkIsNotForgottenUntold(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
@@ -130,6 +133,7 @@ func TestLinkIsNotForgottenUntold(t *testing.T) {
 
 // TestExportsOfAnEarlierVersion name one link in another setting: they go on to be shown there.
 func TestExportsOfAnEarlierVersion(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -115,6 +116,7 @@ func ownState(n *linkedNode) string {
 
 // Whatever a neighbour says of who asks, it does not get beyond what it was granted itself, and nothing changes.
 func TestForgedOrigins(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	north, berlin := makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "operate")

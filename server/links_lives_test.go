@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"
@@ -14,6 +15,7 @@ import (
 
 // TestFullDiskTakesTheConsumer: a consumer that was started again is taken also where there is no room to note its new life.
 func TestFullDiskTakesTheConsumer(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	berlin := makeNode(t, "berlin")
 	berlin.call("/links", links.FunctionInvite, textArgument("name", "hq"), textArgument("role", "provider"))

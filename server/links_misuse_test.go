@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -17,6 +18,7 @@ import (
 // What a link calls the other node goes into every decision: a name that cannot be one is refused, and where one is kept all the same, only that
 // link is without rights.
 func TestPeerNameThatIsNone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -43,6 +45,7 @@ func TestPeerNameThatIsNone(t *testing.T) {
 
 // A mount point is kept free from when it is agreed, not only from when something hangs there.
 func TestMountPointIsKeptFree(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/sites/berlin"))
@@ -56,6 +59,7 @@ func TestMountPointIsKeptFree(t *testing.T) {
 
 // What one link was granted is not what the next of its name gets: what the first left behind stands in the way and is told.
 func TestNothingIsInherited(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	call := func(function string, arguments ...model.Argument) (router.Response, error) {
@@ -94,6 +98,7 @@ func TestNothingIsInherited(t *testing.T) {
 
 // Who joins and is not waited for any more hears that, whatever links there are.
 func TestJoinIsGivenUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	token := []model.Argument{textArgument("token", hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/berlin"))["token"].Text())}
@@ -107,6 +112,7 @@ func TestJoinIsGivenUp(t *testing.T) {
 
 // A connection is of a node and a role, so between two nodes there is one link of each.
 func TestNoSecondLink(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -138,6 +144,7 @@ func TestNoSecondLink(t *testing.T) {
 
 // An invitation that is over when it is made is refused: it would be handed on, and taken for one that can be redeemed.
 func TestInvitationThatNeverHolds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"banyan/doorstep"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/peering"
@@ -83,6 +84,7 @@ func joinAt(hq, site *linkedNode, name, address string) error {
 }
 
 func TestLinksAtTheBrowsersAddress(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	hq.restartWith("hq", func(f *config.File) { f.TrustedProxies = "127.0.0.1" })
@@ -114,6 +116,7 @@ func TestLinksAtTheBrowsersAddress(t *testing.T) {
 
 // The refusal of another node at a token's address is not the end of the caller's session.
 func TestJoiningTheWrongNodeNamesTheAddress(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	invitation, err := hq.invitesTo("site", site.LinksAddress())
@@ -133,6 +136,7 @@ func TestJoiningTheWrongNodeNamesTheAddress(t *testing.T) {
 
 // A node from an earlier release has no value for the setting.
 func TestAPITakesNoLinksUntilAllowed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	hq.set("/links", links.SettingAcceptOnAPI, model.Value{})
@@ -151,6 +155,7 @@ func TestAPITakesNoLinksUntilAllowed(t *testing.T) {
 }
 
 func TestOnePortServesBoth(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	hq.set("/links", links.SettingAcceptOnAPI, model.Value{})
@@ -177,6 +182,7 @@ func TestOnePortServesBoth(t *testing.T) {
 
 // The ways through the API's listener refuse what the links listener refuses (T1).
 func TestBadCertificatesOverTheAPI(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
@@ -213,6 +219,7 @@ func TestBadCertificatesOverTheAPI(t *testing.T) {
 
 // Behind a trusted proxy, one client's idle WebSockets crowd out only its own, and none stays (R1).
 func TestWebSocketsAreLimitedByClient(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
@@ -246,6 +253,7 @@ func TestWebSocketsAreLimitedByClient(t *testing.T) {
 }
 
 func TestProxyProtocolNamesTheClientAlone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	balancer := func(to func() string) string {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -12,6 +13,7 @@ import (
 
 // TestOwnersWhileTheTreeChanges: whose contexts an export has is found out while others write to the tree, and nobody waits for ever.
 func TestOwnersWhileTheTreeChanges(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/north", "configure")

@@ -4,12 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/events/search"
 )
 
 // TestPatienceIsForOneConnection: what a neighbour did not answer before the link was cut does not count once it is there again.
 func TestPatienceIsForOneConnection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

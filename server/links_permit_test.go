@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto/linkv1"
@@ -21,6 +22,7 @@ import (
 // What a node takes from behind its provider is bounded at the mount: what is not permitted goes within 10 s and is named, what is permitted again comes
 // back, and the provider refuses early to enrol what would be of no use, naming who narrowed it.
 func TestEnrolmentIsPermitted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "configure")
@@ -74,6 +76,7 @@ func TestEnrolmentIsPermitted(t *testing.T) {
 
 // TestPermitGoesWithItsLink: what a consumer permitted is forgotten with the link, or with the export, for which it said so.
 func TestPermitGoesWithItsLink(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -95,6 +98,7 @@ func TestPermitGoesWithItsLink(t *testing.T) {
 
 // Invitations are listed with what became of them, end when they are withdrawn, and do not stay for ever.
 func TestInvitationsAreListedAndWithdrawn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "used", "/sites/used", "view")
@@ -126,6 +130,7 @@ func TestInvitationsAreListedAndWithdrawn(t *testing.T) {
 // Of several consumers the one that takes least narrows nothing of what the others are shown, whatever it says: neither who may join, nor where, nor what
 // the nodes below are told. What it says stays within what one frame holds, with this node's own in it.
 func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, other, north, berlin := makeNode(t, "hq"), makeNode(t, "other"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "view")
@@ -190,6 +195,7 @@ func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
 
 // Nodes that are revoked at the same time are all revoked.
 func TestRevokedAtOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	var work sync.WaitGroup
@@ -212,6 +218,7 @@ func TestRevokedAtOnce(t *testing.T) {
 
 // Where a link is cut, the mount names it and says why, and the list of nodes says of each behind it how the line is and since when.
 func TestCutLinkIsNamed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	n := makeTiers(t)

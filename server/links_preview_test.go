@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -50,6 +51,7 @@ func (n *linkedNode) previewed(arguments ...model.Argument) (contexts []string, 
 
 // TestPreviewIsWhatThePeerSees compares what is previewed with what is mounted at the other end, for exports of all sorts.
 func TestPreviewIsWhatThePeerSees(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -108,6 +110,7 @@ func TestPreviewIsWhatThePeerSees(t *testing.T) {
 }
 
 func TestPreviewSaysWhatIsLeftOut(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "operate")
@@ -157,6 +160,7 @@ func TestPreviewSaysWhatIsLeftOut(t *testing.T) {
 
 // TestViewsHaveNamesOfTheirOwn: the same export of two nodes is known by two names, and by the same one after a restart.
 func TestViewsHaveNamesOfTheirOwn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	nameOf := func(n *linkedNode) uint64 {
 		t.Helper()

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -29,6 +30,7 @@ func (n *linkedNode) refusedBy(who access.Principal, want string, q router.Reque
 }
 
 func TestOnlyAnAdministratorInvitesAProbeBelowARegion(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, kiel := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "kiel")
 	linkUp(north, hq, "north", "/regions/north", "configure")
@@ -81,6 +83,7 @@ func TestOnlyAnAdministratorInvitesAProbeBelowARegion(t *testing.T) {
 }
 
 func TestASiteIsLabelledFromAbove(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, kiel := makeNode(t, "hq"), makeNode(t, "kiel")
 	linkUp(kiel, hq, "kiel", "/sites/kiel", "operate")

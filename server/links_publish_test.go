@@ -3,6 +3,7 @@ package server
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/federation/links"
 	"banyan/tree"
@@ -10,6 +11,7 @@ import (
 
 // A link that went after it was listed, as one does whose invitation has expired, is not published: its slots may be another context's by then.
 func TestLinkThatHasGoneIsNotPublished(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	hq.call("/links", "invite", textArgument("name", "open"), textArgument("role", "consumer"), textArgument("mount", "/sites/open"))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"
@@ -13,6 +14,7 @@ import (
 
 // TestListeningEverywhere: who is invited by a node that listens at all addresses of its machine finds it there, without being told where.
 func TestListeningEverywhere(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	hq.stop()

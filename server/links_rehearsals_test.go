@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
@@ -36,6 +37,7 @@ func (n *linkedNode) auditHas(text string) int {
 // TestRehearsal: an outage that is rehearsed shows at both ends as one would, is told where it is rehearsed, and ends: when somebody ends it, when its
 // time is over, when nobody controls it any more, and with the node.
 func TestRehearsal(t *testing.T) {
+	needs.Time(t)
 	useShortBeat(t)
 	// Not parallel: it has a time limit of a second or two.
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -119,6 +121,7 @@ func TestRehearsal(t *testing.T) {
 
 // TestRehearsalEndsWithItsLink: a link that is switched off takes what is rehearsed on it along.
 func TestRehearsalEndsWithItsLink(t *testing.T) {
+	needs.Time(t)
 	useShortBeat(t)
 	// Not parallel: it has a time limit of a second or two.
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/apiv1"
@@ -83,6 +84,7 @@ func (n *linkedNode) answersProbe(who pki.Peer, name, token, want string) {
 }
 
 func TestReusableInvitationAdmitsOneForItsLastUse(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, first := makeNode(t, "hq"), newCandidate(t)
 	token := hq.inviteShops(2)
@@ -116,6 +118,7 @@ func TestReusableInvitationAdmitsOneForItsLastUse(t *testing.T) {
 }
 
 func TestReusableInvitationKeepsItsLimits(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	days := func(n time.Duration) model.Argument {
@@ -152,6 +155,7 @@ func TestReusableInvitationKeepsItsLimits(t *testing.T) {
 }
 
 func TestReusableInvitationNeedsEveryMemberUpgraded(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	hq.stop()
@@ -164,6 +168,7 @@ func TestReusableInvitationNeedsEveryMemberUpgraded(t *testing.T) {
 }
 
 func TestReusableInvitationTakesNothingOver(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/east/works", "view")
@@ -200,6 +205,7 @@ func TestReusableInvitationTakesNothingOver(t *testing.T) {
 }
 
 func TestReusableInvitationWaitsAcrossRestartsAndItsEnd(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, shop := makeNode(t, "hq"), makeNode(t, "shop")
 	token := hq.inviteShops(5)
@@ -227,6 +233,7 @@ func TestReusableInvitationWaitsAcrossRestartsAndItsEnd(t *testing.T) {
 }
 
 func TestReusableInvitationWithholdsSecretsUntilApproval(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, shop := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "shop")
 	north.joinWithSecrets(hq.call("/links", "invite", textArgument("name", "north"), textArgument("role", "consumer"), textArgument("mount", "/north"))["token"].Text())

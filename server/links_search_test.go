@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"
@@ -28,6 +29,7 @@ func (h *tellingHub) AskSearch(context.Context, string, *linkv1.SearchRequest) (
 // TestSearchedNodeTellsWhatItWasAsked: of a node that tells events from elsewhere than where it was asked, or says that it has come, nothing is taken, and an event that it tells
 // again and again is taken once: else whoever searches would collect them for as long as the search lasts.
 func TestSearchedNodeTellsWhatItWasAsked(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
@@ -74,6 +75,7 @@ func (n *linkedNode) trusts(ca []byte) error {
 // The root of a node is succeeded while its links stand: the other end pins the new one at all links with it at once, both come back by themselves, people
 // reach the node by the ca.pem of before and by the new one, and who shows the older root is not taken any more.
 func TestRootIsSucceeded(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -137,6 +139,7 @@ func TestRootIsSucceeded(t *testing.T) {
 
 // A peer that is away for three lives of a leaf, while the other end's root is succeeded several times, links by itself when it is back: either end.
 func TestPeerIsAwayWhileRootsAreSucceeded(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: its certificates last two seconds.
 	short := config.Certificates{Link: 2 * time.Second}
 	hq, berlin := &linkedNode{t: t, dir: t.TempDir(), certificates: short}, &linkedNode{t: t, dir: t.TempDir(), certificates: short}
@@ -174,6 +177,7 @@ func TestPeerIsAwayWhileRootsAreSucceeded(t *testing.T) {
 
 // TestManySuccessions: who has had a root succeeded as often as can be is still linked anew by nodes that never heard of it, from either end, and is told when that is over.
 func TestManySuccessions(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	for range pki.MostSuccessions {
@@ -192,6 +196,7 @@ func TestManySuccessions(t *testing.T) {
 
 // The backup that a consumer keeps is made anew when the root was succeeded, so that the node that is restored from it is taken.
 func TestBackupAfterSuccession(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, key := gateway(t, 1)
 	keeps(hq, berlin)

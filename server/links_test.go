@@ -11,6 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -184,6 +185,7 @@ func linkUp(lower, upper *linkedNode, name, mount, right string) {
 }
 
 func TestThreeTiers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "configure")
@@ -233,6 +235,7 @@ func TestThreeTiers(t *testing.T) {
 }
 
 func TestInvitationIsUsedOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, thief := makeNode(t, "hq"), makeNode(t, "berlin"), makeNode(t, "thief")
 	invitation := hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/sites/berlin"))
@@ -254,6 +257,7 @@ func TestInvitationIsUsedOnce(t *testing.T) {
 
 // An invitation that is redeemed where it was made would make a link of a node with itself, and be used up.
 func TestNobodyJoinsItself(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	for _, arguments := range [][]model.Argument{
@@ -272,6 +276,7 @@ func TestNobodyJoinsItself(t *testing.T) {
 }
 
 func TestRightsEndAtTheOwner(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -299,6 +304,7 @@ func TestRightsEndAtTheOwner(t *testing.T) {
 
 // Of many who redeem one invitation at once, one wins; the winner gets the same answer again, also after a restart of the inviter, and nobody else does.
 func TestThousandRedemptionsAtOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	invitation := hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/sites/berlin"))
@@ -351,6 +357,7 @@ func TestThousandRedemptionsAtOnce(t *testing.T) {
 }
 
 func TestLoops(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, names := range [][]string{{"hq", "north"}, {"hq", "north", "berlin"}} {
 		t.Run(strings.Join(names, ">"), func(t *testing.T) {
@@ -391,6 +398,7 @@ func TestLoops(t *testing.T) {
 }
 
 func TestDiamondIsOneIdentity(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, left, right, berlin := makeNode(t, "hq"), makeNode(t, "left"), makeNode(t, "right"), makeNode(t, "berlin")
 	linkUp(left, hq, "left", "/left", "view")
@@ -412,6 +420,7 @@ func TestDiamondIsOneIdentity(t *testing.T) {
 // Whoever comes with an invitation that does not hold is told why, and the inviter's log tells it too. pki.TestRefusals does the same for
 // everything that is refused before an invitation is looked at.
 func TestRefusedInvitations(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, other := makeNode(t, "hq"), makeNode(t, "berlin"), makeNode(t, "other")
 	invite := func(n *linkedNode, name string, more ...model.Argument) model.Argument {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -15,6 +16,7 @@ import (
 
 // TestEventsAroundDamageAreCopied: a node above gets what lies around events that the disk has damaged, of the same start of the node and of later ones, and counts those.
 func TestEventsAroundDamageAreCopied(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

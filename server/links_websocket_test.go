@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/pki"
@@ -31,6 +32,7 @@ func (n *linkedNode) linksThrough(ingress string) {
 }
 
 func TestExpiredNodeJoinsAgainOverWebSocket(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -59,6 +61,7 @@ func TestExpiredNodeJoinsAgainOverWebSocket(t *testing.T) {
 }
 
 func TestLostSiteIsRecoveredOverWebSocket(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, key := gateway(t, 1)
 	keeps(hq, berlin)
@@ -94,6 +97,7 @@ func TestLostSiteIsRecoveredOverWebSocket(t *testing.T) {
 }
 
 func TestAnnouncedAddressIsAWebSocket(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -122,6 +126,7 @@ func onlyTo(allowed string) func(*config.Config) {
 }
 
 func TestTenantProbeLinksOverWebSocket(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		ingress := ingressTo(t, c.worker, "")

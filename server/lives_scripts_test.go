@@ -14,6 +14,7 @@ import (
 
 	"banyan/access"
 	"banyan/follow"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -343,6 +344,7 @@ func (s *script) step() {
 // TestProvidersThatRollBack: a provider that was put back to an earlier copy, copied, restored, or goes on from there with the numbers that it gave before is
 // noticed at both ends; whoever is refused changes nothing of what is stored, and who is taken is mirrored exactly.
 func TestProvidersThatRollBack(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	scripts := *livesScripts
 	hq := makeNode(t, "hq")

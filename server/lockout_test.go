@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/auth"
 	"banyan/store"
@@ -24,6 +25,7 @@ func (r *running) clientFrom(address string) *http.Client {
 // TestLockoutIsOfOneAddress: whoever tries too many passwords over the API locks out their own address and nobody else's, and the audit log says
 // where each try came from.
 func TestLockoutIsOfOneAddress(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for i := range auth.MostTriesOfSource - 1 { // without the cost of a hash for each

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/logging"
 	"banyan/model"
 	"banyan/server/internal/admin/system"
@@ -34,6 +35,7 @@ func (l *lines) take() string {
 
 // TestLogChangesWhileRunning: what is set holds from the next line on and after a restart, and without it what the file says.
 func TestLogChangesWhileRunning(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)

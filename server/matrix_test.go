@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
@@ -165,6 +166,7 @@ var routeAsks = map[string]ask{
 // TestEveryWayInByEveryRole asks each method of the API and each route of HTTP, as the descriptors and the tables name them, as everybody, and
 // compares with what the tables declare.
 func TestEveryWayInByEveryRole(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -386,6 +388,7 @@ func guarded(kind string) bool {
 // TestEveryEntryByEveryRole asks about each setting, each writable variable and each function of every kind, as everybody who can be logged in and as
 // a neighbour, and compares with what the schema declares.
 func TestEveryEntryByEveryRole(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	askers := n.askers()
@@ -424,6 +427,7 @@ func TestEveryEntryByEveryRole(t *testing.T) {
 
 // TestEveryEntryByNeighbours is the same over links, with each highest right that an export can have.
 func TestEveryEntryByNeighbours(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

@@ -12,6 +12,7 @@ import (
 	"banyan/backup"
 	"banyan/doctor"
 	"banyan/failover"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/pki"
 )
@@ -88,6 +89,7 @@ func (m onlyMember) refuses(check, next string) {
 }
 
 func TestMemberWithoutItsFolderIsNoSingleNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	m := newOnlyMember(t)
 	m.must(os.RemoveAll(filepath.Join(m.dir, failover.Folder)))
@@ -104,6 +106,7 @@ func TestMemberWithoutItsFolderIsNoSingleNode(t *testing.T) {
 }
 
 func TestRecoveredMemberIsASingleNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	m := newOnlyMember(t)
 	_, err := RecoverCluster(t.Context(), testConfig(m.dir).File, true)
@@ -113,6 +116,7 @@ func TestRecoveredMemberIsASingleNode(t *testing.T) {
 }
 
 func TestMemberWithAWrongKeyDoesNotStart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	m := newOnlyMember(t)
 	file := filepath.Join(m.dir, pki.SecretFile)
@@ -126,6 +130,7 @@ func TestMemberWithAWrongKeyDoesNotStart(t *testing.T) {
 }
 
 func TestMemberRestoresItsRecoveryKey(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	m := newOnlyMember(t)
 	file := filepath.Join(m.dir, backup.RecipientFile)

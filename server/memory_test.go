@@ -7,10 +7,12 @@ import (
 
 	"banyan/doctor"
 	"banyan/internal/memlimit"
+	"banyan/internal/needs"
 	"banyan/server/internal/core/auth"
 )
 
 func TestLackOfMemoryReachesTheTierAbove(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -36,6 +37,7 @@ func TestEveryMethodIsDeclared(t *testing.T) {
 }
 
 func TestUndeclaredMethodAnswersNobody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	header := http.Header{"Authorization": {"Bearer " + n.token}}
@@ -47,6 +49,7 @@ func TestUndeclaredMethodAnswersNobody(t *testing.T) {
 
 // TestDefaultDeny tries each method without a token, with a wrong one, and with one of the wrong sort.
 func TestDefaultDeny(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, asked := startNode(t), 0
 	for _, method := range served() {
@@ -70,6 +73,7 @@ func TestDefaultDeny(t *testing.T) {
 
 // TestStrangersGetNothing tries streams and plain HTTP without a token.
 func TestStrangersGetNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	stranger := n.api("")

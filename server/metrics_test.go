@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -67,10 +68,7 @@ func TestMetrics(t *testing.T) {
 	if lines := strings.Count(string(text), "\nbanyan_"); lines > 1000 {
 		t.Errorf("%d series", lines)
 	}
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Fatal("promtool is missing: install the Debian package prometheus")
-	}
+	promtool := needs.Program(t, "promtool")
 	check := exec.CommandContext(t.Context(), promtool, "check", "metrics")
 	check.Stdin = bytes.NewReader(text)
 	if said, err := check.CombinedOutput(); err != nil || len(bytes.TrimSpace(said)) > 0 {
@@ -80,6 +78,7 @@ func TestMetrics(t *testing.T) {
 
 // TestManyStrangersAreFewSeries: routes that nobody serves and methods that nobody has do not make series.
 func TestManyStrangersAreFewSeries(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	count := func() int { return bytes.Count(n.metrics(), []byte("\n")) }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 )
@@ -16,6 +17,7 @@ import (
 // TestRootsLeaveUsersContextsAlone: a module's folder is created where its path is free, and neither
 // replaces a user's context nor blocks a mount that has not received anything yet.
 func TestRootsLeaveUsersContextsAlone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/mounted", "view")
@@ -59,6 +61,7 @@ func TestCounter(t *testing.T) {
 
 // TestHeavyAddingAFeature follows docs/develop/adding-a-feature.md literally, in an overlay of the checkout.
 func TestHeavyAddingAFeature(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	page, err := os.ReadFile("../docs/develop/adding-a-feature.md")
 	if err != nil {

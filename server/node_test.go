@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/config"
@@ -219,6 +220,7 @@ func (r *running) api(token string, options ...connect.ClientOption) apiv1connec
 }
 
 func TestFirstSteps(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	if status, raw := n.post(apiv1connect.TreeServiceGetProcedure, "", `{"address":"/system:name"}`); status != http.StatusUnauthorized {

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestHeartbeatStopsWhileTheAlarmPathIsBroken breaks each stage in turn, and repairs it.
 func TestHeartbeatStopsWhileTheAlarmPathIsBroken(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var beats, status atomic.Int64
 	status.Store(http.StatusOK)

@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 )
 
 func TestAlertmanagerWebhookNeedsOperate(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("viewer", rule("/**", model.RightView))

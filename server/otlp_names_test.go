@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"github.com/klauspost/compress/snappy"
@@ -13,6 +14,7 @@ import (
 )
 
 func TestOTLPStandardNames(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	const shop = "service.name=shop service.instance.id=w process.pid=7"
@@ -45,6 +47,7 @@ func TestOTLPStandardNames(t *testing.T) {
 }
 
 func TestOTLPSwitchCountsOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t, "standard_names=false", "max_series=4")
 	for i, on := range []bool{false, true, false, true} {
@@ -67,6 +70,7 @@ func TestOTLPSwitchCountsOnce(t *testing.T) {
 }
 
 func TestOTLPRestartCountsOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	resources := map[string]string{
@@ -102,6 +106,7 @@ func TestOTLPRestartCountsOnce(t *testing.T) {
 }
 
 func TestOTLPReplicasStayApart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	for at := 10; at < 40; at += 5 {
@@ -128,6 +133,7 @@ func TestOTLPReplicasStayApart(t *testing.T) {
 }
 
 func TestOTLPLargeResources(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	var many strings.Builder
@@ -145,6 +151,7 @@ func TestOTLPLargeResources(t *testing.T) {
 }
 
 func TestRemoteWriteDotsAndMetadata(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	s.pushSeries(`{"a.b"}`, 5, `x{k_v="1"}`, 1, `x{"k.v"="1"}`, 2, `early`, 1)

@@ -5,12 +5,14 @@ import (
 	"net/url"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/server/internal/alerting/alerts"
 )
 
 const lagPattern = `{__name__=~".+_lag"}`
 
 func TestPatternFindsTheNameWithoutUnit(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	s.export(1, "service.name=shop", otlpScope("", otlpGauge("orders.lag", "s", 99, ""), otlpGauge("mail.lag", "s", 2, ""), otlpHistogram("wait", "s", 2)))
@@ -44,6 +46,7 @@ func TestPatternFindsTheNameWithoutUnit(t *testing.T) {
 }
 
 func TestPatternCountsASwitchedSeriesOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t, "standard_names=false")
 	for i, on := range []bool{false, true, false, true} {

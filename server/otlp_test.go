@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/events/ingest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 
 	common "go.opentelemetry.io/proto/otlp/common/v1"
@@ -35,6 +36,7 @@ func otlpBatch(records int, name, body string) *logs.LogsData {
 }
 
 func TestOTLPOverGRPC(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	conn, err := grpc.NewClient(n.APIAddress(), grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: n.roots})))
@@ -71,6 +73,7 @@ func TestOTLPOverGRPC(t *testing.T) {
 // TestRefusalsDoNotWaitForTheBody: a connection that has not authenticated may not send a large body, so
 // the answer must come without it. OTLP's is a google.rpc.Status in the encoding of the request.
 func TestRefusalsDoNotWaitForTheBody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for _, c := range []struct {

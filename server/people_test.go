@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/auth"
@@ -24,6 +25,7 @@ import (
 
 // TestLoginSaysNothing: a wrong password and an unknown name are answered alike, and both are locked alike under parallel tries.
 func TestLoginSaysNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("alice", rule("/**", model.RightView))
@@ -68,6 +70,7 @@ func withoutWait(t *testing.T, raw []byte) string {
 
 // TestSessionsEnd: by logging out, by a new password, by being disabled or removed, and by time.
 func TestSessionsEnd(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	works := func(token string) bool {
@@ -120,6 +123,7 @@ func TestSessionsEnd(t *testing.T) {
 
 // TestTokens makes a token, uses it, and ends it; what is kept of it does not give it away.
 func TestTokens(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("robot", rule("/devices/**", model.RightView))
@@ -158,6 +162,7 @@ func TestTokens(t *testing.T) {
 
 // TestTokensExpire, and not before.
 func TestTokensExpire(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)
@@ -210,6 +215,7 @@ func (r *running) absentFromDisk(secret string) {
 
 // TestPasswordIsKeptAsHash: neither answers nor files have it.
 func TestPasswordIsKeptAsHash(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("alice", rule("/**", model.RightView))
@@ -229,6 +235,7 @@ func TestPasswordIsKeptAsHash(t *testing.T) {
 
 // TestNobodyGivesMoreThanTheyHave: somebody who may change people gives neither themselves nor others what they do not have.
 func TestNobodyGivesMoreThanTheyHave(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/all"), Kind: controller.KindRole, Arguments: []model.Argument{
@@ -280,6 +287,7 @@ func TestNobodyGivesMoreThanTheyHave(t *testing.T) {
 
 // TestRefusalNamesTheRule as the design shows it.
 func TestRefusalNamesTheRule(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -292,6 +300,7 @@ func TestRefusalNamesTheRule(t *testing.T) {
 
 // TestRightsBiteAtOnce: a change of rules is judged by as soon as it is answered.
 func TestRightsBiteAtOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")

@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/server/internal/core/config"
 )
 
 // TestPlainHTTP: the loopback listener needs a token like the other, and refuses foreign host names.
 func TestPlainHTTP(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "node")
 	made, err := Init(t.Context(), dir, "berlin", []string{"127.0.0.1", "banyan.example"})

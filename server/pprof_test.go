@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/store"
 )
 
 func TestProfilesAreForAdministrators(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("bob", rule("/**", model.RightConfigure))

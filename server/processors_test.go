@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -15,6 +16,7 @@ import (
 
 // TestProcessorsMakeMoreOfEvents: what they find is there for rules and for whoever reads, what they leave out is not kept, and a device goes on behind it all the same.
 func TestProcessorsMakeMoreOfEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -62,6 +64,7 @@ func TestProcessorsMakeMoreOfEvents(t *testing.T) {
 
 // TestProcessorsAreTried: on stored events, which stay as they are, also on those that the same processor has changed already.
 func TestProcessorsAreTried(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -100,6 +103,7 @@ func TestProcessorsAreTried(t *testing.T) {
 
 // TestSlowProcessorIsStopped: a processor whose pattern takes milliseconds for each event is stopped and says why; the others go on, and it may try again once it is another one.
 func TestSlowProcessorIsStopped(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

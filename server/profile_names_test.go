@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
@@ -16,6 +17,7 @@ import (
 // TestPointsKeepTheirNames gives each driver a profile with a point for every setting and variable
 // that it did not have in the first release.
 func TestPointsKeepTheirNames(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	drivers := map[string]struct{ target, point, added string }{
 		"modbus":     {"address=127.0.0.1:1", "{register: 1}", "framing"},

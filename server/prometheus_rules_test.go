@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/promrules"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -149,11 +150,9 @@ func (n *ruleNode) listRules(token, query string) (rules []apiRule) {
 // TestHeavyRulesFireAsPromtoolSays writes what a node fires in each minute as the expectations of a
 // test file, with labels and annotations, and has promtool check them against the same rules.
 func TestHeavyRulesFireAsPromtoolSays(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Fatal("promtool is missing: install the Debian package prometheus")
-	}
+	promtool := needs.Program(t, "promtool")
 	file, _ := filepath.Abs("testdata/prometheus-rules.yml")
 	source, err := os.ReadFile(file)
 	if err != nil {
@@ -223,6 +222,7 @@ func states(rules []apiRule) string {
 // series is missing, the alert is unknown and the delay pauses, also behind a recorded series and
 // across a restart.
 func TestHeavyRulesWithMissingInput(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startRuleNode(t, `groups:
 - name: rooms
@@ -279,6 +279,7 @@ func TestHeavyRulesWithMissingInput(t *testing.T) {
 
 // TestRuleAlertIsAboutItsTarget: windows and routes of a device cover the alerts on its series.
 func TestRuleAlertIsAboutItsTarget(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "slow{path=\"/login\"} 9\n")
@@ -303,6 +304,7 @@ func TestRuleAlertIsAboutItsTarget(t *testing.T) {
 // TestRulesWaitForTheFirstScrapes: after a restart, a target that was not scraped yet is not missing.
 // The alerts of those that were scraped do not wait for it.
 func TestRulesWaitForTheFirstScrapes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var restarted atomic.Bool
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -349,6 +351,7 @@ func TestRulesWaitForTheFirstScrapes(t *testing.T) {
 // TestRulesAreListedByRights: the routes show only the rules and alerts that the caller may see, and
 // a recording rule writes only where its author may.
 func TestRulesAreListedByRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startRuleNode(t, `groups:
 - {name: open, rules: [{alert: Shown, expr: x > 0}, {record: "x:shown", expr: x}]}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 )
@@ -226,6 +227,7 @@ job:errors:rate5m 2
 }
 
 func TestHeavyPromQLAgreesWithPrometheus(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	r := newPromRig(t, 4, otherMetrics, "--collector.disable-defaults", "--collector.cpu", "--collector.meminfo", "--collector.loadavg",
 		"--collector.stat", "--collector.uname", "--collector.time")

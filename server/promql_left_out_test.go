@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/timeseries/query/lineage"
@@ -26,6 +27,7 @@ func warnsOfLeftOutAt(t *testing.T, n *Node, who access.Principal, text string, 
 }
 
 func TestQueriesWarnOfSeriesBeyondMaxSeries(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	address, _ := exposing(t, "a 1\nb{i=\"1\"} 1\nb{i=\"2\"} 1\n# TYPE c summary\nc_count 1\n")
@@ -84,6 +86,7 @@ func TestQueriesWarnOfSeriesBeyondMaxSeries(t *testing.T) {
 }
 
 func TestQueriesWarnOfSeriesThatAReceiverRejects(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	createFromText(t, n.Node, "/metrics/default", "metrics-receiver", "max_series=1")
@@ -104,6 +107,7 @@ func TestQueriesWarnOfSeriesThatAReceiverRejects(t *testing.T) {
 }
 
 func TestAReceiverRemembersWhatItRejectedBeforeARestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	made, err := Init(t.Context(), dir, "berlin", nil)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto"
@@ -132,6 +133,7 @@ hits_total{code="404"} 1
 `
 
 func TestScrapedSeriesHaveTheirPrometheusNames(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, oslo := makeNode(t, "hq"), makeNode(t, "berlin"), makeNode(t, "oslo")
 	address, replace := exposing(t, appMetrics+`queue{name="mail"} 7`)
@@ -195,6 +197,7 @@ func TestScrapedSeriesHaveTheirPrometheusNames(t *testing.T) {
 }
 
 func TestSitesWithEqualLabelsAggregateAsWithExternalLabels(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq := makeNode(t, "hq")
 	address, _ := exposing(t, "sessions 10\npods{node=\"w\"} 1\n")
@@ -215,6 +218,7 @@ func TestSitesWithEqualLabelsAggregateAsWithExternalLabels(t *testing.T) {
 }
 
 func TestListingsIncludeSeriesThatHaveGone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	address, replace := exposing(t, appMetrics+`queue{name="mail"} 7`)
@@ -257,6 +261,7 @@ func putSeries(t *testing.T, n *Node, path string, schema model.Schema, settings
 }
 
 func TestPrometheusNamesCanBeSwitchedOff(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	createFromText(t, n.Node, "/metrics/default", "metrics-receiver")

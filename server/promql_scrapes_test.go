@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // countingExporter serves a page for the number of each scrape. An empty one is an error.
@@ -38,6 +40,7 @@ func expectThroughout(t *testing.T, n *Node, scrapes *atomic.Int64, more int64, 
 }
 
 func TestAQuerySeesWholeScrapes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	address, scrapes := countingExporter(t, func(scrape int64) string {
@@ -60,6 +63,7 @@ func TestAQuerySeesWholeScrapes(t *testing.T) {
 }
 
 func TestSeriesComeAndGoWithTheirScrape(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	address, scrapes := countingExporter(t, func(scrape int64) string {
@@ -75,6 +79,7 @@ func TestSeriesComeAndGoWithTheirScrape(t *testing.T) {
 }
 
 func TestBucketsComeAndGoWithTheirScrape(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	address, scrapes := countingExporter(t, func(scrape int64) string {
@@ -89,6 +94,7 @@ func TestBucketsComeAndGoWithTheirScrape(t *testing.T) {
 }
 
 func TestDelayedSamplesAreFoundAtTheirTimes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	address, _ := countingExporter(t, func(int64) string {
@@ -99,6 +105,7 @@ func TestDelayedSamplesAreFoundAtTheirTimes(t *testing.T) {
 }
 
 func TestAllSamplesOfASeriesThatAreInOrderAreStored(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	now := time.Now().UnixMilli()

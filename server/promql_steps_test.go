@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -80,6 +81,7 @@ func engineOf(n *linkedNode, limit int) *query.Engine {
 }
 
 func TestQueriesReadOnlyWhatTheirStepsNeed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site, r := makeNode(t, "hq"), makeNode(t, "site"), seedtest.Rand(t)
 	end := time.Now().Add(-2 * time.Hour).Truncate(time.Second)
@@ -223,6 +225,7 @@ func TestQueriesReadOnlyWhatTheirStepsNeed(t *testing.T) {
 }
 
 func TestFrequentSamplesAreLeftToTheirOwner(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, end := makeNode(t, "site"), time.Now().Add(-2*time.Hour)
 	r := seedtest.Rand(t)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -53,6 +54,7 @@ func chartAgrees(t *testing.T, n *Node, who access.Principal, r *rand.Rand, text
 }
 
 func TestHeavyChartsByStepsTwoTiersUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const devices, day = "/region/site/devices", 24 * time.Hour
 	hq, region, site, r := makeNode(t, "hq"), makeNode(t, "region"), makeNode(t, "site"), seedtest.Rand(t)

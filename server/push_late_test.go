@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -15,6 +16,7 @@ import (
 )
 
 func TestHeavyLateReadingsByPush(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, now := startNode(t), time.Now().Truncate(time.Second)
 	createFromText(t, n.Node, "/profiles/tank", "device-profile", "source=kind: push\noptions: {time: $.ts}\npoints:\n  level: {path: $.level}\n")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -45,6 +46,7 @@ func (r *running) boilerHas(name, want string) {
 }
 
 func TestPushByHTTP(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	createFromText(t, n.Node, "/devices/boiler", "push")
@@ -75,6 +77,7 @@ func TestPushByHTTP(t *testing.T) {
 }
 
 func TestPushThroughAMount(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	createFromText(t, site.Node, "/devices/boiler", "push")
@@ -88,6 +91,7 @@ func TestPushThroughAMount(t *testing.T) {
 }
 
 func TestPushByWebSocket(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	createFromText(t, n.Node, "/devices/boiler", "push")

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
@@ -67,6 +68,7 @@ func evaluateSent(ctx context.Context, sent []promql.Series, text string, at tim
 // TestNativeHistogramsGiveWhatPrometheusDoes: the instances have different buckets, which keep appearing.
 // One lowers its scale, and one restarts with a higher count than before.
 func TestNativeHistogramsGiveWhatPrometheusDoes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, random := startPointsNode(t, ""), rand.New(rand.NewPCG(1, 2))
 	sent, observed := make([]promql.Series, 3), make([][]float64, 3)
@@ -133,6 +135,7 @@ func TestNativeHistogramsGiveWhatPrometheusDoes(t *testing.T) {
 }
 
 func TestNativeHistogramsBesideOtherSeries(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startPointsNode(t, "")
 	for second := range 3 { // the first time, the classic form is not known yet
@@ -167,6 +170,7 @@ func TestNativeHistogramsBesideOtherSeries(t *testing.T) {
 }
 
 func TestAlertOnNativeHistogramResolves(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startPointsNode(t, `groups:
 - name: latency
@@ -185,6 +189,7 @@ func TestAlertOnNativeHistogramResolves(t *testing.T) {
 
 // A node of release 0.4.0 selects by the names and labels of contexts, and a remote store by NodeLabels.
 func TestNativeBucketsLookClassicOnlyInQueries(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startPointsNode(t, "")
 	n.write("204", n.native("x", 1, nativeOf(0, 2, 4)))

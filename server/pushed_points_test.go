@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
+
 	"github.com/klauspost/compress/snappy"
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/prompb"
@@ -92,6 +94,7 @@ func (n *pointsNode) expect(text string, second int, want string) {
 }
 
 func TestDeltasAreStoredAsTotals(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startPointsNode(t, "")
 	const ok = "200 {}"
@@ -130,6 +133,7 @@ func TestDeltasAreStoredAsTotals(t *testing.T) {
 
 // TestEndedTargetWithdrawsItsAlerts: a is removed, b is down and then removed, c is down, and d is silent.
 func TestEndedTargetWithdrawsItsAlerts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startPointsNode(t, `groups:
 - name: pods
@@ -171,6 +175,7 @@ func TestEndedTargetWithdrawsItsAlerts(t *testing.T) {
 }
 
 func TestIdleDeltasContinueAfterARestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startPointsNode(t, "")
 	const ok = "200 {}"

@@ -5,11 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
 
 func TestNonLatinNamesStayApart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	for at := range 2 {
@@ -26,6 +28,7 @@ func TestNonLatinNamesStayApart(t *testing.T) {
 }
 
 func TestFoldedNamesContinue(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t, "standard_names=false", "extended_intake=false")
 	scope := otlpScope("a", otlpGauge("größe", "", 5, ""), otlpGauge("grüße", "", 7, ""), otlpGauge("k", "", 1, "ä=1 ö=2"))
@@ -41,6 +44,7 @@ func TestFoldedNamesContinue(t *testing.T) {
 }
 
 func TestOTLPAttributesDoNotReplaceTheTarget(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t, "standard_names=false")
 	for at, want := range []string{`{instance=db,job=mail} 3`, `{exported_instance=db,exported_job=mail,instance=1,job=shop} 3`} {
@@ -52,6 +56,7 @@ func TestOTLPAttributesDoNotReplaceTheTarget(t *testing.T) {
 }
 
 func TestSwitchedSeriesAtHQ(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s, hq := startOTLPSite(t, "standard_names=false"), startNode(t)
 	linkUp(&linkedNode{Node: s.Node, t: t}, &linkedNode{Node: hq.Node, t: t}, "site", "/site", "view")
@@ -76,6 +81,7 @@ func TestSwitchedSeriesAtHQ(t *testing.T) {
 }
 
 func TestLeftOutNamesTheLimit(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t, "max_series=1")
 	nameless := otlpGauge("", "", 1, "")

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -12,6 +13,7 @@ import (
 
 // TestRemovedQueueLeavesNoRecords removes a queue with more messages than one commit deletes.
 func TestRemovedQueueLeavesNoRecords(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	put := func(path string, count int) {
@@ -38,6 +40,7 @@ func TestRemovedQueueLeavesNoRecords(t *testing.T) {
 }
 
 func TestQueueRefusesWhatIsNotUTF8(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	admin := taskUser{t, n.Node, n.admin()}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/serving/acme"
 
@@ -110,6 +111,7 @@ func committedMetricsPage(t *testing.T) string {
 }
 
 func TestReferenceHasServedMetrics(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -130,6 +132,7 @@ func TestReferenceHasServedMetrics(t *testing.T) {
 // TestReferenceHasOptionalMetrics searches the source for the metrics of modules that register them
 // only in some configurations, and that nodeMetricsPage therefore has to name.
 func TestReferenceHasOptionalMetrics(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	declaration := regexp.MustCompile(`(?:controller\.Describe\(\s*"|(?:NewDesc\(|Name:)\s*"banyan_|Namespace:\s*"banyan",\s*Name:\s*")(\w+)"`)
 	page := committedMetricsPage(t)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -14,6 +15,7 @@ var writeReference = flag.Bool("write-reference", false, "replace the generated 
 
 // TestGeneratedReference checks that the manual's generated pages match the declarations.
 func TestGeneratedReference(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq").Node
 	for name, text := range map[string]string{

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -15,6 +16,7 @@ import (
 // TestAnswersNameNothingHidden: what a function answers over a link names only what the other node may see, in tables too. What is hidden by its path,
 // by its kind or as a single entry is outside like what lies outside of the export's root.
 func TestAnswersNameNothingHidden(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "operate")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 )
@@ -15,6 +16,7 @@ import (
 // TestFindingsOnAddedVariablesJoinTheSummary has a site that was just upgraded, below tiers that were not. The
 // highest does not get its /system. A device that named the exporter's profile had its variables before, and one that names none did not.
 func TestFindingsOnAddedVariablesJoinTheSummary(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, fullLinuxHost) }))
 	defer exporter.Close()
@@ -69,6 +71,7 @@ func TestFindingsOnAddedVariablesJoinTheSummary(t *testing.T) {
 
 // TestFindingsOfAWiderPatternJoinTheSummary: only 0.5.0 did not find orders_lag_seconds by this pattern.
 func TestFindingsOfAWiderPatternJoinTheSummary(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startOTLPSite(t)
 	s.export(1, "service.name=shop", otlpScope("", otlpGauge("orders.lag", "s", 99, "")))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/releases"
 )
@@ -15,6 +16,7 @@ import (
 // TestGeneratedVariables checks that each variable of a kind or a shipped profile has its release. The first
 // findings on one that is missing would page and start tasks after an upgrade.
 func TestGeneratedVariables(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const file = "internal/core/releases/variables.txt"
 	lines := unlistedVariables(builtinSchemas(t))

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/admin/system"
@@ -46,6 +47,7 @@ func makeUpgradedNode(t *testing.T, name, from string) *linkedNode {
 // TestHistoryOutlastsTheUpgrade leaves a node as each release does, and starts it twice: the first
 // start replaces the schema by which a release is recognized.
 func TestHistoryOutlastsTheUpgrade(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	ran := func() (list []string) {
@@ -100,6 +102,7 @@ func TestHistoryOutlastsTheUpgrade(t *testing.T) {
 }
 
 func TestWhatWasNewInTheReleaseBeforeStaysNewForItsDay(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	upgraded := time.Now().Add(-time.Hour).Truncate(time.Second)
@@ -113,6 +116,7 @@ func TestWhatWasNewInTheReleaseBeforeStaysNewForItsDay(t *testing.T) {
 
 // TestTableOfReleasesNamesWhatExists: the table comes before the modules, and so spells their names out.
 func TestTableOfReleasesNamesWhatExists(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for _, row := range releases.Table() {
@@ -150,6 +154,7 @@ func TestTableOfReleasesNamesWhatExists(t *testing.T) {
 // TestEachNodeKeepsItsOwnDefaultThroughAFurtherRelease makes up a release that changes the default of a
 // route's gather once more, and upgrades nodes to it by every way through the releases before.
 func TestEachNodeKeepsItsOwnDefaultThroughAFurtherRelease(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	route := *startNode(t).kinds["route"].Schema
 	at := route.SettingIndex("gather")

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
@@ -64,6 +65,7 @@ func (r *running) queuedJobs() int {
 }
 
 func TestInterruptedPutIsStoredOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, step := range []string{"started", "done"} {
 		for _, until := range []model.Time{0, model.TimeOf(time.Now().Add(time.Hour))} {
@@ -89,6 +91,7 @@ func TestInterruptedPutIsStoredOnce(t *testing.T) {
 }
 
 func TestInterruptedCommandStaysUnknown(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	q := setRequest("/devices/sim", "setpoint", model.Float64(42))
 	q.ID, q.Until = [16]byte{1}, model.TimeOf(time.Now().Add(time.Hour))
@@ -102,6 +105,7 @@ func TestInterruptedCommandStaysUnknown(t *testing.T) {
 
 // An older leader starts a put without a progress record, so nobody knows whether it was stored.
 func TestPutStartedByOlderLeaderStaysUnknown(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	q := putWithID(1)
 	n := interruptAt(t, "done", q)
@@ -114,6 +118,7 @@ func TestPutStartedByOlderLeaderStaysUnknown(t *testing.T) {
 }
 
 func TestConcurrentRepeatsAreStoredOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(creation("/queues/jobs", "queue"))
@@ -138,6 +143,7 @@ func TestConcurrentRepeatsAreStoredOnce(t *testing.T) {
 
 // A device's children are in the way of creating it again.
 func TestRepeatedCreateReturnsItsOutcome(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	q := creation("/devices/machine", "host")
@@ -195,6 +201,7 @@ func (c failingCommits) Submit(ctx context.Context, commit store.Commit) (store.
 }
 
 func TestEventsWithAKeyAreStoredOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const uuid = "8e03978e-40d5-43e8-bc93-6894a57f9324"
 	n := startNode(t)
@@ -249,6 +256,7 @@ func TestEventsWithAKeyAreStoredOnce(t *testing.T) {
 
 // A stop must not look as if the client had given up, or had an invalid token.
 func TestStopIsNoClientError(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(creation("/queues/jobs", "queue"))

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
@@ -136,6 +137,7 @@ func keeps(hq, berlin *linkedNode) {
 // A gateway that died is replaced from the backup that its consumer keeps: by one token and its recovery key, once; it has the same ID and an epoch of its
 // own, its link comes back by itself, only differences cross, and the one that was replaced does not come back unnoticed.
 func TestGatewayIsReplaced(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const devices = 300
 	hq, berlin, key := gateway(t, devices)
@@ -253,6 +255,7 @@ func TestGatewayIsReplaced(t *testing.T) {
 
 // Two machines run copies of one directory: the one that is linked stays, the other is refused at once, and nothing is mixed.
 func TestCloneIsFenced(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -291,6 +294,7 @@ func TestCloneIsFenced(t *testing.T) {
 
 // A recovery token works once, for a quarter of an hour, a few times if the key is wrong, and is no invitation.
 func TestRecoveryToken(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, key := gateway(t, 1)
 	keeps(hq, berlin)
@@ -325,6 +329,7 @@ func TestRecoveryToken(t *testing.T) {
 
 // What a consumer does not grant is not kept, and both say so.
 func TestKeepBackupsIsGranted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, _ := gateway(t, 1)
 	hq.set("/links/berlin", offsite.SettingKeepBackups, model.Int64(1000))
@@ -342,6 +347,7 @@ func TestKeepBackupsIsGranted(t *testing.T) {
 // Two machines run copies of a consumer's directory: the one that is linked stays, the other is refused by the provider, at once and after a restart of
 // the provider, until somebody says that it is the one.
 func TestConsumersCloneIsFenced(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -387,6 +393,7 @@ func TestConsumersCloneIsFenced(t *testing.T) {
 // A provider that comes back with an older directory, after it was silent for long enough, is taken as what it is, which is shown; what is mirrored becomes
 // what it has.
 func TestRolledBackProviderIsShown(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	hq.stop()

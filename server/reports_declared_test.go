@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -128,6 +129,7 @@ func (s *meterSite) check(phase, zoneName string, exact bool) {
 // TestHeavyDeclaredMetersAreExactOrMarked has all types of meters in one report, with and without
 // holes, with corrections, and across a change of the clocks and of the numeric type.
 func TestHeavyDeclaredMetersAreExactOrMarked(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := &meterSite{running: startNode(t), rng: seedtest.Rand(t), from: beforeClockChange(t)}
 	createFromText(t, s.Node, "/profiles/meter", "device-profile", "source="+meterProfile("int64"))
@@ -159,6 +161,7 @@ func TestHeavyDeclaredMetersAreExactOrMarked(t *testing.T) {
 }
 
 func TestHeavyMeterTypesOfASite(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	start := time.Date(2025, 11, 3, 0, 0, 0, 0, time.UTC)

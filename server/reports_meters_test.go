@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -92,6 +93,7 @@ func (r *running) expireSamples(address string, at time.Time) {
 }
 
 func TestHeavyConsumptionOfASitesMeters(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	start := time.Date(2025, 11, 3, 0, 0, 0, 0, time.UTC)
@@ -150,6 +152,7 @@ func TestHeavyConsumptionOfASitesMeters(t *testing.T) {
 }
 
 func TestHeavyAvailabilityOutlastsItsSamples(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	start := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -60)
@@ -166,6 +169,7 @@ func TestHeavyAvailabilityOutlastsItsSamples(t *testing.T) {
 }
 
 func TestHeavySumsConvertUnits(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for name, formulas := range map[string]string{
@@ -233,6 +237,7 @@ func newRandomMeter(rng *rand.Rand, start time.Time, faulty bool) *randomMeter {
 // TestHeavyConsumptionIsExactOrMarked sends readings late, twice and in any order, with restarts in
 // between, and compares each day with what the meter counted, before and after the samples expire.
 func TestHeavyConsumptionIsExactOrMarked(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, rng := startNode(t), seedtest.Rand(t)
 	start := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -60)

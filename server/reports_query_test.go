@@ -3,9 +3,12 @@ package server
 import (
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func TestHeavyAReportWeighsMeansAnywhereInItsQuery(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	start := time.Date(2025, 11, 3, 0, 0, 0, 0, time.UTC)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -19,6 +20,7 @@ import (
 )
 
 func TestHeavyARemovedMeterKeepsItsLabelAndTags(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	start, path := time.Date(2025, 11, 3, 0, 0, 0, 0, time.UTC), model.MustPath("/devices/meter")
@@ -50,6 +52,7 @@ func TestHeavyARemovedMeterKeepsItsLabelAndTags(t *testing.T) {
 }
 
 func TestHeavyADryRunChecksAndStoresNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(parsedCreation("/devices/meter", "simulator", "poll_interval=1h"))
@@ -78,6 +81,7 @@ func TestHeavyADryRunChecksAndStoresNothing(t *testing.T) {
 }
 
 func TestHeavyPartsOfARemovedDeviceKeepInheritedTags(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, narrow, site := makeNode(t, "hq"), makeNode(t, "narrow"), makeNode(t, "site")
 	const device = "/devices/hall/rack"

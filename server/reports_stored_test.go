@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
@@ -38,6 +39,7 @@ func (r *running) storedRuns(who access.Principal, report string) (ids []string)
 }
 
 func TestHeavyScheduledReportsAreStoredWithoutMail(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/a")
@@ -87,6 +89,7 @@ func TestHeavyScheduledReportsAreStoredWithoutMail(t *testing.T) {
 }
 
 func TestHeavyStoredReportsAreOnlyForThoseWhoMaySeeTheirContent(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	for _, q := range []router.Request{
@@ -140,6 +143,7 @@ func TestHeavyStoredReportsAreOnlyForThoseWhoMaySeeTheirContent(t *testing.T) {
 }
 
 func TestReportsShowLabelsAndTheLogo(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	device := creation("/devices/m17", "simulator")

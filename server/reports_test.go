@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -60,6 +61,7 @@ func creation(path, kind string, settings ...string) router.Request {
 }
 
 func TestTablesAndReportsThroughALink(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	above := &linkedNode{Node: hq.Node, t: t}
@@ -152,6 +154,7 @@ func TestTablesAndReportsThroughALink(t *testing.T) {
 }
 
 func TestReportsAreMailedWithTheirAuthorsRights(t *testing.T) {
+	needs.Program(t, "/usr/lib/python3/dist-packages/aiosmtpd")
 	t.Parallel()
 	n := startNode(t)
 	smtp := exec.CommandContext(t.Context(), "/usr/bin/python3", filepath.FromSlash("internal/alerting/notify/testdata/smtpd.py"), "none", "", "")
@@ -250,6 +253,7 @@ func (o *outsider) runsReports() {
 }
 
 func TestAvailabilityLeavesOutMaintenance(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for _, name := range []string{"a", "b"} {

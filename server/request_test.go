@@ -5,12 +5,14 @@ import (
 	"crypto/sha256"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 )
 
 // TestPasswordIsNotTriedByItsRequest: what is remembered of a request that set a password does not let anybody try passwords without the node's key.
 func TestPasswordIsNotTriedByItsRequest(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("alice", rule("/**", model.RightView))

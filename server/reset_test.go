@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/controller"
@@ -72,6 +73,7 @@ func filesIn(t *testing.T, dir string) map[string]string {
 }
 
 func TestResetReplacesPasswordAndTOTP(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	session, _, _ := n.enrolBob()
@@ -95,6 +97,7 @@ func TestResetReplacesPasswordAndTOTP(t *testing.T) {
 }
 
 func TestResetOfOneFactorKeepsTheOther(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	_, secret, _ := n.enrolBob()
@@ -113,6 +116,7 @@ func TestResetOfOneFactorKeepsTheOther(t *testing.T) {
 }
 
 func TestResetsAddUpUntilTheStart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	n.enrolBob()
@@ -128,6 +132,7 @@ func TestResetsAddUpUntilTheStart(t *testing.T) {
 
 // A node that is killed between the commit and the file's removal finds the reset again.
 func TestResetIsAppliedOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	n.user("bob")
@@ -160,6 +165,7 @@ func TestResetIsAppliedOnce(t *testing.T) {
 }
 
 func TestResetThatCannotHelpChangesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p := startScriptedProvider(t)
 	p.expectUser(claimsOf("1", "carol", "ops"), nil, "carol", "operators")
@@ -197,9 +203,7 @@ func TestResetThatCannotHelpChangesNothing(t *testing.T) {
 
 func TestResetByRootLeavesTheFilesToTheirOwner(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("needs root")
-	}
+	needs.Root(t)
 	const service = 4711
 	n := startSignInNode(t, nil)
 	err := n.stop()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/clients/go"
+	"banyan/internal/needs"
 	"banyan/rest"
 	"banyan/server/internal/core/config"
 )
@@ -31,6 +32,8 @@ func startNamed(t *testing.T, name string) *running {
 
 // TestTypeScriptClient compiles the client that is made from the document, and does every task of the README with it.
 func TestTypeScriptClient(t *testing.T) {
+	needs.Time(t)
+	needs.Program(t, "node")
 	t.Parallel()
 	folder, err := filepath.Abs(filepath.Join("..", "clients", "typescript"))
 	if err != nil {
@@ -69,6 +72,7 @@ func TestTypeScriptClient(t *testing.T) {
 
 // TestDocumentIsValid to a validator that is not ours.
 func TestDocumentIsValid(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	folder := filepath.Join("..", "clients", "typescript")
 	validator := filepath.Join("node_modules", ".bin", "redocly")
@@ -104,6 +108,7 @@ func (r *running) goClient(token string) *banyan.ClientWithResponses {
 
 // TestGoClient reads, changes, watches, calls, creates and removes with the Go client, and the second of two who edit is told.
 func TestGoClient(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	ctx := t.Context()

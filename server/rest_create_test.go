@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
@@ -13,6 +14,7 @@ import (
 
 // TestRESTCreatedIDs: the answer to a creation names the context as the tree does, here and two nodes further, at once and kept, and again when it is sent again.
 func TestRESTCreatedIDs(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, middle, owner := startNode(t), makeNode(t, "middle"), makeNode(t, "owner")
 	linkUp(middle, &linkedNode{t: t, Node: n.Node}, "middle", "/middle", "configure")

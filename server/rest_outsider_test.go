@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // outsider is a client that knows nothing of a node but where its OpenAPI document is: it finds operations by their IDs, builds requests from what
@@ -418,6 +420,7 @@ func (o *outsider) worksOnIncident(alert any) {
 
 // TestOutsiderDoesEveryTask of the README, from the served document alone, and uses every operation that it has.
 func TestOutsiderDoesEveryTask(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := startNamed(t, "hq"), startNamed(t, "berlin")
 	o, far := arrive(t, hq), arrive(t, berlin)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/rest"
 	"banyan/server/internal/core/auth"
@@ -29,6 +30,7 @@ func (o overtaking) Forward(context.Context, access.Principal, router.Request) (
 
 // TestRESTLostRaceBelowAMount: of two who edit a context of another node, the second is told which revision it has now, though this node hears of it after the owner.
 func TestRESTLostRaceBelowAMount(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, below := startNode(t), makeNode(t, "below")
 	here := &linkedNode{t: t, Node: n.Node}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/rest"
 	"banyan/server/internal/core/controller"
@@ -87,6 +88,7 @@ func TestRESTSettingsDocument(t *testing.T) {
 // TestRESTReplaceOnce: a document whose answer was lost is sent again with its key, and answered with what became of it, here and at another owner. The revision that
 // it names has gone with it, and what others changed since stays.
 func TestRESTReplaceOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, below := startNode(t), makeNode(t, "below")
 	linkUp(below, &linkedNode{t: t, Node: n.Node}, "below", "/below", "configure")
@@ -130,6 +132,7 @@ func TestRESTReplaceOnce(t *testing.T) {
 
 // TestRESTReplaceKeepsSecrets: a user's document that is put back without the password leaves it as it is.
 func TestRESTReplaceKeepsSecrets(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("bob", rule("/devices/**", model.RightView))
@@ -149,6 +152,7 @@ func TestRESTReplaceKeepsSecrets(t *testing.T) {
 
 // TestRESTChangesSeveral settings as one, and several contexts.
 func TestRESTChangesSeveral(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")

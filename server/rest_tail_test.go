@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -37,6 +38,7 @@ func (r *running) happens(path, message, severity string) {
 
 // TestRESTTailGoesOn: who is cut off again and again while events come, and comes back with the last ID, is told each one that he may see and asks for, once and in order.
 func TestRESTTailGoesOn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/shown")
@@ -85,6 +87,7 @@ func TestRESTTailGoesOn(t *testing.T) {
 
 // TestRESTTail: the newest come first; an ID that the log has not reached silences nothing, and exactly when something came that is not told is not told either.
 func TestRESTTail(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for _, message := range []string{"one", "two", "three"} {
@@ -116,6 +119,7 @@ func TestRESTTail(t *testing.T) {
 
 // TestRESTTailRefuses what is no ID.
 func TestRESTTailRefuses(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for _, last := range []string{"x", "-1", "1.5"} {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/rest"
 	"banyan/server/internal/core/auth"
@@ -63,6 +64,7 @@ func (r *running) rest(token, method, target, body string, headers ...string) re
 
 // TestRESTHidesWhatIsAbsent: hidden and absent are the same bytes and headers, in each operation on contexts.
 func TestRESTHidesWhatIsAbsent(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("bob", rule("/devices/**", model.RightView))
@@ -83,6 +85,7 @@ func TestRESTHidesWhatIsAbsent(t *testing.T) {
 
 // TestRESTDenies by default: each operation that is not for strangers, without a token and with wrong ones.
 func TestRESTDenies(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	for route, requirement := range rest.Routes {
@@ -109,6 +112,7 @@ func TestRESTDenies(t *testing.T) {
 
 // TestRESTOfTwoWhoEdit: the second one is told, and by what to go on.
 func TestRESTOfTwoWhoEdit(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -152,6 +156,7 @@ func TestRESTOfTwoWhoEdit(t *testing.T) {
 
 // TestRESTDoesEverything: creating, calling, setting, removing; and what is wrong with a request is told.
 func TestRESTDoesEverything(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	const key = "Idempotency-Key: 00112233445566778899aabbccddeeff"
@@ -210,6 +215,7 @@ func TestRESTDoesEverything(t *testing.T) {
 
 // TestRESTSessions: a session is opened, tells who it is, and ends; a password is in no answer.
 func TestRESTSessions(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	opened := n.rest("", http.MethodPost, "/session", `{"name":"admin","password":"`+n.password+`"}`)

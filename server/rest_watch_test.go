@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/rest"
 	"banyan/server/internal/core/auth"
@@ -99,6 +100,7 @@ func (s *eventStream) until(text string) event {
 
 // TestRESTWatch over both versions of HTTP: a snapshot, changes in order, hidden things never, and an end that says why.
 func TestRESTWatch(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it has a time limit of a second or two.
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -153,6 +155,7 @@ func TestRESTWatch(t *testing.T) {
 
 // TestRESTWatchOfMany: as many addresses can be watched at once as the document says, and more do not fit into a request.
 func TestRESTWatchOfMany(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	old := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.roots, NextProtos: []string{"http/1.1"}}}}

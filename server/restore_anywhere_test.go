@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
@@ -17,6 +18,7 @@ import (
 // TestScheduledBackupRestoresAnywhere restores a backup from backup_dir at another address and under
 // another name.
 func TestScheduledBackupRestoresAnywhere(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	key, err := backup.NewKey()
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -22,6 +23,7 @@ func (n *linkedNode) confinedUser(name string, rules ...access.Rule) access.Prin
 }
 
 func TestHeavyNarrowingReachesWhatWasSaved(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const site = "/regions/north/sites/berlin"
 	n := makeTiers(t)
@@ -85,6 +87,7 @@ func TestHeavyNarrowingReachesWhatWasSaved(t *testing.T) {
 }
 
 func TestDoctorListsWhatHasTheExportsRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const site = "/regions/north/sites/berlin"
 	n := makeTiers(t)
@@ -114,6 +117,7 @@ func TestDoctorListsWhatHasTheExportsRights(t *testing.T) {
 }
 
 func TestHeavyAssignmentTakesItsDefinitionsOver(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
 	site.set("/system", "accept_fleet", model.Bool(true))

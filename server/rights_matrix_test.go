@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -45,6 +46,7 @@ type placement struct {
 // restriction in four places. All must give the answers and effects that it gives at the owner (X12),
 // and none may show anything of the hidden device, also while features are failing (X1, X13).
 func TestHeavyRestrictionHoldsWhereverItStands(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	answers := map[string]map[string]string{"owner": {}, "user": {}, "token": {}, "export": {}}
 	var all sync.WaitGroup

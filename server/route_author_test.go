@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 )
 
 func TestHeavyRouteSendsWhatItsAuthorSees(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, in := startNode(t), newInbox(t)
 	without := func(device string) []access.Rule {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -62,6 +63,7 @@ func setRequest(path, name string, v model.Value) router.Request {
 }
 
 func TestSetIsConfirmedAndRead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -75,6 +77,7 @@ func TestSetIsConfirmedAndRead(t *testing.T) {
 }
 
 func TestSetRefusals(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	created := n.simulator("/devices/sim")
@@ -131,6 +134,7 @@ func TestSetRefusals(t *testing.T) {
 
 // TestSameRequestIsDoneOnce sends each sort of request twice with one ID.
 func TestSameRequestIsDoneOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -183,6 +187,7 @@ func TestSameRequestIsDoneOnce(t *testing.T) {
 
 // TestCallEndsWithItsCaller: a call of a device that hangs ends at its deadline, says where, and the device is not called any more.
 func TestCallEndsWithItsCaller(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it has a time limit of a second or two.
 	n := startNode(t)
 	n.simulator("/devices/slow", model.Argument{Name: "hang", Value: model.Bool(true)})
@@ -205,6 +210,7 @@ func TestCallEndsWithItsCaller(t *testing.T) {
 
 // TestWritersAtOnce: many writers over the router, each of whom reads what it wrote.
 func TestWritersAtOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	var writers sync.WaitGroup
@@ -238,6 +244,7 @@ func TestWritersAtOnce(t *testing.T) {
 
 // TestWhatIsBelowGoesAlong: a device takes what it found with it, a folder goes only when it is empty or all of it is asked for.
 func TestWhatIsBelowGoesAlong(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

@@ -11,12 +11,14 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/serving/api"
 )
 
 // TestEveryRouteIsDeclared: a route that says nothing about whom it answers fails here, and answers nobody.
 func TestEveryRouteIsDeclared(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	routes := n.Node.api.Routes() // its table includes the routes of modules
@@ -27,6 +29,7 @@ func TestEveryRouteIsDeclared(t *testing.T) {
 
 // TestRoutesDenyByDefault: what is not declared, or not completely, does not run for anybody; what is, runs for whom it says.
 func TestRoutesDenyByDefault(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("bob", rule("/devices/**", model.RightAdminister))
@@ -58,6 +61,7 @@ func TestRoutesDenyByDefault(t *testing.T) {
 
 // TestNobodyGoesAroundTheRoutes: in a node a mux is made where its routes are looked up in a table, and nowhere else.
 func TestNobodyGoesAroundTheRoutes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	names, _ := filepath.Glob("*.go")
 	inModules, _ := filepath.Glob("internal/*/*/*.go")

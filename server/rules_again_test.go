@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/condition"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -88,6 +89,7 @@ func (r *idleRules) begins() {
 
 // TestNobodyFellSilentWhileTheNodeWasAway: what did not happen while nobody could hear of it is waited for anew, and what is told then is doubted.
 func TestNobodyFellSilentWhileTheNodeWasAway(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -111,6 +113,7 @@ func TestNobodyFellSilentWhileTheNodeWasAway(t *testing.T) {
 
 // TestQuietHoursAreNoTimeAway: a node that crashes after hours without an event was there until it saved last what rules remember.
 func TestQuietHoursAreNoTimeAway(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.makeRule("open", map[string]any{"when": `message.endsWith("opened")`, "unless": `message.endsWith("shut")`, "window": time.Minute})
@@ -132,6 +135,7 @@ func TestQuietHoursAreNoTimeAway(t *testing.T) {
 
 // TestAbsenceWaitsForTheDisk: an event that came in time and waits for a slow disk has happened.
 func TestAbsenceWaitsForTheDisk(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -155,6 +159,7 @@ func TestAbsenceWaitsForTheDisk(t *testing.T) {
 
 // TestFindingsAreKnownByWhatTheySay: after a crash rules find again what they had told, with other numbers where a device is gone since. That is not told again, and what is new is.
 func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	for _, name := range []string{"gone", "hall"} {
@@ -185,6 +190,7 @@ func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
 
 // TestRulesGoOnAfterACorrection: windows close on time again once a clock that was ahead is set back.
 func TestRulesGoOnAfterACorrection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -207,6 +213,7 @@ func TestRulesGoOnAfterACorrection(t *testing.T) {
 
 // TestClockWasAhead: where the log has events of a time that has not come yet, the doctor says so, and a search until now finds what came since.
 func TestClockWasAhead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -15,6 +16,7 @@ import (
 
 // TestBehindSaysWhereTheRuleWasChanged: what stands behind a finding is made out by what the rule says now, and it is told where that is not what it said then.
 func TestBehindSaysWhereTheRuleWasChanged(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -51,6 +53,7 @@ func TestBehindSaysWhereTheRuleWasChanged(t *testing.T) {
 
 // TestLongEventsBehindAFinding: they are shown as far as an answer has room for them, and the others are asked for behind those.
 func TestLongEventsBehindAFinding(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

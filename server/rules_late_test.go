@@ -5,12 +5,14 @@ import (
 	"time"
 
 	"banyan/events/rules"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/events/correlation"
 )
 
 // TestAllThatWasToldIsCompared: a rule may have told more than a page of findings since late events happened. What it left out would be told again.
 func TestAllThatWasToldIsCompared(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq")
 	n.makeRule("never", map[string]any{"when": "false"})

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -13,6 +14,7 @@ import (
 
 // TestFindingNumbersContinueWithoutState: a backup has the event logs, but not rules.state.
 func TestFindingNumbersContinueWithoutState(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

@@ -4,10 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 func TestRulesNeedSightOfAllEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNamed(t, "site")
 	(&linkedNode{Node: n.Node, t: t}).confinedUser("eva", rule("/devices/vault/**", model.RightNone), rule("/**", model.RightAdminister))

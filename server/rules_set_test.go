@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -14,6 +15,7 @@ import (
 
 // TestGreedyRuleIsStopped: a rule that remembers more than it may is stopped and says why; another one goes on.
 func TestGreedyRuleIsStopped(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

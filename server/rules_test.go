@@ -15,6 +15,7 @@ import (
 
 	"banyan/condition"
 	"banyan/events/rules"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/linkv1"
@@ -85,6 +86,7 @@ func (n *linkedNode) remembered() (state []byte) {
 
 // TestFindingLeadsToItsEvents: many events that nobody copies up are one finding at the node above, from where they can be looked at by who may see them.
 func TestFindingLeadsToItsEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -119,6 +121,7 @@ func TestFindingLeadsToItsEvents(t *testing.T) {
 
 // TestFindingsAreKeptOnce: whatever was saved last of what rules remember, and wherever the node ended, its log has each finding once, and all of them.
 func TestFindingsAreKeptOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	draw := seedtest.Rand(t)
 	n := makeNode(t, "berlin")
@@ -167,6 +170,7 @@ func TestFindingsAreKeptOnce(t *testing.T) {
 
 // TestRulesEndBeforeTheyBegin: a node that is stopped while rules read the log after its start has changed nothing of what they remember.
 func TestRulesEndBeforeTheyBegin(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -190,6 +194,7 @@ func TestRulesEndBeforeTheyBegin(t *testing.T) {
 
 // TestRulesGoOnBehindDamage: where the log is damaged in which rules would go on after a start, they begin anew behind it.
 func TestRulesGoOnBehindDamage(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -226,6 +231,7 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 
 // TestManyFindingsAtOnce: when a line goes down, thousands fall silent at one instant. All are told, though they are more than a log takes at once.
 func TestManyFindingsAtOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -241,6 +247,7 @@ func TestManyFindingsAtOnce(t *testing.T) {
 
 // TestListOfRulesShowsNoMoreThanReading: what an export hides of a rule is not told by the list either.
 func TestListOfRulesShowsNoMoreThanReading(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -261,6 +268,7 @@ func TestListOfRulesShowsNoMoreThanReading(t *testing.T) {
 
 // TestLateEventsAreUnderstood: what comes after an outage is understood as if it had come in time: what is found is told once, and what was found already is not told again.
 func TestLateEventsAreUnderstood(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "hq")
 	settings := map[string]any{"when": `name == "fail"`, "by": "source", "count": 3, "window": time.Minute, "message": "{source}"}
@@ -304,6 +312,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 
 // TestLookAtLateEventsEndsWithTheNode: a node that stops while a rule looks at what it has told ends that look.
 func TestLookAtLateEventsEndsWithTheNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -318,6 +327,7 @@ func TestLookAtLateEventsEndsWithTheNode(t *testing.T) {
 
 // TestAbsenceIsDoubted: that something has not happened is said with a doubt while a node is away where it may have, and revoked when it turns out that it had.
 func TestAbsenceIsDoubted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -354,6 +364,7 @@ func TestAbsenceIsDoubted(t *testing.T) {
 
 // TestAbsentNodes: nodes are absent whose events may be missing, also those far away and those that are behind, and no others.
 func TestAbsentNodes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	useShortBeat(t)
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
@@ -382,6 +393,7 @@ func TestAbsentNodes(t *testing.T) {
 
 // TestLagOfEvents: events are behind while older ones are missing than the newest.
 func TestLagOfEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -431,6 +443,7 @@ func TestLagOfEvents(t *testing.T) {
 
 // TestSlowRuleIsStopped: a rule whose pattern takes milliseconds for each event is stopped and says why; the others go on, and it may try again once it is another one.
 func TestSlowRuleIsStopped(t *testing.T) {
+	needs.Time(t)
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})

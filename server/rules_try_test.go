@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/correlation"
@@ -13,6 +14,7 @@ import (
 
 // TestTryingCountsAllFindings: also those that are made all at once, when the time is over in which something was to come.
 func TestTryingCountsAllFindings(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	const sources = 2500

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
@@ -51,6 +52,7 @@ ahead %[1]d %[4]d
 }
 
 func TestHeavyScrapesAgreeWithPrometheus(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, dir, began := startNode(t), t.TempDir(), time.Now()
 	r := &promRig{t: t, prometheus: porttest.Reserve(t), nodes: map[string]*running{"scraped": n}}

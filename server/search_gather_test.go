@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
@@ -37,6 +38,7 @@ func (silentNodes) AskCount(ctx context.Context, _ string, _ *linkv1.CountReques
 // TestSearchAndCountEndExactly: a node that waits in vain for another one, and perhaps for its own log too, which others go through, answers in the part of the time that it has for
 // that: what it has, and who is missing.
 func TestSearchAndCountEndExactly(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")

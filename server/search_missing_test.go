@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -20,6 +21,7 @@ import (
 
 // TestSearchEndsInTime: over a line that says nothing any more the answer comes when the time is over, with what was copied, and names who is behind it.
 func TestSearchEndsInTime(t *testing.T) {
+	needs.Time(t)
 	useShortBeat(t)
 	// Not parallel: it has a time limit of a second or two.
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -82,6 +84,7 @@ func (n *linkedNode) newestOf(who access.Principal, of *linkedNode) string {
 
 // TestMissingTellsOfNothingHidden: until when the events of a node are known is told by those that whoever asks may see, though the node between knows newer ones.
 func TestMissingTellsOfNothingHidden(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	berlin.device("/devices/a")
@@ -109,6 +112,7 @@ func TestMissingTellsOfNothingHidden(t *testing.T) {
 
 // TestSearchOutlivesRetention: what a node has dropped is found where it is kept still, and counts once with what the node has.
 func TestSearchOutlivesRetention(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -172,6 +176,7 @@ func TestSearchOutlivesRetention(t *testing.T) {
 
 // TestSearchAsksForWhatIsSeen: a node is asked for the part of it alone that whoever asks may see, where that is one.
 func TestSearchAsksForWhatIsSeen(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
@@ -206,6 +211,7 @@ func TestSearchAsksForWhatIsSeen(t *testing.T) {
 
 // TestOnePersonLeavesRoom: whoever searches more than one person may waits for their own searches, and others do not.
 func TestOnePersonLeavesRoom(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "berlin")
 	of := func(person string) *search.Query {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto"
@@ -64,6 +65,7 @@ func (n *linkedNode) device(path string) {
 
 // TestExportSpeaksForItself: a node that answers for one export and is busy for another one has not answered for what only that one shows.
 func TestExportSpeaksForItself(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	berlin.device("/devices/a")
@@ -101,6 +103,7 @@ func TestExportSpeaksForItself(t *testing.T) {
 
 // TestConsumersSearchByThemselves: of two consumers of one export, one that has taken all its turns, or all its room, takes nothing from the other one.
 func TestConsumersSearchByThemselves(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	north, south, berlin := makeNode(t, "north"), makeNode(t, "south"), makeNode(t, "berlin")
 	berlin.device("/devices/a")
@@ -143,6 +146,7 @@ func TestConsumersSearchByThemselves(t *testing.T) {
 
 // TestWayShowsPart: of two ways to a node the one that shows all of it is down, and the other one answers for the part that it shows.
 func TestWayShowsPart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, south, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "south"), makeNode(t, "berlin")
 	berlin.device("/devices/a")
@@ -176,6 +180,7 @@ func TestWayShowsPart(t *testing.T) {
 
 // TestWhoHasCopiesIsMissingToo: for events of a node that is away others answer that have copies; those that had no time to look at them are named, though nobody asked for events of their own.
 func TestWhoHasCopiesIsMissingToo(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	berlin.device("/devices/a")
@@ -207,6 +212,7 @@ func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 
 // TestNodeSpeaksForItsMount: what a node says of others counts only where they have something below its mount.
 func TestNodeSpeaksForItsMount(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin, munich := makeNode(t, "hq"), makeNode(t, "berlin"), makeNode(t, "munich")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
@@ -258,6 +264,7 @@ func TestNodeSpeaksForItsMount(t *testing.T) {
 
 // TestConditionOnPathsGoesDown: a condition on paths holds for what they are called where somebody asks, also where the node between shows only a part of what it has mounted.
 func TestConditionOnPathsGoesDown(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	berlin.device("/devices/a")
@@ -278,6 +285,7 @@ func TestConditionOnPathsGoesDown(t *testing.T) {
 
 // TestNarrowedExportCountsCopies: copies count of events that the other node does not show any more.
 func TestNarrowedExportCountsCopies(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	berlin.device("/devices/a")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
@@ -32,6 +33,7 @@ func (crowdedNodes) AskCount(context.Context, string, *linkv1.CountRequest) (*li
 
 // TestOthersAreCounted: of many missing nodes some are named, and of all others it is told how many there are, also of those that other nodes did not name.
 func TestOthersAreCounted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNode(t, "hq").idle("hq").node
 	n.searcher.Connect(crowdedNodes{})

@@ -3,6 +3,7 @@ package server
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
@@ -11,6 +12,7 @@ import (
 
 // TestSearchTerms goes from the API to the store; TestMixedLinks in topologies/compat crosses links.
 func TestSearchTerms(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/fw"), Kind: controller.KindFolder})

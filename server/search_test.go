@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -261,6 +262,7 @@ func (p *plumbing) copied() {
 // TestSearchIsAsByHand compares searches over three tiers with what was appended: with all nodes there, with one of the lowest away, and with one between. What
 // is not shown is found by nobody, and who is away is named to whom it is shown.
 func TestSearchIsAsByHand(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p, questions := layPipes(t), 25
 	if os.Getenv("TRIALS") == "full" {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func basicAuth(user, password string) string {
@@ -84,6 +86,7 @@ func TestTracesAreDeclinedWithoutAnError(t *testing.T) {
 }
 
 func TestListingsRespectTheirRange(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.ok(n.token, "create /metrics/default metrics-receiver")

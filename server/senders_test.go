@@ -14,6 +14,7 @@ import (
 
 	"banyan/devices/push"
 	"banyan/events/ingest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 )
@@ -59,6 +60,7 @@ func (r *running) awaitSenderAlerts(want ...string) (ids []string) {
 }
 
 func TestRefusedSendersRaiseOneAlertEach(t *testing.T) {
+	needs.Program(t, "mosquitto_pub")
 	t.Parallel()
 	const jobKey = "abcdefghijklmnopqrstuvwxyz0123"
 	n := startSignInNode(t, nil)
@@ -143,6 +145,7 @@ func TestRefusedSendersRaiseOneAlertEach(t *testing.T) {
 }
 
 func TestATokenInUseIsReportedBeforeItExpires(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	short := n.ok(n.token, "call /users/admin:create_token", "name=short", "lifetime=6h")
@@ -180,6 +183,7 @@ func TestATokenInUseIsReportedBeforeItExpires(t *testing.T) {
 }
 
 func TestRefusedTrapsOfAMonitoredAgentRaiseAnAlert(t *testing.T) {
+	needs.Program(t, "snmptrap")
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	n.ok(n.token, "create /devices/switch snmp", "address="+porttest.ReserveUDP(t), "enabled=false", "community=x")

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/server/internal/alerting/alerts"
 )
@@ -39,6 +40,7 @@ func (n *ruleNode) awaitRuleAlerts(count int) (open []*alerts.Alert) {
 
 // TestAlertOfASeriesThatLeftItsTargetIsWithdrawn, also just after the target has come up.
 func TestAlertOfASeriesThatLeftItsTargetIsWithdrawn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var left atomic.Bool
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -58,6 +60,7 @@ func TestAlertOfASeriesThatLeftItsTargetIsWithdrawn(t *testing.T) {
 
 // TestAlertOfAPushedSeriesIsWithdrawnOnlyIfItsTargetIsUp: the sender marks a series stale in both cases.
 func TestAlertOfAPushedSeriesIsWithdrawnOnlyIfItsTargetIsUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startRuleNode(t, fmt.Sprintf(rulesOnABacklog, "1m"))
 	input := map[string]string{

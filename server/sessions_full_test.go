@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/server/internal/core/config"
 )
@@ -12,6 +13,7 @@ import (
 // TestSignOutOnAFullDisk: it is not confirmed, ends the session at once all the same, and is stored
 // when there is space again.
 func TestSignOutOnAFullDisk(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const who = "/api/v1/session"
 	n, disk := startNode(t), &moody{}

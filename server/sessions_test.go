@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -63,6 +64,7 @@ func (r *running) streamsOf(token string) map[string]<-chan struct{} {
 
 // TestSessionsEndEverywhere: whichever way a session or a token ends, each kind of stream ends within a second, and so does every other use.
 func TestSessionsEndEverywhere(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it has a time limit of a second or two.
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -174,6 +176,7 @@ func TestStreamOfWhoTakesNothing(t *testing.T) {
 
 // TestSessionsAreListed: everybody sees their own, administrators all, and nobody a token.
 func TestSessionsAreListed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -220,6 +223,7 @@ func TestSessionsAreListed(t *testing.T) {
 
 // TestLoginDuringAChangeOfPassword: however a login and a new password overlap, no session of the old password is left.
 func TestLoginDuringAChangeOfPassword(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	passwords := []string{"correct horse", "battery staple"}
@@ -253,6 +257,7 @@ func TestLoginDuringAChangeOfPassword(t *testing.T) {
 
 // TestTwoHundredTries over the API, a hundred of them at once: five are tried, whether or not the name is a user's, and all answers are alike.
 func TestTwoHundredTries(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it compares response times.
 	n := startNode(t)
 	// How many requests of any sort an address may make is another limit, for which time goes fast here.
@@ -308,6 +313,7 @@ func TestTwoHundredTries(t *testing.T) {
 
 // TestTokensWithScope: what a token does must be allowed by its user's rules and by its scope, everywhere that rights are asked for.
 func TestTokensWithScope(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -445,6 +451,7 @@ func TestTokensWithScope(t *testing.T) {
 
 // TestRightsTakenAwayAreNotPassedOn: whoever gives rights at the moment in which they lose them, gives none.
 func TestRightsTakenAwayAreNotPassedOn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	all := []access.Rule{rule("/**", model.RightAdminister)}
@@ -476,6 +483,7 @@ func TestRightsTakenAwayAreNotPassedOn(t *testing.T) {
 
 // TestWhatAGrantRestsOn: a commit that gives rights is judged anew when what it was judged by has changed meanwhile, and only then.
 func TestWhatAGrantRestsOn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	keeper := n.user("keeper", rule("/users/**", model.RightAdminister), rule("/devices/**", model.RightView))

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/config"
@@ -66,6 +67,7 @@ func withinAMinute(t *testing.T, what string, try func() error) {
 }
 
 func startPebble(t *testing.T, apiPort int) *pebble {
+	needs.Program(t, "pebble")
 	dir := t.TempDir()
 	file := func(name string, content []byte) string {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
@@ -116,6 +118,7 @@ func startPebble(t *testing.T, apiPort int) *pebble {
 }
 
 func TestHeavyACMEAgainstPebble(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	api := loopbackListener(t).(*net.TCPListener)
 	p := startPebble(t, api.Addr().(*net.TCPAddr).Port)

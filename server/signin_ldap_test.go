@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -77,6 +78,7 @@ func (n *directoryNode) expectTest(user, want string) {
 }
 
 func TestHeavyLDAPMapsGroupsAndNeverTakesOverAUser(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startDirectoryNode(t)
 	d := n.slapd
@@ -118,6 +120,7 @@ func TestHeavyLDAPMapsGroupsAndNeverTakesOverAUser(t *testing.T) {
 }
 
 func TestHeavyLDAPLimitsGuesses(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startDirectoryNode(t)
 	unknown := n.expectRefusal("nobody", directoryPassword, "is wrong")
@@ -150,6 +153,7 @@ func TestHeavyLDAPLimitsGuesses(t *testing.T) {
 }
 
 func TestHeavyLDAPRequiresTLSAndSurvivesAnOutage(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, other := startDirectoryNode(t), startSlapd(t, false)
 	set := func(name, text string) { n.must(setRequest(providerPath, name, model.String(text))) }
@@ -180,6 +184,7 @@ func TestHeavyLDAPRequiresTLSAndSurvivesAnOutage(t *testing.T) {
 }
 
 func TestLDAPSettings(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/viewers"), Kind: controller.KindRole})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -48,6 +49,7 @@ func runClaimsCases(t *testing.T, cases []claimsCase) {
 }
 
 func TestSSOUnverifiedAddressGivesNoRole(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const no = "is not verified"
 	runClaimsCases(t, []claimsCase{
@@ -65,6 +67,7 @@ func TestSSOUnverifiedAddressGivesNoRole(t *testing.T) {
 
 // TestSSORecipes follows the manual's recipes, with claims in the shapes that the providers document.
 func TestSSORecipes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const (
 		guid     = "6f1c2a9e-40d3-4b7a-9c55-0e8d7b3a1f24"

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"
@@ -13,6 +14,7 @@ import (
 )
 
 func TestClientAddressBehindAProxy(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, func(c *config.Config) { c.TrustedProxies = "127.0.0.2" })
 	for i := range auth.MostTriesOfSource { // without the cost of a hash for each

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -148,6 +149,7 @@ func claimsOf(subject, name string, groups ...string) claimSet {
 }
 
 func TestSSOMapsGroupsAndNeverTakesOverAUser(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p := startScriptedProvider(t)
 	first := p.expectUser(claimsOf("1", "Alice@example.org", "staff", "other", "ops"), nil, "alice_example.org", "operators,viewers")
@@ -195,6 +197,7 @@ func TestSSOMapsGroupsAndNeverTakesOverAUser(t *testing.T) {
 }
 
 func TestSSORefusesWhatDoesNotMatch(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p := startScriptedProvider(t)
 	otherKey, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -227,6 +230,7 @@ func TestSSORefusesWhatDoesNotMatch(t *testing.T) {
 }
 
 func TestSSOSettings(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	p := startScriptedProvider(t)
 	for _, bad := range []model.Argument{

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -114,6 +115,7 @@ func (n *signInNode) expectLogin(status int, code string) {
 }
 
 func TestTOTPHoldsOnEveryWayIn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	_, secret, recovery := n.enrolBob()
@@ -152,6 +154,7 @@ func TestTOTPHoldsOnEveryWayIn(t *testing.T) {
 }
 
 func TestTOTPCannotBeGuessedWithThePassword(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	token, secret, _ := n.enrolBob()
@@ -183,6 +186,7 @@ func TestTOTPCannotBeGuessedWithThePassword(t *testing.T) {
 }
 
 func TestTOTPIsResetByAnAdministrator(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	token, _, _ := n.enrolBob()
@@ -213,6 +217,7 @@ func TestTOTPIsResetByAnAdministrator(t *testing.T) {
 }
 
 func TestTOTPCanBeRequired(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	n.simulator("/devices/sim")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/subjects"
@@ -13,6 +14,7 @@ import (
 )
 
 func TestHeavyAlertsSinkGetsEveryTransitionOfASite(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, site, dir := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "site"), t.TempDir()
 	createFromText(t, site.Node, "/devices/sim", "simulator", "points=1", "poll_interval=1h")
@@ -66,6 +68,7 @@ func TestHeavyAlertsSinkGetsEveryTransitionOfASite(t *testing.T) {
 }
 
 func TestHeavyAlertsOfAHiddenDeviceReachNoSinkOrTask(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, dir := startNode(t), t.TempDir()
 	n.simulator("/devices/open")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -48,6 +49,7 @@ func (r *running) expectCall(want string, who access.Principal, path, function s
 }
 
 func TestHeavySinkSetsAsideWhatIsRefused(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const sink = "/sinks/bus"
 	n, strict, generous := startNode(t), startKafka(t, "2000"), startKafka(t, "4000000")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -72,6 +73,7 @@ func waitForSink(t *testing.T, n *Node, sink, variable, want string) {
 }
 
 func TestSinkSendsWhatItsAuthorSees(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, dir := startNode(t), t.TempDir()
 	n.simulator("/devices/open")
@@ -163,6 +165,7 @@ func TestSinkSendsWhatItsAuthorSees(t *testing.T) {
 
 // TestHeavySinkResumesAndReportsExpiredSamples waits for a sweep of the site's history, up to 10 s.
 func TestHeavySinkResumesAndReportsExpiredSamples(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site, dir := makeNode(t, "hq"), makeNode(t, "site"), t.TempDir()
 	createFromText(t, site.Node, "/devices/sim", "simulator", "points=1", "poll_interval=1h")

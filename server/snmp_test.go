@@ -8,12 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
+
 	"github.com/gosnmp/gosnmp"
 )
 
 // TestHeavyTrapPollsItsSender: a trap polls the node's device at the sender's address, and neither
 // one at another address nor a tenant's at the same.
 func TestHeavyTrapPollsItsSender(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	acme := c.addTenant("acme", "allow=127.0.0.1")
@@ -47,6 +50,7 @@ func TestHeavyTrapPollsItsSender(t *testing.T) {
 
 // TestHeavyProfileWaitsForItsMIB: a profile with names becomes usable when their module arrives.
 func TestHeavyProfileWaitsForItsMIB(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	r := startNode(t)
 	write := func(folder, name, text string) string {

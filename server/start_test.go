@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -22,6 +23,7 @@ import (
 )
 
 func TestMountsAreStaleBeforeTheNodeServes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "view")
@@ -52,6 +54,7 @@ func TestMountsAreStaleBeforeTheNodeServes(t *testing.T) {
 
 // TestListsWaitForTheLastValuesOfMounts, and sign-in and the node's own alerts do not.
 func TestListsWaitForTheLastValuesOfMounts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir, password := stoppedLargeHQ(t)
 	load := make(chan struct{})

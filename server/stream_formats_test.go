@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -17,6 +18,7 @@ import (
 
 // TestStreamFormats reads each format, and a sink's record, with the node's own parsers.
 func TestStreamFormats(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, broker := startNode(t), startKafka(t, "1000000")
 	producer, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DefaultProduceTopic("t"))

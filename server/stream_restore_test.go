@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -19,6 +20,7 @@ import (
 
 // TestRestoredConsumerReportsAGap expects one gap for each restore, and none from a device that is newer.
 func TestRestoredConsumerReportsAGap(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	check := func(err error) {
 		t.Helper()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	wire "banyan/proto"
@@ -46,6 +47,7 @@ func (r *running) plainGRPC() (apiv1.TreeServiceClient, context.Context) {
 // TestAllWaysToReadAgree: JSON, REST, gRPC by connect, gRPC by grpc-go, Describe, Watch and Follow say the same of a variable of every type, field by
 // field, and the same as the tree.
 func TestAllWaysToReadAgree(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -317,6 +319,7 @@ func shows(name, value string) func(*apiv1.WatchResponse) bool {
 }
 
 func TestWatch(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -362,6 +365,7 @@ func TestWatch(t *testing.T) {
 
 // TestStreamsEndWithRights: with the session, with the rule, and with the user.
 func TestStreamsEndWithRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -397,6 +401,7 @@ func TestStreamsEndWithRights(t *testing.T) {
 
 // TestWatchThatLookedTooEarly: a watch looks when the tree shows a change of rights, and that may be before they are judged by.
 func TestWatchThatLookedTooEarly(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -431,6 +436,7 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 
 // TestFollow: what comes, goes, changes and is stale is told, hidden things are not, and a definition comes before its samples.
 func TestFollow(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim", model.Argument{Name: "points", Value: model.Int64(10)})
@@ -466,6 +472,7 @@ func TestFollow(t *testing.T) {
 
 // TestFollowersShareAView where they may see the same.
 func TestFollowersShareAView(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.user("bob", rule("/devices/**", model.RightView))
@@ -484,6 +491,7 @@ func TestFollowersShareAView(t *testing.T) {
 
 // TestReflection: a foreign client finds the services without a file, and before it has a token.
 func TestReflection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	stream := grpcreflect.NewClient(n.client, n.url(), connect.WithGRPC()).NewStream(t.Context())

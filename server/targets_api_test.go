@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -35,6 +36,7 @@ func (r *running) listsTargets(token, query, want string) {
 }
 
 func TestTargetsAPIShowsWhatTheCallerMaySee(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, site := startNode(t), makeNode(t, "site")
 	exporter, _ := serveTargets(t, "a 1\n")

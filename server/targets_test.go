@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -41,6 +42,7 @@ func serveTargets(t *testing.T, text string) (url string, set func(string)) {
 }
 
 func TestTargetsFollowFilesAndStayWhenTheyBreak(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n, dir := startNode(t), t.TempDir()
 	port, _, _ := trap(t, func(net.Conn) {})
@@ -131,6 +133,7 @@ func TestTargetsOfSeveralSourcesAreRelabeled(t *testing.T) {
 }
 
 func TestTargetsGetOnlyTheCredentialsMeantForThem(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	var seen sync.Map // Authorization headers by host
@@ -190,6 +193,7 @@ func TestTargetsGetOnlyTheCredentialsMeantForThem(t *testing.T) {
 }
 
 func TestTargetsObeyATenantsLimits(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	port, _, _ := trap(t, func(net.Conn) {})
@@ -212,6 +216,7 @@ func TestTargetsObeyATenantsLimits(t *testing.T) {
 }
 
 func TestTargetsObeyTheirAuthorsRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	port, _, _ := trap(t, func(net.Conn) {})

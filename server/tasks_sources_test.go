@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 )
 
 func TestTaskConsumesAQueue(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	admin := taskUser{t, n.Node, n.admin()}
@@ -37,6 +39,7 @@ put("/queues/jobs" if input == "loop" else "/queues/done", input)`)
 }
 
 func TestTaskScheduleAfterAnOutage(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	// The node's clock is moved to noon UTC of a later day, and on from there.
@@ -71,6 +74,7 @@ func TestTaskScheduleAfterAnOutage(t *testing.T) {
 }
 
 func TestTaskRecognizesARedeliveredMessage(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	admin := taskUser{t, n.Node, n.admin()}

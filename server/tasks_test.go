@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -105,6 +106,7 @@ func (u taskUser) until(holds func() (string, bool)) {
 }
 
 func TestTaskKeepsTheScopeOfItsAuthor(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	writer := taskUser{t, n.Node, n.user("writer", rule("/**", model.RightConfigure))}
@@ -118,6 +120,7 @@ func TestTaskKeepsTheScopeOfItsAuthor(t *testing.T) {
 }
 
 func TestTaskRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
@@ -163,6 +166,7 @@ result = get("/devices/sim:poll_interval")`
 }
 
 func TestTaskSettingsAreChecked(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	admin := taskUser{t, n.Node, n.admin()}
@@ -177,6 +181,7 @@ func TestTaskSettingsAreChecked(t *testing.T) {
 }
 
 func TestTaskTriggers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	admin := taskUser{t, n.Node, n.admin()}
@@ -237,6 +242,7 @@ result = input["active"]`)
 }
 
 func TestTaskLoopsEnd(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	admin := taskUser{t, n.Node, n.admin()}
@@ -256,6 +262,7 @@ func TestTaskLoopsEnd(t *testing.T) {
 }
 
 func TestTaskRunsSurviveRestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	admin := taskUser{t, n.Node, n.admin()}
@@ -302,6 +309,7 @@ func TestTaskRunsSurviveRestart(t *testing.T) {
 
 // TestTasksAcrossALink also stops runaways, during which the link must stay up and carry requests.
 func TestTasksAcrossALink(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")

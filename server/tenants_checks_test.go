@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"banyan/doctor"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/store"
@@ -59,6 +60,7 @@ func (c *cloud) addSite(token, path, address string) {
 var expiring = []string{"check=certificate", "warning=1000000", "delay=0s"}
 
 func TestHeavyChecksOfATenantAreItsOwn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		site, ours, theirs := tlsSite(t), newInbox(t), newInbox(t)
@@ -122,6 +124,7 @@ func TestHeavyChecksOfATenantAreItsOwn(t *testing.T) {
 // TestHeavyUpgradedTenantHasQuietChecks starts with a tenant as release 0.2.0 leaves it, at its
 // quota and with a folder named checks.
 func TestHeavyUpgradedTenantHasQuietChecks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir, site, paged := t.TempDir(), tlsSite(t), newInbox(t)
 	made, err := Init(t.Context(), dir, "berlin", nil)
@@ -164,6 +167,7 @@ func TestHeavyUpgradedTenantHasQuietChecks(t *testing.T) {
 }
 
 func TestHeavyRoutesSelectByLabels(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c, site, named, rest := startCloud(t, false), tlsSite(t), newInbox(t), newInbox(t)
 	acme := c.addTenant("acme", "allow="+site+","+named.address+","+rest.address)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/server/internal/core/isolation"
 )
 
@@ -91,6 +92,7 @@ func (r *running) untilError(device, want string) {
 
 // TestTenantReachesOnlyItsAllowList points every kind that a tenant may have at a listener, by name.
 func TestTenantReachesOnlyItsAllowList(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme", "allow=127.0.0.2")
@@ -145,6 +147,7 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 }
 
 func TestTenantIsNotRedirectedOffItsAllowList(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	port, _, hits := trap(t, func(net.Conn) {})
@@ -164,6 +167,7 @@ func TestTenantIsNotRedirectedOffItsAllowList(t *testing.T) {
 
 // Modbus devices with one address share a connection, which is open before a tenant's device asks.
 func TestTenantCannotUseAnOpenConnection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	port, _, _ := trap(t, func(conn net.Conn) {

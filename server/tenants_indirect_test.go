@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 )
@@ -64,6 +65,7 @@ func (c *cloud) alertOf(definition string) (found *alerts.Alert) {
 // TestTenantReachesNoOtherThroughItsContexts has a tenant create everything that reads or acts on
 // its behalf, aimed at the whole tree. On a worker, its author is the front node's link.
 func TestTenantReachesNoOtherThroughItsContexts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		var received safeBuffer
@@ -142,6 +144,7 @@ func attachments(into io.Writer) func(net.Conn) {
 
 // TestTenantReportsCoverOnlyTheTenant mails each kind of report, about the whole tree.
 func TestTenantReportsCoverOnlyTheTenant(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		var mailed safeBuffer
@@ -175,6 +178,7 @@ func TestTenantReportsCoverOnlyTheTenant(t *testing.T) {
 }
 
 func TestTenantQueriesCoverOnlyTheTenant(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		c.addVictim("globex")
@@ -196,6 +200,7 @@ func TestTenantQueriesCoverOnlyTheTenant(t *testing.T) {
 // TestTenantInheritsNothingOfItsName gives a new tenant the name of a removed one, and contexts at
 // the same paths.
 func TestTenantInheritsNothingOfItsName(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		former := c.addVictim("acme")

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/rest"
 	"banyan/server/internal/serving/api"
@@ -251,6 +252,7 @@ var (
 // other must stay unchanged. A way in that only ever rejects the request as malformed fails the
 // test: give it its parameters in aimsAt or routeBodies.
 func TestTenantSeesNoOtherByAnyWayIn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme, globex := c.addTenant("acme"), c.addVictim("globex")

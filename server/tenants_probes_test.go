@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts"
@@ -53,6 +54,7 @@ func (r *running) reader(token, target string) func() string {
 }
 
 func TestTenantManagesItsOwnProbes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme, globex := c.addTenant("acme", "max_probes=2"), c.addTenant("globex")
@@ -111,6 +113,7 @@ func TestTenantManagesItsOwnProbes(t *testing.T) {
 }
 
 func TestTenantGetsAProbeFromTheProvider(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme, w := c.addTenant("acme"), c.worker
@@ -171,6 +174,7 @@ func TestMoveRenamesATenantsProbe(t *testing.T) {
 
 // TestTenantProbesAreNotInvitedOverAnOrdinaryLink: only a worker lets its consumer make links.
 func TestTenantProbesAreNotInvitedOverAnOrdinaryLink(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	below := c.mountAsWorker("site", startCloudNode(t, "site", nil))
@@ -182,6 +186,7 @@ func TestTenantProbesAreNotInvitedOverAnOrdinaryLink(t *testing.T) {
 var promQuery = probe{method: "GET", target: "/prometheus/api/v1/query?query=sum(setpoint)"}
 
 func TestTenantWatchesItsProbe(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		in := newInbox(t)
@@ -229,6 +234,7 @@ func TestTenantWatchesItsProbe(t *testing.T) {
 }
 
 func TestTenantQuotasCoverItsProbes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme", "max_devices=2", "max_events=20")
@@ -263,6 +269,7 @@ func TestTenantQuotasCoverItsProbes(t *testing.T) {
 
 // TestTenantProbeLearnsNothingOfOthers looks at what the provider's nodes send towards a probe.
 func TestTenantProbeLearnsNothingOfOthers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme, globex, w := c.addTenant("acme"), c.addTenant("globex"), c.worker
@@ -332,6 +339,7 @@ func (r *running) tamper(path, kind string, settings ...store.Setting) {
 }
 
 func TestTenantProbeSpeaksOnlyForItself(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme, globex := c.addTenant("acme"), c.addVictim("globex")
@@ -375,6 +383,7 @@ func TestTenantProbeSpeaksOnlyForItself(t *testing.T) {
 }
 
 func TestTenantReservesAWorker(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, true)
 	c.addWorker("w2")

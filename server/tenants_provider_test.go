@@ -6,11 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/rest"
 )
 
 // TestTenantReadsNoAuditEntries: the events named act tell the provider's names, addresses and rules.
 func TestTenantReadsNoAuditEntries(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme")
@@ -46,6 +48,7 @@ func TestTenantReadsNoAuditEntries(t *testing.T) {
 }
 
 func TestTenantIsToldTheRightPath(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, true)
 	acme := c.addTenant("acme")

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
@@ -180,6 +181,7 @@ func (r *running) until(address, want string) {
 }
 
 func TestTenantCreatesOnlyListedKinds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme")
@@ -217,6 +219,7 @@ func TestTenantCreatesOnlyListedKinds(t *testing.T) {
 }
 
 func TestTenantQuotas(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme", "max_devices=3", "max_contexts=12", "max_events=5", "max_users=2")
@@ -253,6 +256,7 @@ func TestTenantQuotas(t *testing.T) {
 }
 
 func TestTenantManagesItsOwnUsersOnly(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme")
@@ -288,6 +292,7 @@ func TestTenantManagesItsOwnUsersOnly(t *testing.T) {
 
 // TestOwnContextsBelowTenantsKeepWorking: /tenants was an ordinary path in the first release.
 func TestOwnContextsBelowTenantsKeepWorking(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	site := c.mountAsWorker("site", startCloudNode(t, "site", nil))
@@ -303,6 +308,7 @@ func TestOwnContextsBelowTenantsKeepWorking(t *testing.T) {
 }
 
 func TestTenantCreatesNothingOnAnUnmarkedNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	worker := c.mountAsWorker("w1", startCloudNode(t, "w1", nil))
@@ -328,6 +334,7 @@ func TestTenantCreatesNothingOnAnUnmarkedNode(t *testing.T) {
 }
 
 func TestTenantPlacement(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, true)
 	second := c.addWorker("w2")
@@ -363,6 +370,7 @@ func TestTenantPlacement(t *testing.T) {
 }
 
 func TestTenantSettingsAreBounded(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	acme, large := c.addTenant("acme"), "description="+strings.Repeat("x", 900<<10)
@@ -374,6 +382,7 @@ func TestTenantSettingsAreBounded(t *testing.T) {
 }
 
 func TestTenantInheritsNoHistory(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := startCloud(t, false)
 	history := func() string {
@@ -396,6 +405,7 @@ func TestTenantInheritsNoHistory(t *testing.T) {
 }
 
 func TestTenantLearnsNoFiguresOfAFullNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := &cloud{running: startCloudNode(t, "front", func(cfg *config.Config) { cfg.Ceilings.Contexts = 100 })}
 	acme := c.addTenant("acme")

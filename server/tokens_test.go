@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -13,6 +14,7 @@ import (
 
 // TestDamagedTokenIsReadOnce: a token that can never be read is of no use, and costs the requests by other tokens nothing.
 func TestDamagedTokenIsReadOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
 	made := n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/users/admin"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/release"
 	"banyan/internal/release/releasetest"
@@ -31,6 +32,7 @@ func siteThatRollsBack(t *testing.T, name, key string) *linkedNode {
 }
 
 func TestHeavyFleetFailedUpgradeNamesItsSite(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	r, hq := releasetest.New("1.1.0"), makeNode(t, "hq")
 	linkUp(siteThatRollsBack(t, "berlin", r.Key), hq, "berlin", "/sites/berlin", "configure")

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -18,6 +19,7 @@ func (laterPLC) Schema() *model.Schema {
 }
 
 func TestNewSettingKeepsTheLastValuesOfADevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := makeNodeWith(t, "berlin", []devices.Driver{newPLC()})
 	createPLC(n, "/devices/plc")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/yamlfile"
 
@@ -164,6 +165,7 @@ func TestOwnersGetTheirOwn(t *testing.T) {
 // TestLimits: input beyond a limit is refused, with the reason, before much work is spent on it.
 // Work is counted in allocations, which a busy machine does not change.
 func TestLimits(t *testing.T) {
+	needs.Time(t)
 	long := func(line string, count int) []byte { return []byte("contexts:\n" + strings.Repeat(line, count)) }
 	many := func(count int) []byte {
 		var b bytes.Buffer

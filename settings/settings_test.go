@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -151,6 +152,7 @@ func knowsAll(name string) (string, bool) { return "c2VjcmV0" + name[:0], true }
 // TestExportAppliedIsEqual makes random nodes over all kinds and types of values: what is written of one and done at an empty one makes it equal, and
 // planned again it changes nothing.
 func TestExportAppliedIsEqual(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	for range 300 {
 		from := randomState(random)

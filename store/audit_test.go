@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -130,6 +131,7 @@ func tamper(t *testing.T, n *node, statements ...string) *node {
 
 // TestAuditTampering: whatever is changed, taken out, put in or exchanged in the file is found, and the row is named.
 func TestAuditTampering(t *testing.T) {
+	needs.Time(t)
 	forged := `INSERT INTO audit SELECT %s, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash FROM audit WHERE seq = 7`
 	type tampering struct {
 		broken     uint64

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"
@@ -90,6 +91,7 @@ func TestOnlyRunningTimeExpiresData(t *testing.T) {
 }
 
 func TestNodeThatIsOffEachNightStillExpiresData(t *testing.T) {
+	needs.Time(t)
 	m := newMachine(t)
 	for range 3 * maxSkips {
 		m.run(12 * time.Hour)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"github.com/google/go-cmp/cmp"
@@ -165,6 +166,7 @@ func TestFullDisk(t *testing.T) {
 
 // TestLogStaysShort: the write-ahead log is bounded, also after a reader has held it up.
 func TestLogStaysShort(t *testing.T) {
+	needs.Time(t)
 	n := openNode(t, Config{Dir: t.TempDir()})
 	id := n.create("/a", deviceSchema(t))
 	note := model.Bytes(bytes.Repeat([]byte("x"), 500_000))
@@ -202,6 +204,7 @@ func TestLogStaysShort(t *testing.T) {
 
 // TestLogIsMovedForItsLengthOnly: a log that was long once keeps its file, and is not moved again with every commit for that.
 func TestLogIsMovedForItsLengthOnly(t *testing.T) {
+	needs.Time(t)
 	moves := 0
 	n := openNode(t, Config{Dir: t.TempDir(), LongLog: 1 << 20, Fault: func(step string) error {
 		if step == "checkpoint" {

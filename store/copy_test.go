@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -178,6 +179,7 @@ func TestRestoredTwice(t *testing.T) {
 
 // TestCopyDoesNotHoldUpTheWriter: while a copy is under way the writer does not wait for it, however long the log becomes, and shortens the log after.
 func TestCopyDoesNotHoldUpTheWriter(t *testing.T) {
+	needs.Time(t)
 	n := openNode(t, Config{Dir: t.TempDir()})
 	id := n.create("/a", deviceSchema(t))
 	schema := mustSchema(t, model.Schema{Kind: "b", Settings: []model.Setting{{Name: "note", Type: model.TypeBytes}}})

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -32,6 +33,7 @@ func execIn(t *testing.T, file, statement string) {
 // TestCompactionStepsCanFail: after a full disk at any step the log goes on, and so does a copy of
 // its files as they were in that moment.
 func TestCompactionStepsCanFail(t *testing.T) {
+	needs.Time(t)
 	for _, step := range []string{"make", "write", "sync", "replace", "finish"} {
 		l, all := mixed(t, 40)
 		if err := l.IndexText(t.Context()); err != nil {
@@ -61,6 +63,7 @@ func TestCompactionStepsCanFail(t *testing.T) {
 
 // TestHeavyPowerCutDuringCompaction cuts the power before each step that compaction takes on the disk.
 func TestHeavyPowerCutDuringCompaction(t *testing.T) {
+	needs.Time(t)
 	made, all := mixed(t, 200)
 	cutPowerDuring(t, made, all, []uint64{2},
 		func(l *EventLog) error { return l.compact(t.Context(), l.segments[0]) },
@@ -70,6 +73,7 @@ func TestHeavyPowerCutDuringCompaction(t *testing.T) {
 // cutPowerDuring cuts the power before each step of some work on the sealed segments with the given
 // ordinals. Once the work has returned, it must be finished on the disk too.
 func cutPowerDuring(t *testing.T, made *eventLog, all []model.KeptEvent, ordinals []uint64, work func(*EventLog) error, finished func(*EventLog) bool) {
+	needs.Root(t)
 	if err := made.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -148,6 +152,7 @@ func TestDamagedRowsAreNotCompacted(t *testing.T) {
 // TestFlippedBitsInCompactedSegment flips bits in the blocks of a file. Each event is then returned as
 // it was written or reported as damaged, and whoever copies gets past the damage.
 func TestFlippedBitsInCompactedSegment(t *testing.T) {
+	needs.Time(t)
 	l, all := mixed(t, 100)
 	var parts []string
 	rows, err := l.segments[0].db.QueryContext(t.Context(), "SELECT data FROM parts WHERE id BETWEEN 32 AND 47 OR id = 0")
@@ -218,6 +223,7 @@ func TestSegmentDroppedDuringCompaction(t *testing.T) {
 // TestRetentionOverCompactedSegments: the limit holds for compacted files and for the one that is being
 // made, and the newest events stay without a gap.
 func TestRetentionOverCompactedSegments(t *testing.T) {
+	needs.Time(t)
 	l, random := openEvents(t, EventLogConfig{}), rand.NewChaCha8([32]byte{})
 	l.EventLog.cfg.Fault = func(string) error {
 		if size := l.Bytes(); size > minEventBytes {

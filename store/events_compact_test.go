@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 
@@ -215,6 +216,7 @@ func compareWithOracle(t *testing.T, random *rand.Rand, l *eventLog, all []model
 // TestSearchOracleOverCompactedSegments compares every way of reading with a filter over all events:
 // in a mix of segments, and while they are compacted.
 func TestSearchOracleOverCompactedSegments(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	l, all := mixed(t, 600)
 	var compacting sync.WaitGroup
@@ -254,6 +256,7 @@ func TestCountSurvivesCompactionUnderWay(t *testing.T) {
 // TestCopiesOnceOverCompactedSegments: events that a condition chose are known by their rows alone,
 // and so is what goes with a segment when less severe events came later.
 func TestCopiesOnceOverCompactedSegments(t *testing.T) {
+	needs.Time(t)
 	random, probe, site, top := tiers(t, 3000)
 	probe.mustCompact()
 	for _, wish := range []Wish{{Least: model.SeverityError}, {Where: "even"}, {Where: "third"}, {}} {

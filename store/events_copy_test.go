@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -71,6 +72,7 @@ func fetchWished(t *testing.T, random *rand.Rand, from, to *eventLog, wish Wish,
 // TestEventsThroughTiers: what three nodes have is at a fourth one exactly once, by two ways between them, over restarts and segments that were dropped, first those of
 // a severity and then all; and received, left out and lost are what was accepted.
 func TestEventsThroughTiers(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	open := func(node byte) *eventLog {
 		return openEventsOf(t, openNode(t, Config{Dir: t.TempDir(), Node: model.NodeID{node}}), EventLogConfig{SegmentBytes: 64 << 10, BlockRows: 100})
@@ -185,6 +187,7 @@ func reopenAs(l *eventLog) *eventLog {
 
 // TestNextNodeHasLess: whoever wants more than the node below has copied gets what there is, and the rest once that node has it.
 func TestNextNodeHasLess(t *testing.T) {
+	needs.Time(t)
 	random := rand.New(rand.NewPCG(1, 0))
 	open := func(node byte) *eventLog {
 		return openEventsOf(t, openNode(t, Config{Dir: t.TempDir(), Node: model.NodeID{node}}), EventLogConfig{SegmentBytes: 64 << 10})
@@ -214,6 +217,7 @@ func TestNextNodeHasLess(t *testing.T) {
 // TestWishesThatChange: two tiers change again and again which events they wish, by severity and by conditions. Each time they have all of them that the tier below has,
 // and none twice, also over restarts.
 func TestWishesThatChange(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	open := func(node byte) *eventLog {
 		return openEventsOf(t, openNode(t, Config{Dir: t.TempDir(), Node: model.NodeID{node}}), EventLogConfig{SegmentBytes: 64 << 10})

@@ -9,11 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestReadersWhileWordsCome: many read the newest segment while each write brings a word that none of them knows. Nobody waits for each other for ever.
 func TestReadersWhileWordsCome(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
 	of := l.node.NewID()
 	// A deadlock stops all progress. The total time depends on the machine, so it is not limited.
@@ -88,6 +90,7 @@ func tiers(t *testing.T, events int) (random *rand.Rand, probe, site, top *event
 
 // TestDroppedBelowIsNotLost: a node in the middle copies a part of what there is, and lets it go in time. Who has that part has lost nothing.
 func TestDroppedBelowIsNotLost(t *testing.T) {
+	needs.Time(t)
 	for _, wish := range []Wish{{Least: model.SeverityError}, {Where: "even"}} {
 		random, probe, site, top := tiers(t, 2000)
 		fetchWished(t, random, probe, site, wish, 20_000)
@@ -132,6 +135,7 @@ func TestManyChoices(t *testing.T) {
 
 // TestFewNumbersAreCounted: pieces of one number each leave no more behind than a long one.
 func TestFewNumbersAreCounted(t *testing.T) {
+	needs.Time(t)
 	site := openEvents(t, EventLogConfig{})
 	of := model.EventSource{Origin: model.NodeID{9}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
 	for number := uint64(2 * CountedEvery); number > 0; number -= 2 { // every other one first, so that none follows the one before

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -22,6 +23,7 @@ func replicatedLog(t *testing.T) *eventLog {
 }
 
 func TestLostEventFilesAreFound(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, damage := range []func(string) error{os.Remove, func(file string) error { return os.Truncate(file, 0) }} {
 		for i := range 3 {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -75,6 +76,7 @@ func (l *eventLog) moveFiles(from, to string, ordinals []uint64) {
 }
 
 func TestLostFileIsAGapUntilItIsBack(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for i, files := range [][]uint64{{1}, {2}, {3}, {3}, {2, 3}, {1, 3}, {1, 2, 3}} {
 		l, aside, lost := threeFiles(t, i%2 == 0), t.TempDir(), uint64(0)
@@ -102,6 +104,7 @@ func TestLostFileIsAGapUntilItIsBack(t *testing.T) {
 }
 
 func TestFileLostWhileTheLogIsOpen(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for ordinal, lost := range []uint64{60, 10, 20, 30} {
 		l := threeFiles(t, true)
@@ -150,6 +153,7 @@ func TestLossOutlivesAFailedStart(t *testing.T) {
 }
 
 func TestNothingElseLooksLikeALostFile(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		left int
@@ -200,6 +204,7 @@ func TestNothingElseLooksLikeALostFile(t *testing.T) {
 
 // The node above learns of lost copies too, and gets them once the file is back.
 func TestLostFileIsReportedAbove(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, back := range []bool{true, false} {
 		random, probe, site, top := tiers(t, 3000)
@@ -230,6 +235,7 @@ func TestLostFileIsReportedAbove(t *testing.T) {
 
 // Which copies retention had dropped was recorded in the active segment alone.
 func TestDroppedCopiesAreReportedAfterTheActiveFileIsLost(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	random, probe, site, top := tiers(t, 3000)
 	fillSegments(t, probe, site)

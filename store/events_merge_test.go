@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 
@@ -169,6 +170,7 @@ func TestMergedCopiesAreServedAndDropped(t *testing.T) {
 }
 
 func TestMergeStepsCanFail(t *testing.T) {
+	needs.Time(t)
 	for step, files := range map[string]int{"events compact sync": 4, "events merge replace": 4, "events merge finish": 2} {
 		l, all := backedUpHourly(t, 3)
 		l.EventLog.cfg.Fault = func(at string) error {
@@ -190,6 +192,7 @@ func TestMergeStepsCanFail(t *testing.T) {
 }
 
 func TestHeavyPowerCutDuringAMerge(t *testing.T) {
+	needs.Time(t)
 	made, all := backedUpHourly(t, 3)
 	cutPowerDuring(t, made, all, []uint64{1, 2, 3},
 		func(l *EventLog) error { return l.merge(t.Context(), l.listed()) },

@@ -3,6 +3,7 @@ package store
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -25,6 +26,7 @@ func (l *eventLog) hearsOfStarts(t *testing.T, first, count, nodes int) {
 
 // TestManyStartsAreOfferedInParts: however often the nodes below were started, each answer has an end, and all of them together have everything once, after a start as well.
 func TestManyStartsAreOfferedInParts(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
 	const starts = 2*MostOffered + MostOffered/2
 	l.hearsOfStarts(t, 0, starts, 5)
@@ -56,6 +58,7 @@ func TestManyStartsAreOfferedInParts(t *testing.T) {
 
 // TestOldestStartsAreForgotten: a node that names ever new starts fills no memory, and what was forgotten of it does not come again, after a start neither.
 func TestOldestStartsAreForgotten(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
 	l.hearsOfStarts(t, 1, maxStarts+500, 1)
 	l.hearsOfStarts(t, 1, 500, 1) // what was on its way

@@ -4,6 +4,8 @@ import (
 	"database/sql"
 	"path/filepath"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // outsider begins to read the newest segment as another program does that knows nothing of this one, and goes on with that until the test ends.
@@ -31,6 +33,7 @@ func (l *eventLog) outsider() {
 // TestOthersMayReadSegments: another program reads tables for as long as it likes. Segments end, the log is opened again and the oldest are dropped meanwhile, and
 // everything else is there.
 func TestOthersMayReadSegments(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 1 << 20})
 	of := l.node.NewID()
 	written := 0

@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -63,6 +64,7 @@ func liveHeapBytes() int64 {
 // TestHeavyRunsKeepHeapBounded copies a million runs from 1,000 providers. On the heap they would take
 // about 8 bytes each; what may grow is the list of providers in each segment.
 func TestHeavyRunsKeepHeapBounded(t *testing.T) {
+	needs.Time(t)
 	const each, inSegment, inWrite, allowed = 1000, 100, 20, 2 << 20
 	l := openEvents(t, EventLogConfig{})
 	var base int64

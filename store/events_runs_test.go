@@ -7,12 +7,14 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
 // TestRunsArePacked: packed runs are those that were put, from whichever key they are asked for, and take little room where each event is a run of its own.
 func TestRunsArePacked(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	for _, total := range []int{0, 1, runsInBlock, runsInBlock + 1, 5000} {
 		list := runList{scratch: filepath.Join(t.TempDir(), "runs")}

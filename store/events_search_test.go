@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -60,6 +61,7 @@ func scattered(t testing.TB, random *rand.Rand, l *eventLog, total int) (all []m
 
 // TestSearchInOrderOfCommit compares pages in the order of commits with all events, sorted.
 func TestSearchInOrderOfCommit(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 100_000, BlockRows: 50})
 	all := scattered(t, random, l, 4000)
@@ -157,6 +159,7 @@ func places(events []model.KeptEvent) (list []model.EventPlace) {
 
 // TestScanCountsEachOnce compares counts of what is gone through with all events, for numbers of some sources only, by single events and together.
 func TestScanCountsEachOnce(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 100_000, BlockRows: 50})
 	all := scattered(t, random, l, 4000)

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"banyan/columnar"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
 // TestSumsAreAsCounted: what was summed up behind the events says the same of each question as the events themselves, whatever counts of each source.
 func TestSumsAreAsCounted(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 400 << 10})
 	all := scattered(t, random, l, 2*summedAtOnce)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"github.com/google/go-cmp/cmp"
@@ -213,6 +214,7 @@ func TestEventsOfASeverity(t *testing.T) {
 
 // TestEventLogIsBounded: what is dropped are whole segments from the oldest on, by age and by size; how many events went is told by severity, also after a restart.
 func TestEventLogIsBounded(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 128 << 10})
 	of := l.node.NewID()
 	written := 0
@@ -303,6 +305,7 @@ func TestMarksAreKeptWithEvents(t *testing.T) {
 
 // TestEventStepsCanFail: a crash at each step of writing, beginning, sealing and dropping leaves every event that was confirmed, once, and a log that goes on.
 func TestEventStepsCanFail(t *testing.T) {
+	needs.Time(t)
 	steps := []string{"events write", "events commit", "events checkpoint", "events make", "events begin", "events seal", "events drop"}
 	for _, step := range steps {
 		for nth := 1; nth <= 3; nth++ {
@@ -415,6 +418,7 @@ func TestSegmentIsEndedOnce(t *testing.T) {
 
 // TestFlippedBitsAreNoEvents: of a file in which a bit is wrong nothing is told that was not written.
 func TestFlippedBitsAreNoEvents(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
 	given := append(oneOfEach(l.node.NewID()), sampleEvents(40, 0, l.node.NewID())...)
 	l.mustWrite(given...)
@@ -461,6 +465,7 @@ func TestFlippedBitsAreNoEvents(t *testing.T) {
 
 // TestReadersMissNothing: who reads on from where a page says that it came to gets each event once, while others are written.
 func TestReadersMissNothing(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
 	of := l.node.NewID()
 	const all = 1000

@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -30,6 +31,7 @@ func texts(random *rand.Rand) string {
 
 // TestWordsAreFound: the index and going through all find the same, wherever the index is: nowhere, behind, at the end, rebuilt, in earlier segments.
 func TestWordsAreFound(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
 	var all []string

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -38,6 +39,7 @@ func fillSegments(t *testing.T, from, to *eventLog) {
 
 // TestStartWithADamagedSegment: whatever is wrong with an old segment, the node starts, tells everything that stands in others, and says to the nodes above what is lost.
 func TestStartWithADamagedSegment(t *testing.T) {
+	needs.Time(t)
 	for _, c := range []struct {
 		what    string
 		segment uint64

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/tree"
 
@@ -25,6 +26,7 @@ type smallDisk struct {
 
 func newSmallDisk(t *testing.T, options string) *smallDisk {
 	t.Helper()
+	needs.Root(t)
 	d := &smallDisk{t, t.TempDir()}
 	if err := syscall.Mount("tmpfs", d.dir, "tmpfs", 0, options); err != nil {
 		t.Fatalf("a file system in memory cannot be mounted, which needs root: %v", err)
@@ -84,6 +86,7 @@ func points(n int64) []Setting { return []Setting{{Name: "points", Value: model.
 // TestFullIndexLeavesNoTrace: the log's index grows after a transaction was written to the log. Where there is no room for it the commit is refused, and
 // it is not in the log either, for a start after a crash in that moment to find.
 func TestFullIndexLeavesNoTrace(t *testing.T) {
+	needs.Time(t)
 	hit := false
 	for _, leave := range []int64{4, 12, 14, 17, 19} {
 		d := newSmallDisk(t, "size=64m")

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -65,6 +66,7 @@ func fewFiles(t *testing.T, more int) (release func()) {
 
 // TestStartThatFails sets nothing aside, wherever it is stopped or has no file left to open: the next one has all that was there.
 func TestStartThatFails(t *testing.T) {
+	needs.Time(t)
 	starts := map[string]func(t *testing.T, cfg Config, at int) (*Store, error){
 		"stopped": func(t *testing.T, cfg Config, at int) (*Store, error) { return Open(canceledAfter(t, at), cfg) },
 		"too many open files": func(t *testing.T, cfg Config, at int) (*Store, error) {

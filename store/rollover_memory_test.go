@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // Segments are written, sealed, compacted, read and dropped, each with new sources and contexts.
 func TestHeavyRolloverLeavesNothingBehind(t *testing.T) {
+	needs.Time(t)
 	l, now := openEvents(t, EventLogConfig{}), arrival
 	roll := func(segments int) (heap, sqlite int64, files, goroutines int) {
 		for range segments {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	wire "banyan/proto"
 	"banyan/tree"
@@ -267,6 +268,7 @@ func TestOpenChecksDurability(t *testing.T) {
 }
 
 func TestOpenRefusals(t *testing.T) {
+	needs.Time(t)
 	n := openNode(t, Config{Dir: t.TempDir()})
 	dir := n.cfg.Dir
 	_, err := Open(t.Context(), Config{Dir: dir, Node: nodeA})

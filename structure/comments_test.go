@@ -5,11 +5,14 @@ import (
 	"path"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // TestPackageComments: the first thing that somebody reads of a package is
 // what it owns and what it does not.
 func TestPackageComments(t *testing.T) {
+	needs.Time(t)
 	docs := map[string][]goFile{} // by folder: the files that carry a package comment
 	var dirs []string
 	for _, file := range readModule(t) {

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // decodes are names of functions that make something of foreign bytes or texts; what is called otherwise and does the same is called like this in the next
@@ -221,6 +223,7 @@ func folderOfKey(key string) string {
 
 // TestEveryDecoderIsFuzzed: whatever makes something of foreign bytes is tried with bytes that nobody thought of. The list is made from the code.
 func TestEveryDecoderIsFuzzed(t *testing.T) {
+	needs.Time(t)
 	all := readFunctions(t)
 	tried := reached(all)
 	decoders, fuzzers := 0, 0

@@ -98,6 +98,10 @@ var testHelpers = []struct {
 		example: "func freePort() int {\n\tl, err := net.Listen(",
 	},
 	{
+		use: "internal/needs", copy: regexp.MustCompile(`devicetest\.Program\(|os\.Gete?uid\(\) != 0 \{\s+t\.(Skip|Fatal)`),
+		example: "if os.Getuid() != 0 {\n\tt.Skip(",
+	},
+	{
 		use: "internal/porttest", copy: regexp.MustCompile(`devicetest\.FreePort`),
 		example: "devicetest.FreePort(t)",
 	},
@@ -109,7 +113,8 @@ var testHelpers = []struct {
 }
 
 // TestOneOfEachTestHelper keeps out three causes of flaky tests: a seed that cannot be set, a port
-// that another test can take, and a wait that is too short for a busy machine.
+// that another test can take, and a wait that is too short for a busy machine. It also keeps
+// the checks for root and for programs in one place.
 func TestOneOfEachTestHelper(t *testing.T) {
 	for _, h := range testHelpers {
 		if !h.copy.MatchString(h.example) {

@@ -43,6 +43,8 @@ var folders = []folder{
 		above: "the tests of fault open no port"},
 	{name: "internal/desktest", layer: 1, shared: true,
 		above: "the tests of fault need no service desk"},
+	{name: "internal/needs", layer: 1, shared: true,
+		above: "the tests of fault need nothing but Go"},
 	{name: "internal/seedtest", layer: 1, shared: true,
 		above: "the tests of fault are not randomized"},
 	{name: "internal/waittest", layer: 1, shared: true,

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // listens lists the files that may open a listener, with the reason. Whatever a node listens on is opened in one place, from a table whose rows have limits
@@ -93,6 +95,7 @@ func mayListen(name string) bool {
 
 // TestListenersAreInTheTable: nothing of the product opens a listener but the one place that opens those of server.Doors.
 func TestListenersAreInTheTable(t *testing.T) {
+	needs.Time(t)
 	seen := 0
 	walkModule(t, func(name string) {
 		if path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {

@@ -12,9 +12,12 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"banyan/internal/needs"
 )
 
 func TestLinksOfTheInstalledManual(t *testing.T) {
+	needs.Time(t)
 	dir := t.TempDir()
 	if out, err := exec.CommandContext(t.Context(), "../tools/install-manual", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -124,6 +127,7 @@ func brokenLinks(files fs.FS) (problems []string, checked int, err error) {
 }
 
 func TestMarkdownLinks(t *testing.T) {
+	needs.Time(t)
 	problems, checked, err := brokenLinks(os.DirFS(root))
 	if err != nil || checked == 0 {
 		t.Fatalf("%d links, %v", checked, err)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // machine is a folder with a copy of tools/peers, which sees only the programs and files in there.
@@ -143,9 +145,7 @@ func TestPeersWithOneMissing(t *testing.T) {
 
 			command := append([]string{"bash", "tools/peers"}, c.args...)
 			if c.typed != "" {
-				if _, err := exec.LookPath("script"); err != nil {
-					t.Skip("script, which makes the terminal, is not installed")
-				}
+				needs.Program(t, "script") // it makes the terminal
 				command = []string{"script", "-qec", "bash tools/peers", "/dev/null"}
 			}
 			output, ok := m.run(c.typed, command...)

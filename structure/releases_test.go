@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 const releasesPackage = "server/internal/core/releases/"
@@ -35,6 +37,7 @@ func mayNameReleases(name string) bool {
 
 // TestReleasesAreNamedInOnePlace keeps what differs between releases from spreading over the modules.
 func TestReleasesAreNamedInOnePlace(t *testing.T) {
+	needs.Time(t)
 	checked := 0
 	walkModule(t, func(name string) {
 		if mayNameReleases(name) {

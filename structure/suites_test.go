@@ -4,11 +4,14 @@ import (
 	"regexp"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/testplan"
 )
 
-// TestEveryTestRuns fails for a test that is neither in the gate, nor in a suite, nor exempt.
+// TestEveryTestRuns fails for a test that is neither in the gate, nor in a suite, nor exempt, and
+// for a suite's test that does not skip itself outside the suite.
 func TestEveryTestRuns(t *testing.T) {
+	needs.Time(t)
 	plan, err := testplan.Load(root)
 	if err != nil {
 		t.Fatal(err)
@@ -20,7 +23,13 @@ func TestEveryTestRuns(t *testing.T) {
 
 	owners := map[string]string{}
 	for _, test := range tests {
-		owners[test.Dir+"."+test.Name] = plan.Owner(test)
+		owner := plan.Owner(test)
+		owners[test.Dir+"."+test.Name] = owner
+
+		inSuite := owner != testplan.Gate && owner != testplan.Exempt
+		if inSuite && !test.Needy && !test.Tagged {
+			t.Errorf("%s: `go test ./...` would run %s, which belongs to a suite; begin it with needs.Time(t)", test.Dir, test.Name)
+		}
 	}
 
 	// This list is independent of the runner's, so a test that the runner misses counts too.

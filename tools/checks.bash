@@ -1,4 +1,4 @@
-# Shared by tools/check-packages, tools/check-chart and tools/check-install.
+# Shared by tools/check-packages, tools/check-chart, tools/check-clone and tools/check-install.
 
 fail() { echo "FAIL: $*" >&2; exit 1; }
 step() { echo "ok after ${SECONDS}s: $*"; }

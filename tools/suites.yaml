@@ -1,9 +1,10 @@
-# Which tests run in the gate (`make test`) and which in each suite (`make test-long SUITE=name`).
+# Which tests run in the gate (`make test FULL=1`) and which in each suite (`make test-long SUITE=name`).
 #
 # A pattern is "FOLDER NAME": two regular expressions, for a package and a top-level test. A test
-# belongs to the first list that matches it: exempt, gate, then the suites in order. Any other test
-# is in the gate, unless it needs a build tag or its name begins with TestHeavy, TestBrowser,
+# belongs to the first list that matches it: exempt, trials, gate, then the suites in order. Any
+# other test is in the gate, unless it needs a build tag or its name begins with TestHeavy, TestBrowser,
 # TestSoak or TestRealData. structure.TestEveryTestRuns fails until such a test is listed.
+# The quick run (`make test`) is a part of the gate that internal/testrun/quick.go chooses.
 #
 # A suite has a name and any of:
 #   tests     the Go tests that belong to it
@@ -17,14 +18,17 @@ exempt:
   - failover TestEventProcess|TestKilledProcess # helper processes of other tests
   - server/internal/timeseries/history/(archive|recent) Test(Growth|Writes)OfASite # helper processes of make bench
 
-gate:
-  # One short trial through real processes for each of the main promises.
+# One short trial through real processes for each of the main promises. These are in the gate and
+# in the quick run, so they need neither root nor another program.
+trials:
   - topologies/trials TestTreeOutlivesTheTierBetween # links
   - topologies/trials TestNotificationsSurviveAKill # paging
   - topologies TestHeavyClusterKeepsTOTP # a killed leader
+  - cmd/banyan TestCoreStories # rights and a restore
+
+gate:
   - topologies TestIncidentIsOneStoryAfterACut # in virtual time
   - topologies TestNeverSilentSample # a fault reaches a person
-  - cmd/banyan TestCoreStories # rights and a restore
   - cmd/banyan TestGettingStarted
   # Rules, in a package that otherwise belongs to the suites.
   - topologies Fuzz.*|TestWire.*|TestBroken|TestMerge|TestClip|TestThreeTier|TestDrawnPortsDoNotRepeat
@@ -51,7 +55,7 @@ suites:
       - fault TestClockIsOffByWhatItsFileSays
 
   - name: packages
-    command: make --keep-going package-check chart-check
+    command: make --keep-going package-check chart-check clone-check
 
   - name: console-1
     command: make console-stories SHARD=1/2

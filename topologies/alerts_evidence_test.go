@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -16,6 +17,7 @@ func (n *alertNetwork) push(device, payload string) {
 }
 
 func TestRestartIsNoSignOfLife(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/devices/tank", "push", "stale_after=20s", "offline_after=1m", "poll_interval=2s", "timeout=1s")
@@ -40,6 +42,7 @@ func TestRestartIsNoSignOfLife(t *testing.T) {
 }
 
 func TestTimersPauseWhileTheNodeIsDown(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/devices/tank", "push", "stale_after=1h", "offline_after=0s")
@@ -69,6 +72,7 @@ func TestTimersPauseWhileTheNodeIsDown(t *testing.T) {
 }
 
 func TestQueryRecoversOnlyOnData(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/devices/a", "push", "stale_after=1h")
@@ -98,6 +102,7 @@ func TestQueryRecoversOnlyOnData(t *testing.T) {
 }
 
 func TestFlappingEventsAreOneAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/alerts/port", "alert", "log=event", `when=message == "down"`, `clear=message == "up"`, "flap_count=3", "flap_window=1m", "close_after=0s")
@@ -115,6 +120,7 @@ func TestFlappingEventsAreOneAlert(t *testing.T) {
 }
 
 func TestLateAcknowledgementDoesNotCoverWorse(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.set("north", "/alerts/link-down:enabled", "false")
@@ -134,6 +140,7 @@ func TestLateAcknowledgementDoesNotCoverWorse(t *testing.T) {
 }
 
 func TestUserOfASiteSeesThatItIsUnreachable(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.defineHot("berlin")
@@ -154,6 +161,7 @@ func TestUserOfASiteSeesThatItIsUnreachable(t *testing.T) {
 }
 
 func TestRouteThatMatchesNothingIsAnAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	receiver := newTold(t)
 	inAlertNetwork(t, "", func(n *alertNetwork) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -36,6 +37,7 @@ func (n *alertNetwork) hasVariable(place, address string) bool {
 }
 
 func TestHeavyAlertNamesNoHiddenParentWindowOrTarget(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		n.set("berlin", "/devices/sim:parent", "/devices/hidden")
@@ -84,6 +86,7 @@ func (n *alertNetwork) alertOfHot(place string) *apiv1.Alert {
 }
 
 func TestHeavyCountsLeaveOutHiddenDevices(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		n.defineHot("berlin")
@@ -114,6 +117,7 @@ func TestHeavyCountsLeaveOutHiddenDevices(t *testing.T) {
 }
 
 func TestHeavyTransitionsFollowTheirMovedDevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/devices/store", "folder")
@@ -139,6 +143,7 @@ func TestHeavyTransitionsFollowTheirMovedDevice(t *testing.T) {
 }
 
 func TestHeavyAggregateIsHiddenWithItsInputs(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		n.set("berlin", "/devices/hidden:setpoint", "4711")
@@ -161,6 +166,7 @@ func TestHeavyAggregateIsHiddenWithItsInputs(t *testing.T) {
 }
 
 func TestDeviceWithoutPartsKeepsItsDiagnostics(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/devices/web", "http", "url=http://127.0.0.1:1", "enabled=false")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/profiles"
 	"banyan/proto/apiv1"
 )
@@ -34,6 +35,7 @@ func (n *alertNetwork) actOnOnly(place, action string) {
 var promptHot = []string{"definitions=/**/hot", "group_interval=0s", "unknown_after=0s"}
 
 func TestShelvedWarningDoesNotCoverALaterCritical(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", promptHot, func(n *alertNetwork, r *toldReceiver) {
 		n.defineLevels()
 		n.set("berlin", setpoint, "55")
@@ -56,6 +58,7 @@ func TestShelvedWarningDoesNotCoverALaterCritical(t *testing.T) {
 }
 
 func TestLateShelvingDoesNotCoverWorse(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.set("north", "/alerts/link-down:enabled", "false")
@@ -73,6 +76,7 @@ func TestLateShelvingDoesNotCoverWorse(t *testing.T) {
 }
 
 func TestValueAroundAThresholdPagesOnce(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", promptHot, func(n *alertNetwork, r *toldReceiver) {
 		n.defineLevels()
 		n.set("berlin", setpoint, "71")
@@ -93,6 +97,7 @@ func TestValueAroundAThresholdPagesOnce(t *testing.T) {
 }
 
 func TestCheckAroundAThresholdStaysAcknowledged(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		r.put("a", rackRow{"up", 81, 0})
@@ -128,6 +133,7 @@ func (n *alertNetwork) stopAllFor(d time.Duration) {
 
 // An outage two tiers above the owner, which cannot know of it.
 func TestRecoveryBehindADeadUpperLinkIsResolved(t *testing.T) {
+	needs.Time(t)
 	for name, values := range map[string][]string{"once": {"20"}, "recurring": {"20", "91", "20", "91", "20"}} {
 		t.Run(name, func(t *testing.T) {
 			paging(t, "", promptHot, func(n *alertNetwork, r *toldReceiver) {
@@ -163,6 +169,7 @@ func inMinutes(minutes time.Duration) string {
 }
 
 func TestEventInMaintenancePagesNobodyAfterwards(t *testing.T) {
+	needs.Time(t)
 	for tier, paths := range map[string]string{"berlin": "/devices", "hq": berlinAtHQ} {
 		t.Run(tier, func(t *testing.T) {
 			paging(t, "", []string{"definitions=/**/ours/*", "group_interval=0s", "unknown_after=0s"}, func(n *alertNetwork, r *toldReceiver) {
@@ -188,6 +195,7 @@ func TestEventInMaintenancePagesNobodyAfterwards(t *testing.T) {
 }
 
 func TestRebootInMaintenanceStaysThere(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		reboot := func() {
@@ -214,6 +222,7 @@ func TestRebootInMaintenanceStaysThere(t *testing.T) {
 }
 
 func TestCountFromMaintenanceStaysThere(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.create("berlin", "/maintenance/work", "maintenance", "paths=/devices", inMinutes(2))
@@ -227,6 +236,7 @@ func TestCountFromMaintenanceStaysThere(t *testing.T) {
 }
 
 func TestLostAuthorIsAnAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		setRules := func(rows string) {
@@ -272,6 +282,7 @@ func TestLostAuthorIsAnAlert(t *testing.T) {
 }
 
 func TestWindowsOfConfinedAuthorsAreNoAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.setRelatedRule("hq", "local", berlinAtHQ+"/devices/sim/**")
@@ -284,6 +295,7 @@ func TestWindowsOfConfinedAuthorsAreNoAlert(t *testing.T) {
 }
 
 func TestRuleWithoutAMessageRaisesAnAlertWithOne(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/rules/guesses", "rule", `when=message == "wrong password"`, "by=source", "count=2", "log=alert")

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server"
@@ -34,9 +35,8 @@ links:
 func withSmallDisk(t *testing.T, f func(n *alertNetwork, filler string)) {
 	disk := filepath.Join(t.TempDir(), "berlin")
 	noError(t, os.Mkdir(disk, 0o700))
-	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=128m,mode=700"); err != nil {
-		t.Skipf("a small disk needs root: %v", err)
-	}
+	needs.Root(t)
+	noError(t, syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=128m,mode=700"))
 	defer func() { noError(t, syscall.Unmount(disk, syscall.MNT_DETACH)) }()
 
 	drivers, err := server.CheckingDrivers()
@@ -67,6 +67,7 @@ func (n *alertNetwork) statusOfBerlin(place string) string {
 }
 
 func TestHeavyNodeThatCannotStoreAlertsIsReportedAbove(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	r, own := newTold(t), newTold(t)
 	withSmallDisk(t, func(n *alertNetwork, filler string) {

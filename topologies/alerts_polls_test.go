@@ -3,9 +3,12 @@ package topologies
 import (
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func TestOneFailedPollRaisesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		deadFor := func(d time.Duration, alerts ...string) {
@@ -24,6 +27,7 @@ func TestOneFailedPollRaisesNothing(t *testing.T) {
 }
 
 func TestLimitOnADuration(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, _ *rack) {
 		const definition = "/sites/berlin/alerts/fast"

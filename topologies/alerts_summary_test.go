@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 
@@ -126,6 +127,7 @@ func reportedSummary(s *apiv1.AlertSummary) (lines []string, counts map[string]i
 }
 
 func TestShiftSummaryMatchesWhatWasDone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		for _, node := range []string{"berlin", "hq"} {
@@ -174,6 +176,7 @@ func TestShiftSummaryMatchesWhatWasDone(t *testing.T) {
 }
 
 func TestShiftSummaryNamesWhatItLacks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "      /devices/hidden: {kind: simulator}", func(n *alertNetwork) {
 		ask := func(place, since string) *apiv1.AlertStats {
@@ -239,6 +242,7 @@ func TestShiftSummaryNamesWhatItLacks(t *testing.T) {
 }
 
 func TestMaintenanceIsCountedApart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "      /devices/other: {kind: simulator, poll_interval: 2s}", func(n *alertNetwork) {
 		expect := func(want string) {
@@ -291,6 +295,7 @@ func (n *alertNetwork) expectSites(what, want string) {
 }
 
 func TestMaintenanceMarksTheSiteThatItCovers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		window := func(place, paths string) {
@@ -312,6 +317,7 @@ func TestMaintenanceMarksTheSiteThatItCovers(t *testing.T) {
 }
 
 func TestShelvedAndQuietAlertsDoNotColourASiteInMaintenance(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		expect := func(what, want string) {
@@ -334,6 +340,7 @@ func TestShelvedAndQuietAlertsDoNotColourASiteInMaintenance(t *testing.T) {
 }
 
 func TestAlertOfACheckHasItsThresholds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.set("berlin", "/checks:notify", "false")

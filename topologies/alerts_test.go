@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 
 	"connectrpc.com/connect"
@@ -18,6 +19,7 @@ import (
 const setpoint = "/devices/sim:setpoint"
 
 func TestAlertAcrossTiers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.set("north", "/alerts/link-down:enabled", "false")
@@ -60,6 +62,7 @@ func TestAlertAcrossTiers(t *testing.T) {
 }
 
 func TestOldAcknowledgementLeavesNewOccurrenceAlone(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.set("north", "/alerts/link-down:enabled", "false")
@@ -82,6 +85,7 @@ func TestOldAcknowledgementLeavesNewOccurrenceAlone(t *testing.T) {
 // TestAlertsConverge cuts links and restarts nodes at random, while the input changes and users act
 // on every tier. With TRIALS=full it runs 100 seeds.
 func TestAlertsConverge(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	seeds := uint64(2)
 	if os.Getenv("TRIALS") == "full" {
@@ -163,6 +167,7 @@ func converge(n *alertNetwork, random *rand.Rand) {
 }
 
 func TestRootCauseIsOneAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	devices := "      /devices/gateway: {kind: simulator, poll_interval: 40s}\n"
 	for i := range 498 {
@@ -204,6 +209,7 @@ func TestRootCauseIsOneAlert(t *testing.T) {
 }
 
 func TestAlertsOnlyExport(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.defineHot("berlin")
@@ -228,6 +234,7 @@ func TestAlertsOnlyExport(t *testing.T) {
 }
 
 func TestHiddenDevicesHaveHiddenAlerts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "      /devices/hidden: {kind: simulator}", func(n *alertNetwork) {
 		n.defineHot("berlin", "message={name}")
@@ -257,6 +264,7 @@ func TestHiddenDevicesHaveHiddenAlerts(t *testing.T) {
 }
 
 func TestAlertsOnEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/alerts/door", "alert", "log=event", `when=message == "open"`, `clear=message == "shut"`, "message={source} is open", "close_after=0s")
@@ -279,6 +287,7 @@ func TestAlertsOnEvents(t *testing.T) {
 }
 
 func TestAlertsOnMountedAndMissingData(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("hq", "/alerts/hot", "alert", "watch=/**/devices/*:set*", "when=value > 80", "message={node} is hot", "delay=3s")
@@ -299,6 +308,7 @@ func TestAlertsOnMountedAndMissingData(t *testing.T) {
 }
 
 func TestShelvingAndMaintenance(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.defineHot("berlin", "on_raise=set {path}:setpoint 0")
@@ -324,6 +334,7 @@ func TestShelvingAndMaintenance(t *testing.T) {
 }
 
 func TestDefinitionsHaveTheRightsOfTheirAuthor(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "      /devices/hidden: {kind: simulator}", func(n *alertNetwork) {
 		n.defineHot("carol@berlin", "on_raise=set {path}:setpoint 78")
@@ -358,6 +369,7 @@ func TestDefinitionsHaveTheRightsOfTheirAuthor(t *testing.T) {
 }
 
 func TestAlertStream(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.defineHot("berlin")

@@ -10,6 +10,7 @@ import (
 
 	bacnetsim "banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -37,6 +38,7 @@ func answerNothing(bacnetsim.Request, func() *wire.APDU) *wire.APDU { return nil
 // TestHeavyClusterMeetsBACnetObligations keeps the device silent until the leader is dead, so that only
 // the next one can end the override and deliver the acknowledgement.
 func TestHeavyClusterMeetsBACnetObligations(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	d := bacnetsim.NewDevice(1, "AHU", bacnetsim.Options{})
 	damper := d.Add(wire.AnalogOutput.Instance(1), "Damper", bacnetsim.Commandable(wire.Real(20)))
@@ -70,6 +72,7 @@ func TestHeavyClusterMeetsBACnetObligations(t *testing.T) {
 
 // TestHeavyTrendLogsFillGaps logs values during each outage that the sensor never shows to the node.
 func TestHeavyTrendLogsFillGaps(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const address = "/devices/ahu/analog-input-1:value"
 	d := bacnetsim.NewDevice(1, "AHU", bacnetsim.Options{})

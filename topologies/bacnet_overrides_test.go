@@ -8,6 +8,7 @@ import (
 
 	bacnetsim "banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -17,6 +18,7 @@ const pumpAtHQ = ahuAtHQ + "/binary-output-1"
 
 // TestHeavyBACnetOverridesFromTwoTiersUp runs against an independent implementation of the protocol.
 func TestHeavyBACnetOverridesFromTwoTiersUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	_, port, _ := strings.Cut(porttest.ReserveUDP(t), ":")
 	b := &bacnetTrial{clusterTrial: upClusters(t, bacnetTiers), port: port}
@@ -100,6 +102,7 @@ func (c *clusterTrial) alertSaying(text string) (id string) {
 
 // TestHeavyClusterPutsBackABACnetValue also shows that a leader knows which values its predecessor has set.
 func TestHeavyClusterPutsBackABACnetValue(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const path = "/devices/ahu/analog-output-1"
 	d := bacnetsim.NewDevice(1, "AHU", bacnetsim.Options{})

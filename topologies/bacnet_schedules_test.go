@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -13,6 +14,7 @@ const scheduleAtHQ = ahuAtHQ + "/schedule-1"
 
 // TestHeavyBACnetSchedulesFromTwoTiersUp changes a week and a default in an independent implementation.
 func TestHeavyBACnetSchedulesFromTwoTiersUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	address := porttest.ReserveUDP(t)
 	_, port, _ := strings.Cut(address, ":")

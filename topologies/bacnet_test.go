@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/devices/devicetest"
 	"banyan/durable"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -58,6 +58,7 @@ type bacnetTrial struct {
 
 // TestHeavyBACnetFromTwoTiersUp runs the driver against an independent implementation of the protocol.
 func TestHeavyBACnetFromTwoTiersUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	_, port, _ := strings.Cut(porttest.ReserveUDP(t), ":")
 	b := &bacnetTrial{clusterTrial: upClusters(t, bacnetTiers), port: port}
@@ -196,7 +197,7 @@ func (b *bacnetTrial) endsOverrides() {
 func (b *bacnetTrial) startDevice() { b.startScript("device.js") }
 
 func (b *bacnetTrial) startScript(name string) {
-	device := exec.CommandContext(b.Context(), devicetest.Program(b.T, "node", "nodejs"), "testdata/bacnet/"+name, b.port)
+	device := exec.CommandContext(b.Context(), needs.Program(b.T, "node"), "testdata/bacnet/"+name, b.port)
 	device.Stderr = os.Stderr
 	b.commands, _ = device.StdinPipe()
 	out, _ := device.StdoutPipe()

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/seedtest"
 	"banyan/internal/waittest"
@@ -215,6 +216,7 @@ func checkBrokerUnderKills(c *clusterTrial, listen string, hosts []string, kills
 }
 
 func TestHeavyBrokerSurvivesKills(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upWithToken(t, "{}")
 	checkBrokerUnderKills(c, "127.0.0.1", []string{"127.0.0.1"}, trialSize(t, "BROKER_KILLS", 50), func() {
@@ -224,6 +226,7 @@ func TestHeavyBrokerSurvivesKills(t *testing.T) {
 }
 
 func TestHeavyBrokerSurvivesFailovers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upWithToken(t, "{members: 3}")
 	hosts := []string{machineOf(0), machineOf(1), machineOf(2)}

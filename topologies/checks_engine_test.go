@@ -5,11 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 )
 
 func TestHeavyLevelsOfACheckAreOneAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.expectChecks("hq", "heat", "a ok 60 80 default", "b ok 60 100 default, device")
@@ -43,6 +45,7 @@ func TestHeavyLevelsOfACheckAreOneAlert(t *testing.T) {
 }
 
 func TestHeavyCheckIsResolvedOnlyByRecovery(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		for reason, end := range map[string]func(){
@@ -62,6 +65,7 @@ func TestHeavyCheckIsResolvedOnlyByRecovery(t *testing.T) {
 }
 
 func TestHeavyDeadDeviceIsOnePageAndKeepsWhatWasLearned(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.expectChecks("hq", "link", "a ok - - default", "b unused - - default")
@@ -88,6 +92,7 @@ func TestHeavyDeadDeviceIsOnePageAndKeepsWhatWasLearned(t *testing.T) {
 }
 
 func TestHeavyMostSpecificOverrideApplies(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		apply := func(edit *apiv1.Edit) {
@@ -134,6 +139,7 @@ func TestHeavyMostSpecificOverrideApplies(t *testing.T) {
 }
 
 func TestHeavyChecksObeyTheRightsOfEveryTier(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "operate", func(n *alertNetwork, _ *rack) {
 		n.expectChecks("partial@hq", "heat", "a ok 60 80 default")
@@ -148,6 +154,7 @@ func TestHeavyChecksObeyTheRightsOfEveryTier(t *testing.T) {
 }
 
 func TestHeavyQuietChecksAndOlderBuiltinsGiveOneAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.set("berlin", "/checks:notify", "false")
@@ -169,6 +176,7 @@ func TestHeavyQuietChecksAndOlderBuiltinsGiveOneAlert(t *testing.T) {
 }
 
 func TestHeavyHealthyChecksCommitNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "view", func(n *alertNetwork, r *rack) {
 		commits := func() string {
@@ -191,6 +199,7 @@ func TestHeavyHealthyChecksCommitNothing(t *testing.T) {
 }
 
 func TestHeavyDefinitionsHaveLevelsAndNoticeMistakes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "view", func(n *alertNetwork, r *rack) {
 		const slots = "watch=/devices/*/slots/*:"
@@ -229,6 +238,7 @@ func TestHeavyDefinitionsHaveLevelsAndNoticeMistakes(t *testing.T) {
 }
 
 func TestHeavyQueriesHaveLevels(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "view", func(n *alertNetwork, r *rack) {
 		n.create("berlin", "/alerts/warm", "alert", "query=max(heat)", "every=2s", "warning_at=30", "critical_at=40", "hysteresis=2", "close_after=0s", "message={value}")

@@ -3,10 +3,13 @@ package topologies
 import (
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // A device that restarts lists its ports late. One that then is down has failed, and is not unused.
 func TestHeavyWhatWasLearnedOutlastsItsRow(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.expectChecks("hq", "link", "a ok - - default", "b unused - - default")
@@ -21,6 +24,7 @@ func TestHeavyWhatWasLearnedOutlastsItsRow(t *testing.T) {
 }
 
 func TestHeavyCountThatBeginsAnewResolvesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		r.put("a", rackRow{"up", 20, 500})
@@ -34,6 +38,7 @@ func TestHeavyCountThatBeginsAnewResolvesNothing(t *testing.T) {
 }
 
 func TestHeavyPortsMayComeUpLateAfterABoot(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		booted := time.Now()

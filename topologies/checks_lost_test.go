@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 const lostParts = "r1: 1 watched part is gone or unreadable "
 
 func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		lose         func(*rack)
@@ -60,6 +62,7 @@ func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 }
 
 func TestHeavyFurtherLossIsNotifiedAgain(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.mustCallChecks("hq", "set", "check=part-lost", "delay=1m")
@@ -80,6 +83,7 @@ func TestHeavyFurtherLossIsNotifiedAgain(t *testing.T) {
 }
 
 func TestHeavyHiddenPartStaysHiddenWhenItIsLost(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		r.change(func() { delete(r.rows, "b") })
@@ -95,6 +99,7 @@ func TestHeavyHiddenPartStaysHiddenWhenItIsLost(t *testing.T) {
 }
 
 func TestHeavyRenamedPartIsNotLost(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.mustCallChecks("hq", "set", "check=part-lost", "delay=10s")
@@ -113,6 +118,7 @@ func TestHeavyRenamedPartIsNotLost(t *testing.T) {
 }
 
 func TestHeavyAlertOutlastsItsPart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		r.put("a", rackRow{"up", 70, 0})
@@ -142,6 +148,7 @@ func TestHeavyAlertOutlastsItsPart(t *testing.T) {
 }
 
 func TestHeavyIntendedSilenceIsNoLoss(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.mustCallChecks("hq", "set", "check=part-lost", "delay=10s")
@@ -167,6 +174,7 @@ func TestHeavyIntendedSilenceIsNoLoss(t *testing.T) {
 }
 
 func TestHeavyPeakIsExpectedUntilAccepted(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		at := func(speed float64) { r.change(func() { r.speeds = map[string]float64{"p": speed} }) }
@@ -186,6 +194,7 @@ func TestHeavyPeakIsExpectedUntilAccepted(t *testing.T) {
 }
 
 func TestHeavyNewChecksNotifyOnlyOnceAllowed(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.set("berlin", "/checks:notify_new", "false")
@@ -204,6 +213,7 @@ func TestHeavyNewChecksNotifyOnlyOnceAllowed(t *testing.T) {
 }
 
 func TestHeavyOverridesSelectRowsAndSetTheSeverity(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		r.put("b", rackRow{"up", 20, 100})

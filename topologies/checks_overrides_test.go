@@ -3,9 +3,12 @@ package topologies
 import (
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 func TestHeavyOverrideIsJudgedOnlyByTheRowsThatItDecides(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, _ *rack) {
 		for _, slot := range []string{"a", "b"} {

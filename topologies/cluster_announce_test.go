@@ -6,11 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
 
 func TestHeavyClustersKeepAnAnnouncedAddress(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: announce

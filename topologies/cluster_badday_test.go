@@ -19,6 +19,7 @@ import (
 
 	"banyan/failover"
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -79,6 +80,7 @@ func (c *clusterTrial) setThrough(index int) {
 
 // It runs alone, because this process serves the disks.
 func TestHeavyClusterIsLinearizableOnBadDisks(t *testing.T) {
+	needs.Time(t)
 	c := upClusters(t, registerNetwork)
 	c.shortenLogs()
 	disks := c.troubledDisks()
@@ -218,6 +220,7 @@ func (c *clusterTrial) closes(alert openAlert) {
 }
 
 func TestHeavyClusterAgreesOrReportsAfterARevert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, threeMembers)
 	c.mayDiverge = true
@@ -291,6 +294,7 @@ func (c *clusterTrial) answers(client *Client, path string, status int, text str
 }
 
 func TestHeavyClusterWithoutALeaderSaysSo(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, threeMembers)
 	c.whole("hq")
@@ -317,6 +321,7 @@ func TestHeavyClusterWithoutALeaderSaysSo(t *testing.T) {
 }
 
 func TestHeavySingleNodeWithAHungDiskIsUnhealthy(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: one\nnodes:\n  hq: {}\n")
 	client := c.clientAt("hq", 0)

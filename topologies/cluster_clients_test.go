@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -45,6 +46,7 @@ func (c *clusterTrial) create(node, path, kind string, settings map[string]model
 }
 
 func TestHeavyClusterOfFiveSurvivesTwoFailures(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, strings.Replace(threeMembers, "members: 3", "members: 5", 1))
 	done := c.keepWriting("hq", 10, 30*time.Millisecond)
@@ -90,6 +92,7 @@ func (c *clusterTrial) sendsSyslog(address, text string) {
 }
 
 func TestHeavyClusterRunsLocalDevices(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: local\nnodes:\n  hq: {members: 3, devices: {/devices/machine: {kind: host, poll_interval: 1s, member: m2}}}\n")
 	drawn, err := drawAddresses(2)
@@ -130,6 +133,7 @@ func TestHeavyClusterRunsLocalDevices(t *testing.T) {
 }
 
 func TestHeavyClusterTellsPeersItsMembers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: moves
@@ -167,6 +171,7 @@ links:
 }
 
 func TestHeavyClusterDeliversPendingNotifications(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var open atomic.Bool
 	var refused, delivered atomic.Pointer[string] // the ID of the alert
@@ -212,6 +217,7 @@ func TestHeavyClusterDeliversPendingNotifications(t *testing.T) {
 }
 
 func TestHeavyClusterIsUpgradedInAnyOrder(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: upgrade\nnodes:\n  hq: {members: 3}\n")
 	run := func(version string, members ...int) {

@@ -14,6 +14,7 @@ import (
 	"banyan/backup"
 	"banyan/failover"
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -75,6 +76,8 @@ func (c *clusterTrial) goesOn(done *confirmations, events int64) {
 
 // The tests with simulated disks run alone, because this process serves the disks.
 func TestHeavyClusterSurvivesPowerCuts(t *testing.T) {
+	needs.Time(t)
+	needs.Root(t)
 	c := upClusters(t, threeMembers)
 	c.shortenLogs()
 	disks := c.moveToDisks()
@@ -106,6 +109,7 @@ func TestHeavyClusterSurvivesPowerCuts(t *testing.T) {
 }
 
 func TestHeavyClusterWithAFullDisk(t *testing.T) {
+	needs.Time(t)
 	c := upClusters(t, threeMembers)
 	disks := c.moveToDisks()
 	full := c.whole("hq")
@@ -133,6 +137,7 @@ func TestHeavyClusterWithAFullDisk(t *testing.T) {
 }
 
 func TestHeavyClusterMemberCatchesUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const eventBytes, batch = 16 << 10, 64 // 1 MiB that cannot be compressed
 	c, megabytes := upClusters(t, threeMembers), trialSize(t, "CLUSTER_MEGABYTES", 48)
@@ -175,6 +180,7 @@ func TestHeavyClusterMemberCatchesUp(t *testing.T) {
 }
 
 func TestHeavyClusterIsRestoredFromABackup(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: restore

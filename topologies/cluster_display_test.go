@@ -3,11 +3,13 @@ package topologies
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
 
 func TestHeavyClusterKeepsDisplays(t *testing.T) {
+	needs.Time(t)
 	c := upClusters(t, "network: displays\nnodes:\n  hq: {members: 3}\n")
 	leader, tokens := c.whole("hq"), map[string]string{}
 	for _, path := range []string{"/displays/kept", "/displays/revoked"} {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 type pastSample struct {
@@ -60,6 +62,7 @@ func checkPast(times, earlier []time.Time, gaps []pastGap) error {
 // The leader is killed while it records, CLUSTER_HISTORY_KILLS times. Then a member loses its
 // history.db, and has to answer for the whole time.
 func TestHeavyHistorySurvivesKilledLeaders(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: killed
@@ -134,6 +137,7 @@ func (c *clusterTrial) warningsOf(client *Client, query string) (string, error) 
 }
 
 func TestHeavyClusterThatLosesAllHistoryNamesTheGap(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: emptied

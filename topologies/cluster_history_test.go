@@ -8,10 +8,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // The history of a cluster spans its failover, and so does the copy at hq, which outlives the cluster.
 func TestHeavyClusterHistoryAcrossAFailover(t *testing.T) {
+	needs.Time(t)
 	c := upClusters(t, `
 network: history
 nodes:

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
 
 // TestHeavyClusterKeepsIncidents repeats each note after killing the leader that confirmed it.
 func TestHeavyClusterKeepsIncidents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: incidents\nnodes: {hq: {members: 3}}")
 	c.create("hq", "/devices/pump", "simulator", nil)

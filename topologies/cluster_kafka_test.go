@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -15,6 +16,7 @@ import (
 
 // TestHeavyClusterConsumesKafkaOnce kills leaders that have stored a record but not committed it.
 func TestHeavyClusterConsumesKafkaOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: kafka\nnodes: {hq: {members: 3}}")
 	broker, err := kfake.NewCluster(kfake.SeedTopics(1, "logs"))

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -136,6 +137,7 @@ nodes:
 `
 
 func TestHeavyClusterIsLinearizable(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, registerNetwork)
 	c.shortenLogs()
@@ -145,6 +147,7 @@ func TestHeavyClusterIsLinearizable(t *testing.T) {
 // TestHeavyClusterConfirmsAfterTheQuorum is the short form, which the injected bug
 // confirm-before-quorum must turn red.
 func TestHeavyClusterConfirmsAfterTheQuorum(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, registerNetwork)
 	c.checkLinearizable([]func(int){c.partition(true, false)}, 5*time.Second)

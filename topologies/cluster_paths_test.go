@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/failover"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -45,6 +46,7 @@ func (c *clusterTrial) metricsAt(client *Client) (string, error) {
 }
 
 func TestHeavyClusterReportsMissingPaths(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, threeMembers)
 	c.transfer("hq", 0)
@@ -65,6 +67,7 @@ func TestHeavyClusterReportsMissingPaths(t *testing.T) {
 }
 
 func TestHeavyClusterProbeLeavesAMemberThatIsCutOff(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: minority

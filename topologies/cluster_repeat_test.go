@@ -10,12 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
 
 // TestHeavyClusterRepeatsAnInterruptedPut kills the leader before and after the put's own commit.
 func TestHeavyClusterRepeatsAnInterruptedPut(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: puts\nnodes:\n  hq: {members: 3, contexts: {/queues/jobs: {kind: queue}}}\n")
 	c.must(os.MkdirAll(filepath.Join(c.n.Dir(), "crash"), 0o700))
@@ -39,6 +41,7 @@ func TestHeavyClusterRepeatsAnInterruptedPut(t *testing.T) {
 // TestHeavyClusterMarksLostDatagrams sends numbered datagrams through a failover. Each must be
 // stored or lie within the gap.
 func TestHeavyClusterMarksLostDatagrams(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: datagrams\nnodes:\n  hq: {members: 3}\n")
 	drawn, err := drawAddresses(1)

@@ -8,11 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server"
 )
 
 func TestHeavyClusterResetsALostPassword(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: reset\nnodes:\n  hq: {members: 3}\n")
 	reset := func(member int, user, password string) (server.ResetOutcome, error) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -45,6 +46,7 @@ func (c *clusterTrial) has(node, path string) (there bool) {
 // TestHeavyClusterHandsOverAndRetires kills the leader of hq at several steps of a handover, repairs
 // that as the manual says, and then retires the old site.
 func TestHeavyClusterHandsOverAndRetires(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: handover

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -144,6 +145,7 @@ func (c *clusterTrial) copied(text string) {
 }
 
 func TestHeavyClusterSurvivesLeaderKills(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: kills
@@ -302,6 +304,7 @@ func (c *clusterTrial) endedSession() *Client {
 }
 
 func TestHeavyClustersCopyEachEventOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: copies
@@ -336,6 +339,7 @@ links:
 }
 
 func TestHeavyClusterCrashesWhileReplacing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: crashes\nnodes:\n  hq: {members: 3, devices: {/devices/sim: {kind: simulator}}}\n")
 	c.shortenLogs()

@@ -4,11 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestContexts applies several versions of a file to one node.
 func TestContexts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := simulate(t, "network: n\nnodes: {hq: {}}")
 	defer s.Close()

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 	"banyan/rest"
@@ -195,6 +196,7 @@ func (r *randomNetwork) compare(n *alertNetwork, viewer string, report *rest.Cov
 // TestHeavyCoverageForetellsRealFaults: with full exports a report names exactly the receivers that
 // faults then reach. With narrow exports or rights it names no others, and says that it is partial.
 func TestHeavyCoverageForetellsRealFaults(t *testing.T) {
+	needs.Time(t)
 	seed := seedtest.Seed(t)
 	for round := range uint64(6) {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {

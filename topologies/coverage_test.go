@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/rest"
 )
@@ -33,6 +34,7 @@ func (n *alertNetwork) expectHoles(place, path, aspect, want string) {
 }
 
 func TestCoverageOfHistoryAndValues(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "      /devices/hidden: {kind: simulator, points: 1}", func(n *alertNetwork) {
 		const warning = "history has no complete copy at berlin"
@@ -90,6 +92,7 @@ users:
 `
 
 func TestCoverageOfASiteInTwoRegions(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	in := newTopicInbox(t)
 	inNetworkOf(t, coverageDiamond, func(n *alertNetwork) {
@@ -126,6 +129,7 @@ func TestCoverageOfASiteInTwoRegions(t *testing.T) {
 }
 
 func TestCoverageShowsAComingGapInARota(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	in := newTopicInbox(t)
 	inNetworkOf(t, coverageDiamond, func(n *alertNetwork) {
@@ -141,6 +145,7 @@ func TestCoverageShowsAComingGapInARota(t *testing.T) {
 }
 
 func TestCoverageCountsNothingThatCannotPage(t *testing.T) {
+	needs.Time(t)
 	listening := newTopicInbox(t).Listener.Addr().String()
 	paging(t, "", nil, func(n *alertNetwork, _ *toldReceiver) {
 		n.create("berlin", "/maintenance/work", "maintenance", "paths=/devices/sim", inMinutes(60))

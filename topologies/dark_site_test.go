@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -116,6 +117,7 @@ func (n *alertNetwork) defineRule(name, query string) {
 const berlinIsDown = "the link to berlin is down"
 
 func TestDarkSiteHoldsBackOnlyTheSeriesThatDependOnIt(t *testing.T) {
+	needs.Time(t)
 	inDarkSites(t, func(n *alertNetwork) {
 		n.record("hq", "chain", "r:site = "+loadBySite, "r:job = sum by (job) (r:site)", "r:all = sum(r:job)", "r:direct = sum(load)",
 			"r:top = topk by (job) (1, r:site + (r:site{site='berlin'} or r:site * 0))", "r:share = r:site / on (job) group_left r:job",
@@ -169,6 +171,7 @@ func (n *alertNetwork) expectQualities(want map[string]string) {
 
 // TestRegionHoldsBackItsSeriesForTheTierAbove: hq reads only what north has recorded, and north answers.
 func TestRegionHoldsBackItsSeriesForTheTierAbove(t *testing.T) {
+	needs.Time(t)
 	inDarkSites(t, func(n *alertNetwork) {
 		n.record("north", "sites", "r:site = "+loadBySite)
 		time.Sleep(10 * time.Second)
@@ -190,6 +193,7 @@ func TestRegionHoldsBackItsSeriesForTheTierAbove(t *testing.T) {
 }
 
 func TestAlertsOfOtherSitesFireAndResolveWhileOneIsDown(t *testing.T) {
+	needs.Time(t)
 	for name, outage := range map[string]func(n *alertNetwork) []string{
 		"site":   func(n *alertNetwork) []string { n.Cut("berlin", "north"); return []string{berlinIsDown} },
 		"device": func(n *alertNetwork) []string { n.breakLoad("berlin"); return nil },
@@ -227,6 +231,7 @@ func TestAlertsOfOtherSitesFireAndResolveWhileOneIsDown(t *testing.T) {
 
 // TestTotalWithoutAFailedDeviceIsMarkedAndStillAlerts, also at the tier above the rule.
 func TestTotalWithoutAFailedDeviceIsMarkedAndStillAlerts(t *testing.T) {
+	needs.Time(t)
 	inDarkSites(t, func(n *alertNetwork) {
 		n.record("north", "sites", "r:site = "+loadBySite)
 		time.Sleep(10 * time.Second)
@@ -245,6 +250,7 @@ func TestTotalWithoutAFailedDeviceIsMarkedAndStillAlerts(t *testing.T) {
 }
 
 func TestAbsenceOfADarkSiteHasItsLinkAsRootCause(t *testing.T) {
+	needs.Time(t)
 	inDarkSites(t, func(n *alertNetwork) {
 		n.record("hq", "sites", "r:site = "+loadBySite)
 		time.Sleep(10 * time.Second)
@@ -277,6 +283,7 @@ func TestAbsenceOfADarkSiteHasItsLinkAsRootCause(t *testing.T) {
 // TestOutageWithAbsentSeriesIsOneNotification, also when the site returns before its series do, and
 // however rarely the query runs.
 func TestOutageWithAbsentSeriesIsOneNotification(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", nil, func(n *alertNetwork, r *toldReceiver) {
 		n.create("berlin", "/devices/app", "push", "stale_after=30s", "offline_after=1h")
 		n.setLoad("berlin", "1")
@@ -299,6 +306,7 @@ func TestOutageWithAbsentSeriesIsOneNotification(t *testing.T) {
 }
 
 func TestAbsenceOfADeadDeviceHasItAsRootCause(t *testing.T) {
+	needs.Time(t)
 	inDarkSites(t, func(n *alertNetwork) {
 		n.set("oslo", "/alerts/device-down:message", "{name} is down")
 		n.create("oslo", "/devices/tank", "push", "stale_after=20s", "offline_after=20s", "poll_interval=2s", "timeout=1s")
@@ -313,6 +321,7 @@ func TestAbsenceOfADeadDeviceHasItAsRootCause(t *testing.T) {
 
 // TestModelOfGoodInputsWaitsForThemAfterARestart, and then goes on without a site that stays away.
 func TestModelOfGoodInputsWaitsForThemAfterARestart(t *testing.T) {
+	needs.Time(t)
 	inDarkSites(t, func(n *alertNetwork) {
 		n.create("hq", "/models/formulas", "model", `formulas=all = sum(good("/**/devices/app/values:load"))`)
 		n.create("hq", "/alerts/q-low", "alert", "watch=/models/formulas:all", "when=value < 25")

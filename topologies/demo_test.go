@@ -17,6 +17,7 @@ import (
 	"time"
 	"unsafe"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -84,6 +85,7 @@ func checkFurnished(t *testing.T, temporary string) error {
 // TestDemo: the city shows its sites, moving values and a sign-in link, and its first incident
 // becomes an alert at hq.
 func TestDemo(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cmd, temporary := demo(t, nil)
 	cmd.Args[1] = "long-demo"
@@ -127,6 +129,7 @@ func TestDemo(t *testing.T) {
 
 // TestDemoOfAFile: without a terminal it shows five refreshes in which both probes' values move, and ends well.
 func TestDemoOfAFile(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it expects fresh values in each of five frames.
 	cmd, temporary := demo(t, nil)
 	cmd.Args[2] = "three-tier.yaml"
@@ -161,6 +164,7 @@ func TestDemoOfAFile(t *testing.T) {
 
 // TestDemoTerminal: on a terminal it is redrawn until somebody ends it, by whatever means.
 func TestDemoTerminal(t *testing.T) {
+	needs.Time(t)
 	for _, end := range []struct {
 		name string
 		do   func(cmd *exec.Cmd, terminal *os.File) error
@@ -212,6 +216,7 @@ func TestDemoTerminal(t *testing.T) {
 
 // TestDemoEarlyEnd: it is ended while it starts.
 func TestDemoEarlyEnd(t *testing.T) {
+	needs.Time(t)
 	for _, after := range []time.Duration{50 * time.Millisecond, 200 * time.Millisecond, 500 * time.Millisecond} {
 		t.Run(after.String(), func(t *testing.T) {
 			t.Parallel()
@@ -234,6 +239,7 @@ func TestDemoEarlyEnd(t *testing.T) {
 
 // TestDemoReaderLeaves: `banyan demo | head -3` cleans up as well.
 func TestDemoReaderLeaves(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cmd, temporary := demo(t, nil)
 	out, err := cmd.StdoutPipe()

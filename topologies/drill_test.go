@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 )
@@ -34,6 +35,7 @@ func (n *alertNetwork) drill() string {
 }
 
 func TestDrillTakesTheRoutesAndDoesNothingElse(t *testing.T) {
+	needs.Time(t)
 	site := newTold(t)
 	paging(t, "", ofDeadDevices, func(n *alertNetwork, r *toldReceiver) {
 		n.create("berlin", "/channels/horn", "webhook", "url="+site.URL)
@@ -97,6 +99,7 @@ BERLIN/routes/local notified
 }
 
 func TestDrillEndsByItself(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", ofDeadDevices, func(n *alertNetwork, r *toldReceiver) {
 		for _, hindrance := range []func(){func() { n.restart("berlin") }, func() { n.restart("hq") }, func() { n.Cut("berlin", "north") }} {
 			id := n.drill()
@@ -112,6 +115,7 @@ func TestDrillEndsByItself(t *testing.T) {
 }
 
 func TestDrillSuppressesNothing(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"group_interval=10m"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/alerts/device-down:message", "{name} is down")
 		id := n.drill()
@@ -127,6 +131,7 @@ func TestDrillSuppressesNothing(t *testing.T) {
 }
 
 func TestDrillIsRefusedWithItsCause(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", ofDeadDevices, func(n *alertNetwork, r *toldReceiver) {
 		refused := func(place, device, length, want string) {
 			n.Helper()
@@ -166,6 +171,7 @@ func TestDrillIsRefusedWithItsCause(t *testing.T) {
 }
 
 func TestDrillSaysThatRoutesMayBeHidden(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", ofDeadDevices, func(n *alertNetwork, r *toldReceiver) {
 		id := n.drill()
 		r.expect(n, 5*time.Second, drillRaised)

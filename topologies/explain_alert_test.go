@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 
 	"connectrpc.com/connect"
@@ -78,6 +79,7 @@ func (n *alertNetwork) hideFrom(user string, paths ...string) {
 }
 
 func TestExplainAlertOnAllTiers(t *testing.T) {
+	needs.Time(t)
 	broken := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Connection", "close")
 		w.WriteHeader(http.StatusServiceUnavailable)
@@ -137,6 +139,7 @@ BERLIN/routes/local failing
 }
 
 func TestExplainAlertTheMorningAfter(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"definitions=/**/hot"}, func(n *alertNetwork, r *toldReceiver) {
 		n.create("hq", "/routes/critical", "route", "channel=/channels/ops", "severity=critical")
 		n.create("berlin", "/channels/horn", "webhook", "url="+r.URL)
@@ -172,6 +175,7 @@ BERLIN/routes/day skipped the route was off duty until it ended
 }
 
 func TestExplainAlertBehindARootCause(t *testing.T) {
+	needs.Time(t)
 	const devices = "      /devices/hidden: {kind: simulator, poll_interval: 2s}\n      /devices/pump: {kind: simulator, poll_interval: 2s, parent: /devices/hidden}"
 	paging(t, devices, []string{"schedule=04:00-05:00", "timezone=UTC"}, func(n *alertNetwork, _ *toldReceiver) {
 		n.set("berlin", "/alerts/device-down:message", "{name} is down")
@@ -194,6 +198,7 @@ func TestExplainAlertBehindARootCause(t *testing.T) {
 }
 
 func TestExplainAlertThatNoRouteTakes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		id := n.raiseHot()
@@ -209,6 +214,7 @@ func TestExplainAlertThatNoRouteTakes(t *testing.T) {
 }
 
 func TestExplainAlertThatWaitsForASummary(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", nil, func(n *alertNetwork, _ *toldReceiver) {
 		n.set("hq", "/channels/ops:preset", "slack")
 		n.Cut("berlin", "north")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/server"
 	"banyan/topologies/internal/refsite"
@@ -62,6 +63,8 @@ var defaultFaults = []defaultFault{
 // one alert and one mail at HQ, which name the site, the device and the part. Each clears on repair.
 // In real time the delays of the checks are overridden, and nothing else.
 func TestHeavyDefaultFaults(t *testing.T) {
+	needs.Time(t)
+	needs.Root(t)
 	t.Parallel()
 	t.Run("generated devices", func(t *testing.T) {
 		t.Parallel()

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -62,6 +63,7 @@ func stateAt(t *testing.T, s *Simulation, node, path string) string {
 
 // TestGraph: each context comes on every way that leads to it, once, and is one and the same; nothing comes back to its owner.
 func TestGraph(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inGraph(t, func(s *Simulation) {
 		for node, paths := range map[string][]string{
@@ -121,6 +123,7 @@ func TestGraph(t *testing.T) {
 // TestWithdrawalReachesEveryTier: what an owner takes back from one way is gone from all that lies behind it, at once while they are linked, at the next
 // contact otherwise; on the other way it stays.
 func TestWithdrawalReachesEveryTier(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inGraph(t, func(s *Simulation) {
 		set := func(node, address, text string) {

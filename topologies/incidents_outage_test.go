@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"banyan/internal/desktest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )
 
 func TestHeavyPowerCutIsOneIncident(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		tiers []string

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -18,6 +19,7 @@ func inPagedIncidents(t *testing.T, filter string, f func(*alertNetwork, *toldRe
 }
 
 func TestIncidentPagesByItsOwnSeverity(t *testing.T) {
+	needs.Time(t)
 	inPagedIncidents(t, "severity=critical", func(n *alertNetwork, r *toldReceiver) {
 		const known = "berlin pump is wet [admin@hq]"
 		pump := n.flood("berlin", "pump")
@@ -47,6 +49,7 @@ func TestIncidentPagesByItsOwnSeverity(t *testing.T) {
 }
 
 func TestIncidentPagesWhereItsAlertsDoNot(t *testing.T) {
+	needs.Time(t)
 	inPagedIncidents(t, "paths=/**/pump,/**/incidents/*", func(n *alertNetwork, r *toldReceiver) {
 		n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Routed", Alerts: []string{n.flood("berlin", "pump")}})
 		time.Sleep(30 * time.Second)
@@ -60,6 +63,7 @@ func TestIncidentPagesWhereItsAlertsDoNot(t *testing.T) {
 }
 
 func TestIncidentTakesBackAFaultThatReturns(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		id := n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Flood", Alerts: []string{n.flood("berlin", "pump")}})
 		n.drain("berlin", "pump")
@@ -75,6 +79,7 @@ func TestIncidentTakesBackAFaultThatReturns(t *testing.T) {
 }
 
 func TestAssigneeIsToldOnce(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/channels/push:title", "{{.Alert.Message}}")
 		id := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Gas"})
@@ -92,6 +97,7 @@ func TestAssigneeIsToldOnce(t *testing.T) {
 }
 
 func TestAnsweredCallIsRepeatedAsAReminder(t *testing.T) {
+	needs.Time(t)
 	inPagedIncidents(t, "severity=critical", func(n *alertNetwork, r *toldReceiver) {
 		const call = " incident escalated from berlin: Fire"
 		fire := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Fire", Severity: "critical"})

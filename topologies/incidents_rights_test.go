@@ -5,10 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestTimelineHidesWhatRightsHide(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		ids := map[string]string{}
 		for _, site := range []string{"berlin", "kiel"} {
@@ -45,6 +47,7 @@ func TestTimelineHidesWhatRightsHide(t *testing.T) {
 }
 
 func TestNothingOfOneSiteReachesAnother(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		ofBerlin, ofKiel := n.flood("berlin", "pump"), n.flood("kiel", "pump")
 		berlin := n.openIncident("local@hq", &apiv1.OpenIncidentRequest{Title: "Wet", Alerts: []string{ofBerlin}})
@@ -74,6 +77,7 @@ func TestNothingOfOneSiteReachesAnother(t *testing.T) {
 }
 
 func TestIncidentFollowsAMove(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		n.create("berlin", "/procedures/flood", "procedure", "steps=Stop it => set {path}:setpoint 7")
 		both := []string{n.flood("berlin", "pump"), n.flood("berlin", "vault")}

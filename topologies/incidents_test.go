@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 )
 
 func TestIncidentIsOneStoryAfterACut(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		pump, vault := n.flood("berlin", "pump"), n.flood("berlin", "vault")
 		id := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Flood", Alerts: []string{pump}})
@@ -44,6 +46,7 @@ func TestIncidentIsOneStoryAfterACut(t *testing.T) {
 }
 
 func TestIncidentsConverge(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	seeds, base := uint64(3), seedtest.Seed(t)
 	if os.Getenv("TRIALS") == "full" {
@@ -111,6 +114,7 @@ func convergeIncident(n *alertNetwork, random *rand.Rand) {
 }
 
 func TestRefusedNoteStaysWithItsWriter(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		id := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Flood"})
 		n.Cut("berlin", "north")
@@ -130,6 +134,7 @@ func TestRefusedNoteStaysWithItsWriter(t *testing.T) {
 }
 
 func TestPoliciesOpenOneIncidentAndResolveIt(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		n.create("berlin", "/incident-policies/all", "incident-policy", "group_by=site", "resolve_after=1m", "within=2m")
 		n.create("hq", "/incident-policies/all", "incident-policy", "title={site}")
@@ -161,6 +166,7 @@ func TestPoliciesOpenOneIncidentAndResolveIt(t *testing.T) {
 }
 
 func TestEscalationPagesTheTierAbove(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		const own, called = "incident: Gas [admin@berlin]", "incident escalated from berlin: Gas"
 		id := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Gas"})
@@ -184,6 +190,7 @@ func TestEscalationPagesTheTierAbove(t *testing.T) {
 }
 
 func TestOldAcknowledgementSilencesNoNewIncident(t *testing.T) {
+	needs.Time(t)
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		const known = "berlin pump is wet [admin@hq]"
 		pump := n.flood("berlin", "pump")
@@ -203,6 +210,7 @@ func TestOldAcknowledgementSilencesNoNewIncident(t *testing.T) {
 }
 
 func TestResolvedIncidentsExpire(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inNetworkOf(t, "network: one\nnodes: {hq: {}}", func(n *alertNetwork) {
 		n.set("hq", "/incidents:retention", "1h")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -13,6 +14,7 @@ import (
 // TestHeavyIoTCloud starts the file as processes. Tenants work through the front node, see only
 // their own, stay within quota and allow-list, and outlive the loss of another tenant's worker.
 func TestHeavyIoTCloud(t *testing.T) {
+	needs.Time(t)
 	ctx := t.Context()
 	n := up(t, Config{Dir: t.TempDir() + "/net", Command: command("serve")}, "iot-cloud.yaml")
 	client := func() *Client {

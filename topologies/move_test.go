@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 )
@@ -56,6 +57,7 @@ func (n *alertNetwork) openAlerts(place, prefix string) string {
 }
 
 func TestMovedSitePagesTheSamePerson(t *testing.T) {
+	needs.Time(t)
 	const moved = "/germany/north/sites/berlin"
 	paging(t, "", []string{"paths=" + berlinAtHQ}, func(n *alertNetwork, r *toldReceiver) {
 		n.defineHot("berlin")
@@ -96,6 +98,7 @@ rights hq /users/unlinked:rules none>view`
 }
 
 func TestUnreachableSiteMovesWithItsLastState(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		const moved = "/regions/north/east/berlin"
@@ -138,6 +141,7 @@ func TestUnreachableSiteMovesWithItsLastState(t *testing.T) {
 }
 
 func TestAlertsFollowAMovedDevice(t *testing.T) {
+	needs.Time(t)
 	const sim, pump = berlinAtHQ + "/devices/sim", berlinAtHQ + "/devices/hall/pump"
 	paging(t, "", []string{"paths=" + sim, "send_acknowledged=false"}, func(n *alertNetwork, r *toldReceiver) {
 		n.create("berlin", "/alerts/value", "alert", "watch=/devices/sim:updates", "when=settings.step > 80", "message=value")
@@ -175,6 +179,7 @@ rewritten berlin /regions/north/sites/berlin/alerts/value:watch /devices/sim>/de
 }
 
 func TestDeviceThatIsDownStaysAcknowledged(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "      /devices/child: {kind: simulator, parent: /devices/sim}", func(n *alertNetwork) {
 		n.set("berlin", "/devices/sim:fail_ratio", "1")
@@ -191,6 +196,7 @@ func TestDeviceThatIsDownStaysAcknowledged(t *testing.T) {
 }
 
 func TestMoveRewritesOnlyWhatTheCallerMayEdit(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.set("berlin", "/users/carol:rules", "pattern,right\n/alerts/hidden/**,none\n/alerts/locked/**,view\n/**,configure\n")
@@ -218,6 +224,7 @@ rewritten berlin /alerts/open:watch /devices/sim>/devices/pump`)
 // TestMoveReportShowsAConfinedUserNothingHidden: all that the user may not see has "secret" in its
 // name. It is hidden by the user's rules or by an export, on each of the three tiers.
 func TestMoveReportShowsAConfinedUserNothingHidden(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const hall, dock = berlinAtHQ + "/devices/hall", berlinAtHQ + "/devices/dock"
 	inAlertNetwork(t, "", func(n *alertNetwork) {
@@ -264,6 +271,7 @@ rewritten berlin /regions/north/sites/berlin/alerts/open:watch /devices/hall/pum
 
 // TestWhatLostItsContextsSaysSo: the move is made at the site, which cannot rewrite the tiers above.
 func TestWhatLostItsContextsSaysSo(t *testing.T) {
+	needs.Time(t)
 	const sim = berlinAtHQ + "/devices/sim"
 	paging(t, "", []string{"paths=" + sim}, func(n *alertNetwork, _ *toldReceiver) {
 		n.create("hq", "/routes/two", "route", "channel=/channels/ops", "paths=/links,"+sim)
@@ -293,6 +301,7 @@ func TestWhatLostItsContextsSaysSo(t *testing.T) {
 }
 
 func TestMovedSiteKeepsItsCopiedHistory(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("hq", "/history/sites", "history-copy", "paths=/regions/north/**")
@@ -317,6 +326,7 @@ func TestMovedSiteKeepsItsCopiedHistory(t *testing.T) {
 
 // TestNoControllerRefusesWhatAMoveRewrites: settings are checked while the site is at its old path.
 func TestNoControllerRefusesWhatAMoveRewrites(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		const sim = berlinAtHQ + "/devices/sim"

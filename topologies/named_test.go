@@ -6,12 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 const hiddenSimulator = "      /devices/hidden: {kind: simulator, poll_interval: 2s}"
 
 func TestHeavyIncidentIsHiddenWithItsDevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		n.create("berlin", "/rules/each", "rule", `when=message == "worn"`, "by=path", "message={path} wears")
@@ -50,6 +52,7 @@ func TestHeavyIncidentIsHiddenWithItsDevice(t *testing.T) {
 }
 
 func TestHeavyProblemNamesNoDevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		n.set("berlin", "/devices/hidden:setpoint", "2000")
@@ -70,6 +73,7 @@ func TestHeavyProblemNamesNoDevice(t *testing.T) {
 }
 
 func TestHeavyAuthorReadsOnlyExportedEvents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("hq", berlinAtHQ+"/alerts/echo", "alert", "log=event", `when=source == "pump"`, "by=message", "message={message}")

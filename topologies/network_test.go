@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -83,6 +84,7 @@ func runs(t *testing.T, n *Network) map[string]int {
 
 // TestNetwork is the life of a network: up, up again, one node stopped and started, changed, down.
 func TestNetwork(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, file := project(t, twoTiers)
 	n := up(t, cfg, file)
@@ -262,6 +264,7 @@ func changeFile(t *testing.T, n *Network, cfg Config, file string) {
 
 // TestDiesWithParent: however the program that started a network ends, no process of it is left. A detached one stays.
 func TestDiesWithParent(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "net")
 	write(t, dir+".yaml", "network: orphans\nnodes: {hq: {}, berlin: {}}\n")
@@ -298,6 +301,7 @@ func TestDiesWithParent(t *testing.T) {
 }
 
 func TestDetached(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, file := project(t, "network: detached\nnodes: {hq: {}}\n")
 	cfg.Detach = true
@@ -333,6 +337,7 @@ func TestDetached(t *testing.T) {
 
 // TestPortTaken: a port that somebody took while the node was away, and one that somebody takes in the very moment.
 func TestPortTaken(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var lines []string
 	cfg, file := project(t, twoTiers)
@@ -367,6 +372,7 @@ func TestPortTaken(t *testing.T) {
 
 // TestStartFails: what a node says before it gives up is in the error, and nothing is left running.
 func TestStartFails(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, file := project(t, twoTiers)
 	cfg.Command = command("fail")
@@ -383,6 +389,7 @@ func TestStartFails(t *testing.T) {
 
 // TestFixedPortTaken: a port that the file names is not exchanged for another.
 func TestFixedPortTaken(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	thief := listen(t, "127.0.0.1:0")
 	defer thief.Close()
@@ -395,6 +402,7 @@ func TestFixedPortTaken(t *testing.T) {
 
 // TestStubborn: what does not end by itself is killed, in time. What stands still is ended as well.
 func TestStubborn(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it has a time limit of a few seconds.
 	cfg, file := project(t, "network: stubborn\nnodes: {hq: {}, berlin: {}}\n")
 	cfg.Command = command("stubborn")
@@ -417,6 +425,7 @@ func TestStubborn(t *testing.T) {
 
 // TestNotOurs: a process that has got the number of one of ours is left alone.
 func TestNotOurs(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, file := project(t, "network: numbers\nnodes: {hq: {}}\n")
 	n := up(t, cfg, file)
@@ -442,6 +451,7 @@ func TestNotOurs(t *testing.T) {
 
 // TestTwoPrograms: only one changes a network at a time, and a directory is of one network.
 func TestTwoPrograms(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, file := project(t, "network: one\nnodes: {hq: {}}\n")
 	cfg.LockWithin = 20 * time.Millisecond
@@ -465,6 +475,7 @@ func TestTwoPrograms(t *testing.T) {
 
 // TestSideBySide: two networks of one file do not disturb each other.
 func TestSideBySide(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, file := project(t, twoTiers)
 	other, otherFile := project(t, twoTiers)
@@ -481,6 +492,7 @@ func TestSideBySide(t *testing.T) {
 
 // TestSilent: a node that stands still is named as such, and soon; the others' rows are as they are.
 func TestSilent(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: it has a time limit of a few seconds.
 	cfg, file := project(t, twoTiers)
 	n := up(t, cfg, file)

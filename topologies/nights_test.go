@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )
@@ -93,6 +94,7 @@ func (p *powerCut) bootSwitches() {
 }
 
 func TestHeavyPowerCutIsOneStory(t *testing.T) {
+	needs.Time(t)
 	inPowerCut(t, func(p *powerCut) {
 		time.Sleep(2 * time.Minute)
 		p.must(p.site.Inject("ups-01", refsite.BatteryLow))
@@ -111,6 +113,7 @@ func TestHeavyPowerCutIsOneStory(t *testing.T) {
 }
 
 func TestHeavyPowerCutThatTheProbeOutlasts(t *testing.T) {
+	needs.Time(t)
 	inPowerCut(t, func(p *powerCut) {
 		p.cutSwitches()
 		time.Sleep(6 * time.Minute)
@@ -159,6 +162,7 @@ func (r *toldReceiver) count(prefix string) (count int) {
 }
 
 func TestFlappingLinkIsOneStory(t *testing.T) {
+	needs.Time(t)
 	onCall(t, nil, func(n *alertNetwork, mail *mailbox, hook *toldReceiver) {
 		n.drop(7)
 		time.Sleep(time.Hour)
@@ -173,6 +177,7 @@ func TestFlappingLinkIsOneStory(t *testing.T) {
 
 // From its tenth outage, link-down stays active until the link is steady.
 func TestLinkThatFlapsForLongIsOneStory(t *testing.T) {
+	needs.Time(t)
 	onCall(t, nil, func(n *alertNetwork, mail *mailbox, _ *toldReceiver) {
 		n.drop(16)
 		time.Sleep(11 * time.Minute)
@@ -183,6 +188,7 @@ func TestLinkThatFlapsForLongIsOneStory(t *testing.T) {
 }
 
 func TestTwoOutagesAreNotAddedUpWithTheTimeBetween(t *testing.T) {
+	needs.Time(t)
 	onCall(t, nil, func(n *alertNetwork, mail *mailbox, _ *toldReceiver) {
 		n.drop(1)
 		time.Sleep(time.Minute)
@@ -195,6 +201,7 @@ func TestTwoOutagesAreNotAddedUpWithTheTimeBetween(t *testing.T) {
 }
 
 func TestFlappingLinkEscalatesAndSettlesDown(t *testing.T) {
+	needs.Time(t)
 	onCall(t, []string{"escalate=3m /channels/boss", "severity=critical"}, func(n *alertNetwork, mail *mailbox, _ *toldReceiver) {
 		n.acknowledgeAll("hq")
 		n.drop(4)
@@ -214,6 +221,7 @@ func TestFlappingLinkEscalatesAndSettlesDown(t *testing.T) {
 }
 
 func TestOutageNamesWhatCameAndWent(t *testing.T) {
+	needs.Time(t)
 	onCall(t, nil, func(n *alertNetwork, mail *mailbox, hook *toldReceiver) {
 		n.create("berlin", "/alerts/smoke", "alert", "log=event", `when=source == "cellar"`, "clear_after=3s", "severity=critical", "message=smoke in the {source}")
 		n.create("berlin", "/alerts/door", "alert", "log=event", `when=source == "door"`, "clear_after=3s", "close_after=0s", "message=the door was opened")
@@ -238,6 +246,7 @@ func TestOutageNamesWhatCameAndWent(t *testing.T) {
 }
 
 func TestDisabledRouteSendsTheEndOfWhatItSent(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"definitions=/**/hot", "repeat=1m"}, func(n *alertNetwork, r *toldReceiver) {
 		n.defineHot("berlin")
 		n.set("berlin", setpoint, "91")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -31,6 +32,7 @@ func (n *alertNetwork) expectHTTP(status int, place, line, body string) string {
 }
 
 func TestOnCallAddressesArePrivate(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, r *toldReceiver) {
 		n.expectHTTP(http.StatusOK, "outsider@berlin", "POST /v1/contact", `{"email": "private-x@example.com", "ntfy": ""}`)
 		n.contains("for an administrator", n.expectHTTP(http.StatusOK, "berlin", "GET /v1/contact?user=outsider", ""), "private-x@", `"ntfy":""`)
@@ -50,6 +52,7 @@ func TestOnCallAddressesArePrivate(t *testing.T) {
 }
 
 func TestOnCallFeed(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, _ *toldReceiver) {
 		const links = " /v1/rota-feed?path=" + opsAtHQ
 		issue := func() string {
@@ -78,6 +81,7 @@ func TestOnCallFeed(t *testing.T) {
 }
 
 func TestOnCallSettingsAreChecked(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, _ *toldReceiver) {
 		for setting, want := range map[string]string{
 			"users=alice,bbo": `no user "bbo"`, "shift=5m": "cannot last", "start=monday": "not a date", "timezone=Local": "time zone",

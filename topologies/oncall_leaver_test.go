@@ -5,10 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestRouteOutlivesItsAuthor(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, author := range map[string]struct{ user, node, berlin string }{
 		"a local user":      {"outsider", "berlin", ""},
@@ -55,6 +57,7 @@ func TestRouteOutlivesItsAuthor(t *testing.T) {
 }
 
 func TestRouteThatHasStoppedStaysSo(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/outsider:rules", "pattern,right\n/**,configure")
 		n.set("outsider@berlin", "/routes/ops:channel", "/rotas/ops")
@@ -69,6 +72,7 @@ func TestRouteThatHasStoppedStaysSo(t *testing.T) {
 }
 
 func TestErrorDoesNotWaitOutQuietHours(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/users/bob", "fallback=/channels/push"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/bob:quiet_hours", "00:00-08:00")
 		n.defineHot("berlin", "severity=error")
@@ -89,6 +93,7 @@ func (n *alertNetwork) warningsOf(place, path, setting, text string) string {
 }
 
 func TestLeaverOnCallIsReportedToTheTeam(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops", "fallback=/channels/push"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/alice:rules", "pattern,right\n/**,configure")
 		n.set("alice@berlin", "/routes/ops:definitions", "/alerts/nobody-on-call")

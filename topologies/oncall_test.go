@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -98,6 +99,7 @@ func (n *alertNetwork) routeProspect() string {
 }
 
 func TestOnCallAtASiteThatIsCutOff(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/bob:quiet_hours", "00:00-24:00")
 		time.Sleep(time.Second)
@@ -129,6 +131,7 @@ func TestOnCallAtASiteThatIsCutOff(t *testing.T) {
 }
 
 func TestOnCallQuietHours(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/users/admin", "fallback=/channels/push"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/admin:ntfy", "private-admin")
 		n.set("berlin", "/users/admin:quiet_hours", "03:00-03:06; 03:07-03:08")
@@ -153,6 +156,7 @@ func TestOnCallQuietHours(t *testing.T) {
 }
 
 func TestOnCallUserWhoCannotBeReachedIsNobody(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops", "fallback=/users/bob"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/bob:enabled", "false")
 		time.Sleep(time.Second)
@@ -181,6 +185,7 @@ func TestOnCallUserWhoCannotBeReachedIsNobody(t *testing.T) {
 }
 
 func TestOnCallUserIsNotSentAHiddenAlert(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/users/outsider,/users/bob", "fallback=/channels/push"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/users/bob:quiet_hours", "03:00-03:05")
 		id := n.raiseHot()
@@ -199,6 +204,7 @@ func TestOnCallUserIsNotSentAHiddenAlert(t *testing.T) {
 }
 
 func TestOnCallUsersShareNoQueue(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops,/channels/push", "escalate=15s /users/bob"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/channels/push:rate_limit", "1/1m")
 		n.set("berlin", "/users/alice:ntfy", "private-gone")
@@ -216,6 +222,7 @@ func TestOnCallUsersShareNoQueue(t *testing.T) {
 }
 
 func TestOnCallOverrideFromAbove(t *testing.T) {
+	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, r *toldReceiver) {
 		n.raiseHot()
 		add := &apiv1.CallRequest{Path: opsAtHQ, Function: "add_override", Texts: map[string]string{"user": "bob", "until": "2026-01-02 05:00"}}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 )
@@ -69,6 +70,7 @@ func (n *alertNetwork) expectSince(want time.Time, shown map[string]string) {
 
 // TestOutageBehindARegionKeepsItsBeginning over a restart of hq, which only the region has told of it.
 func TestOutageBehindARegionKeepsItsBeginning(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		restartedBefore string // its marker is older than the outage
@@ -115,6 +117,7 @@ func TestOutageBehindARegionKeepsItsBeginning(t *testing.T) {
 
 // TestLinkStaysDownSinceItWasLost when the node above it restarts.
 func TestLinkStaysDownSinceItWasLost(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.must(n.Kill("berlin"))

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 const paces = `
@@ -26,6 +28,7 @@ links:
 
 // TestPaces: mounts and links get the pace that the file has, and the usual one again when the file has none any more.
 func TestPaces(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)))

@@ -5,10 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/topologies/internal/refsite"
 )
 
 func TestHeavyPowerCutIsFewPages(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, cut := range map[string]func(*powerCut){
 		"the probe dies": (*powerCut).blackOutWithSmoke,

@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"banyan/internal/desktest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestPagerDutyPagesWheneverNobodyHasTheAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, setting := range []string{"send_acknowledged=true", "send_acknowledged=false"} {
 		service := &desktest.PagerDuty{}
@@ -49,6 +51,7 @@ func TestPagerDutyPagesWheneverNobodyHasTheAlert(t *testing.T) {
 }
 
 func TestSharedIncidentIsAcknowledgedAsAWhole(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	service := &desktest.PagerDuty{}
 	server := httptest.NewServer(service)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -33,6 +34,7 @@ var (
 // TestPagingModel checks what each receiver is told against the promises W1 to W7.
 // PAGING_SEEDS=FIRST-LAST runs other seeds than the first 40.
 func TestPagingModel(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	first, last, perNetwork := 0, 39, 40
 	if seeds := os.Getenv("PAGING_SEEDS"); seeds != "" {

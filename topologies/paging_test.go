@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -63,6 +64,7 @@ func paging(t *testing.T, devices string, route []string, f func(*alertNetwork, 
 }
 
 func TestWindowThatEndsWhileTheNodeIsDown(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"definitions=/**/hot"}, func(n *alertNetwork, r *toldReceiver) {
 		n.create("berlin", "/maintenance/oven", "maintenance", "paths=/devices", "until="+time.Now().Add(20*time.Second).Format(time.RFC3339))
 		n.create("berlin", "/alerts/hot", "alert", "watch="+setpoint, "when=settings.step > 80", "message=hot")
@@ -76,6 +78,7 @@ func TestWindowThatEndsWhileTheNodeIsDown(t *testing.T) {
 }
 
 func TestRouteOfADeviceHearsOfItsParent(t *testing.T) {
+	needs.Time(t)
 	const devices = "      /devices/gateway: {kind: simulator, poll_interval: 2s}\n      /devices/pump: {kind: simulator, parent: /devices/gateway}"
 	paging(t, devices, []string{"paths=" + berlinAtHQ + "/devices/pump"}, func(n *alertNetwork, r *toldReceiver) {
 		n.set("berlin", "/alerts/device-down:message", "{name} is down")
@@ -86,6 +89,7 @@ func TestRouteOfADeviceHearsOfItsParent(t *testing.T) {
 }
 
 func TestChannelThatIsCreatedAgainCatchesUp(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"definitions=/**/hot"}, func(n *alertNetwork, r *toldReceiver) {
 		_, err := n.at("hq").Tree.Remove(n.Context(), &apiv1.RemoveRequest{Path: "/channels/ops"})
 		n.must(err)
@@ -98,6 +102,7 @@ func TestChannelThatIsCreatedAgainCatchesUp(t *testing.T) {
 }
 
 func TestTaggingRoutesAnOpenAlert(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"tags=env=prod"}, func(n *alertNetwork, r *toldReceiver) {
 		n.defineHot("berlin")
 		n.set("berlin", setpoint, "91")
@@ -110,6 +115,7 @@ func TestTaggingRoutesAnOpenAlert(t *testing.T) {
 }
 
 func TestQueryAlertHasItsCurrentValue(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"definitions=/**/hot", "repeat=2m"}, func(n *alertNetwork, r *toldReceiver) {
 		n.create("berlin", "/alerts/hot", "alert", "query=setpoint > 80", "every=2s", "message=hot")
 		n.set("berlin", setpoint, "91")
@@ -123,6 +129,7 @@ func TestQueryAlertHasItsCurrentValue(t *testing.T) {
 
 // A push device that forgets its variables stands for one that learns them anew from each start on.
 func TestAlertWaitsForItsVariableAfterARestart(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"definitions=/**/hot", "unknown_after=0s"}, func(n *alertNetwork, r *toldReceiver) {
 		n.create("berlin", "/devices/tank", "push")
 		n.create("berlin", "/alerts/hot", "alert", "watch=/devices/tank/values:t", "when=value > 80", "message=hot")
@@ -139,6 +146,7 @@ func TestAlertWaitsForItsVariableAfterARestart(t *testing.T) {
 }
 
 func TestWindowEndsAtASiteThatIsUnreachable(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", []string{"definitions=/**/hot"}, func(n *alertNetwork, r *toldReceiver) {
 		n.create("berlin", "/maintenance/oven", "maintenance", "paths=/devices", "until="+time.Now().Add(2*time.Minute).Format(time.RFC3339))
 		n.defineHot("berlin")

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func (n *alertNetwork) stopAsPlanned(node string) {
@@ -25,6 +27,7 @@ func (n *alertNetwork) mentions(place, address, want string) {
 }
 
 func TestHeavyFleetPlannedRestartPagesNobody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	r := newTold(t)
 	inAlertNetwork(t, "", func(n *alertNetwork) {

@@ -3,9 +3,12 @@ package topologies
 import (
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func TestRestartHidesNoMissedPush(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inNetworkOf(t, "network: one\nnodes: {hq: {}}", func(n *alertNetwork) {
 		const down = "backup is down (no-response): nothing was pushed for more than 30m0s"

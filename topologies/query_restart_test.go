@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -44,6 +45,7 @@ func (n *alertNetwork) expectQueryAlerts(after time.Duration, want ...string) {
 }
 
 func TestRestartNeitherRaisesNorClearsQueryAlerts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("hq", "/devices/own", "simulator", "poll_interval=20s")
@@ -71,6 +73,7 @@ func TestRestartNeitherRaisesNorClearsQueryAlerts(t *testing.T) {
 // TestSiteThatStaysDownAfterARestartIsAbsent, however rarely the query runs. A series of the node
 // itself does not wait for it.
 func TestSiteThatStaysDownAfterARestartIsAbsent(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("hq", "/devices/own", "simulator", "poll_interval=2s")

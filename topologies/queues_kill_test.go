@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -141,6 +142,7 @@ func upWithToken(t *testing.T, node string) *clusterTrial {
 }
 
 func TestHeavyQueueSurvivesKills(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upWithToken(t, "{}")
 	checkQueueUnderKills(c, trialSize(t, "QUEUE_KILLS", 15), func() {
@@ -150,6 +152,7 @@ func TestHeavyQueueSurvivesKills(t *testing.T) {
 }
 
 func TestHeavyQueueSurvivesFailovers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, "network: queue\nnodes:\n  hq: {members: 3}\n")
 	checkQueueUnderKills(c, trialSize(t, "QUEUE_KILLS", 4), func() { c.kill("hq", c.whole("hq")) })

@@ -14,9 +14,12 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func TestQueuePushes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var mu sync.Mutex
 	var seen []string

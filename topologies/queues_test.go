@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -82,6 +83,7 @@ func (u queueUser) shows(want ...string) {
 }
 
 func TestQueueThroughMounts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("hq", berlinAtHQ+"/queues/jobs", "queue", "max_attempts=2", "reserve_timeout=1m")
@@ -142,6 +144,7 @@ func TestQueueThroughMounts(t *testing.T) {
 }
 
 func TestQueueLimits(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/queues/jobs", "queue", "max_messages=1500")

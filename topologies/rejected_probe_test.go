@@ -4,10 +4,12 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestRejectedProbeWaitsAgainOrIsRefused(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		token := "token=" + n.callLinks("hq", "invite_many", "name=shops", "mount=/shops/{name}", "uses=9", "expires=24h", "addresses="+linksAddress("hq"))["token"]
 		n.callLinks("spare", "join", token)
@@ -37,6 +39,7 @@ func TestRejectedProbeWaitsAgainOrIsRefused(t *testing.T) {
 }
 
 func TestRepeatedJoinSucceedsForALinkThatHasWorked(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		token := "token=" + n.callLinks("hq", "invite_many", "name=shops", "mount=/shops/{name}", "uses=9", "expires=24h", "addresses="+linksAddress("hq"))["token"]
 		n.callLinks("spare", "join", token)

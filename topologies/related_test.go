@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/topologies/internal/refsite"
@@ -75,6 +76,7 @@ const farAhead = "until=2099-01-01T00:00:00Z"
 // X13: wherever the restriction to one device stands, its alert, the transitions and its window are
 // visible, and nothing of another device is.
 func TestWhatIsAboutADeviceFollowsIt(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "      /devices/hidden: {kind: simulator, poll_interval: 2s}", func(n *alertNetwork) {
 		n.create("berlin", "/alerts/hall/hot", "alert", "watch=/devices/*:setpoint", "when=value > 80", "message=hot", "close_after=0s")
@@ -134,6 +136,7 @@ func (n *alertNetwork) expectOnlySim(place string) {
 
 // A provider that has restarted no longer knows what a removed window was about.
 func TestHeavyRemovedWindowGoesAfterARestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("berlin", "/maintenance/sim", "maintenance", "paths=/devices/sim", farAhead)
@@ -161,6 +164,7 @@ func TestHeavyRemovedWindowGoesAfterARestart(t *testing.T) {
 }
 
 func TestHeavyOperatorOfOneSite(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.set("berlin", "/exports/north:right", "operate")
@@ -198,6 +202,7 @@ func TestHeavyOperatorOfOneSite(t *testing.T) {
 // Through each export that the manual describes, a port that goes down is listed, paged, and later
 // among the closed alerts.
 func TestHeavyPortDownThroughEachExport(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, settings := range []string{"preset=whole-tree", "preset=alerts-only", "paths=/devices/access-001/** related=true"} {
 		t.Run(settings, func(t *testing.T) {
@@ -249,6 +254,7 @@ func TestHeavyPortDownThroughEachExport(t *testing.T) {
 
 // To its consumer, a site that exports chosen devices is those devices.
 func TestHeavyMaintenanceOfAPartlyExportedSite(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		n.relate("berlin", "/exports/north", "/devices/sim/**")
@@ -268,6 +274,7 @@ func TestHeavyMaintenanceOfAPartlyExportedSite(t *testing.T) {
 
 // No fault that leaves a confined user's devices unwatched passes for an all-clear.
 func TestHeavyHiddenCausesGiveNoAllClear(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		n.expectLeftOut("local@hq", false)
@@ -302,6 +309,7 @@ func TestHeavyHiddenCausesGiveNoAllClear(t *testing.T) {
 }
 
 func TestHeavyAlertsOfSomeDevicesGiveNoAllClear(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		for _, c := range []struct {
@@ -330,6 +338,7 @@ func TestHeavyAlertsOfSomeDevicesGiveNoAllClear(t *testing.T) {
 }
 
 func TestHeavyHiddenDevicesAreNotAffected(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
 		expectAffected := func(place, definition string, want int64) {

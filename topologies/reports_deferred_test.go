@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // deferringServer is an SMTP server that defers full@example.com until it is told otherwise.
@@ -58,6 +60,7 @@ func (s *deferringServer) expect(n *alertNetwork, want string) {
 }
 
 func TestDeferredReportIsRetriedAndIsAnAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -5,10 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestAlertReportNamesLogsThatLackItsPeriod(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		isComplete := func(settings string) {
 			if report := n.report("hq", "type=alerts&"+settings); strings.Contains(report, "Incomplete") {

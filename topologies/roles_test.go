@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -11,6 +12,7 @@ import (
 // TestRoleDistribution: the file starts as processes; the reporting server's reader sees what is monitored, and may change nothing, neither there nor
 // through the reporting server's administrator.
 func TestRoleDistribution(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg := Config{Dir: t.TempDir() + "/net", Command: command("serve"), Progress: func(line string) { t.Log(line) }}
 	n := up(t, cfg, "role-distribution.yaml")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -26,6 +27,7 @@ func (n *alertNetwork) wantRoute(place, name, state, detail string) {
 }
 
 func TestMisspeltLabelInARouteIsReported(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	receiver := newTold(t)
 	inAlertNetwork(t, "", func(n *alertNetwork) {
@@ -87,6 +89,7 @@ users:
 `
 
 func TestRouteLabelsRevealNothingHiddenFromTheAuthor(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	receiver := newTold(t)
 	inNetworkOf(t, routeAuthorNode, func(n *alertNetwork) {
@@ -108,6 +111,7 @@ func TestRouteLabelsRevealNothingHiddenFromTheAuthor(t *testing.T) {
 }
 
 func TestLabelOfAnAlertIsKnownToRoutes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	receiver := newTold(t)
 	inNetworkOf(t, routeAuthorNode, func(n *alertNetwork) {

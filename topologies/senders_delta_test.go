@@ -8,13 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 )
 
 func TestHeavySenderOfDeltasAndExponentialHistograms(t *testing.T) {
+	needs.Time(t)
 	s := upSenders(t)
 	for _, want := range []string{"300", "600"} {
-		service := exec.CommandContext(t.Context(), devicetest.Program(t, "node", "nodejs"), "testdata/senders/deltas.cjs")
+		service := exec.CommandContext(t.Context(), needs.Program(t, "node"), "testdata/senders/deltas.cjs")
 		service.Env = strings.Fields(s.recipe("OpenTelemetry SDK for Node", "export ", "", "$(hostname)", "web-1"))
 		service.Env = append(service.Env, "OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=delta")
 		if output, err := service.CombinedOutput(); err != nil || len(output) > 0 {
@@ -31,6 +32,7 @@ func TestHeavySenderOfDeltasAndExponentialHistograms(t *testing.T) {
 // TestHeavySenderOfDeltasOutlastsLeaders: a total continues after a handover. After a crash it may
 // begin at 0, but once the histories are merged it has risen by exactly what was sent.
 func TestHeavySenderOfDeltasOutlastsLeaders(t *testing.T) {
+	needs.Time(t)
 	s := &senderTrial{clusterTrial: upClusters(t, threeMembers)}
 	s.create("hq", "/metrics/default", "metrics-receiver", nil)
 	times := []time.Time{time.Now()}

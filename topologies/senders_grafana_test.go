@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 )
@@ -66,6 +67,7 @@ func (c *clusterTrial) listsAlerts(user string, want ...string) {
 }
 
 func TestHeavySenderAlertsOfAllTiersAreListedForGrafana(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, grafanaTiers)
 	for _, name := range []string{"gateway", "secret"} {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -74,6 +74,7 @@ func (s *logTrial) unpackedCommand(program string, args ...string) *exec.Cmd {
 }
 
 func TestHeavySenderRsyslog(t *testing.T) {
+	needs.Time(t)
 	s, port := upLogSender(t), porttest.ReservePort(t)
 	s.create("site", "/devices/syslog", "syslog", map[string]model.Value{"tls": model.String("127.0.0.1:" + port)})
 	s.appendTo("rsyslog.conf", fmt.Sprintf(`global(workDirectory=%q localHostname="web1")
@@ -84,7 +85,7 @@ input(type="imfile" file=%q tag="" needParse="on")
 
 	for run := 1; run <= 2; run++ {
 		s.appendTo("in.log", s.syslogLines(" T\xfcr"))
-		stop := s.start(exec.Command(devicetest.Program(t, "rsyslogd", "rsyslog"), "-n", "-f", s.file("rsyslog.conf"), "-i", s.file("pid")))
+		stop := s.start(exec.Command(needs.Program(t, "rsyslogd"), "-n", "-f", s.file("rsyslog.conf"), "-i", s.file("pid")))
 		s.expect(run * linesPerRun)
 		stop()
 	}
@@ -92,6 +93,7 @@ input(type="imfile" file=%q tag="" needParse="on")
 }
 
 func TestHeavySenderSyslogNG(t *testing.T) {
+	needs.Time(t)
 	s := upLogSender(t)
 	s.appendTo("syslog-ng.conf", "@version: 3.38\noptions { keep-hostname(yes); use-dns(no); log-msg-size(500000); };\n")
 	s.appendTo("syslog-ng.conf", fmt.Sprintf("source s_src { file(%q); };\n", s.file("in.log"))+s.recipe("syslog-ng"))
@@ -129,6 +131,7 @@ func (s *logTrial) appendJournal(run int) {
 }
 
 func TestHeavySenderJournalctl(t *testing.T) {
+	needs.Time(t)
 	s := upLogSender(t)
 	send := func(token string) ([]byte, error) {
 		script := exec.CommandContext(t.Context(), "sh", "-ec", s.recipe("journalctl", "journalctl ", "journalctl --file test.journal ", recipeToken, token))

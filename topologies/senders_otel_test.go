@@ -8,15 +8,17 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestHeavySenderOpenTelemetryNode(t *testing.T) {
-	upSenders(t).runService("OpenTelemetry SDK for Node", devicetest.Program(t, "node", "nodejs"), "testdata/senders/otel.cjs")
+	needs.Time(t)
+	upSenders(t).runService("OpenTelemetry SDK for Node", needs.Program(t, "node"), "testdata/senders/otel.cjs")
 }
 
 func TestHeavySenderOpenTelemetryGo(t *testing.T) {
+	needs.Time(t)
 	program := filepath.Join(t.TempDir(), "otelgo")
 	if output, err := exec.CommandContext(t.Context(), "go", "build", "-C", "testdata/senders/otelgo", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)

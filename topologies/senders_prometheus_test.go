@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -131,6 +132,7 @@ func promValue(client *http.Client, base, query string, at time.Time) (v float64
 }
 
 func TestHeavySenderPrometheus(t *testing.T) {
+	needs.Time(t)
 	s, address := upScraper(t), porttest.Reserve(t)
 	s.recipeInFile = s.recipe("Prometheus")
 	s.countOverRestart("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address="+address, "--enable-feature=native-histograms")
@@ -171,6 +173,7 @@ func TestHeavySenderPrometheus(t *testing.T) {
 }
 
 func TestHeavySenderVmagent(t *testing.T) {
+	needs.Time(t)
 	s := upScraper(t)
 	s.countOverRestart(append(strings.Fields(s.recipe("vmagent", "\\\n", "")), "-httpListenAddr=127.0.0.1:0", "-remoteWrite.tmpDataPath=data")...)
 	s.removePod("wait_seconds_count")

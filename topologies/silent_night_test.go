@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/desktest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -70,9 +71,8 @@ func runNight(t *testing.T, network hindrances, teams []hindrances, calls []help
 	dir := t.TempDir()
 	if disk := filepath.Join(dir, "berlin"); n.has("full disk") {
 		noError(t, os.Mkdir(disk, 0o700))
-		if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=128m,mode=700"); err != nil {
-			t.Skipf("a small disk needs root: %v", err)
-		}
+		needs.Root(t)
+		noError(t, syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=128m,mode=700"))
 		defer func() { noError(t, syscall.Unmount(disk, syscall.MNT_DETACH)) }()
 	}
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 )
 
@@ -84,6 +85,7 @@ func callsWith(size int) (calls []helpCall) {
 }
 
 func TestHeavyNeverSilent(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	exempt := map[string]int{}
 	for _, h := range setsOf(slices.Concat(networkHindrances, teamHindrances, callHindrances), 2) {
@@ -110,6 +112,7 @@ func TestHeavyNeverSilent(t *testing.T) {
 }
 
 func TestNeverSilentSample(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	networks := slices.DeleteFunc(setsOf(networkHindrances, 1), func(h hindrances) bool { return h.has("full disk") }) // it needs root
 	teams, all := setsOf(teamHindrances, 2), callsWith(2)

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/tree"
@@ -48,6 +49,7 @@ func read(t *testing.T, s *Simulation, node, address string) *apiv1.Reading {
 
 // TestSimulation cuts, heals, kills and restarts in fake time: detection takes two heartbeats, none of them waited for.
 func TestSimulation(t *testing.T) {
+	needs.Time(t)
 	began := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))) // a bubble begins in 2000, when no certificate is made
@@ -222,6 +224,7 @@ func TestWireSever(t *testing.T) {
 
 // TestEverythingArrives: what a middle tier gets while it is being followed itself is passed on, all of it.
 func TestEverythingArrives(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	topology, err := ReadFile("three-tier.yaml", drivers)
 	if err != nil {

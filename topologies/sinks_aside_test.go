@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -12,6 +13,7 @@ import (
 // TestHeavyPostgresSinkSetsAsideAcrossAFailover writes to a user's own tables, as their owner and as
 // a role that may only insert.
 func TestHeavyPostgresSinkSetsAsideAcrossAFailover(t *testing.T) {
+	needs.Time(t)
 	p := startPostgres(upClusters(t, `
 network: sinks
 nodes:

@@ -6,9 +6,12 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 func TestHeavyHistorySinkAcrossAFailover(t *testing.T) {
+	needs.Time(t)
 	p := startPostgres(upClusters(t, `
 network: sinks
 nodes:

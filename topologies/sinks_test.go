@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/seedtest"
 	"banyan/model"
@@ -198,6 +199,7 @@ func (p *postgres) hasEachOnce(done *confirmations) {
 }
 
 func TestHeavyPostgresSinkSurvivesKills(t *testing.T) {
+	needs.Time(t)
 	p := startPostgres(upClusters(t, `
 network: sinks
 nodes:
@@ -243,6 +245,7 @@ nodes:
 }
 
 func TestHeavyPostgresSinkAcrossFailovers(t *testing.T) {
+	needs.Time(t)
 	p := startPostgres(upClusters(t, `
 network: sinks
 nodes:

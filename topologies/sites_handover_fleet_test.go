@@ -6,10 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestAssignedDeviceIsNotHandedOver(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		const pump, moved = "/north/sites/kiel/devices/pump", "/sites/laboe/devices/pump"
 		const file = "file=contexts: {/devices/pump: {kind: simulator, settings: {poll_interval: 1m}}}"

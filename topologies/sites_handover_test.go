@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -28,6 +29,7 @@ func (n *alertNetwork) today(place, meter string) *apiv1.HistoryRollup {
 }
 
 func TestHandedOverDeviceKeepsItsPastAndItsAlerts(t *testing.T) {
+	needs.Time(t)
 	r := newTold(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/channels/ops", "webhook", "url="+r.URL)
@@ -75,6 +77,7 @@ rights hq /users/partial:rules none>configure`
 }
 
 func TestDeviceOfADeadProbeIsHandedOver(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/all", "history-copy")
 		n.tag("laboe", "/devices/meter", "harbour")
@@ -106,6 +109,7 @@ func TestDeviceOfADeadProbeIsHandedOver(t *testing.T) {
 }
 
 func TestAnotherDeviceAtTheOldPathSharesNoHistory(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.meterReads("berlin", "/devices/meter", "100", "110", "120")
 		n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: kielMeter})
@@ -125,6 +129,7 @@ func TestAnotherDeviceAtTheOldPathSharesNoHistory(t *testing.T) {
 }
 
 func TestHandedOverPastOutlivesTheNewProbe(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		const pump, once = "/sites/laboe/devices/pump", `count(max_over_time(setpoint[1h] offset 10m) == 100)`
 		n.create("hq", "/history/all", "history-copy")
@@ -149,6 +154,7 @@ func TestHandedOverPastOutlivesTheNewProbe(t *testing.T) {
 }
 
 func TestHandoverKeepsTagsAndLeavesChildrenPolled(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		const switchAt, moved = "/north/sites/berlin/devices/hall/switch", "/north/sites/kiel/devices/switch"
 		n.create("berlin", "/devices/hall", "folder")
@@ -175,6 +181,7 @@ func TestHandoverKeepsTagsAndLeavesChildrenPolled(t *testing.T) {
 }
 
 func TestOldProbeRemovesADeviceWhenItReturns(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.meterReads("berlin", "/devices/meter", "100")
 		n.Cut("berlin", "north")
@@ -192,6 +199,7 @@ func TestOldProbeRemovesADeviceWhenItReturns(t *testing.T) {
 }
 
 func TestDeviceThatItsOldProbeKeepsIsNamed(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.meterReads("laboe", "/devices/meter", "100")
 		n.Cut("laboe", "hq")
@@ -220,6 +228,7 @@ func (n *alertNetwork) cancelQueued(place string) {
 }
 
 func TestBillOutlivesAHandoverARetirementAndAMove(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/all", "history-copy")
 		for _, site := range []string{"berlin", "laboe"} {
@@ -246,6 +255,7 @@ func TestBillOutlivesAHandoverARetirementAndAMove(t *testing.T) {
 }
 
 func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
+	needs.Time(t)
 	var password atomic.Value
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, given, _ := r.BasicAuth()
@@ -294,6 +304,7 @@ func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 }
 
 func TestParentOfAHiddenDeviceIsNotHandedOver(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		const from, to = "/north/sites/berlin/devices/switch", "/north/sites/kiel/devices/switch"
 		n.create("berlin", "/devices/switch", "simulator")

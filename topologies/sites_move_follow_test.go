@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 
 	"github.com/klauspost/compress/snappy"
@@ -101,6 +102,7 @@ func (n *alertNetwork) countsUp(what string, got []float64) {
 }
 
 func TestSinksFollowASiteBelowARegion(t *testing.T) {
+	needs.Time(t)
 	store, dir := &numberStore{}, t.TempDir()
 	server := httptest.NewServer(store)
 	t.Cleanup(server.Close)
@@ -159,6 +161,7 @@ func TestSinksFollowASiteBelowARegion(t *testing.T) {
 }
 
 func TestWildcardsFollowASiteBelowARegion(t *testing.T) {
+	needs.Time(t)
 	r := newTold(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/channels/ops", "webhook", "url="+r.URL)
@@ -190,6 +193,7 @@ func TestWildcardsFollowASiteBelowARegion(t *testing.T) {
 }
 
 func TestSiteMoveWaitsForWhatCannotFollow(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.set("hq", "/users/pier:rules", "pattern,right\n/sites/**,view\n/alerts/**,configure")
 		n.create("pier@hq", "/alerts/piers", "alert", "watch=/**/meter:setpoint", "when=value > 80")

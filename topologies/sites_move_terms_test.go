@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 func TestSiteMoveKeepsTagsAndRestrictions(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		terms := map[string]string{"site_tags": "role=shop", "ignore_own_tags": "true", "enrol": "false", "enrol_hops": "0"}
 		for name, value := range terms {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -62,6 +63,7 @@ func (n *alertNetwork) expectMoves(want string) {
 }
 
 func TestSiteMovesBelowARegion(t *testing.T) {
+	needs.Time(t)
 	r := newTold(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/channels/ops", "webhook", "url="+r.URL)
@@ -127,6 +129,7 @@ func TestSiteMovesBelowARegion(t *testing.T) {
 }
 
 func TestCopiedHistoryFollowsASiteBelowARegion(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/all", "history-copy", "backfill=1m")
 		n.meterReads("laboe", "/devices/meter", "100", "110", "120")
@@ -153,6 +156,7 @@ func TestCopiedHistoryFollowsASiteBelowARegion(t *testing.T) {
 }
 
 func TestSiteMoveIsCancelledAndRepeated(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		first, _ := n.moveLaboe()
 		second, _ := n.moveLaboe()
@@ -187,6 +191,7 @@ func TestSiteMoveIsCancelledAndRepeated(t *testing.T) {
 }
 
 func TestSiteMoveWidensNothingUnannounced(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.refusesLinks("administer", "hq", "preview_move", "path="+laboeBefore, "to="+laboeAfter)
 		n.refusesLinks("below itself", "hq", "move_site", "path=/north", "to=/north/sites/kiel/north")
@@ -225,6 +230,7 @@ func TestSiteMoveWidensNothingUnannounced(t *testing.T) {
 }
 
 func TestMountSaysThatItsLinkIsGone(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.invoke("north", "/links/kiel", "revoke")
 		n.set("north", "/links/berlin:enabled", "false")

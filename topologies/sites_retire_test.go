@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -24,6 +25,7 @@ func (n *alertNetwork) retire(place string, q *apiv1.RetireRequest) string {
 }
 
 func TestRetiredSiteLeavesOnlyItsHistory(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/sites", "history-copy", "paths=/sites/**")
 		n.create("hq", "/alerts/high", "alert", "watch="+laboeMeter+":setpoint", "when=value > 105", "message=high")
@@ -79,6 +81,7 @@ removed samples /sites/laboe`
 }
 
 func TestRetiringCanDeleteHistory(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/all", "history-copy")
 		n.set("berlin", "/devices/meter:setpoint", "7")
@@ -101,6 +104,7 @@ func TestRetiringCanDeleteHistory(t *testing.T) {
 }
 
 func TestSiteRetiredAtItsRegionKeepsItsCopyAbove(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/all", "history-copy")
 		n.meterReads("berlin", "/devices/meter", "100", "110")
@@ -124,6 +128,7 @@ func TestSiteRetiredAtItsRegionKeepsItsCopyAbove(t *testing.T) {
 }
 
 func TestCopyOfARetiredSiteIsDeletedLater(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/all", "history-copy")
 		n.meterReads("laboe", "/devices/meter", "100")
@@ -142,6 +147,7 @@ func TestCopyOfARetiredSiteIsDeletedLater(t *testing.T) {
 }
 
 func TestCopiesFollowASiteThatIsDown(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		const moved = "/closed/laboe/devices/meter"
 		n.create("hq", "/history/all", "history-copy")
@@ -162,6 +168,7 @@ func TestCopiesFollowASiteThatIsDown(t *testing.T) {
 }
 
 func TestRecentCopyOutlastsALostHistory(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.meterReads("laboe", "/devices/meter", "100", "110")
 		n.must(n.Kill("laboe"))
@@ -183,6 +190,7 @@ func TestRecentCopyOutlastsALostHistory(t *testing.T) {
 }
 
 func TestRetiringALiveSiteCopiesItsLastSamples(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.create("hq", "/history/sites", "history-copy", "paths=/sites/**", "every=1h")
 		n.meterReads("laboe", "/devices/meter", "100", "110")

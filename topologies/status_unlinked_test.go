@@ -4,11 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 )
 
 func TestStatusListsAMountWithoutALink(t *testing.T) {
+	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {
 		problems := func() (paths string) {
 			time.Sleep(time.Minute)

@@ -3,10 +3,13 @@ package topologies
 import (
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // A site that has dialled in vain waits up to 10 s before it tries again, which is all of the delay of link-down.
 func TestSlowReturnAfterACrashPagesNobody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	r := newTold(t)
 	inAlertNetwork(t, "", func(n *alertNetwork) {

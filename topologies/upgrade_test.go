@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/release"
 	"banyan/model"
 )
 
 func TestHeavyFleetUpgradeLosesNothing(t *testing.T) {
+	needs.Time(t)
 	online := strings.Fields("region far1 far2 far3 far4 far5 near1 near2 near3 near4")
 	u := upFleet(t, append(online, "offline")...)
 	folder := u.release("1.1.0", u.withNewFormat("1.1.0"))
@@ -73,6 +75,7 @@ func TestHeavyFleetUpgradeLosesNothing(t *testing.T) {
 }
 
 func TestHeavyFleetUpgradeRollsBack(t *testing.T) {
+	needs.Time(t)
 	u := upFleet(t, "region", "far1", "far2", "near1")
 	neverLinks := u.release("1.1.0", u.withNewFormat("1.1.0"))
 	written := u.keepWriting("far1", 5, 100*time.Millisecond)
@@ -112,6 +115,7 @@ func TestHeavyFleetUpgradeRollsBack(t *testing.T) {
 
 // One site is on trial when the leader dies, and the other needs the program from the next leader.
 func TestHeavyFleetUpgradeGoesOnAfterAFailover(t *testing.T) {
+	needs.Time(t)
 	u := upFleetBelow(t, "{members: 3}", "near1", "near2")
 	folder := u.release("1.1.0", u.build("1.1.0"))
 	leader := u.whole("hq")
@@ -133,6 +137,7 @@ func TestHeavyFleetUpgradeGoesOnAfterAFailover(t *testing.T) {
 }
 
 func TestHeavyFleetUpgradeRefusals(t *testing.T) {
+	needs.Time(t)
 	u := upFleet(t, "region", "far1")
 	u.trust("region", "")
 	epoch := valueOf(u.get("far1", "/system:epoch")).Text()

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )
 
 func TestReminderOfAUPSSaysWhatIsLeftNow(t *testing.T) {
+	needs.Time(t)
 	clock := &refsite.Clock{}
 	clock.Set(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)) // when the network starts
 	site, err := refsite.Start(refsite.Config{Switches: 1, UPSs: 1, Now: clock.Now})

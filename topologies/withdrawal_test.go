@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -121,6 +122,7 @@ func (n *alertNetwork) hasEvent(source string) bool {
 }
 
 func TestHeavyPurgedLeavesEveryStore(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "vault", "cellar", "former-safe", "former-fan"}, func(n *alertNetwork) {
 		for _, name := range []string{"pump", "vault"} {
@@ -175,6 +177,7 @@ func TestHeavyPurgedLeavesEveryStore(t *testing.T) {
 }
 
 func TestHeavyRevokedLinkIsPurgedAfterARestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"vault"}, func(n *alertNetwork) {
 		n.expectStored(true, "history.*", "vault")
@@ -192,6 +195,7 @@ func TestHeavyRevokedLinkIsPurgedAfterARestart(t *testing.T) {
 }
 
 func TestHeavyCopiesOutliveAllButAWithdrawal(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "fan", "vault"}, func(n *alertNetwork) {
 		expectKept := func() {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -34,6 +35,7 @@ func (n *alertNetwork) sunkPaths(dir, sink string) (paths string) {
 }
 
 func TestHeavyWithheldReachesNoSinkOrRemoteStore(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var mu sync.Mutex
 	written := map[string]string{}
@@ -72,6 +74,7 @@ func TestHeavyWithheldReachesNoSinkOrRemoteStore(t *testing.T) {
 }
 
 func TestCorrectedExportPagesAgain(t *testing.T) {
+	needs.Time(t)
 	paging(t, "", nil, func(n *alertNetwork, r *toldReceiver) {
 		n.defineHot("berlin", "message=hot")
 		n.set("berlin", "/devices/sim:setpoint", "90")
@@ -88,6 +91,7 @@ func TestCorrectedExportPagesAgain(t *testing.T) {
 
 // The copy is all that HQ has once the site is down, and each member has its own.
 func TestHeavyClusterWithholdsAfterAFailover(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
 network: withheld

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -42,6 +43,7 @@ func (n *alertNetwork) retireBerlin() string {
 }
 
 func TestMistypedExportLosesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "former"}, func(n *alertNetwork) {
 		n.create("hq", "/reports/monthly", "availability-report")
@@ -69,6 +71,7 @@ func TestMistypedExportLosesNothing(t *testing.T) {
 }
 
 func TestHeavyWithheldStaysHiddenWithoutItsMount(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "vault"}, func(n *alertNetwork) {
 		n.exportFromBerlin("/devices,/devices/pump/**")
@@ -96,6 +99,7 @@ func TestHeavyWithheldStaysHiddenWithoutItsMount(t *testing.T) {
 }
 
 func TestHeavyPurgeTakesOnlyWhatWasWithdrawnThen(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "vault", "cellar"}, func(n *alertNetwork) {
 		n.exportFromBerlin("/devices,/devices/pump/**,/devices/cellar/**")
@@ -126,6 +130,7 @@ func TestHeavyPurgeTakesOnlyWhatWasWithdrawnThen(t *testing.T) {
 }
 
 func TestHeavyPurgeIsNotCancelledOnItsWay(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "vault"}, func(n *alertNetwork) {
 		n.exportFromBerlin("/devices,/devices/pump/**")
@@ -145,6 +150,7 @@ func TestHeavyPurgeIsNotCancelledOnItsWay(t *testing.T) {
 }
 
 func TestHeavyReturnedCopyFollowsItsOwnersDeletions(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "meter"}, func(n *alertNetwork) {
 		n.meterReads("berlin", "/devices/meter", "100")
@@ -170,6 +176,7 @@ func TestHeavyReturnedCopyFollowsItsOwnersDeletions(t *testing.T) {
 }
 
 func TestHeavyReportFollowsItsSourcesThroughMoves(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	withCopies(t, []string{"pump", "vault"}, func(n *alertNetwork) {
 		n.create("hq", "/reports/monthly", "availability-report")
@@ -192,6 +199,7 @@ func TestHeavyReportFollowsItsSourcesThroughMoves(t *testing.T) {
 }
 
 func TestNarrowingIsAnnounced(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	inNetworkOf(t, withdrawalTiers, func(n *alertNetwork) {
 		for _, name := range []string{"pump", "vault"} {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -52,6 +53,7 @@ func TestLongTextsDoNotFillTheRing(t *testing.T) {
 
 // TestSlotsOfEverOtherLengthsAreUsedAgain: each kind of another number of variables would leave the slots of the one before for ever.
 func TestSlotsOfEverOtherLengthsAreUsedAgain(t *testing.T) {
+	needs.Time(t)
 	tr := New(Config{RingFor: 1})
 	for n := 1; n <= 1024; n++ {
 		s := wideKind("k", n, model.TypeFloat64)

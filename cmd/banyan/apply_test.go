@@ -22,6 +22,7 @@ import (
 	"banyan/cmd/banyan/internal/contexts"
 	"banyan/devices"
 	"banyan/devices/simulator"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/server"
@@ -159,6 +160,7 @@ func (everything) Close() error { return nil }
 // TestExportedAndAppliedNodesAreEqual makes random trees at real nodes, over all kinds and types of values, and has an empty node become the same by a
 // file, again and again.
 func TestExportedAndAppliedNodesAreEqual(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
 	random := seedtest.Rand(t)
 	from, to := startFileNode(t, "from"), startFileNode(t, "to")
@@ -341,6 +343,7 @@ instances:
 
 // TestApplyThatFailsChangesNothing has edit 500 of 1,000 refused, and then none.
 func TestApplyThatFailsChangesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
 	n := startFileNode(t, "node")
 	before, head := n.holds(), n.Tree().ChangeHead()
@@ -365,6 +368,7 @@ func TestApplyThatFailsChangesNothing(t *testing.T) {
 
 // TestTwoPeopleApply: what somebody else changed after the file was compared is told, and not overwritten.
 func TestTwoPeopleApply(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
 	n := startFileNode(t, "node")
 	const form = "contexts:\n  /devices/a: {kind: simulator, settings: {poll_interval: 1h, step: %d}}\n  /devices/b: {kind: simulator, settings: {poll_interval: 1h, step: %d}}\n"
@@ -407,6 +411,7 @@ func TestTwoPeopleApply(t *testing.T) {
 // TestApplySurvivesKills kills nodes with kill -9 while a thousand devices are applied: all of them are there afterwards, or none; and all that were
 // confirmed.
 func TestApplySurvivesKills(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
 	random := seedtest.Rand(t)
 	files := &fileNode{t: t, name: "files", dir: t.TempDir()}

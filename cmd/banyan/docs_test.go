@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // TestDocs does what the documentation says: each page from top to bottom, in a shell of its own, on a network of its own where every port is free.
@@ -22,6 +24,7 @@ import (
 //   - A block called by a language and a file's name (`yaml meter.yaml`) is that file.
 //   - A comment that begins with "test" holds commands that readers need not see.
 func TestDocs(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	err := filepath.WalkDir("../../docs", func(page string, entry fs.DirEntry, err error) error {
 		switch {
@@ -150,6 +153,7 @@ type shell struct {
 
 func startShell(t *testing.T) *shell {
 	t.Helper()
+	needs.Program(t, "ip")
 	dir := t.TempDir()
 	program, err := exec.LookPath("banyan") // TestMain's copy: a link would lead to the tests, and those are what its nodes would run
 	if err != nil {

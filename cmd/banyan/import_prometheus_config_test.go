@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"banyan/devices/prometheus"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 
@@ -123,7 +124,7 @@ func (n *fileNode) promAPI() promAPI {
 }
 
 func startPeer(t *testing.T, program string, arguments ...string) {
-	cmd := exec.CommandContext(t.Context(), program, arguments...)
+	cmd := exec.CommandContext(t.Context(), needs.Program(t, program), arguments...)
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("%v: tools/peers installs it", err)
@@ -132,6 +133,7 @@ func startPeer(t *testing.T, program string, arguments ...string) {
 }
 
 func TestHeavyImportedConfigScrapesAsPrometheus(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
 	n := startFileNode(t, "site", prometheus.Driver{})
 	app := httptest.NewServer(http.HandlerFunc(serveComparedApp))

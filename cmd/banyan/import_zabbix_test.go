@@ -6,15 +6,15 @@ import (
 	"path/filepath"
 	"testing"
 
+	"banyan/internal/needs"
+
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
 // TestHeavyZabbixTemplate has a node poll net-snmp's agent with a converted template.
 func TestHeavyZabbixTemplate(t *testing.T) {
-	snmpd, err := exec.LookPath("/usr/sbin/snmpd")
-	if err != nil {
-		t.Skip("snmpd is not installed; see tools/peers")
-	}
+	needs.Time(t)
+	snmpd := needs.Program(t, "snmpd")
 	template, err := filepath.Abs("internal/zabbixtemplate/testdata/cabinet.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 )
@@ -106,6 +107,7 @@ func (m machine) startHeadquarters(api, links string) (token string, stop func()
 }
 
 func TestBootstrapResumesAndLinks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	m, at := newMachine(t), reserveAddresses(t, "127.25.0.1", 4)
 	token, stopHQ := m.startHeadquarters(at[0], at[1])
@@ -136,6 +138,7 @@ func TestBootstrapResumesAndLinks(t *testing.T) {
 }
 
 func TestHeavyBootstrapCluster(t *testing.T) {
+	needs.Time(t)
 	m, at := newMachine(t), reserveAddresses(t, "127.25.0.2", 9)
 	start := func(i int, through int) func() {
 		name := string(rune('a' + i))
@@ -165,6 +168,7 @@ func TestHeavyBootstrapCluster(t *testing.T) {
 }
 
 func TestBootstrapRefusesMistakes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const password = "BANYAN_INIT_PASSWORD=" + firstPassword
 	for want, env := range map[string][]string{
@@ -189,6 +193,7 @@ func TestBootstrapRefusesMistakes(t *testing.T) {
 
 // TestSetup replaces systemd with a process of the test. tools/check-install runs the real paths.
 func TestSetup(t *testing.T) {
+	needs.Time(t)
 	m, at := newMachine(t), reserveAddresses(t, "127.25.0.3", 4)
 	t.Setenv("BANYAN_CONFIG", filepath.Join(m.dir, "config"))
 	token, stopHQ := m.startHeadquarters(at[0], at[1])

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"banyan/internal/needs"
 )
 
 const shopSettings = `version: 1
@@ -49,6 +51,7 @@ func (s *shops) boot(probe machine) {
 }
 
 func TestHeavyFleetTwentyProbesFromOneImage(t *testing.T) {
+	needs.Time(t)
 	s := newShops(t)
 	var probes []machine
 	for i := range 20 {
@@ -73,6 +76,7 @@ func TestHeavyFleetTwentyProbesFromOneImage(t *testing.T) {
 }
 
 func TestHeavyFleetAutomaticProbeIsApprovedAndTagged(t *testing.T) {
+	needs.Time(t)
 	s, probe := newShops(t, "--auto-approve", "--tag", "chain=east"), newMachine(t)
 	s.boot(probe)
 	s.atHQ("no person has approved the probe shop", "call", "/fleet/shops:status")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -15,6 +16,7 @@ import (
 // TestHeavyReferenceNetworks runs the page of each reference network on real processes. Like a
 // reader, it repeats a command until the network has caught up and the output is what the page says.
 func TestHeavyReferenceNetworks(t *testing.T) {
+	needs.Time(t)
 	files, err := filepath.Abs("../../topologies")
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/cmd/banyan/internal/setup"
+	"banyan/internal/needs"
 	"banyan/server"
 )
 
@@ -92,10 +93,7 @@ func TestWatchdogOfAHungNode(t *testing.T) {
 
 // TestUnit: systemd understands every line of the unit.
 func TestUnit(t *testing.T) {
-	analyze, err := exec.LookPath("systemd-analyze")
-	if err != nil {
-		t.Fatalf("the package systemd is needed: %v", err)
-	}
+	analyze := needs.Program(t, "systemd-analyze")
 	unit, err := os.ReadFile("../../packaging/banyan.service")
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 )
 
@@ -28,6 +29,7 @@ type outage struct {
 
 // do runs a command on the disk. It reports whether that was confirmed before the power went, and what was said.
 func (o *outage) do(plan disk.Plan, arguments ...string) (confirmed bool, out string) {
+	needs.Root(o)
 	o.Helper()
 	unmount, err := o.disk.Mount(o.dir)
 	if err != nil {
@@ -70,6 +72,7 @@ func (o *outage) starts(from, password string) {
 // TestConfirmedOutlivesAPowerCut lets the power go before any step of making a node, backing it up and restoring it, and right after: what the command
 // had said is done is there, whole, in directories that it made for that; a node starts without a hand.
 func TestConfirmedOutlivesAPowerCut(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
 	seed := seedtest.Seed(t)
 	rounds := 4

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"banyan/cmd/banyan/internal/setup"
+	"banyan/internal/needs"
 )
 
 func TestHeavyFleetResetCopyJoinsWithTheTokenOfItsImage(t *testing.T) {
+	needs.Time(t)
 	s, probe, at := newShops(t), newMachine(t), reserveAddresses(t, "127.25.0.4", 2)
 	boot := func() (stop func()) {
 		return probe.start([]string{"BANYAN_INIT_TOKEN=" + string(s.image["token"].Data), "BANYAN_INIT_PASSWORD=" + firstPassword},

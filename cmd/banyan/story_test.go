@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/pki"
 
@@ -45,6 +46,7 @@ var storyCommands = map[string]func(*testscript.TestScript, bool, []string){
 // TestStories tells what people do, in processes of their own: those in testdata/fake with a node that misbehaves on purpose, those in
 // testdata/real with real ones.
 func TestStories(t *testing.T) {
+	needs.Time(t)
 	t.Run("fake", func(t *testing.T) {
 		testscript.Run(t, testscript.Params{Dir: "testdata/fake", Cmds: storyCommands, Setup: func(e *testscript.Env) error {
 			f := startFake(e.T().(testing.TB))

@@ -14,6 +14,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 
@@ -55,7 +56,7 @@ func daemon(t *testing.T, environment []string, program string, arguments ...str
 }
 
 func startRabbit(t *testing.T) *rabbit {
-	devicetest.Program(t, "rabbitmq-server", "rabbitmq-server")
+	needs.Program(t, "rabbitmq-server")
 	dir, authority := t.TempDir(), devicetest.NewAuthority(t)
 	// RabbitMQ takes seconds to bind them, and another test would be given a port that is merely free.
 	port := func() string { return strings.TrimPrefix(porttest.Reserve(t), "127.0.0.1:") }
@@ -120,6 +121,7 @@ func (r *rabbit) holds(t *testing.T, queue string, want int) {
 }
 
 func TestHeavyRabbitMQ(t *testing.T) {
+	needs.Time(t)
 	r := startRabbit(t)
 	start := func(t *testing.T, pairs ...string) *devicetest.Running {
 		driver := Driver{devicetest.Profile(t, Check, "kind: amqp\npoints:\n  level: {routing_key: tank.1, path: $.mm, scale: 0.001}\n")}

@@ -8,6 +8,7 @@ import (
 
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -64,6 +65,7 @@ func TestOverloadedNetworkShowsNothingOldAsGood(t *testing.T) {
 }
 
 func TestHealthyValuesNeverBecomeStale(t *testing.T) {
+	needs.Time(t)
 	for _, setting := range []string{"cov=false", "cov=true", "poll_interval=45s", "poll_interval=5m"} {
 		inSite(t, func(s *site) {
 			d := airHandler(simulated.Options{MaxSubscriptions: 30})

@@ -11,6 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/needs"
 )
 
 func (r *running) acknowledge(a devices.Alarm) error {
@@ -133,6 +134,7 @@ func TestNotificationIsConfirmedOnceStored(t *testing.T) {
 }
 
 func TestRecipientListsKeepNoOldAddress(t *testing.T) {
+	needs.Time(t)
 	testRecipients(t)
 	testRecipients(t, wire.AddListElement, wire.RemoveListElement)
 }
@@ -174,6 +176,7 @@ func TestRegistersBehindARouter(t *testing.T) {
 }
 
 func TestDoorEvents(t *testing.T) {
+	needs.Time(t)
 	for _, pairs := range [][]string{{"cov=false"}, {"cov=true"}, {"alarms=register"}, {"alarms=register", "cov=false"}} {
 		inSite(t, func(s *site) {
 			d := airHandler(simulated.Options{})

@@ -11,6 +11,7 @@ import (
 
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -35,6 +36,7 @@ func onWholeList(answer func(r request) *wire.APDU) simulated.Hook {
 }
 
 func TestSmallAndOldDevices(t *testing.T) {
+	needs.Time(t)
 	var turns atomic.Int32
 	for name, c := range map[string]struct {
 		simulated.Options
@@ -161,6 +163,7 @@ func TestCharacterSets(t *testing.T) {
 }
 
 func TestBadObjectSpoilsOnlyItself(t *testing.T) {
+	needs.Time(t)
 	for quality, answer := range map[string]func(request) *wire.APDU{
 		"bad/not-supported": func(r request) *wire.APDU { return r.Refuse(wire.ErrUnknownObject) },
 		"bad/no-response":   func(request) *wire.APDU { return nil },

@@ -12,6 +12,7 @@ import (
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
 	"banyan/internal/command"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -67,6 +68,7 @@ func (r *running) timeCommand(value float64) time.Duration {
 }
 
 func TestFullTrunkDelaysNoCommandAndHasNoStaleValue(t *testing.T) {
+	needs.Time(t)
 	inSite(t, func(s *site) {
 		f := s.floor(30, 76800)
 		f.monitorUpTo(1)

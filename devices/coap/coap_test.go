@@ -12,6 +12,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 )
@@ -35,7 +36,7 @@ func startServer(t *testing.T, arguments ...string) *libcoap {
 }
 
 func (s *libcoap) start() {
-	server := exec.CommandContext(s.t.Context(), devicetest.Program(s.t, "coap-server-openssl", "libcoap3-bin"), s.arguments...)
+	server := exec.CommandContext(s.t.Context(), needs.Program(s.t, "coap-server-openssl"), s.arguments...)
 	if err := server.Start(); err != nil {
 		s.t.Fatal(err)
 	}
@@ -72,6 +73,7 @@ points:
 `
 
 func TestHeavyLibcoap(t *testing.T) {
+	needs.Time(t)
 	s := startServer(t, "-k", "sesame")
 	driver := Driver{devicetest.Profile(t, Check, roomProfile)}
 	devicetest.Run(t, driver, devices.Settings{"url": model.String(s.plain), "observe": model.Bool(false)})
@@ -128,6 +130,7 @@ func TestHeavyLibcoap(t *testing.T) {
 }
 
 func TestHeavyLibcoapCertificates(t *testing.T) {
+	needs.Time(t)
 	authority, file := devicetest.NewAuthority(t), filepath.Join(t.TempDir(), "server.pem")
 	certificate, key := authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "127.0.0.1")
 	if err := os.WriteFile(file, []byte(certificate+key), 0o600); err != nil {
@@ -141,6 +144,7 @@ func TestHeavyLibcoapCertificates(t *testing.T) {
 
 // libcoap has NSTART=1: it sends blocks, but no other notification, while one is unacknowledged.
 func TestHeavyLibcoapWaitsForTheDisk(t *testing.T) {
+	needs.Time(t)
 	s := startServer(t, "-k", "sesame")
 	for _, settings := range [][]string{{"url=" + s.plain}, {"url=" + s.secure, "psk_identity=banyan", "psk=sesame"}} {
 		s.put("/room", "empty")

@@ -11,6 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/internal/command/commandtest"
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"github.com/plgd-dev/go-coap/v3/message"
@@ -52,6 +53,7 @@ func serveEquipment(socket net.PacketConn, e *commandtest.Equipment) {
 }
 
 func TestCommandContract(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	commandtest.Run(t, func(t *testing.T, b commandtest.Behaviour) commandtest.Rig {
 		socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")

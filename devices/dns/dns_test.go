@@ -17,6 +17,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	driver "banyan/devices/dns"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 )
@@ -147,6 +148,7 @@ func answer(query []byte, change func(*dns.Msg)) []byte {
 }
 
 func TestBadServers(t *testing.T) {
+	needs.Time(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	short := 400 * time.Millisecond
 	first := func() func(query []byte, reply func([]byte)) { // drops the first of each name
@@ -223,6 +225,7 @@ func TestBadServers(t *testing.T) {
 }
 
 func TestSilence(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}

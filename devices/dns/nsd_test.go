@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
@@ -46,7 +47,7 @@ $TTL 60
 
 func startNSD(t *testing.T) *nsd {
 	t.Helper()
-	program := devicetest.Program(t, "nsd", "nsd")
+	program := needs.Program(t, "nsd")
 	dir := t.TempDir()
 	n := &nsd{authority: devicetest.NewAuthority(t), plain: porttest.ReserveUDP(t), secure: porttest.ReserveUDP(t)}
 	certificate, key := n.authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(48*time.Hour), "127.0.0.1")

@@ -16,6 +16,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -84,6 +85,7 @@ func with(program, points string, more ...any) devices.Settings {
 
 // TestPrograms holds what each way of behaving gives. That the timeout is kept is what devicetest.Poll checks.
 func TestPrograms(t *testing.T) {
+	needs.Time(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	dir := t.TempDir()
 	number := 0
@@ -191,6 +193,7 @@ func running(t *testing.T, text string) []string {
 // TestNothingIsLeftBehind: some eighty children, half of them in sessions of their own, one without environment, and children that go on forking while they are killed, all
 // end with the run: after a success and after a timeout.
 func TestNothingIsLeftBehind(t *testing.T) {
+	needs.Time(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	dir := t.TempDir()
 	sign := "LEFT_BEHIND_" + strconv.Itoa(os.Getpid())
@@ -224,9 +227,7 @@ sleep 0.2; echo a=1`
 
 // TestPathTricks: what may not run does not, each time for the right reason, and leaves no trace of having run.
 func TestPathTricks(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Fatal("files of other users can be made by root only")
-	}
+	needs.Root(t)
 	base := t.TempDir()
 	trace := filepath.Join(base, "trace")
 	text := "touch " + trace + "; echo a=1"

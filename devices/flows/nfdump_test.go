@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -21,17 +21,17 @@ func TestNfdump(t *testing.T) {
 	random := seeded(t)
 	plain, both := someFlows(random, 1000, false), someFlows(random, 1000, true)
 	for _, c := range []struct {
-		name, program, debian string
-		datagrams             [][]byte
+		name, program string
+		datagrams     [][]byte
 	}{
-		{"NetFlow v5", "nfcapd", "nfdump", netFlow5(plain, 0)},
-		{"NetFlow v9", "nfcapd", "nfdump", netFlow9(both)},
-		{"IPFIX", "nfcapd", "nfdump", ipfix(both)},
-		{"sFlow", "sfcapd", "nfdump-sflow", sFlow(both, 1)},
+		{"NetFlow v5", "nfcapd", netFlow5(plain, 0)},
+		{"NetFlow v9", "nfcapd", netFlow9(both)},
+		{"IPFIX", "nfcapd", ipfix(both)},
+		{"sFlow", "sfcapd", sFlow(both, 1)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			theirs := nfdump(t, devicetest.Program(t, c.program, c.debian), c.datagrams)
+			theirs := nfdump(t, needs.Program(t, c.program), c.datagrams)
 			ours := newCollector(partSource|partDestination|partProtocol|partDestinationPort, maxTop)
 			for _, d := range c.datagrams {
 				ours.take(router, d, model.TimeOf(now()))
@@ -80,7 +80,7 @@ func nfdump(t *testing.T, collector string, datagrams [][]byte) map[groupOf]tota
 	if err := <-over; err != nil {
 		t.Fatalf("%v: %s", err, log)
 	}
-	out, err := exec.Command(devicetest.Program(t, "nfdump", "nfdump"), "-R", dir, "-N", "-6", "-q", "-A", "srcip,dstip,proto,dstport", "-o", "fmt:%sa,%da,%pr,%dp,%byt,%pkt,%fl").CombinedOutput()
+	out, err := exec.Command(needs.Program(t, "nfdump"), "-R", dir, "-N", "-6", "-q", "-A", "srcip,dstip,proto,dstport", "-o", "fmt:%sa,%da,%pr,%dp,%byt,%pkt,%fl").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -144,7 +145,7 @@ func framed(c conversation, size int) []byte {
 
 // TestSoftflowd: what a real exporter tells of a recording is what was put into it.
 func TestSoftflowd(t *testing.T) {
-	softflowd := devicetest.Program(t, "softflowd", "softflowd")
+	softflowd := needs.Program(t, "softflowd")
 	recording := writeRecording(t)
 	for version, name := range map[string]string{"5": "NetFlow v5", "9": "NetFlow v9", "10": "IPFIX"} {
 		t.Run(name, func(t *testing.T) {

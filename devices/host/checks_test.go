@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -44,7 +45,7 @@ func TestWatchedProcesses(t *testing.T) {
 // startBus starts a D-Bus of the test's own, and returns its address and how to stop it.
 func startBus(t *testing.T) (address string, stop func()) {
 	t.Helper()
-	program := devicetest.Program(t, "dbus-daemon", "dbus-daemon")
+	program := needs.Program(t, "dbus-daemon")
 	dir := t.TempDir()
 	address, file := "unix:path="+filepath.Join(dir, "bus"), filepath.Join(dir, "bus.conf")
 	config := `<busconfig><listen>` + address + `</listen><policy context="default"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>`

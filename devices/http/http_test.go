@@ -22,6 +22,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/http"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 )
@@ -276,6 +277,7 @@ func TestBadServers(t *testing.T) {
 }
 
 func TestSilence(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}
@@ -331,6 +333,7 @@ func TestKeptConnection(t *testing.T) {
 
 // TestProxy: through a proxy only where one is set; its password is sent to it alone.
 func TestProxy(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) { // net/http reads the environment once for each process
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
@@ -23,7 +24,7 @@ type nginx struct {
 // startNginx runs nginx with HTTP at one port and TLS with HTTP/2 at another one. Its certificate is for 127.0.0.1, for two days.
 func startNginx(t *testing.T) *nginx {
 	t.Helper()
-	program := devicetest.Program(t, "nginx", "nginx-light")
+	program := needs.Program(t, "nginx")
 	dir := t.TempDir()
 	n := &nginx{authority: devicetest.NewAuthority(t), plain: porttest.Reserve(t), secure: porttest.Reserve(t)}
 	certificate, key := n.authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(48*time.Hour), "127.0.0.1")

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
 
 func TestDeadMemberHoldsUpOnlyItsTopic(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t)
 	b.Produce("a")
@@ -31,6 +33,7 @@ func TestDeadMemberHoldsUpOnlyItsTopic(t *testing.T) {
 }
 
 func TestWrongPortIsExplained(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for greeting, want := range map[string]string{"": "tls=false", "INFO {}\r\n": "not Kafka's protocol"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -20,6 +20,7 @@ import (
 	"banyan/devices/internal/consumer"
 	"banyan/devices/internal/consumertest"
 	"banyan/egress"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
@@ -51,6 +52,7 @@ func TestOldBroker(t *testing.T) {
 }
 
 func TestRebalanceWaitsForTheCommit(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t)
 	b.growTo(2)
@@ -90,6 +92,7 @@ func TestFailedCommit(t *testing.T) {
 }
 
 func TestAddedPartitionsAreReadFromTheirStart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t)
 	n := b.Node(true)
@@ -175,6 +178,7 @@ func TestCopyOfANodeBecomesAnotherMember(t *testing.T) {
 }
 
 func TestCompression(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t)
 	line := strings.Repeat("x", 1000)

@@ -18,6 +18,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -238,7 +239,7 @@ func rotate(t testing.TB, path, mode string) {
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command(devicetest.Program(t, "logrotate", "logrotate"), "-f", "-s", filepath.Join(dir, "state"), config).CombinedOutput()
+	out, err := exec.Command(needs.Program(t, "logrotate"), "-f", "-s", filepath.Join(dir, "state"), config).CombinedOutput()
 	if err != nil {
 		t.Fatalf("logrotate: %v: %s", err, out)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
@@ -19,6 +20,7 @@ import (
 // TestRealData follows real logs as a node does, whichever they are, and looks whether every line is in an event byte for byte. Where a log has a table beside it that says
 // what its lines are made of, each event is compared with its row. BANYAN_REALDATA names a folder that has logs, or has them below logs.
 func TestRealData(t *testing.T) {
+	needs.Time(t)
 	data := os.Getenv("BANYAN_REALDATA")
 	if data == "" {
 		t.Skip("it is run by make realdata DATA=folder")

@@ -20,6 +20,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/profiles"
@@ -64,6 +65,7 @@ func registry(t testing.TB, more map[string]string) *profiles.Registry {
 // peer starts pymodbus and returns where it listens.
 func peer(t *testing.T) string {
 	t.Helper()
+	needs.Program(t, "/usr/lib/python3/dist-packages/pymodbus")
 	const python = "/usr/bin/python3"
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -128,6 +130,7 @@ func open(t *testing.T, driver Driver, s devices.Settings) *device {
 // mbpoll is another client, which says what the registers are.
 func mbpoll(t *testing.T, address string, arguments ...string) string {
 	t.Helper()
+	needs.Program(t, "mbpoll")
 	host, port, _ := net.SplitHostPort(address)
 	arguments = append([]string{"-m", "tcp", "-a", "7", "-0", "-1", "-p", port}, arguments...)
 	at := len(arguments)

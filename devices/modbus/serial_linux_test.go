@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"golang.org/x/sys/unix"
@@ -31,6 +32,7 @@ func pty(t *testing.T) (*os.File, string) {
 // TestSerialLine: two units share a port, control characters pass unchanged, and a response that comes
 // after its timeout is not taken for the next request's.
 func TestSerialLine(t *testing.T) {
+	needs.Time(t)
 	far, path := pty(t)
 	var late []byte
 	go serveRTU(far, func(request, response []byte) []byte {

@@ -8,6 +8,7 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/internal/command"
 	"banyan/internal/command/commandtest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -46,6 +47,7 @@ func commander(t *testing.T, e *commandtest.Equipment) func(context.Context, str
 }
 
 func TestCommandContract(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	commandtest.Run(t, func(t *testing.T, b commandtest.Behaviour) commandtest.Rig {
 		e := &commandtest.Equipment{Behaviour: b}

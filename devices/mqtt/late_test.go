@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -129,6 +130,8 @@ func TestBrokerIsAcknowledgedAfterTheCommit(t *testing.T) {
 
 // A broker sends only so many messages that are not acknowledged, so all arrive only if they are.
 func TestHeavyAcknowledgementsReachTheBroker(t *testing.T) {
+	needs.Time(t)
+	needs.Program(t, "mosquitto_pub")
 	t.Parallel()
 	const count = maxUnacknowledged + 100
 	b := startBroker(t, "allow_anonymous true", "max_queued_messages 0")

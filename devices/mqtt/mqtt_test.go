@@ -15,6 +15,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/profiles"
@@ -52,10 +53,7 @@ func startBroker(t *testing.T, lines ...string) *mosquitto {
 
 func (b *mosquitto) start(t *testing.T) {
 	t.Helper()
-	program, err := exec.LookPath("mosquitto")
-	if err != nil {
-		program = "/usr/sbin/mosquitto"
-	}
+	program := needs.Program(t, "mosquitto")
 	output, err := os.Create(b.config + ".log")
 	if err != nil {
 		t.Fatal(err)
@@ -89,6 +87,7 @@ func (b *mosquitto) address() string { return net.JoinHostPort(b.host, b.port) }
 // publish is another client's.
 func (b *mosquitto) publish(t *testing.T, topic, payload string, more ...string) {
 	t.Helper()
+	needs.Program(t, "mosquitto_pub")
 	arguments := append([]string{"-V", "5", "-h", b.host, "-p", b.port, "-t", topic, "-q", "1", "-s"}, more...)
 	client := exec.Command("mosquitto_pub", arguments...)
 	client.Stdin = strings.NewReader(payload)
@@ -365,6 +364,7 @@ func TestBrokerGoesAway(t *testing.T) {
 
 // TestRefused: a broker that does not let us in says so.
 func TestRefused(t *testing.T) {
+	needs.Program(t, "mosquitto_passwd")
 	passwords := filepath.Join(t.TempDir(), "passwords")
 	if out, err := exec.Command("mosquitto_passwd", "-b", "-c", passwords, "someone", "right").CombinedOutput(); err != nil {
 		t.Fatalf("mosquitto_passwd: %v\n%s", err, out)

@@ -14,6 +14,7 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/devices/internal/consumer"
 	"banyan/devices/internal/consumertest"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
@@ -135,6 +136,7 @@ func TestWorkQueueWithLimitedPulls(t *testing.T) {
 }
 
 func TestSlowDiskCausesNoRedelivery(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t, jetstream.StreamConfig{})
 	b.Produce(numbers(0, 10)...)
@@ -225,6 +227,7 @@ func FuzzParseReply(f *testing.F) {
 }
 
 func TestRestoreNamesTheSequences(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t, jetstream.StreamConfig{})
 	b.Produce(numbers(0, 5)...)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -30,6 +31,7 @@ func (l *lossy) Write(p []byte) (int, error) {
 }
 
 func TestLostRequestsAreRepeated(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t, jetstream.StreamConfig{})
 	address := b.server.Addr().String()

@@ -17,6 +17,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 
@@ -32,7 +33,7 @@ type plc struct {
 
 func (p *plc) start(t *testing.T) {
 	t.Helper()
-	server := exec.CommandContext(t.Context(), devicetest.Program(t, "node", "nodejs"), "testdata/server/server.js", p.dir, p.port)
+	server := exec.CommandContext(t.Context(), needs.Program(t, "node"), "testdata/server/server.js", p.dir, p.port)
 	server.Env, server.Stderr = append(os.Environ(), "HOME="+p.dir, "XDG_CONFIG_HOME="+p.dir), os.Stderr
 	p.input, _ = server.StdinPipe()
 	out, _ := server.StdoutPipe()
@@ -60,6 +61,7 @@ points:
 `
 
 func TestHeavyNodeOPCUA(t *testing.T) {
+	needs.Time(t)
 	p := &plc{dir: t.TempDir(), port: porttest.ReservePort(t)}
 	driver := Driver{Profiles: devicetest.Profile(t, Check, boilerProfile), Dir: t.TempDir()}
 	own, err := driver.nodeIdentities(t.Context())

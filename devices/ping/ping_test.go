@@ -17,6 +17,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -46,6 +47,7 @@ func open(t testing.TB, d Driver, settings devices.Settings) *device {
 // TestThousandsShareASocket: four thousand hosts that the kernel answers for are pinged within one poll, over one socket, without a loss; the
 // socket is there as long as there is a device.
 func TestThousandsShareASocket(t *testing.T) {
+	needs.Time(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	const hosts = 4000
 	driver := New()
@@ -125,6 +127,7 @@ var filters = []string{
 
 // TestLossAndReports: what a firewall drops is lost, and what it rejects is reported at once, with who says so.
 func TestLossAndReports(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}
@@ -176,6 +179,7 @@ func nobody(t *testing.T, mayPing string) {
 }
 
 func TestWithoutAnyPrivilege(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}
@@ -188,6 +192,7 @@ func TestWithoutAnyPrivilege(t *testing.T) {
 
 // TestWithoutPrivilege: the same through the kernel's sockets for pings.
 func TestWithoutPrivilege(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}
@@ -220,6 +225,7 @@ func TestWithoutPrivilege(t *testing.T) {
 // TestDeadNeighboursHoldUpNobody: packets to hundreds of neighbours that are not there wait in the socket's buffer, and hosts that live are
 // pinged as ever.
 func TestDeadNeighboursHoldUpNobody(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}
@@ -267,6 +273,7 @@ func TestNames(t *testing.T) {
 }
 
 func TestDiscover(t *testing.T) {
+	needs.Root(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	if !devicetest.InNamespace(t) {
 		return
@@ -288,6 +295,7 @@ func TestDiscover(t *testing.T) {
 
 // TestForgeries: a program that sees the target's address, identifier and number, but not the ping itself, cannot answer for it.
 func TestForgeries(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}

@@ -12,12 +12,14 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestSoakTwoThousandHosts runs 2,000 devices with the settings that they have by themselves in one manager, a tenth of them dead, and says what
 // that costs. Every host that lives is polled in every interval.
 func TestSoakTwoThousandHosts(t *testing.T) {
+	needs.Root(t)
 	length, err := time.ParseDuration(os.Getenv("BANYAN_SOAK"))
 	if err != nil {
 		t.Skip("BANYAN_SOAK says for how long")

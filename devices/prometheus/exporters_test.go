@@ -18,6 +18,7 @@ import (
 	"banyan/condition"
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/profiles"
@@ -46,7 +47,7 @@ func exporter(t *testing.T, profile, url string) (*device, *devicetest.Recorder)
 // TestNodeExporterAgreesWithTheKernel scrapes the real exporter.
 func TestNodeExporterAgreesWithTheKernel(t *testing.T) {
 	address := porttest.Reserve(t)
-	process := exec.CommandContext(t.Context(), devicetest.Program(t, "prometheus-node-exporter", "prometheus-node-exporter"),
+	process := exec.CommandContext(t.Context(), needs.Program(t, "prometheus-node-exporter"),
 		"--web.listen-address="+address, "--collector.disable-defaults", "--collector.cpu", "--collector.meminfo", "--collector.stat", "--collector.time",
 		"--collector.uname", "--collector.loadavg", "--collector.netdev", "--collector.netclass", "--collector.filesystem",
 		"--collector.filesystem.fs-types-exclude=^$", "--collector.filesystem.mount-points-exclude=^/.")

@@ -14,6 +14,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -139,6 +140,7 @@ func mutate(rng *rand.Rand, lines []string) []string {
 }
 
 func TestAKnownLayoutPublishesWhatParsingDoes(t *testing.T) {
+	needs.Time(t)
 	rng := seedtest.Rand(t)
 	synctest.Test(t, func(t *testing.T) {
 		for round := range 40 {

@@ -22,6 +22,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -41,6 +42,7 @@ func registry(t testing.TB) *profiles.Registry {
 // server starts a Prometheus server and returns where its metrics are.
 func server(t *testing.T) string {
 	t.Helper()
+	needs.Program(t, "prometheus")
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -273,6 +275,7 @@ func TestSecrets(t *testing.T) {
 
 // TestMisbehaviour: what is no scrape is an error of its kind.
 func TestMisbehaviour(t *testing.T) {
+	needs.Time(t)
 	bomb := func(text string, times int) func(w http.ResponseWriter) {
 		var member bytes.Buffer // is compressed once, outside the poll's deadline
 		z := gzip.NewWriter(&member)

@@ -4,12 +4,14 @@ import (
 	"testing"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 func TestDriver(t *testing.T) { devicetest.Run(t, Driver{}) }
 
 func TestSilentDeviceGoesStaleThenOffline(t *testing.T) {
+	needs.Time(t)
 	driver := Driver{devicetest.Profile(t, Check, "kind: push\npoints:\n  level: {path: $.mm, scale: 0.001, unit: m}\n")}
 	for offline, readings := range map[string][]string{
 		"0s": {"level 1.25 uncertain/stale", "state ok"},

@@ -12,6 +12,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -152,6 +153,7 @@ func limitIsLearned(t *testing.T, shown string) {
 // TestBrokenAgents polls devices that break the protocol: the poll ends soon with an error that says what it is, or goes on without
 // what is broken and says so in problems.
 func TestBrokenAgents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	bulk := func(q *gosnmp.SnmpPacket) bool { return q.PDUType == gosnmp.GetBulkRequest }
 	for name, c := range map[string]struct {

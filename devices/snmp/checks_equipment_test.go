@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -42,6 +43,7 @@ func apcFlags(flags ...int) string {
 
 // TestFaultsOfServersStorageAndPower is TestOneFaultFailsOneCheck for the equipment of a server room.
 func TestFaultsOfServersStorageAndPower(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	const pool, probe = "E.50536.1.1.1.1", "E.318.1.1.25.1.2.1"
@@ -145,6 +147,7 @@ func TestFaultsOfServersStorageAndPower(t *testing.T) {
 }
 
 func TestNameplatesOfServersStorageAndPower(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	const host, none = "; M.25.1.1.0=5", "not-supported, not-supported, "
@@ -167,6 +170,7 @@ func TestNameplatesOfServersStorageAndPower(t *testing.T) {
 }
 
 func TestAStateThatIsSentAsText(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	w := newWatched(t, shippedProfiles(t), "E.6574.1.1.0=1")
 	w.put(text("1.3.6.1.4.1.6574.1.1.0", "1"))
@@ -176,6 +180,7 @@ func TestAStateThatIsSentAsText(t *testing.T) {
 }
 
 func TestNumbersThatAreNoValues(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	w := newWatched(t, shippedProfiles(t), storageRow(1, 4, "wrapped", 1000, 1410)+storageRow(2, 4, "clamped", 1<<31-1, 5)+diskLine(1, 1, 1)+"; E.2021.9.1.16.1=5; "+onLineAPC)
 	w.put(timeticks("1.3.6.1.4.1.318.1.1.1.2.2.3.0", 1<<32-1))

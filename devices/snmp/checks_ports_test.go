@@ -6,10 +6,12 @@ import (
 	"time"
 
 	cel "banyan/condition"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 func TestAggregateThatGoesDownAlone(t *testing.T) {
+	needs.Time(t)
 	library := shippedProfiles(t)
 	for _, c := range []struct {
 		name   string
@@ -29,6 +31,7 @@ func TestAggregateThatGoesDownAlone(t *testing.T) {
 }
 
 func TestBridgeOfStoppedContainersRaisesNothing(t *testing.T) {
+	needs.Time(t)
 	library := shippedProfiles(t)
 	for name, want := range map[string]string{"docker0": "", "virbr0": "", "br-0123456789ab": "", "veth3fa1c2": "", "br-lan": "br-lan port-down warning"} {
 		w := newWatched(t, library, "M.2.2.1.8.1=1; M.2.2.1.3.1=6; M.2.2.1.2.1="+name)
@@ -64,6 +67,7 @@ func TestWhichPortsMayVanish(t *testing.T) {
 }
 
 func TestPortDiscards(t *testing.T) {
+	needs.Time(t)
 	const entry = "1.3.6.1.2.1.2.2.1."
 	w := newWatched(t, shippedProfiles(t), "M.2.2.1.8.1=1")
 	var packets, inbound, outbound uint32
@@ -98,6 +102,7 @@ func TestResetThatLooksLikeAWrap(t *testing.T) {
 
 // TestReleasedChecksStayReleased: an upgrade silences no check of release 0.3.0, and marks the others.
 func TestReleasedChecksStayReleased(t *testing.T) {
+	needs.Time(t)
 	checks, _ := newWatched(t, shippedProfiles(t), isCisco+"E.9.9.13.1.4.1.3.1=1; M.2.2.1.8.1=1").d.Checks()
 	added := map[string]bool{}
 	for _, c := range checks {

@@ -5,11 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestWhatIsNormalRaisesNothing starts from what only looks like a fault, and then adds a real one.
 func TestWhatIsNormalRaisesNothing(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	bays := isCisco + "M.47.1.1.1.1.7.15=A; M.47.1.1.1.1.7.16=B; " + under("E.9.9", "13.1.5.1.3.15=1; 13.1.5.1.3.16=5; 117.1.1.2.1.2.15=2; 117.1.1.2.1.2.16=1")
@@ -44,6 +46,7 @@ func TestWhatIsNormalRaisesNothing(t *testing.T) {
 }
 
 func TestFaultsOfCoolingRoomsAndDCPower(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	const (
@@ -80,6 +83,7 @@ func TestFaultsOfCoolingRoomsAndDCPower(t *testing.T) {
 }
 
 func TestAFallbackKeepsItsAlertAcrossARestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	w := newWatched(t, shippedProfiles(t), "M.1.2.0=.1.3.6.1.4.1.14988.1; "+under("E.14988.1.1.3", "15.0=1; 100.1.2.2=psu2-state; 100.1.3.2=1; 100.1.4.2=6"))
 	const want = "psu2-state power-supply critical"
@@ -96,6 +100,7 @@ func TestAFallbackKeepsItsAlertAcrossARestart(t *testing.T) {
 }
 
 func TestASensorsStateDoesNotReplaceItsThresholds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	fan := under("E.11.2.14.11.1.2.6.1", "2.1=.1.3.6.1.4.1.11.2.3.7.8.3.2; 4.1=4")
 	w := newWatched(t, shippedProfiles(t), "M.1.2.0=.1.3.6.1.4.1.11.2.3.7.8.5.2; "+fan+"; "+under("M.99.1.1.1", "1.25=8; 2.25=9; 3.25=0; 4.25=20"))
@@ -104,6 +109,7 @@ func TestASensorsStateDoesNotReplaceItsThresholds(t *testing.T) {
 }
 
 func TestAWrappedSizeIsNotGood(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	const tebibyte = 1 << 40

@@ -10,6 +10,7 @@ import (
 	cel "banyan/condition"
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -76,6 +77,7 @@ func storageRow(index, kind int, name string, size, used int) string {
 
 // TestOneFaultFailsOneCheck: a healthy device fails no check, each fault fails one, and repair ends it.
 func TestOneFaultFailsOneCheck(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	const threshold = "E.9.9.91.1.2.1.1."
@@ -162,6 +164,7 @@ func TestOneFaultFailsOneCheck(t *testing.T) {
 
 // TestAFaultThatOnlyAFallbackShows: a second table is not ignored for good.
 func TestAFaultThatOnlyAFallbackShows(t *testing.T) {
+	needs.Time(t)
 	w := newWatched(t, shippedProfiles(t), isCisco+"E.9.9.13.1.4.1.3.1=1; E.9.9.117.1.4.1.1.1.7=2")
 	before, _ := w.d.Checks()
 	w.after(t, "E.9.9.117.1.4.1.1.1.7=3", "")
@@ -179,6 +182,7 @@ func TestAFaultThatOnlyAFallbackShows(t *testing.T) {
 }
 
 func TestUsageOfAnOverflowedFileSystemIsNotGood(t *testing.T) {
+	needs.Time(t)
 	w := newWatched(t, shippedProfiles(t), storageRow(1, 4, "big", 1000, 1410)+storageRow(2, 4, "full", 1000, 1080)+"M.25.1.1.0=5")
 	w.after(t, "", "full filesystem critical")
 	if got := w.record.At("storage", "big").Named("used_percent"); got.Quality != qualityRange {
@@ -187,6 +191,7 @@ func TestUsageOfAnOverflowedFileSystemIsNotGood(t *testing.T) {
 }
 
 func TestPortFlapping(t *testing.T) {
+	needs.Time(t)
 	w := newWatched(t, shippedProfiles(t), "M.2.2.1.8.1=1")
 	w.after(t, "", "")
 	for range 2 { // between two polls
@@ -202,6 +207,7 @@ func TestPortFlapping(t *testing.T) {
 }
 
 func TestPortTraffic(t *testing.T) {
+	needs.Time(t)
 	const entry = "1.3.6.1.2.1.2.2.1."
 	w := newWatched(t, shippedProfiles(t), "M.2.2.1.8.1=1")
 	var octets, packets, failed uint32
@@ -222,6 +228,7 @@ func TestPortTraffic(t *testing.T) {
 }
 
 func TestReboot(t *testing.T) {
+	needs.Time(t)
 	w := newWatched(t, shippedProfiles(t), "M.25.1.6.0=9")
 	w.pass(time.Duration(tickWrap-w.uptime-100) * 10 * time.Millisecond)
 	w.poll(t)
@@ -242,6 +249,7 @@ func TestReboot(t *testing.T) {
 
 // TestRowsThatVanish: a dead neighbour and a stopped service stay, also over a restart of the node.
 func TestRowsThatVanish(t *testing.T) {
+	needs.Time(t)
 	service := func(name string) string {
 		index, _ := encodePart(indexString, reading{form: octets, text: name})
 		return "1.3.6.1.4.1.77.1.2.3.1.3." + index
@@ -262,6 +270,7 @@ func TestRowsThatVanish(t *testing.T) {
 }
 
 func TestWatchedProcesses(t *testing.T) {
+	needs.Time(t)
 	w := newWatched(t, shippedProfiles(t), "M.25.4.2.1.2.1=snmpd; M.25.4.2.1.2.2=SQLSERVR.EXE; M.25.4.2.1.2.3=a-very-long-pro", "watch_processes", "sqlservr, a-very-long-program")
 	w.after(t, "", "")
 	w.after(t, "M.25.4.2.1.2.2=other", "sqlservr process critical")
@@ -273,6 +282,7 @@ func TestWatchedProcesses(t *testing.T) {
 }
 
 func TestHealthNote(t *testing.T) {
+	needs.Time(t)
 	library := shippedProfiles(t)
 	for objects, want := range map[string]string{"M.2.2.1.8.1=1": noHealth, isCisco + "M.15.3.1.2.192.0.2.7=6": noHealth, onMains: "", "M.43.5.1.1.16.1=p; M.43.11.1.1.8.1.1=9; M.43.11.1.1.9.1.1=8": ""} {
 		if u := newWatched(t, library, objects).record.Named("health_note"); u.Value.Text() != want || u.Quality != model.QualityGood {
@@ -284,6 +294,7 @@ func TestHealthNote(t *testing.T) {
 // TestShippedChecksCompile covers the expressions that are made from health sources, which are not
 // checked when a profile is read.
 func TestShippedChecksCompile(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library, seen := shippedProfiles(t), map[string]bool{"": true}
 	for _, p := range library.All(Kind) {

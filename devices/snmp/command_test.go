@@ -8,10 +8,12 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/command/commandtest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 func TestCommandContract(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const at = "1.3.6.1.4.1.99999.1.0"
 	commandtest.Run(t, func(t *testing.T, b commandtest.Behaviour) commandtest.Rig {

@@ -3,6 +3,8 @@ package snmp
 import (
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 const (
@@ -18,6 +20,7 @@ const (
 )
 
 func TestFirewallsThatLoseRedundancy(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	pan := func(own, peer string) string { return "E.25461.2.1.2.1.11.0=" + own + "; E.25461.2.1.2.1.12.0=" + peer }
 	asa := func(link, primary, secondary string) string {
@@ -54,6 +57,7 @@ func TestFirewallsThatLoseRedundancy(t *testing.T) {
 }
 
 func TestFaultsThatAppliancesDeclare(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const (
 		sophos, sophosTunnel = "E.2604.5.1.", "E.2604.5.1.6.1.1.1.1"
@@ -101,6 +105,7 @@ func TestFaultsThatAppliancesDeclare(t *testing.T) {
 }
 
 func TestBGPPeersInTheMakersTables(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const (
 		cisco, arista, huawei = "E.9.9.187.1.2.5.1", "E.30065.4.1.1.2.1", "E.2011.5.25.177.1.1.2.1"
@@ -139,6 +144,7 @@ func TestLargeASNumberIsNotNegative(t *testing.T) {
 
 // TestRowsThatVanishByName is about tables that list only what works, under an index that changes.
 func TestRowsThatVanishByName(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	const site, ciscoAP, srx = "65.66.67.68", "E.14179.2.2.1.1", "E.2636.3.52.1.2.2.1"
@@ -192,6 +198,7 @@ func TestRowsThatVanishByName(t *testing.T) {
 }
 
 func TestInventoryOfAppliances(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	for objects, want := range map[string]string{

@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -60,6 +61,7 @@ func automatic(t *testing.T, library Profiles, objects string) *world {
 }
 
 func TestVendorHealth(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	for name, c := range map[string]struct{ objects, want string }{
@@ -123,6 +125,7 @@ func TestSensorScaling(t *testing.T) {
 // TestProfileFilesChange: a device that chooses by itself ignores an unrelated new profile, and
 // takes one that fits. A point of that profile goes before the health variable of the same name.
 func TestProfileFilesChange(t *testing.T) {
+	needs.Time(t)
 	library := &growing{Profiles: shippedProfiles(t)}
 	w := automatic(t, library, "M.25.3.3.1.2.1=30; M.17.1.2.0=4; E.99999.1.0=7")
 	library.add(t, "unrelated", "kind: snmp\nmatch: {has: 1.3.6.1.4.1.88888}\n")

@@ -3,6 +3,8 @@ package snmp
 import (
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 const (
@@ -24,6 +26,7 @@ func stackWithoutAMember(t *testing.T) *watched {
 }
 
 func TestPartsThatVanishAreMissing(t *testing.T) {
+	needs.Time(t)
 	w := stackWithoutAMember(t)
 	if u := w.record.At("power_supplies", "Sw2-PS").Named("state"); u.Quality != qualityFailed {
 		t.Errorf("in the first poll without it, the supply is %s, %s", u.Value, u.Quality)
@@ -51,6 +54,7 @@ func TestMissingPartsEnd(t *testing.T) {
 }
 
 func TestNoPartIsMissingWhileTheDeviceStarts(t *testing.T) {
+	needs.Time(t)
 	w := stackWithoutAMember(t)
 	w.restartedFor(0)
 	w.after(t, "", "uptime reboot warning")
@@ -60,6 +64,7 @@ func TestNoPartIsMissingWhileTheDeviceStarts(t *testing.T) {
 }
 
 func TestPulledDisk(t *testing.T) {
+	needs.Time(t)
 	const first = "E.6574.1.1.0=1; E.6574.2.1.1.2.0=Disk 1; E.6574.2.1.1.5.0=1"
 	w := newWatched(t, shippedProfiles(t), first+"; E.6574.2.1.1.2.1=Disk 2; E.6574.2.1.1.5.1=1")
 	w.after(t, "", "")

@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -37,6 +38,7 @@ var asUsers = map[string]devices.Settings{
 // TestEqualsSnmpwalk compares each column of the table of interfaces, and the system group, with what snmpwalk says of the same agent.
 // What counts lies between a walk before and one after.
 func TestEqualsSnmpwalk(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startSnmpd(t)
 	for name, given := range asUsers {
@@ -172,6 +174,7 @@ func textOf(kind, value, as string) string {
 
 // TestWrongUsers: what snmpd has against a user is told, and in time.
 func TestWrongUsers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startSnmpd(t)
 	good := asUsers["authPriv, SHA-256 and AES"]
@@ -211,6 +214,7 @@ func TestWrongUsers(t *testing.T) {
 // TestStoppedAgent runs four devices in a manager. One agent is stopped: its device is no-response within a poll and its timeout, its values are
 // bad/no-response, and the others miss no poll. It comes back when the agent does, with version 3 and another boot of the engine too.
 func TestStoppedAgent(t *testing.T) {
+	needs.Time(t)
 	const interval, timeout = 300 * time.Millisecond, 400 * time.Millisecond
 	victim, other := startSnmpd(t), startSnmpd(t)
 	records := map[uint64]*devicetest.Recorder{}
@@ -288,6 +292,7 @@ func TestStoppedAgent(t *testing.T) {
 }
 
 func TestWriteToSnmpd(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startSnmpd(t)
 	given := devices.Settings{"address": model.String(s.address), "community": model.String("writers"), "profile": model.String("admin")}
@@ -330,6 +335,7 @@ points:
 }
 
 func TestDiscover(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startSnmpd(t)
 	_, port, _ := splitAddress(s.address)

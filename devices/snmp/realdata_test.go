@@ -14,11 +14,13 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestRealData serves recordings of real devices and reads them as a node does. DATA, a folder, comes from `make realdata`.
 func TestRealData(t *testing.T) {
+	needs.Time(t)
 	data := os.Getenv("BANYAN_REALDATA")
 	if data == "" {
 		t.Skip("it is run by make realdata DATA=folder")
@@ -37,6 +39,7 @@ func TestRealData(t *testing.T) {
 
 // TestRecording does the same with recordings of a few lines, and looks at values by hand.
 func TestRecording(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	want := map[string]map[string]string{
 		"small-switch": {

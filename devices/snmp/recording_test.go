@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
@@ -167,7 +168,7 @@ func startSnmpsim(t *testing.T, folder string) (address string) {
 		arguments = append(arguments, "--process-user=nobody", "--process-group=nogroup")
 	}
 	log := &strings.Builder{}
-	c := exec.Command(program(t, "snmpsimd", "snmpsim"), arguments...)
+	c := exec.Command(needs.Program(t, "snmpsimd"), arguments...)
 	c.Stderr, c.Stdout, c.Dir = log, log, folder
 	c.Env = append(os.Environ(), "HOME="+folder, "TMPDIR="+cache)
 	if err := c.Start(); err != nil {

@@ -14,20 +14,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
-
-// program is the path of a program that a Debian package has. A machine without it fails the test: what was not tried does not hold.
-func program(t testing.TB, name, pkg string) string {
-	t.Helper()
-	for _, dir := range append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/sbin") {
-		if path := filepath.Join(dir, name); exec.Command("test", "-x", path).Run() == nil {
-			return path
-		}
-	}
-	t.Fatalf("%s is missing: install the Debian package %s", name, pkg)
-	return ""
-}
 
 // snmpd is a real agent of net-snmp with a configuration of its own.
 type snmpd struct {
@@ -64,7 +53,7 @@ func startSnmpd(t testing.TB) *snmpd {
 
 func (s *snmpd) start(t testing.TB) {
 	t.Helper()
-	s.command = exec.Command(program(t, "snmpd", "snmpd"), "-f", "-Lf", filepath.Join(s.dir, "log"), "-C", "-c", s.config, "-I", "-smux", "udp:"+s.address)
+	s.command = exec.Command(needs.Program(t, "snmpd"), "-f", "-Lf", filepath.Join(s.dir, "log"), "-C", "-c", s.config, "-I", "-smux", "udp:"+s.address)
 	s.command.Env = append(os.Environ(), "SNMP_PERSISTENT_DIR="+filepath.Join(s.dir, "state"), "MIBS=", "HOME="+s.dir)
 	if err := s.command.Start(); err != nil {
 		t.Fatal(err)
@@ -114,7 +103,7 @@ func (s *snmpd) stop() {
 // walked is what snmpwalk of net-snmp says, by identifier: "INTEGER: 1". Octets are in hexadecimal.
 func (s *snmpd) walked(t *testing.T, root string) map[oid]string {
 	t.Helper()
-	c := exec.Command(program(t, "snmpwalk", "snmp"), "-v2c", "-c", "readers", "-On", "-Oe", "-Ox", "-Ot", s.address, root)
+	c := exec.Command(needs.Program(t, "snmpwalk"), "-v2c", "-c", "readers", "-On", "-Oe", "-Ox", "-Ot", s.address, root)
 	c.Env = append(os.Environ(), "MIBS=", "HOME="+s.dir)
 	out, err := c.Output()
 	if err != nil {

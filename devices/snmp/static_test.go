@@ -11,6 +11,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -184,6 +185,7 @@ func TestStaticIsRefused(t *testing.T) {
 // TestHeavySlowSwitch: with the default timeout, a switch is read whose poll takes longer than that,
 // and one that stops answering is down.
 func TestHeavySlowSwitch(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	a := newAgent(t, append(system("slow", "1.3.6.1.4.1.99999.2", 5), interfaces(48)...)...)
 	a.behave(func(a *agent) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 const (
@@ -50,6 +52,7 @@ func trySwitchFaults(t *testing.T, faults map[string]switchFault) {
 }
 
 func TestSwitchesThatLoseRedundancy(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const (
 		stackWise = "E.9.9.500.1."
@@ -90,6 +93,7 @@ func TestSwitchesThatLoseRedundancy(t *testing.T) {
 }
 
 func TestFansThatStop(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const (
 		sensor, cisco, netgear = "M.99.1.1.1", "E.9.9.91.1.1.1.1", "E.4526.10.43.1.6.1"
@@ -116,6 +120,7 @@ func TestFansThatStop(t *testing.T) {
 }
 
 func TestOpticalLevels(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const (
 		dom, xcvr, ddm = "E.2636.3.60.1.1.1.1", "E.11.2.14.11.5.1.82.1.1.1.1", "E.11863.6.96.1."
@@ -155,6 +160,7 @@ func TestOpticalLevels(t *testing.T) {
 }
 
 func TestFaultsThatSwitchesDeclare(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const fru, operating, gauge = "E.2636.3.1.15.1.", "E.2636.3.1.13.1.6.", "E.14988.1.1.3.100.1"
 	const huaweiPower = "E.2011.5.25.31.1.1.18.1"
@@ -187,6 +193,7 @@ func TestFaultsThatSwitchesDeclare(t *testing.T) {
 }
 
 func TestInventoryOfSwitches(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	library := shippedProfiles(t)
 	for objects, want := range map[string]string{
@@ -213,6 +220,7 @@ func TestInventoryOfSwitches(t *testing.T) {
 
 // TestFortiSwitchTemperature: the decimal place that the device declares would make 40 °C into 4.
 func TestFortiSwitchTemperature(t *testing.T) {
+	needs.Time(t)
 	w := automatic(t, shippedProfiles(t), "E.12356.106.4.1.2.0=3; "+columnsOf("M.99.1.1.1", "4", 1, 8, 2, 9, 3, 1, 4, 40, 5, 1))
 	if got := healthOf(w.record); got != "cpu_percent=3 temperature=40" {
 		t.Errorf("got %s", got)
@@ -221,6 +229,7 @@ func TestFortiSwitchTemperature(t *testing.T) {
 
 // TestAristaWithoutLight: a doubtful reading would leave the checks of each dark port unknown.
 func TestAristaWithoutLight(t *testing.T) {
+	needs.Time(t)
 	w := automatic(t, shippedProfiles(t), isArista+columnsOf("M.99.1.1.1", "4", 1, 6, 2, 8, 3, 4, 4, -1_000_000_000, 5, 1))
 	if u := w.record.At("sensors", "4").Named("reading"); u.Quality != qualityUnsupported {
 		t.Errorf("the reading is %s, %s", u.Value, u.Quality)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
@@ -18,7 +18,7 @@ import (
 func netSNMP(t testing.TB, program string, arguments ...string) (string, error) {
 	t.Helper()
 	home := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), devicetest.Program(t, program, "snmp"), arguments...)
+	cmd := exec.CommandContext(t.Context(), needs.Program(t, program), arguments...)
 	cmd.Env = append(os.Environ(), "MIBS=", "SNMPCONFPATH="+home, "SNMP_PERSISTENT_DIR="+home, "HOME="+home)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
@@ -94,6 +94,7 @@ func TestNetSNMP(t *testing.T) {
 
 // TestCiphers: keys are made as Net-SNMP makes them, for each protocol that it knows; the short ones of MD5 and SHA are made longer for AES-192 and AES-256.
 func TestCiphers(t *testing.T) {
+	needs.Time(t)
 	pairs := [][2]string{
 		{"MD5", "DES"}, {"MD5", "AES-256"}, {"SHA", "AES"}, {"SHA", "AES-192"}, {"SHA", "AES-256"}, {"SHA-224", "AES-256"}, {"SHA-256", "AES"}, {"SHA-384", "AES-192"}, {"SHA-512", "DES"},
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
+
 	"github.com/gosnmp/gosnmp"
 )
 
@@ -50,6 +52,7 @@ func secured3(t testing.TB, user string, engine []byte, boots, seconds uint32, p
 
 // TestKeys: passwords become the keys of RFC 3414, appendix A.3, and where Net-SNMP has no say, as with Cisco's way to make them longer, those of gosnmp.
 func TestKeys(t *testing.T) {
+	needs.Time(t)
 	engine, _ := hex.DecodeString("000000000000000000000002")
 	for protocol, want := range map[string]string{"md5": "526f5eed9fcce26f8964c2930787d82b", "sha": "6695febc9288e36282235fc7151f128497b38f3f"} {
 		a := authProtocols[protocol]

@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -245,6 +246,7 @@ func (s *server) health(stock string) {
 }
 
 func TestHeavyPostgreSQL(t *testing.T) {
+	needs.Time(t)
 	s := startPostgres(t, nil)
 	s.run("CREATE USER monitor PASSWORD '"+password+"' IN ROLE pg_monitor", "CREATE USER weak PASSWORD '"+password+"'",
 		"CREATE TABLE stock (id int PRIMARY KEY, n int)", "INSERT INTO stock VALUES (1, 0), (2, 0)", "GRANT ALL ON stock TO monitor",
@@ -347,6 +349,7 @@ func (s *server) wraparound() {
 }
 
 func TestHeavyMariaDB(t *testing.T) {
+	needs.Time(t)
 	s := startMariaDB(t)
 	s.likeMySQL("SLAVE MONITOR")
 	w := s.watch("monitor")

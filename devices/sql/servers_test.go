@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -166,8 +167,8 @@ func startPostgres(t *testing.T, primary *server) *server {
 func startMariaDB(t *testing.T) *server {
 	s := newServer(t, "mysql", "shop", "mysql")
 	data := []string{"--no-defaults", "--datadir=" + s.home + "/data", "--innodb-log-file-size=4M", "--innodb-buffer-pool-size=16M", "--innodb-flush-method=nosync"}
-	s.prepare(append(append([]string{devicetest.Program(t, "mariadb-install-db", "mariadb-server")}, data...), "--auth-root-authentication-method=normal", "--skip-test-db")...)
-	s.serveMySQL(append([]string{devicetest.Program(t, "mariadbd", "mariadb-server")}, data...))
+	s.prepare(append(append([]string{needs.Program(t, "mariadb-install-db")}, data...), "--auth-root-authentication-method=normal", "--skip-test-db")...)
+	s.serveMySQL(append([]string{needs.Program(t, "mariadbd")}, data...))
 	return s
 }
 

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 )
 
 func TestHeavyPostgreSQLWithBrokenArchiving(t *testing.T) {
+	needs.Time(t)
 	s := startPostgres(t, nil)
 	s.run("CREATE USER monitor PASSWORD '"+password+"' IN ROLE pg_monitor", "CREATE USER weak PASSWORD '"+password+"'", "ALTER SYSTEM SET archive_mode = on")
 	s.stop()
@@ -43,6 +45,7 @@ func TestHeavyPostgreSQLWithBrokenArchiving(t *testing.T) {
 }
 
 func TestHeavyCertificateWithoutNames(t *testing.T) {
+	needs.Time(t)
 	s, authority := startPostgres(t, nil), devicetest.NewAuthority(t)
 	s.run("CREATE USER monitor PASSWORD '" + password + "'")
 	certificate, key := authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "CN=db1")

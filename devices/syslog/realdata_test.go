@@ -8,10 +8,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // TestRealData reads real logs, of which somebody else has written down what each line says. DATA, a folder, comes from `make realdata`.
 func TestRealData(t *testing.T) {
+	needs.Time(t)
 	data := os.Getenv("BANYAN_REALDATA")
 	if data == "" {
 		t.Skip("it is run by make realdata DATA=folder")

@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
 // TestRsyslog has a real rsyslog send a thousand messages over UDP, over TCP with counted bytes, and over TLS with a client certificate. It takes them from logger, which
 // reads priority and text of each from a file.
 func TestRsyslog(t *testing.T) {
+	needs.Program(t, "rsyslogd")
 	given, ca, certificate, key := secured(t)
 	s := start(t, given, nil)
 	dir := t.TempDir()
@@ -37,7 +39,7 @@ action(type="omfwd" target="127.0.0.1" protocol="tcp" port="%s" TCP_Framing="oct
 	if err := os.WriteFile(filepath.Join(dir, "lines"), []byte(lines), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	devicetest.Command(t, devicetest.Program(t, "logger", "bsdutils"), "-u", socket, "--id=4711", "-t", "valve", "--prio-prefix", "--size", "4k", "-f", filepath.Join(dir, "lines"))
+	devicetest.Command(t, needs.Program(t, "logger"), "-u", socket, "--id=4711", "-t", "valve", "--prio-prefix", "--size", "4k", "-f", filepath.Join(dir, "lines"))
 	for _, e := range s.await(t, 3*len(wanted)) {
 		if at := e.Time.Std(); at.Before(began) || at.After(time.Now()) {
 			t.Errorf("it is %s: %s", at, e.Raw)
@@ -81,7 +83,7 @@ func TestLogger(t *testing.T) {
 		{"--tcp", "--port", fmt.Sprint(tcp), "--rfc3164"},
 	}
 	for i, way := range ways {
-		devicetest.Command(t, append([]string{devicetest.Program(t, "logger", "bsdutils"), "--server", "127.0.0.1", "--id=12", "-t", "me", "-p", "daemon.warning", "a b: c"}, way...)...)
+		devicetest.Command(t, append([]string{needs.Program(t, "logger"), "--server", "127.0.0.1", "--id=12", "-t", "me", "-p", "daemon.warning", "a b: c"}, way...)...)
 		e := s.await(t, i+1)[i]
 		app := fieldOf(e, fieldAppName)
 		if e.Message != "a b: c" || e.Severity != warning || app != "me" || fieldOf(e, fieldProcID) != "12" || fieldOf(e, fieldFacility) != "daemon" {

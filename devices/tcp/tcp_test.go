@@ -19,6 +19,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/tcp"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -214,6 +215,7 @@ func TestDaysLeft(t *testing.T) {
 
 // TestSilence: packets that are dropped give no-response within the timeout, for a connection and in the middle of one.
 func TestSilence(t *testing.T) {
+	needs.Root(t)
 	if !devicetest.InNamespace(t) {
 		return
 	}

@@ -24,6 +24,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -265,6 +266,7 @@ func allocated(do func()) uint64 {
 
 // TestBombs: what is small and wants to be big costs what its limits say. Slices that grow leave five times their size behind, which is counted here, too.
 func TestBombs(t *testing.T) {
+	needs.Time(t)
 	const limit = 1 << 20
 	resource := make([]named, 250)
 	for i := range resource {
@@ -315,6 +317,7 @@ func TestBombs(t *testing.T) {
 
 // TestCurl sends what people would type.
 func TestCurl(t *testing.T) {
+	needs.Program(t, "curl")
 	to := &memory{}
 	mux := http.NewServeMux()
 	mux.Handle("/v1/logs", OTLP(to, Config{}))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/condition"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -49,6 +50,7 @@ func drawn(draw *rand.Rand, count int) []*condition.Subject {
 
 // TestFindingsDependOnEventsAlone: an engine that was saved and restored anywhere finds what one finds that never stopped, however often either is told the time.
 func TestFindingsDependOnEventsAlone(t *testing.T) {
+	needs.Time(t)
 	draw := seedtest.Rand(t)
 	for range 100 {
 		events := drawn(draw, 300)
@@ -90,6 +92,7 @@ func TestFindingsDependOnEventsAlone(t *testing.T) {
 // TestBehindFindings: what a finding stands for is found again, all of it and nothing else. Where events did not come in the order in which they happened, one can be
 // found that came when the finding was over; and those that a rule waits for are found as well where they came before it did.
 func TestBehindFindings(t *testing.T) {
+	needs.Time(t)
 	draw := seedtest.Rand(t)
 	rules := everyKind()
 	checked := 0

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -27,6 +28,7 @@ func hourly(number, count int, by []string, distinct string) Rule {
 
 // TestMemoryIsCounted: what rules remember takes about as many bytes as they count, and none of it is left out.
 func TestMemoryIsCounted(t *testing.T) {
+	needs.Time(t)
 	for name, c := range map[string]struct {
 		rule                    Rule
 		events, sources, length int

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/condition"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -262,6 +263,7 @@ func TestEndlessIsToldOnce(t *testing.T) {
 
 // TestTooMuchCameLate: where more came late than a rule can remember, nothing that was told is taken back.
 func TestTooMuchCameLate(t *testing.T) {
+	needs.Time(t)
 	p := newPast(t, Rule{ID: ruleID, When: "true", By: []string{"source"}, Count: 3, Window: time.Hour, Severity: model.SeverityInfo})
 	for second := range 3 {
 		p.comes(happen(fmt.Sprint(second, " a x")))
@@ -280,6 +282,7 @@ func TestTooMuchCameLate(t *testing.T) {
 
 // TestManyPassBeforeLateEvents: what had its time is forgotten while it is looked at late events, however many that are.
 func TestManyPassBeforeLateEvents(t *testing.T) {
+	needs.Time(t)
 	p := newPast(t, Rule{ID: ruleID, When: "true", By: []string{"source"}, Count: 3, Window: 10 * time.Second, Severity: model.SeverityInfo})
 	for second := range maxGroups/10 + 100 {
 		for i := range 10 {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // machine is a disk that is mounted.
@@ -27,6 +29,7 @@ func start(t *testing.T, seed uint64) *machine {
 }
 
 func (m *machine) on() {
+	needs.Root(m)
 	m.Helper()
 	var err error
 	if m.unmount, err = m.Mount(m.dir); err != nil {

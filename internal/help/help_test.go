@@ -14,6 +14,7 @@ import (
 
 	_ "banyan"
 	"banyan/internal/help"
+	"banyan/internal/needs"
 )
 
 // site is the real manual, beside a console that answers with an empty page.
@@ -64,6 +65,7 @@ func (v visitor) check(t *testing.T, from string, target *url.URL) (body string)
 }
 
 func TestEveryLinkResolves(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	reference := regexp.MustCompile(` (href|src|action)="([^"]*)"|(url)\('([^']*)'\)`)
 	visited := visitor{}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // found returns the URLs that the console's palette would offer for a query.
@@ -26,6 +28,7 @@ func found(t *testing.T, query string) []string {
 }
 
 func TestBeginnersFindTheirAnswers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const among = 3
 	for question, want := range map[string]string{
@@ -75,6 +78,7 @@ func TestBeginnersFindTheirAnswers(t *testing.T) {
 }
 
 func TestGuidesComeFirst(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, query := range []string{"website", "uptime", "email", "cron job", "backup", "dashboard"} {
 		if urls := found(t, query); len(urls) == 0 || !strings.HasPrefix(urls[0], "guides/") {

@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"banyan/internal/help"
+	"banyan/internal/needs"
 )
 
 // That every kind and built-in alert has a topic is tested in package server, which knows them.
 
 func TestEveryTopicHasItsSection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	visited := visitor{}
 	for topic := range help.Topics {
@@ -63,6 +65,7 @@ var withoutHelp = []string{
 }
 
 func TestEveryFormHasATopic(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	literal := regexp.MustCompile(`["'](\b(?:view|admin|form|kind|alert)/[\w-]+)["']`)
 	helpProperty := regexp.MustCompile(`\s(help=|\{help\})`)

@@ -5,11 +5,13 @@ import (
 	"go/build"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -18,6 +20,7 @@ type Test struct {
 	Dir    string // the package's folder, from the root of the repository
 	Name   string
 	Tagged bool // an ordinary build leaves its file out
+	Needy  bool // a statement of its own body calls package needs; a helper may do so too
 }
 
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
@@ -67,8 +70,21 @@ func testsIn(root, file string) ([]Test, error) {
 			continue
 		}
 		if name := function.Name.Name; testName.MatchString(name) && name != "TestMain" {
-			tests = append(tests, Test{Dir: path.Dir(file), Name: name, Tagged: !built})
+			tests = append(tests, Test{Dir: path.Dir(file), Name: name, Tagged: !built, Needy: slices.ContainsFunc(function.Body.List, statesANeed)})
 		}
 	}
 	return tests, nil
+}
+
+// statesANeed reports whether a statement is like `needs.Time(t)` or `path := needs.Program(t, name)`.
+func statesANeed(statement ast.Stmt) bool {
+	var expression ast.Expr
+	switch s := statement.(type) {
+	case *ast.ExprStmt:
+		expression = s.X
+	case *ast.AssignStmt:
+		expression = s.Rhs[0]
+	}
+	call, isCall := expression.(*ast.CallExpr)
+	return isCall && strings.HasPrefix(types.ExprString(call.Fun), "needs.")
 }

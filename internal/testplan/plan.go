@@ -29,6 +29,7 @@ var longName = regexp.MustCompile(`^Test(Heavy|Browser|Soak|RealData)`)
 // Plan divides the tests. The file's opening comment explains the fields.
 type Plan struct {
 	Exempt Patterns
+	Trials Patterns
 	Gate   Patterns
 	Suites []Suite
 }
@@ -77,7 +78,7 @@ func (p Plan) Owner(test Test) string {
 	if p.Exempt.Match(test) {
 		return Exempt
 	}
-	if p.Gate.Match(test) {
+	if p.Trials.Match(test) || p.Gate.Match(test) {
 		return Gate
 	}
 	for _, suite := range p.Suites {
@@ -100,7 +101,7 @@ func (p Plan) Includes(suite Suite, test Test) bool {
 
 // Unused returns the patterns that match no test, such as those left behind by a rename.
 func (p Plan) Unused(tests []Test) Patterns {
-	all := slices.Concat(p.Exempt, p.Gate)
+	all := slices.Concat(p.Exempt, p.Trials, p.Gate)
 	for _, suite := range p.Suites {
 		all = slices.Concat(all, suite.Tests, suite.Repeats, suite.Except)
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 const usage = `usage:
-  testrun tests gate|SUITE [GO TEST FLAG...]   run Go tests; PACKAGES=regexp selects folders
-  testrun suites [SUITE...]                    run these suites, or all, and record the results
-  testrun due                                  the same for the failed suites, or else the two oldest`
+  testrun tests quick|gate|SUITE [GO TEST FLAG...]   run Go tests; PACKAGES=regexp selects folders
+  testrun suites [SUITE...]                          run these suites, or all, and record the results
+  testrun due                                        the same for the failed suites, or else the two oldest`
 
 func main() {
 	if err := run(os.Args[1:], os.Stdout); err != nil {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -41,6 +42,7 @@ type report struct {
 	output   map[string]map[string][]byte // of unfinished tests, by package and test
 	finished []event
 	failures []failure
+	maySkip  bool // skipped tests are expected, and are neither printed nor an error
 
 	// whole has all that unfinished top-level tests have printed, also in subtests that passed. A
 	// package's own output has no test, and that of builds no package.
@@ -111,7 +113,7 @@ func (r *report) finishTest(e event) {
 	case e.Action == "pass" && crash.MatchString(output):
 		// A timeout's stack traces are attributed to whichever test reported last.
 		tests[""] = append(tests[""], output...)
-	case e.Action == "skip":
+	case e.Action == "skip" && !r.maySkip:
 		fmt.Fprintf(r.out, "SKIPPED %s %s\n%s", e.Package, e.Test, output)
 	case e.Action == "fail" && isSubtest:
 		tests[top] = append(tests[top], output...)
@@ -162,6 +164,17 @@ func (r *report) failPackage(pkg string) {
 		r.failures = append(r.failures, failure{pkg: pkg})
 		r.keepWhole(failure{pkg: pkg})
 	}
+}
+
+// checkSkips fails for each test or subtest that was skipped although all should run.
+func (r *report) checkSkips() error {
+	var errs []error
+	for _, e := range r.finished {
+		if e.Action == "skip" && !r.maySkip {
+			errs = append(errs, fmt.Errorf("FAILED %s %s: it was skipped", e.Package, e.Test))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // passed reports whether a test ran and passed.

@@ -22,6 +22,13 @@ type selection struct {
 	owned   []testplan.Test     // those that run nowhere else
 }
 
+func (s selection) count() (tests int) {
+	for _, names := range s.names {
+		tests += len(names)
+	}
+	return tests
+}
+
 // selectTests chooses a suite's tests in the folders that match a regular expression.
 func selectTests(plan testplan.Plan, suite testplan.Suite, folders string) (selection, error) {
 	s := selection{names: map[string][]string{}, partial: map[string]bool{}}

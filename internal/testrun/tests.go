@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"banyan/internal/needs"
 	"banyan/internal/testplan"
 )
 
@@ -34,14 +35,16 @@ var narrowing = regexp.MustCompile(`^-(run|skip|list|race)\b`)
 type goTest struct {
 	flags, env []string
 	seed       string
+	full       bool // no test may be skipped
 	out        io.Writer
 }
 
-// runTests runs the Go tests of the gate or of a suite.
+// runTests runs the Go tests of the quick run, of the gate or of a suite.
 func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) error {
 	// The gate's tests wait part of the time, so more of them run at once than there are CPUs.
 	suite := testplan.Suite{Name: testplan.Gate, Parallel: runtime.NumCPU() + 1}
-	if name != testplan.Gate {
+	full := name != quick
+	if full && name != testplan.Gate {
 		var err error
 		if suite, err = plan.Suite(name); err != nil {
 			return err
@@ -50,6 +53,12 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 	chosen, err := selectTests(plan, suite, os.Getenv("PACKAGES"))
 	if err != nil {
 		return err
+	}
+	all := chosen.count()
+	if !full && os.Getenv("PACKAGES") == "" {
+		if err := chosen.dropCostly(plan); err != nil {
+			return err
+		}
 	}
 	if slices.ContainsFunc(flags, narrowing.MatchString) {
 		chosen.owned = nil
@@ -63,7 +72,7 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 		return err
 	}
 
-	g := newGoTest(suite, flags, races, out)
+	g := newGoTest(suite, full, flags, races, out)
 	first, began := g.newReport(), time.Now()
 	stop := showProgress(first, chosen, progressInterval)
 	ran := g.runPhases(first, chosen.phases())
@@ -71,10 +80,14 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 
 	timed := os.WriteFile(filepath.Join(timesFolder, name+".tsv"), first.times(), 0o600)
 	flaky, retried := g.retry(first, chosen)
-	err = errors.Join(ran, timed, retried, chosen.checkAllRan(first), checkRaces(races, out))
+	err = errors.Join(ran, timed, retried, chosen.checkAllRan(first), first.checkSkips(), checkRaces(races, out))
 
-	// The numbers are the last line, whether the run passed or failed.
-	summary := first.totals().summary(flaky, time.Since(began))
+	// The numbers come last, whether the run passed or failed.
+	counted := first.totals()
+	if !full {
+		counted.leaveOut(all)
+	}
+	summary := counted.summary(flaky, time.Since(began))
 	if err != nil {
 		return fmt.Errorf("%w\n\nThe run failed. %s", err, summary)
 	}
@@ -82,7 +95,7 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 	return nil
 }
 
-func newGoTest(suite testplan.Suite, flags []string, races string, out io.Writer) goTest {
+func newGoTest(suite testplan.Suite, full bool, flags []string, races string, out io.Writer) goTest {
 	// The timeout applies to each package. `make lint` runs go vet.
 	common := []string{"-json", "-timeout=30m", "-vet=off", "-race=" + strconv.FormatBool(suite.Race)}
 	if suite.Parallel > 0 {
@@ -94,15 +107,21 @@ func newGoTest(suite testplan.Suite, flags []string, races string, out io.Writer
 
 	seed := cmp.Or(os.Getenv("BANYAN_SEED"), gateSeed)
 	env := append(os.Environ(), "BANYAN_SEED="+seed, "RAPID_SEED="+seed)
+	if full {
+		env = append(env, needs.Variable+"=1")
+	} else {
+		env = append(env, needs.Variable+"=0")
+	}
 
 	// Race reports go to files, so that a race in a node that a test has started is noticed too.
 	env = append(env, fmt.Sprintf("GORACE=log_path=%q atexit_sleep_ms=0", filepath.Join(races, "report")))
-	return goTest{flags: append(common, flags...), env: env, seed: seed, out: out}
+	return goTest{flags: append(common, flags...), env: env, seed: seed, full: full, out: out}
 }
 
 // newReport returns a report that keeps the output of each failure in a file.
 func (g goTest) newReport() *report {
 	r := newReport(g.out)
+	r.maySkip = !g.full
 	r.keep = func(f failure, output []byte) { keepOutput(g.out, f.String(), g.seed, output) }
 	return r
 }

@@ -44,8 +44,9 @@ const leakCheck = "var leaked bool // stands in for goleak.VerifyTestMain(m)\n" 
 func TestGateVerdicts(t *testing.T) {
 	const once = `f := first(t); t.Run("part", func(t *testing.T) { if f { t.Error("unlucky") } })`
 	for name, c := range map[string]struct{ source, shown, failure string }{
-		"passes":         {source(`if os.Getenv("BANYAN_SEED") != "1" { t.Fail() }`), "ok  \tsample/a", ""},
-		"skips":          {source(`t.Skip()`), "SKIPPED sample/a Test0", ""},
+		"passes":         {source(`if os.Getenv("BANYAN_SEED") != "1" || os.Getenv("BANYAN_FULL") != "1" { t.Fail() }`), "ok  \tsample/a", ""},
+		"skips":          {source(`t.Skip()`), "SKIPPED sample/a Test0", "Test0: it was skipped"},
+		"skips a part":   {source(`t.Run("p", func(t *testing.T) { t.Skip() })`), "SKIPPED sample/a Test0/p", "Test0/p: it was skipped"},
 		"fails once":     {source(once), "FLAKY sample/a Test0\nIt passed alone. Its first run printed:\n    a_test.go:4: unlucky", ""},
 		"three fail":     {source(once, once, once), "FLAKY sample/a Test2", ""},
 		"four fail":      {source(once, once, once, once), "unlucky", "Test3: one of more than 3"},

@@ -14,21 +14,34 @@ const progressInterval = 30 * time.Second
 type totals struct {
 	passed, failed, skipped int
 	brokenPackages          int // those that did not build, or failed outside their tests
+	leftOut                 int // by the quick run
+}
+
+// leaveOut counts as left out those of all tests that neither passed nor failed.
+func (t *totals) leaveOut(all int) {
+	t.leftOut = all - t.passed - t.failed
+	t.skipped = 0
 }
 
 func (r *report) totals() (t totals) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
+	// A test with a skipped subtest has not passed. Subtests finish before their test does.
+	hasSkip := map[failure]bool{}
 	for _, e := range r.finished {
+		top, _, isSubtest := strings.Cut(e.Test, "/")
+		test := failure{pkg: e.Package, test: top}
+		hasSkip[test] = hasSkip[test] || e.Action == "skip"
+
 		switch {
-		case strings.Contains(e.Test, "/"): // a subtest
-		case e.Action == "pass":
-			t.passed++
-		case e.Action == "skip":
+		case isSubtest:
+		case e.Action == "fail":
+			t.failed++
+		case hasSkip[test]:
 			t.skipped++
 		default:
-			t.failed++
+			t.passed++
 		}
 	}
 	for _, f := range r.failures {
@@ -39,7 +52,7 @@ func (r *report) totals() (t totals) {
 	return t
 }
 
-// summary returns the last line of a run, in which flaky of the failed tests passed a second time.
+// summary returns the last lines of a run, in which flaky of the failed tests passed a second time.
 func (t totals) summary(flaky int, took time.Duration) string {
 	text := fmt.Sprintf("Tests: %d passed, %d failed", t.passed, t.failed-flaky)
 	if flaky > 0 {
@@ -48,10 +61,16 @@ func (t totals) summary(flaky int, took time.Duration) string {
 	if t.skipped > 0 {
 		text += fmt.Sprintf(", %d skipped", t.skipped)
 	}
+	if t.leftOut > 0 {
+		text += fmt.Sprintf(", %d left out", t.leftOut)
+	}
 	text += fmt.Sprintf(", in %s.", took.Round(time.Second))
 
 	if t.brokenPackages > 0 {
 		text += fmt.Sprintf(" Packages that crashed or did not build: %d.", t.brokenPackages)
+	}
+	if t.leftOut > 0 {
+		text += "\n`make test FULL=1` runs those too. It needs root, and offers to install the servers that they use."
 	}
 	return text
 }
@@ -59,10 +78,7 @@ func (t totals) summary(flaky int, took time.Duration) string {
 // showProgress says what is about to run, and then how much has finished, until stop is called.
 // Without it, a first run would be silent for the minutes that it takes to compile.
 func showProgress(r *report, chosen selection, interval time.Duration) (stop func()) {
-	all := 0
-	for _, names := range chosen.names {
-		all += len(names)
-	}
+	all := chosen.count()
 	r.print("Compiling and running %d tests in %d packages.\n", all, len(chosen.names))
 
 	began, ticker, done := time.Now(), time.NewTicker(interval), make(chan struct{})

@@ -18,7 +18,7 @@ func TestRunEndsWithItsNumbers(t *testing.T) {
 	)
 	for name, c := range map[string]struct{ source, last string }{
 		"passes":         {source(parts, ""), `Tests: 2 passed, 0 failed, in \w+\.`},
-		"is flaky":       {source("", flaky, "t.Skip()"), `Tests: 1 passed, 0 failed, 1 flaky, 1 skipped, in \w+\.`},
+		"is flaky":       {source("", flaky, "t.Skip()"), `The run failed\. Tests: 1 passed, 0 failed, 1 flaky, 1 skipped, in \w+\.`},
 		"fails":          {source("", "t.Fail()"), `The run failed\. Tests: 1 passed, 1 failed, in \w+\.`},
 		"does not build": {source("missing()"), `The run failed\. Tests: 0 passed, 0 failed, in \w+\. Packages that crashed or did not build: 1\.`},
 	} {

@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // go test -run TestGraphs -graph.seed N -graph.walks 1 -v repeats one walk.
@@ -20,6 +22,7 @@ var (
 
 // Each node of a graph has what it is entitled to, no link carries anything else, and everything comes to rest.
 func TestGraphs(t *testing.T) {
+	needs.Time(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // a walk leaves little behind and makes much
 	began := time.Now()
 	for seed := *firstSeed; seed < *firstSeed+uint64(*walks); seed++ {

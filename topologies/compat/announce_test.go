@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
 // TestReleasedSiteAndAnAnnouncedAddress moves a current hq. A released site follows it, or is listed
 // as too old to.
 func TestReleasedSiteAndAnAnnouncedAddress(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	hq, site := newPair(t, current, release)
 	moved := porttest.Reserve(t)

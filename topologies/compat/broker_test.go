@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
 // TestBrokerDuringAnUpgrade moves the leadership between versions. Sessions survive between upgraded
 // members. What was stored before a member of 0.3.0 has led is out of date, and is not served.
 func TestBrokerDuringAnUpgrade(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "cluster") {
 		t.Log("this release has no clusters, so there is none to upgrade")
@@ -29,7 +30,7 @@ func TestBrokerDuringAnUpgrade(t *testing.T) {
 		t.Helper()
 		all := append([]string{"-h", "127.0.0.1", "-p", port, "-u", "any", "-P", token, "-q", "1"}, strings.Fields(arguments)...)
 		eventually(t, func() (err error) {
-			if out, err = exec.CommandContext(t.Context(), devicetest.Program(t, "mosquitto_"+program, "mosquitto-clients"), all...).CombinedOutput(); err != nil {
+			if out, err = exec.CommandContext(t.Context(), needs.Program(t, "mosquitto_"+program), all...).CombinedOutput(); err != nil {
 				return fmt.Errorf("%w: %s", err, out)
 			}
 			return nil

@@ -1,9 +1,14 @@
 package compat
 
-import "testing"
+import (
+	"testing"
+
+	"banyan/internal/needs"
+)
 
 // TestNewChecksOfAnUpgradedNode: a node with devices has to allow them, once. A new node does not.
 func TestNewChecksOfAnUpgradedNode(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	n := newNode(t, release, "site")
 	n.cli("create", "/devices/server", "host")

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // flagLine matches a flag in --help: its shorthand, its name, and the placeholder of its value.
@@ -13,6 +15,7 @@ var flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)( \S)?`)
 // TestCommandsAndFlags checks that every released command and flag exists, and that each flag
 // still does, or does not, take a value.
 func TestCommandsAndFlags(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	released, now := surface{}, surface{}
 	readCommand(t, release, t.TempDir(), nil, released)

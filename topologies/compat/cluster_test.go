@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
@@ -26,6 +27,7 @@ import (
 // so that each applies the other's writes. Afterwards every member must have all that was confirmed,
 // and the history that each of them recorded.
 func TestRollingUpgrade(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "cluster") {
 		t.Log("this release has no clusters, so there is none to upgrade")

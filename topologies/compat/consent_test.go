@@ -4,12 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
 // TestOldExportGrantsNoMoreUntilItsOwnerAgrees upgrades a site that exports everything with the right
 // administer. An export of 0.4.0 goes on granting what it did.
 func TestOldExportGrantsNoMoreUntilItsOwnerAgrees(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	hq, site := newNode(t, current, "hq"), newNodeAt(t, release, "site", porttest.Reserve(t))
 	site.cli("join", hq.cli("invite", "site", "--as", "consumer", "--mount", "/site"), "--export", "/**", "--right", "administer")

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // revisesHistory is false for the releases that know neither late readings nor deletions.
@@ -25,6 +27,7 @@ func (n *node) importSample(address string, at time.Time, value float64, flags .
 var hourAgo = time.Now().Add(-time.Hour)
 
 func TestCorrectionReachesAReleasedCopy(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.revisesHistory(t) {
 		return
@@ -44,6 +47,7 @@ func TestCorrectionReachesAReleasedCopy(t *testing.T) {
 }
 
 func TestUpgradeJoinsThePastOfAChangedType(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.revisesHistory(t) {
 		return
@@ -65,6 +69,7 @@ func TestUpgradeJoinsThePastOfAChangedType(t *testing.T) {
 // TestUpgradeKeepsTheRuleForOneTime sends several weights for one second, each in its own message,
 // before and after an upgrade. Releases up to 0.3.0 stored them all, and 0.4.0 the last.
 func TestUpgradeKeepsTheRuleForOneTime(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.revisesHistory(t) {
 		return

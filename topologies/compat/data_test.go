@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // storedViews are commands that print what a node has stored, as one JSON object a line.
@@ -25,6 +27,7 @@ type snapshot struct {
 // TestStoredData has the release write two linked nodes and a backup. This checkout must open them
 // and show the same settings, events and audit log, accept the same credentials, and link again.
 func TestStoredData(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	hq, site := newPair(t, release, release)
 	password := site.cli("users", "add", "alice", "--right", "operate", "--pattern", "/devices/**")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 )
@@ -20,6 +21,7 @@ const steppingDown = 35 * time.Second
 // TestHeavyDeadChannelsCauseNoElection upgrades a cluster with a working channel, and forgotten ones whose
 // receivers are gone for all members. The leader stays during an alarm, and the page arrives once.
 func TestHeavyDeadChannelsCauseNoElection(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "cluster") {
 		t.Log("this release has no clusters, so there is none to upgrade")
@@ -38,6 +40,7 @@ func TestHeavyDeadChannelsCauseNoElection(t *testing.T) {
 // TestHeavyOlderVoterGetsItsTurnAtADeadChannel: the member that is not upgraded yet cannot be asked, and
 // might reach the receivers.
 func TestHeavyOlderVoterGetsItsTurnAtADeadChannel(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "cluster") {
 		t.Log("this release has no clusters, so there is none to upgrade")

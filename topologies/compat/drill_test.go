@@ -5,10 +5,13 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // TestOlderNodesIgnoreADrill runs drills below a cluster of the release, which is then led by one upgraded member.
 func TestOlderNodesIgnoreADrill(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if release.has(t, "drill") || !release.has(t, "checks") {
 		t.Log("this is for releases that have checks and no drills")

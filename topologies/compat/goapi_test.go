@@ -14,11 +14,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // TestGoNames checks that every exported name of an importable package exists with the same type,
 // including fields and methods. A type may move to another package if an alias stays behind.
 func TestGoNames(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	released, now := goSurfaces(loadPackages(t, release.source), loadPackages(t, current.source))
 	requireKept(t, released, now, 3000)
@@ -200,6 +203,7 @@ func (a goAPI) format(typ types.Type) string {
 
 // TestGoNamesFollowAliases runs the comparison on small modules, without a release.
 func TestGoNamesFollowAliases(t *testing.T) {
+	needs.Time(t)
 	load := func(files map[string]string) map[string]*types.Package {
 		dir := t.TempDir()
 		files["go.mod"] = "module m\ngo 1.26\n"

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
+
 	"github.com/prometheus/common/expfmt"
 	prommodel "github.com/prometheus/common/model"
 )
@@ -27,6 +29,7 @@ var plainRoutes = map[string]string{
 // TestRoutes compares the OpenAPI documents that the two versions serve, and requests the routes
 // outside them.
 func TestRoutes(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	read := func(v version) openAPI {
 		request := newNode(t, v, "hq").httpClient()
@@ -53,6 +56,7 @@ func TestRoutes(t *testing.T) {
 
 // TestMetrics compares the names, types and label names that two linked nodes expose.
 func TestMetrics(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	scraper := func(v version) func() surface {
 		hq, site := newPair(t, v, v)

@@ -1,10 +1,15 @@
 package compat
 
-import "testing"
+import (
+	"testing"
+
+	"banyan/internal/needs"
+)
 
 // TestMixedLinks links a released node with a current one, in both roles. The provider dials, so
 // each version also dials once and listens once.
 func TestMixedLinks(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	for name, roles := range map[string][2]version{
 		"released consumer": {release, current},

@@ -3,10 +3,13 @@ package compat
 import (
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // TestMovesAndPositions puts a released node between two current ones.
 func TestMovesAndPositions(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	relay, site := newPair(t, release, current)
 	top := newNode(t, current, "top")

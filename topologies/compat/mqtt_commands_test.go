@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 
 	"github.com/eclipse/paho.golang/packets"
@@ -45,6 +46,7 @@ var mqttCommands = map[string]mqttCommand{
 // TestMQTTCommandsEqualTheReleases sends the same commands at a node of the release, at that node after
 // an upgrade, and at a fresh node.
 func TestMQTTCommandsEqualTheReleases(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	n := newNode(t, release, "site")
 	if !release.has(t, "kinds") || !strings.Contains(n.cli("kinds"), "mqtt-broker") {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
@@ -24,6 +25,7 @@ const cleanUps = 35 * time.Second
 // still be there, and the same senders and faults must have the same effects as under the release.
 // So must they in a fresh network that the same commands have set up.
 func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "checks") {
 		t.Log("the promise is for upgrades from 0.3.0 on")
@@ -63,6 +65,7 @@ func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 // TestHeavyUpgradeKeepsAReportOverARevokedSite: a report over two sites stays, although one of them has
 // revoked its link. 0.4.0 would delete it, so there the link is revoked after the upgrade.
 func TestHeavyUpgradeKeepsAReportOverARevokedSite(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "checks") {
 		t.Log("this release stores no reports")

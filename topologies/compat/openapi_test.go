@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // openAPI is an OpenAPI document flattened into facts. References are followed, so the facts say
@@ -98,6 +100,7 @@ func (a openAPI) newlyRequired(release openAPI) []string {
 
 // TestOpenAPIComparison runs the comparison on small documents, without a release.
 func TestOpenAPIComparison(t *testing.T) {
+	needs.Time(t)
 	read := func(name, schema string) openAPI {
 		var document map[string]any
 		err := json.Unmarshal(fmt.Appendf(nil, `{"components": {"schemas": {%q: %s}}, "paths": {"/a": {"put":

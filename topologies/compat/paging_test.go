@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // pager is a webhook that counts what it is sent, as "EVENT MESSAGE".
@@ -55,6 +57,7 @@ func (p *pager) await(t *testing.T, want map[string]int) {
 // TestRollingUpgradeRepeatsNoPage upgrades a cluster with 300 open alerts. Leaders of both versions take
 // turns, and under each some alerts are raised and some end. Each is sent once, and so is each end.
 func TestRollingUpgradeRepeatsNoPage(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "checks") {
 		t.Log("the promise is for upgrades from 0.3.0 on")

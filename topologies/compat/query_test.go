@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 )
 
@@ -43,6 +44,7 @@ func troubledWeek(r *rand.Rand, end time.Time) (readings, corrections string) {
 // TestHeavyQueriesAgreeWithThoseOverAllSamples asks an HQ of 0.4.0, which fetches every sample and gives
 // it to PromQL, and two current ones, of which one is behind the first. Each has an owner of either version.
 func TestHeavyQueriesAgreeWithThoseOverAllSamples(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.is040(t) {
 		return

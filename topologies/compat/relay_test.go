@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/seedtest"
 )
@@ -32,6 +33,7 @@ func (n *node) samples(path string) (list string, _ error) {
 // through a relay of the release. Between random polls, links are cut, nodes restart and the export
 // narrows. A device that was not polled must keep its old times.
 func TestEveryTierHasTheOwnersSamples(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	var tiers []*node
 	for i, v := range []version{current, current, release, current} {

@@ -1,9 +1,14 @@
 package compat
 
-import "testing"
+import (
+	"testing"
+
+	"banyan/internal/needs"
+)
 
 // TestLostPasswordOfARelease resets the password in a directory that only the release has written.
 func TestLostPasswordOfARelease(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	n := newNode(t, release, "site")
 	n.stop()

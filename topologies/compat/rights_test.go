@@ -3,10 +3,13 @@ package compat
 import (
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // TestConfinedUsersGainNothingFromARelease has a released node as the owner, and as the relay.
 func TestConfinedUsersGainNothingFromARelease(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	if !release.has(t, "alerts") {
 		return // it has no definitions

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
@@ -15,6 +16,7 @@ import (
 // this checkout, and then upgrades the first. The same senders and faults must have the same effects on
 // all three, apart from the exceptions.
 func TestHeavyScriptHasTheEffectsOfItsRelease(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	old, fresh := runScript(t, release, release), runScript(t, release, current)
 

@@ -5,11 +5,13 @@ import (
 	"net"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 )
 
 // TestUpgradeKeepsTheReadingOfLogs: what a release has created reads logs as before, until a user says otherwise.
 func TestUpgradeKeepsTheReadingOfLogs(t *testing.T) {
+	needs.Time(t)
 	release, current := versions(t)
 	n := newNode(t, release, "site")
 	if _, err := release.run(n.home, "", "get", "/events:shipper_formats"); err == nil {

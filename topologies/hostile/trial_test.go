@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/pki"
 	"banyan/proto/apiv1"
@@ -246,6 +247,7 @@ func chosen(t *testing.T) []*Bomb {
 // Neighbours that are let in and then send what no node sends are refused with a reason, each one in little memory, while the API answers and the link of the
 // honest neighbour moves on. What is outside of where they are mounted is the same afterwards. Everyday a share of the bombs is thrown, with TRIALS=full all.
 func TestHostilePeers(t *testing.T) {
+	needs.Time(t)
 	bombs := chosen(t)
 	s := besiege(t)
 	own, other := s.own(), s.lookOn()

@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 func TestCommandNeedsItsDeviceNotALogger(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	will := withWill("z/bridge/state", "offline")
@@ -25,6 +28,7 @@ func TestCommandNeedsItsDeviceNotALogger(t *testing.T) {
 }
 
 func TestDriverFollowsAvailability(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	device := s.connect(token)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 )
@@ -19,7 +19,7 @@ func (s *site) bridge(token, options string) (*site, *exec.Cmd) {
 	port, file := porttest.ReservePort(t), filepath.Join(t.TempDir(), "bridge.conf")
 	check(t, os.WriteFile(file, fmt.Appendf(nil, "listener %s 127.0.0.1\nallow_anonymous true\nconnection up\naddress %s\n"+
 		"remote_username any\nremote_password %s\nrestart_timeout 1\n%s\n", port, s.addresses["mqtt"], token, options), 0o600))
-	bridge := exec.CommandContext(t.Context(), devicetest.Program(t, "mosquitto", "mosquitto"), "-c", file)
+	bridge := exec.CommandContext(t.Context(), needs.Program(t, "mosquitto"), "-c", file)
 	check(t, bridge.Start())
 	t.Cleanup(func() { _ = bridge.Wait() })
 
@@ -32,6 +32,7 @@ func (s *site) bridge(token, options string) (*site, *exec.Cmd) {
 }
 
 func TestMosquittoBridge(t *testing.T) {
+	needs.Time(t)
 	for _, version := range []string{"", "bridge_protocol_version mqttv50"} {
 		t.Run(version, func(t *testing.T) {
 			s := at(t, simulate(t, "network: one\nnodes: {plant: {}}"), "plant")
@@ -75,6 +76,7 @@ func refusedBridge(t *testing.T, options string) *site {
 }
 
 func TestHeavyBlockedBridgeRaisesAnAlert(t *testing.T) {
+	needs.Time(t)
 	s := refusedBridge(t, "")
 	operator := s.connect(s.token("admin")).subscribe("banyan/alerts/devices/broker")
 	operator.until(`client \"hall\" keeps sending a message that it has no right to publish`)
@@ -90,5 +92,6 @@ func TestHeavyBlockedBridgeRaisesAnAlert(t *testing.T) {
 }
 
 func TestMQTT5BridgeGoesOnAfterARefusal(t *testing.T) {
+	needs.Time(t)
 	refusedBridge(t, "bridge_protocol_version mqttv50").await(topics+"/site/level:value", "2", "good")
 }

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"testing"
 
+	"banyan/internal/needs"
+
 	"github.com/eclipse/paho.golang/paho"
 )
 
 func TestProtectedCommandsNeedWhatASetNeeds(t *testing.T) {
+	needs.Time(t)
 	s := single(t, "protect_commands=true")
 	operator := s.connect(s.user("olga", topics+"/** operate"))
 	contains(t, operator.refusal("cmnd/plug/POWER", "ON"), "0x87", "olga needs configure on "+topics+"/cmnd/plug/POWER")
@@ -18,6 +21,7 @@ func TestProtectedCommandsNeedWhatASetNeeds(t *testing.T) {
 }
 
 func TestALockIsGuardedAtItsOwnContext(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	const list = `[{"friendly_name":"door","ieee_address":"0x01","definition":{"exposes":[{"type":"lock"}]}}]`
 	s.connect(s.token("admin")).retain("z/bridge/devices", list)
@@ -28,6 +32,7 @@ func TestALockIsGuardedAtItsOwnContext(t *testing.T) {
 }
 
 func TestALockIsKnownUntilItIsForgotten(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	const list = `[{"friendly_name":"door","ieee_address":"0x01","definition":{"exposes":[{"type":%q}]}}]`
 	token := s.user("olga", topics+"/** operate")
@@ -44,6 +49,7 @@ func TestALockIsKnownUntilItIsForgotten(t *testing.T) {
 }
 
 func TestTheWordLockIsNotRetainedForAFutureGateway(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	operator := s.connect(s.user("olga", topics+"/** operate"))
 	operator.publish("app/screen/set/state", "LOCK")
@@ -52,6 +58,7 @@ func TestTheWordLockIsNotRetainedForAFutureGateway(t *testing.T) {
 }
 
 func TestConnectedDevicesTakeCommandsAfterARestart(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	s.create("/profiles/press", "device-profile", "source="+pressProfile)
 	token := s.token("admin")

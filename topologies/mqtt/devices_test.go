@@ -7,13 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 const topics = "/devices/broker/topics"
 
 func TestMosquittoClients(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	for i, version := range []string{"31", "311", "5"} {
@@ -41,6 +42,7 @@ func TestMosquittoClients(t *testing.T) {
 }
 
 func TestDiscoveredDevice(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	device := s.connect(token, withWill("hall/pump/status", "offline")).subscribe("hall/pump/set")
@@ -95,6 +97,7 @@ points:
 `
 
 func TestDeviceWithAProfile(t *testing.T) {
+	needs.Time(t)
 	s := single(t, "expire=50ms")
 	s.create("/profiles/press", "device-profile", "source="+pressProfile)
 	s.create("/devices/presses", "mqtt-broker", "listen=127.0.0.1:0", "profiles=plant/+=press")
@@ -118,6 +121,7 @@ func TestDeviceWithAProfile(t *testing.T) {
 }
 
 func TestHeavySparkplugClient(t *testing.T) {
+	needs.Time(t)
 	if _, err := os.Stat("edge/node_modules/sparkplug-client"); err != nil {
 		t.Fatalf("run npm ci in topologies/mqtt/edge: %v", err)
 	}
@@ -126,7 +130,7 @@ func TestHeavySparkplugClient(t *testing.T) {
 	token := s.user("line1", edge+"/** operate")
 	s.connect(token).subscribe("spBv1.0/STATE/banyan").expect("spBv1.0/STATE/banyan", `"online":true`)
 	for _, scheme := range []string{"mqtt", "ws"} {
-		node := exec.CommandContext(t.Context(), devicetest.Program(t, "node", "nodejs"), "edge/edge.js", scheme+"://"+s.addresses[scheme], token)
+		node := exec.CommandContext(t.Context(), needs.Program(t, "node"), "edge/edge.js", scheme+"://"+s.addresses[scheme], token)
 		node.Stderr = os.Stderr
 		_, err := node.StdinPipe() // it ends when that is closed
 		check(t, err)

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server"
@@ -146,7 +146,7 @@ func (s *site) mosquitto(program, scheme string, arguments ...string) (string, e
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()
 	host, port, _ := net.SplitHostPort(s.addresses[scheme])
-	path := devicetest.Program(s.t, "mosquitto_"+program, "mosquitto-clients")
+	path := needs.Program(s.t, "mosquitto_"+program)
 	out, err := exec.CommandContext(ctx, path, append([]string{"-h", host, "-p", port}, arguments...)...).CombinedOutput()
 	return string(out), err
 }

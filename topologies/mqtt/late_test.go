@@ -7,10 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 func TestHeavyLateReadingsAtTheBroker(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s, now := at(t, simulate(t, "network: one\nnodes: {plant: {}}"), "plant"), time.Now()
 	s.create("/profiles/meter", "device-profile", "source=kind: mqtt\noptions: {time: $.ts}\npoints:\n  v: {topic: m, path: $.v, expire: 1h}\n")
@@ -60,6 +62,7 @@ func (d *duplicating) Write(p []byte) (int, error) {
 }
 
 func TestRedeliveryDoesNotUndoACorrection(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := at(t, simulate(t, "network: one\nnodes: {plant: {}}"), "plant")
 	s.create("/profiles/meter", "device-profile", "source=kind: mqtt\noptions: {time: $.ts}\npoints:\n  v: {topic: m, path: $.v, expire: 1h}\n")

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 
 	"github.com/coder/websocket"
@@ -46,6 +47,7 @@ func selfSigned(t *testing.T, name string) (file, certificate, key string) {
 }
 
 func TestTLSCertificatesAndWebSocket(t *testing.T) {
+	needs.Time(t)
 	ca, certificate, key := selfSigned(t, "broker")
 	meter, authority, _ := selfSigned(t, "meter")
 	forged, _, _ := selfSigned(t, "admin")
@@ -104,6 +106,7 @@ func TestTLSCertificatesAndWebSocket(t *testing.T) {
 }
 
 func TestLimitsAreClearRefusals(t *testing.T) {
+	needs.Time(t)
 	s := single(t, "max_clients=2", "max_packet=2048", "max_devices=1")
 	token := s.token("admin")
 	named := func(c *paho.Connect) { c.ClientID = "same" }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
 
@@ -25,6 +26,7 @@ func (s *site) awaitQuery(text string, want float64) {
 }
 
 func TestRetainedMessageIsCountedOnce(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	network := simulate(t, "network: two\nnodes: {plant: {}, office: {}}")
 	plant, office := at(t, network, "plant"), at(t, network, "office")

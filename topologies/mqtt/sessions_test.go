@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -52,6 +53,7 @@ func (c *client) retain(topic, payload string) {
 }
 
 func TestSessionsSurviveSettingsAndARestart(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	admin, token := s.token("admin"), s.user("billing", topics+"/meter view")
 	s.connect(admin).publish("meter", "0")
@@ -84,6 +86,7 @@ func TestSessionsSurviveSettingsAndARestart(t *testing.T) {
 }
 
 func TestEndOfASessionIsReported(t *testing.T) {
+	needs.Time(t)
 	s := single(t, "max_queued=2")
 	device, token := s.connect(s.token("admin")), s.token("admin")
 	for _, c := range []struct {
@@ -108,6 +111,7 @@ func TestEndOfASessionIsReported(t *testing.T) {
 }
 
 func TestFunctionsDoNotReachHiddenTopics(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	s.connect(s.token("admin"), persistent).retain("secret", "1")
 	confined := s.connect(s.user("eve", topics+"/secret/** none", "/devices/** configure"))
@@ -123,6 +127,7 @@ func TestFunctionsDoNotReachHiddenTopics(t *testing.T) {
 }
 
 func TestRestoreEndsSessionsAndRemovalErasesAll(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	s := at(t, simulateIn(t, dir, "network: one\nnodes: {plant: {}}"), "plant")
@@ -158,6 +163,7 @@ func TestRestoreEndsSessionsAndRemovalErasesAll(t *testing.T) {
 }
 
 func TestDelayedWillReachesTheTreeWhenDue(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	die := func(delay uint32) {
@@ -176,6 +182,7 @@ func TestDelayedWillReachesTheTreeWhenDue(t *testing.T) {
 }
 
 func TestReturningClientLearnsWhichAlertsClosed(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	device := s.connect(token)

@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 
 	"github.com/eclipse/paho.golang/paho"
 )
 
 func TestTwoTiersUpAndDown(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	network := simulate(t, `
 network: three
@@ -62,6 +64,7 @@ links:
 }
 
 func TestRevocationWhileConnected(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	device := s.connect(s.token("admin"))
 	device.publish("secret", "1")
@@ -99,6 +102,7 @@ func persistent(c *paho.Connect) {
 }
 
 func TestEventsAreStoredBeforeTheyAreAcknowledged(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	s.create("/devices/gate", "simulator")
@@ -126,6 +130,7 @@ func TestEventsAreStoredBeforeTheyAreAcknowledged(t *testing.T) {
 }
 
 func TestBurstsArriveWholeAndInOrder(t *testing.T) {
+	needs.Time(t)
 	s := single(t)
 	token := s.token("admin")
 	narrow := func(c *paho.Connect) { two := uint16(2); c.Properties.ReceiveMaximum = &two }

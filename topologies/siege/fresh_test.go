@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server"
@@ -130,6 +131,7 @@ func install(t *testing.T, listeners string) (pid int, made server.InitResult, d
 // TestFreshInstall: a fresh node listens at the doors of the table where its file says and nowhere else, answers plaintext with nothing of itself, and lets in
 // nobody but its administrator by the password that was drawn for it.
 func TestFreshInstall(t *testing.T) {
+	needs.Time(t)
 	file, err := server.ParseFile("node.yaml", []byte("name: fresh\ndata: /x\n"))
 	if err != nil {
 		t.Fatal(err)

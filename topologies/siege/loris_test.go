@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/topologies"
 )
 
@@ -76,6 +77,7 @@ func beslow(ctx context.Context, target *Target, count int, lasts time.Duration)
 // dripping a header, dripping a body, and idle: the node stays small and quick, the link of a friend stays up, one that was cut comes back, people log in. And
 // with all of them open, and a peer that stands still, it stops within ten seconds.
 func TestSlowLoris(t *testing.T) {
+	needs.Time(t)
 	scene := besiege(t)
 	count, lasts := 400, 3*time.Second
 	if full() {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/server"
 )
 
@@ -84,6 +85,7 @@ func besiege(t *testing.T) *Scene {
 // them are answered. Everyday all attacks of one attacker come together, for two seconds, and what they cost of the processor is only told; with TRIALS=full
 // each comes alone, for ten.
 func TestSiege(t *testing.T) {
+	needs.Time(t)
 	scene := besiege(t)
 	cores, only := MostCores, os.Getenv("SIEGE")
 	attacks := slices.DeleteFunc(Attacks(), func(a Attack) bool { return !strings.Contains(a.String(), only) })

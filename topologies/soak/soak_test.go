@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // TestMain runs a node where the test's program was started as one.
@@ -35,6 +37,7 @@ func short(t *testing.T, seed uint64) (config, *bytes.Buffer) {
 
 // A whole network goes through a storm, and everything is as the books have it.
 func TestShortSoak(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, out := short(t, 7)
 	o, err := soak(t.Context(), cfg)
@@ -53,6 +56,7 @@ func TestShortSoak(t *testing.T) {
 
 // What a process loses is found and its node named: the first node loses goroutines, the second files, the third memory, the fourth nothing.
 func TestLeaksAreFound(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	cfg, _ := short(t, 3)
 	cfg.still = true
@@ -77,6 +81,7 @@ func TestLeaksAreFound(t *testing.T) {
 
 // A bug that is planted in the nodes is found by what is looked at all the time: a dead link leaves what is mounted good.
 func TestPlantedFaultIsFound(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "node")
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags=sqlite_fts5,faults", "-o", program, ".").CombinedOutput()

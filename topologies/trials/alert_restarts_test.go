@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 // TestHeavyRestartsPageNobody kills each node of a network with 300 open alerts in turn, once, or
 // ten times with TRIALS=full. Every alert must keep its path, and be paged once and never ended.
 func TestHeavyRestartsPageNobody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const sites, alerts = 8, 300
 	hook := newHookReceiver(t, nil)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -93,6 +94,7 @@ func (n hotAlert) cycle(input string, disturb func(step func())) (id string, rai
 
 // TestAlertThroughThreeProcesses logs how long an alert takes from the site to HQ.
 func TestAlertThroughThreeProcesses(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startHotAlert(t, "value > 80", "value < 75")
 	var took []time.Duration
@@ -107,6 +109,7 @@ func TestAlertThroughThreeProcesses(t *testing.T) {
 // TestAlertSurvivesKillsAndCuts kills each node right after each step, and takes each step while
 // the middle tier does not answer. Every transition must be in the owner's log exactly once.
 func TestAlertSurvivesKillsAndCuts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	// The input is a setting, because a simulator that is killed forgets its setpoint.
 	n := startHotAlert(t, "settings.step > 80", "settings.step < 75")
@@ -146,6 +149,7 @@ func TestAlertSurvivesKillsAndCuts(t *testing.T) {
 }
 
 func TestAlertTimersSkipAPauseOfTheirNode(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := hotAlert{start(t, alertTiers, nil)}
 	const polls = "/sites/berlin/devices/sim:polls"

@@ -13,12 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 // TestHeavyAlertmanager connects a node and a real Alertmanager in both directions at once, which
 // must not make a loop.
 func TestHeavyAlertmanager(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	reserved, err := net.Listen("tcp", "127.0.0.1:0") // held until Alertmanager starts
 	if err != nil {

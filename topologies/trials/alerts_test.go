@@ -2,12 +2,12 @@ package trials
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -21,10 +21,10 @@ const lineRate = 10_000_000 / 8 // bytes in a second
 
 func startNarrow(t *testing.T) *narrow {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Fatal("network namespaces need root")
-	}
-	needs(t, map[string]string{"ip": "iproute2", "tc": "iproute2", "nft": "nftables"})
+	needs.Root(t)
+	needs.Program(t, "ip")
+	needs.Program(t, "tc")
+	needs.Program(t, "nft")
 	n := &narrow{lab: newLab(t, "hq", "berlin")}
 	text := fmt.Sprintf(`network: narrow
 nodes:
@@ -61,6 +61,7 @@ func (n *narrow) count(severity string) int {
 
 // TestAlertPassesEvents: while a site hands up a backlog of events over a narrow line, which it fills, an entry that is put into its alert log is at HQ within 2 s.
 func TestAlertPassesEvents(t *testing.T) {
+	needs.Time(t)
 	n := startNarrow(t)
 	all := times(100_000, 1_000_000)
 	n.backlog(all)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -133,6 +134,7 @@ func (s *saved) seed(device string) int64 {
 // nothing; restored, the node serves it. One backup restored twice gives no revision twice: neither of the life that it was made in, which went
 // on, nor of each other.
 func TestBackupUnderLoad(t *testing.T) {
+	needs.Time(t)
 	s := startSaved(t, t.TempDir())
 	for round := range times(3, 100) {
 		stop := s.write()
@@ -194,9 +196,8 @@ func (s *saved) epoch() string {
 // A disk for backups that has no room: the backup is refused with a text that says so, nothing is left on it, the state shows it, writers do not notice,
 // and with room the next one is made.
 func TestBackupWithoutRoom(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Fatal("a small file system needs root")
-	}
+	needs.Time(t)
+	needs.Root(t)
 	disk := t.TempDir()
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=16k"); err != nil {
 		t.Fatal(err)
@@ -231,6 +232,7 @@ func TestBackupWithoutRoom(t *testing.T) {
 
 // A node that is killed while it makes a backup leaves none of that name, and after its next start nothing of it at all.
 func TestKilledInABackup(t *testing.T) {
+	needs.Time(t)
 	s := startSaved(t, t.TempDir())
 	scratch := func() (left []string) {
 		left, _ = filepath.Glob(s.nodeFile("solo", backup.ScratchPrefix+"*"))

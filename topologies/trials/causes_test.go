@@ -11,12 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 // The twelve causes for which a link goes down, each once, in six networks beside each other: what is seen at both ends and further up, and when; that the
 // link comes back by itself; and that nothing else was touched.
 func TestCauses(t *testing.T) {
+	needs.Time(t)
 	var jobs []*cause
 	for i := range causes {
 		jobs = append(jobs, &causes[i])
@@ -44,10 +46,11 @@ func TestSoakCauses(t *testing.T) {
 
 // tryCauses tries causes in as many networks as are wanted, one after the other in each, until there are none left or it is over.
 func tryCauses(t *testing.T, networks int, jobs []*cause, over ...func() bool) {
-	if os.Getuid() != 0 {
-		t.Fatal("network namespaces need root")
-	}
-	needs(t, map[string]string{"ip": "iproute2", "nft": "nftables", "tinyproxy": "tinyproxy-bin", "dnsmasq": "dnsmasq-base"})
+	needs.Root(t)
+	needs.Program(t, "ip")
+	needs.Program(t, "nft")
+	needs.Program(t, "tinyproxy")
+	needs.Program(t, "dnsmasq")
 	program := faultyProgram(t)
 	queue := make(chan *cause, len(jobs))
 	for _, job := range jobs {

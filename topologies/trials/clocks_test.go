@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -150,6 +151,7 @@ func (n *clocked) query() *apiv1.QueryResponse {
 // TestWrongClocks makes the clock of a probe or of headquarters wrong, and corrects it. One of the two
 // steps is a restart, and the other happens while the node runs.
 func TestWrongClocks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	offsets := []struct {
 		name string
@@ -256,6 +258,7 @@ func (n *clocked) checkFound(from, until string) {
 
 // TestDeviceWithAWrongClockRaisesAnAlert takes half a minute, after which a clock counts as wrong.
 func TestDeviceWithAWrongClockRaisesAnAlert(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	tr := start(t, "network: clocks\nnodes: {solo: {}}\n", nil)
 	create := func(path, kind, setting, text string) {

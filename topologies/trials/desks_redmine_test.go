@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/proto/apiv1"
 )
@@ -71,6 +72,7 @@ func (r realRedmine) issue() string { return r.do("GET", "/issues/1.json?include
 func (r realRedmine) edit(fields string) { r.do("PUT", "/issues/1.json", `{"issue": {`+fields+`}}`) }
 
 func TestHeavyRedmineBothWays(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := deskTrial{start(t, "network: redmine\nnodes: {hq: {}}\n", nil)}
 	r := startRedmine(n)

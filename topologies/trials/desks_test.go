@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/internal/desktest"
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -98,6 +99,7 @@ func serveDesk(t *testing.T, desk *desktest.Desk) string {
 // TestOneIncidentAndOneTicketThroughAPartition cuts a building off while the outcome of creating its
 // ticket is unknown, and kills HQ.
 func TestOneIncidentAndOneTicketThroughAPartition(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, holder := range []string{"berlin", "hq"} {
 		t.Run("held at "+holder, func(t *testing.T) {
@@ -181,6 +183,7 @@ func partitionWithATicket(t *testing.T, holder string) {
 }
 
 func TestDeskActsWithItsAuthorsAndItsCallersRights(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	url := serveDesk(t, desktest.New("jira"))
 	n := deskTrial{start(t, `network: desk
@@ -232,6 +235,7 @@ users:
 }
 
 func TestTicketIsReleasedOnlyByWhoSeesItsDesk(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := deskTrial{start(t, `network: desk
 nodes: {hq: {}, site: {}}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -28,6 +29,7 @@ const lonely = "network: scale\nnodes:\n  site: {}\n"
 // TestManyDevices polls devices over SNMP, and then has a tenth of them fall silent, so that each of their polls takes the whole timeout: the others
 // notice nothing. Before a release there are 2,000 of them, polled every 10 s; otherwise a tenth of that, ten times as often.
 func TestManyDevices(t *testing.T) {
+	needs.Time(t)
 	count, rounds := times(200, 2000), times(1, 3)
 	interval, timeout, period := time.Second, time.Second, 4*time.Second
 	if full() {

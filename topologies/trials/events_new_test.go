@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 // TestEventsOfWhatIsNew: what happens at once to a device that was just made is known at each tier, though its event goes up faster than its context.
 func TestEventsOfWhatIsNew(t *testing.T) {
+	needs.Time(t)
 	tr := start(t, forgetful, nil)
 	const all = 1000
 	site := tr.pid("site")

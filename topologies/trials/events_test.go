@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"banyan/columnar"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -97,6 +98,7 @@ func (l *eventLedger) produce(ctx context.Context, tr *trial, node string) {
 // TestEventsReachEveryTierOnce: two probes take in events while every node is killed or hangs again and again. All that was confirmed is at each of the four tiers, exactly once
 // and as it was, in tables that plain SQL reads.
 func TestEventsReachEveryTierOnce(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("TRIAL_RECONNECT", "300ms")
 	seed := seedtest.Seed(t)
 	tr := start(t, eventTiers, nil)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -40,6 +41,7 @@ var fateSteps = []fateStep{
 // have come to a step, one of the three nodes is killed, for each step and each node. After it is back all three nodes say the same of
 // each request, and it is true; nothing that may not be done twice was.
 func TestKilledAtEachStep(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	self, err := os.Executable()
 	if err != nil {

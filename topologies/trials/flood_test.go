@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -113,6 +114,7 @@ func (f *flooded) withstand(lasts time.Duration) {
 }
 
 func TestFloodIsAccountedFor(t *testing.T) {
+	needs.Time(t)
 	startFlooded(t).withstand(time.Duration(times(5, 60)) * time.Second)
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -19,6 +20,7 @@ const (
 // When a site is stopped or killed, all of it is stale at both tiers above within two heartbeats, nothing of the other site is, and it comes
 // back by itself.
 func TestSiteThatIsSilentIsStale(t *testing.T) {
+	needs.Time(t)
 	// Not parallel: its time limits leave one second of slack.
 	tr := start(t, threeTiers, nil)
 	hq, north := at("berlin", "/devices/sim:updates"), "/sites/berlin/devices/sim:updates"

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -118,9 +119,7 @@ links:
 
 func startFull(t *testing.T, options string) *fullTrial {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Fatal("a file system in memory needs root")
-	}
+	needs.Root(t)
 	dir := t.TempDir()
 	f := &fullTrial{disk: filepath.Join(dir, "network")}
 	if err := os.Mkdir(f.disk, 0o700); err != nil {
@@ -318,6 +317,7 @@ func (f *fullTrial) check() {
 // A disk that fills up and gets room again, over and over, beside writers here and above: they are refused within a second and told what to do, all
 // else goes on, and with room everything works within ten seconds. Nothing that was confirmed is lost, and nothing that was refused is done.
 func TestDiskFull(t *testing.T) {
+	needs.Time(t)
 	f := startFull(t, "size=40m")
 	pids := map[string]int{"hq": f.pid("hq"), "edge": f.pid("edge")}
 	f.write()
@@ -362,6 +362,7 @@ func TestDiskFull(t *testing.T) {
 
 // A node that is killed or stopped on a full disk, or started on one, says so and loses nothing.
 func TestLifeOnAFullDisk(t *testing.T) {
+	needs.Time(t)
 	for _, c := range []struct {
 		name string
 		end  syscall.Signal

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -41,6 +42,7 @@ type outage struct {
 // TestLostEventsAreCounted: a tier is away for longer than the one below it keeps events. After each time what came, what is not severe enough and what is lost are together, number by number,
 // all that the probe has taken, at each tier above it.
 func TestLostEventsAreCounted(t *testing.T) {
+	needs.Time(t)
 	t.Setenv("TRIAL_RECONNECT", "300ms")
 	random := seedtest.Rand(t)
 	tr := start(t, forgetful, nil)

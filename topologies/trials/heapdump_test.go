@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 // region is a heap object, a stack frame or a segment of globals in a heap dump.
@@ -130,6 +132,7 @@ var heldByTest struct {
 // TestReachableData checks the reader on this process's own heap: it must find a live string and
 // the used part of a buffer, and not the buffer's spare capacity.
 func TestReachableData(t *testing.T) {
+	needs.Time(t)
 	word := func(name string) []byte { return fmt.Appendf(nil, "%s-of-%d", name, os.Getpid()) }
 	heldByTest.text = strings.ToLower(string(word("STRING")))
 	heldByTest.buffer = bytes.ToLower(slices.Concat(word("USED"), word("SPARE")))[:len(word("USED"))]

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 
 	"connectrpc.com/connect"
@@ -283,6 +284,7 @@ func (h *hiding) lostAtHQ(word string) {
 // For withdrawn words, memory means reachable data, because Go does not clear dead bytes (see
 // heapDump.reachable). Words that were never exported must be absent from the whole heap dump.
 func TestNothingHiddenArrives(t *testing.T) {
+	needs.Time(t)
 	started := time.Now()
 	phase := func(what string) { t.Logf("%s after %s", what, time.Since(started).Round(time.Millisecond)) }
 	heaps := t.TempDir()

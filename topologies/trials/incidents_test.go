@@ -13,12 +13,14 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/proto/apiv1"
 )
 
 // TestRealData is the same as TestGuessedPasswords, with a log that somebody has published.
 func TestRealData(t *testing.T) {
+	needs.Time(t)
 	data := os.Getenv("BANYAN_REALDATA")
 	if data == "" {
 		t.Skip("it is run by make realdata DATA=folder")
@@ -36,6 +38,7 @@ func TestRealData(t *testing.T) {
 
 // TestGuessedPasswords: somebody tries passwords at three sites. At the centre that is one incident, from which the way leads to each line at each site, though none of them was sent there.
 func TestGuessedPasswords(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var log strings.Builder
 	for i := range 60 {
@@ -77,7 +80,7 @@ func guessed(t *testing.T, log string) {
 	if err := os.WriteFile(lines, []byte(withoutHead.ReplaceAllString(log, "")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	devicetest.Command(t, devicetest.Program(t, "logger", "bsdutils"), "-u", socket, "-t", "sshd", "-p", "auth.info", "-f", lines)
+	devicetest.Command(t, needs.Program(t, "logger"), "-u", socket, "-t", "sshd", "-p", "auth.info", "-f", lines)
 
 	// What each address has done, counted apart from the nodes.
 	tried, worst := map[string][]string{}, ""
@@ -190,6 +193,7 @@ func (t *trial) behind(incident *apiv1.Event) (lines []string) {
 // TestEventManagement: the network that comes with the program does what it says, with its ports exchanged for free ones: many lines at two sites are an incident at each, and one alert at the
 // centre, from where the way leads back to the lines.
 func TestEventManagement(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	source, err := os.ReadFile("../event-management.yaml")
 	if err != nil {
@@ -204,7 +208,7 @@ func TestEventManagement(t *testing.T) {
 	for site, port := range map[string]string{"events-north": ports["15140"], "events-south": ports["15141"]} {
 		tr.until(site+" listens", 10*time.Second, func() bool { return tr.get(site, "/devices/syslog:state").GetValue().GetStringValue() == "ok" })
 		for i := range 6 {
-			devicetest.Command(t, devicetest.Program(t, "logger", "bsdutils"), "--server", "127.0.0.2", "--tcp", "--port", port, "--octet-count", "-t", "sshd", "-p", "auth.info",
+			devicetest.Command(t, needs.Program(t, "logger"), "--server", "127.0.0.2", "--tcp", "--port", port, "--octet-count", "-t", "sshd", "-p", "auth.info",
 				fmt.Sprintf("Failed password for root from 198.51.100.7 port %d ssh2", 4000+i))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 	"banyan/proto/modelv1"
@@ -23,6 +24,7 @@ import (
 // What HQ was told is done is in the owner's database, although the owner is killed the instant the answer is there; and it is in no other
 // node's database.
 func TestConfirmedSetOutlivesItsOwner(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	tr := start(t, threeTiers, nil)
 	address := at("berlin", "/devices/sim:seed")
@@ -98,6 +100,7 @@ func copyOf(t *testing.T, tr *trial, node string) *sql.DB {
 
 // Eight writers set over the API while the node is killed at random moments. The ledger of what was confirmed is kept here, in another process.
 func TestKillLoopOverTheAPI(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const writers = 8
 	text := "network: kill\nnodes:\n  solo:\n    devices:\n"
@@ -182,6 +185,7 @@ func (l *ledger) confirm(t *testing.T, w int, value int64, revision string) {
 
 // A region saves the values of a site when it loses it, long before the next periodic save.
 func TestLastValuesOfALostSiteSurviveAKill(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	tr := start(t, threeTiers, nil)
 	const address = "/sites/berlin/devices/sim:updates"

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 )
 
@@ -25,10 +26,11 @@ const switchNet = "192.0.2."
 
 func newSwitches(t *testing.T, names []string, cables [][2]string) *switches {
 	t.Helper()
-	if out, err := exec.Command("unshare", "--net", "--mount", "true").CombinedOutput(); err != nil {
-		t.Skipf("network namespaces cannot be made here: %v: %s", err, out)
-	}
-	needs(t, map[string]string{"ip": "iproute2", "lldpd": "lldpd", "snmpd": "snmpd", "snmpget": "snmp"})
+	needs.Root(t)
+	needs.Program(t, "ip")
+	needs.Program(t, "lldpd")
+	needs.Program(t, "snmpd")
+	needs.Program(t, "snmpget")
 	dir, err := os.MkdirTemp("", "banyan-lldp-") // short enough for the paths of sockets
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )
@@ -103,6 +104,7 @@ func (s spur) active() (lines []string) {
 
 // The devices are polled once an hour, so only polls that the node adds can tell cause from consequence.
 func TestHeavyDeadSwitchIsOnePageWithRarePolls(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := startSpur(t, "1h")
 	s.power(false)
@@ -116,6 +118,7 @@ func TestHeavyDeadSwitchIsOnePageWithRarePolls(t *testing.T) {
 }
 
 func TestHeavyMaintenanceOfASwitchCoversItsConsequences(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for node, root := range map[string]string{"berlin": "", "hq": "/sites/berlin"} {
 		t.Run(node, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )
@@ -15,6 +16,7 @@ import (
 // a tenant. Every cable is listed once for each site that has both of its ends, and to a user only as
 // far as they may see it.
 func TestHeavyCablesOfSitesAndTenants(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	office, err := refsite.Start(refsite.Config{Switches: refsite.Office})
 	if err != nil {

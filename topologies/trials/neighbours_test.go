@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -35,6 +36,7 @@ func (t *trial) cablesAt(node string) func() []string {
 //	           \  /
 //	            s3
 func TestRingWithASpur(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	names := []string{"s1", "s2", "s3", "head", "mid", "leaf"}
 	s := newSwitches(t, names, [][2]string{{"s1", "s2"}, {"s1", "s3"}, {"s2", "s3"}, {"s2", "head"}, {"head", "mid"}, {"mid", "leaf"}})

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 )
@@ -195,6 +196,7 @@ func (t *trial) childStatus(c apiv1connect.TreeServiceClient, parent, path strin
 
 // TestHeavyOutageIsOneNotification: a site of 500 devices goes dark, and then their parent fails.
 func TestHeavyOutageIsOneNotification(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	hook := newHookReceiver(t, nil)
 	file := `network: outage

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -77,6 +78,7 @@ func (p *pagerDuty) acknowledge(n deskTrial, key, acknowledger string) {
 }
 
 func TestAlertIsAcknowledgedInPagerDuty(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	service := &pagerDuty{severities: map[string]string{}}
 	server := httptest.NewServer(service)

@@ -3,6 +3,7 @@ package trials
 import (
 	"banyan/backup"
 	"banyan/fault/disk"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 	"context"
@@ -20,6 +21,7 @@ import (
 // has left, and while settings, contexts, roots and backups are written by them and over the link. They start again by themselves, and all that was
 // confirmed is there: also keys and backups, which are files; the audit log is whole up to where it was seen, and the link comes up.
 func TestPowerCutsOfANetwork(t *testing.T) {
+	needs.Time(t)
 	seed := seedtest.Seed(t)
 	r := startRack(t, seed)
 	least, cuts := times(2, 300), 0

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies"
 
@@ -124,6 +125,7 @@ func (p *probed) watchMemory() (peak func() int64) {
 // All probes of a centre that is killed and started again are back in time, and what they have is good again; so they are when all their connections break in
 // the same moment. The centre's memory is bounded by how many there are, and nobody is kept out for long for coming with all the others.
 func TestProbesComeBack(t *testing.T) {
+	needs.Time(t)
 	p := startProbed(t, times(30, 1000))
 	p.kill(p.pid("hq"))
 	began := time.Now()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 
@@ -85,6 +86,7 @@ func (r *readings) verify(tr *trial) {
 
 // Senders push and publish while the node is killed. What was acknowledged is in history afterwards.
 func TestHeavyAcknowledgedReadingsSurviveKills(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	tr := start(t, "network: readings\nnodes: {solo: {}}\n", nil)
 	for _, q := range []*apiv1.CreateRequest{

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/profiles"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
@@ -42,6 +43,7 @@ var recordedFaults = map[string][]string{
 // TestRealDataChecks has a node watch each recording with the shipped checks, without their delays.
 // It compares the alerts of a known recording, and prints those of any other.
 func TestRealDataChecks(t *testing.T) {
+	needs.Time(t)
 	data := os.Getenv("BANYAN_REALDATA")
 	if data == "" {
 		t.Skip("it is run by make realdata DATA=folder")

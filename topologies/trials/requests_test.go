@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 // A poll that HQ asks for is done once, after it was asked for.
 func TestPollNowIsOnePoll(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	tr := start(t, threeTiers, nil)
 	device := at("berlin", "/devices/slow")
@@ -46,6 +48,7 @@ func TestPollNowIsOnePoll(t *testing.T) {
 
 // A device that hangs ends a call at its deadline, names where, and holds up nobody else.
 func TestHangingDevice(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	tr := start(t, threeTiers, nil)
 	device, other := at("berlin", "/devices/slow"), at("berlin", "/devices/sim")
@@ -79,6 +82,7 @@ func TestHangingDevice(t *testing.T) {
 
 // A node stops within ten seconds though its peer and its device hang.
 func TestStopDoesNotWaitForWhoHangs(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	tr := start(t, threeTiers, nil)
 	tr.until("the devices are there", 30*time.Second, func() bool { return quality(tr.get("hq", at("berlin", "/devices/sim:updates"))) == "good" })

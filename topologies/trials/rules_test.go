@@ -6,12 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 )
 
 // TestFindingsSurviveKills: a node that finds each message that is new is killed while they come. Each is found once, however often it came and wherever the node was.
 func TestFindingsSurviveKills(t *testing.T) {
+	needs.Time(t)
 	random := seedtest.Rand(t)
 	tr := start(t, `network: finding
 nodes:

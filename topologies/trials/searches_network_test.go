@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/topologies"
@@ -40,11 +41,10 @@ type searched struct {
 
 func startSearched(t *testing.T, seed uint64) *searched {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Fatal("network namespaces need root")
-	}
+	needs.Root(t)
 	t.Setenv("TRIAL_RECONNECT", "300ms")
-	needs(t, map[string]string{"ip": "iproute2", "nft": "nftables"})
+	needs.Program(t, "ip")
+	needs.Program(t, "nft")
 	s := &searched{lab: newLab(t, perched...), seed: seed, random: rand.New(rand.NewPCG(seed, 0)), who: map[string]*topologies.Client{}, pids: map[string]int{}, known: map[string]*noted{}, paces: map[string][]pace{}}
 	nodes, links := "", ""
 	for _, name := range perched {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -18,6 +19,7 @@ import (
 // TestSearchesAreAsByHand asks the top of a network for events, in searches page by page and in counts, and compares each answer with what the nodes have confirmed: while all is well, while a node
 // is dead, stands still or is cut off, and while events come. What only nodes have that are away is left out, they are named, and the answer comes in time. Nobody finds or counts what is not for them.
 func TestSearchesAreAsByHand(t *testing.T) {
+	needs.Time(t)
 	seed := seedtest.Seed(t)
 	s := startSearched(t, seed)
 	for range times(1, 17) {

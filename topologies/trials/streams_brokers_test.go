@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"
@@ -35,7 +35,7 @@ func eachStreamBroker(t *testing.T, test func(*testing.T, streamBroker)) {
 }
 
 func startKafka(t *testing.T) streamBroker {
-	kcat := devicetest.Program(t, "kcat", "kcat")
+	kcat := needs.Program(t, "kcat")
 	address := startKafkaCluster(t).ListenAddrs()[0]
 	return streamBroker{fmt.Sprintf("kind: kafka, address: %q, topic: logs, session_timeout: 10s", address), func(lines []string) error {
 		var input bytes.Buffer
@@ -98,6 +98,7 @@ func (c lingeringConn) Read(p []byte) (int, error) {
 
 // TestKafkaBrokerExpiresMembersThatHangUp checks the broker of the trials. See lingeringListener.
 func TestKafkaBrokerExpiresMembersThatHangUp(t *testing.T) {
+	needs.Time(t)
 	const group, leavers = "group", 16
 	cluster := startKafkaCluster(t)
 	join := func(ctx context.Context, instance, member string, session time.Duration) (string, error) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -156,6 +157,7 @@ func (s *sharedStream) repeats(first int, since string) int {
 
 // TestHeavySharedStream changes the group's members while events flow: first cleanly, then by failures.
 func TestHeavySharedStream(t *testing.T) {
+	needs.Time(t)
 	eachStreamBroker(t, func(t *testing.T, broker streamBroker) {
 		s, part := startSharedStream(t, broker), times(60_000, 1_000_000)/10
 		s.must(broker.produce([]string{`{"cut`}))
@@ -209,6 +211,7 @@ func (s *sharedStream) failEachNode(count int) (failures int) {
 // TestHeavySharedStreamCost logs the figures of docs/networks/event-management.md: the CPU time that
 // storage nodes spend on a burst, until it is stored and until it is compacted.
 func TestHeavySharedStreamCost(t *testing.T) {
+	needs.Time(t)
 	for _, nodes := range [][]string{storageNodes[:1], storageNodes} {
 		t.Run(strconv.Itoa(len(nodes)), func(t *testing.T) {
 			eachStreamBroker(t, func(t *testing.T, broker streamBroker) { startSharedStream(t, broker).measure(nodes) })

@@ -6,12 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
 // TestRootsRotateWhilePeersAreAway: certificates of links live for seconds, and each node's root is succeeded once in each of their lives, while its peers are
 // killed or stand still for three of them. They come back, and everything is good again, without anybody doing anything.
 func TestRootsRotateWhilePeersAreAway(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	leaf := time.Duration(times(2, 10)) * time.Second
 	self, err := os.Executable()

@@ -3,11 +3,11 @@ package trials
 import (
 	"context"
 	"fmt"
-	"os"
 	"strconv"
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -27,10 +27,9 @@ const (
 
 func startThin(t *testing.T) *thin {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Fatal("network namespaces need root")
-	}
-	needs(t, map[string]string{"ip": "iproute2", "nft": "nftables"})
+	needs.Root(t)
+	needs.Program(t, "ip")
+	needs.Program(t, "nft")
 	nodes := []string{"hq", "north", "berlin"}
 	n := &thin{lab: newLab(t, nodes...)}
 	text := "network: thin\nnodes:\n"
@@ -120,6 +119,7 @@ func (n *thin) own() int {
 // heartbeats cost while they are 2 s apart, and the rest in a stretch at a minute, which is longer than the 15 s after which TCP asks whether the other end
 // is there; before a release it is counted over minutes as it is set.
 func TestThinLink(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startThin(t)
 	n.until("everything is good", 30*time.Second, func() bool { return quality(n.get("hq", thinAtHQ)) == "good" })

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/proto/apiv1"
 )
 
@@ -32,22 +33,14 @@ const (
 	proxyWord = "geheim:7" // of the user "site" at the proxy that asks
 )
 
-// needs fails where a program is missing, and says which package has it.
-func needs(t *testing.T, programs map[string]string) {
-	t.Helper()
-	for program, from := range programs {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Fatalf("%s is missing: install the Debian package %s", program, from)
-		}
-	}
-}
-
 func startOutside(t *testing.T) *outside {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Fatal("network namespaces need root")
-	}
-	needs(t, map[string]string{"ip": "iproute2", "nft": "nftables", "tinyproxy": "tinyproxy-bin", "squid": "squid-openssl", "dnsmasq": "dnsmasq-base"})
+	needs.Root(t)
+	needs.Program(t, "ip")
+	needs.Program(t, "nft")
+	needs.Program(t, "tinyproxy")
+	needs.Program(t, "squid")
+	needs.Program(t, "dnsmasq")
 	dir, err := os.MkdirTemp("", "banyan-world-")
 	if err != nil {
 		t.Fatal(err)
@@ -262,6 +255,7 @@ func (o *outside) lost(what string) {
 // A site behind a gate: a NAT that forgets, addresses where nobody answers, names that move, both families, and proxies that let through, ask, refuse
 // and hang. What goes wrong is shown at both ends within two beats with what to do, and the link comes back by itself within 60 s.
 func TestLinksThroughTheRealWorld(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	o := startOutside(t)
 	o.link("10.77.2.2:27443", nil)

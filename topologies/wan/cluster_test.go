@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 )
 
 // The site reaches the cluster only through HAProxy. Its probe and a user there both go on writing while
 // the leader is killed.
 func TestLeaderIsKilledBehindHAProxy(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		members := n.newCluster(recipe(n.T, page, haproxyEndingTLS, "yaml"))
 		hq, probe := members["a"], n.newProbe()

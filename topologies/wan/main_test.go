@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"banyan/internal/needs"
 )
 
 const (
@@ -57,9 +59,7 @@ func isolated(t *testing.T, test func(*network)) {
 	}
 
 	t.Parallel()
-	if os.Getuid() != 0 {
-		t.Fatal("network namespaces need root")
-	}
+	needs.Root(t)
 	banyan, err := program()
 	if err != nil {
 		t.Fatal(err)

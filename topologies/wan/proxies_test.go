@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 )
 
@@ -22,6 +23,7 @@ const (
 )
 
 func TestOnlyPort443(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		n.firewall(allow(siteIP, hqIP, 443))
 		hq, probe := n.newPublicHQ(), n.newProbe()
@@ -33,6 +35,7 @@ func TestOnlyPort443(t *testing.T) {
 
 // The router drops large packets, and sends no ICMP about them.
 func TestMTUHole(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		n.firewall("meta length > 1400 drop", allow(siteIP, hqIP, 443))
 		hq, probe := n.newPublicHQ(), n.newProbe()
@@ -43,6 +46,7 @@ func TestMTUHole(t *testing.T) {
 }
 
 func TestNginx(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		n.publish(hqIP)
 		n.firewall(allow(siteIP, hqIP, 443))
@@ -108,6 +112,7 @@ func (n *network) haproxy(hq *node, config string) {
 }
 
 func TestHAProxyEndingTLS(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		hq, probe := n.newHQ(recipe(n.T, page, haproxyEndingTLS, "yaml")), n.newProbe()
 		otherMembers := regexp.MustCompile(`(?m)^ +server [bc] .*\n`)
@@ -124,6 +129,7 @@ func TestHAProxyEndingTLS(t *testing.T) {
 }
 
 func TestHAProxyRoutingByName(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		hq, probe := n.newHQ(""), n.newProbe()
 		n.haproxy(hq, strings.ReplaceAll(recipe(n.T, page, haproxyByName, "haproxy"), " send-proxy-v2", ""))
@@ -136,6 +142,7 @@ func TestHAProxyRoutingByName(t *testing.T) {
 }
 
 func TestHAProxyWithProxyProtocol(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		hq, probe := n.newHQ(recipe(n.T, page, haproxyByName, "yaml")), n.newProbe()
 		n.haproxy(hq, recipe(n.T, page, haproxyByName, "haproxy"))
@@ -163,6 +170,7 @@ func (n *network) squid(config string) daemon {
 }
 
 func TestSquidWithPassword(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		hq, probe := n.newPublicHQ(), n.newProbe()
 		n.write("/etc/squid/passwords", "berlin:"+n.run("openssl", "passwd", "-apr1", "correct horse"))
@@ -189,6 +197,7 @@ func (n *network) inspectingSquid(hq *node, config string) {
 }
 
 func TestSquidInspecting(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		hq, probe := n.newPublicHQ(), n.newProbe()
 		n.inspectingSquid(hq, recipe(n.T, page, "Squid that inspects TLS", "squid"))
@@ -200,6 +209,7 @@ func TestSquidInspecting(t *testing.T) {
 
 // That is Squid's default, and one of the manual's ways to refuse a link.
 func TestSquidInspectingWithoutUpgrades(t *testing.T) {
+	needs.Time(t)
 	isolated(t, func(n *network) {
 		hq, probe := n.newPublicHQ(), n.newProbe()
 		upgrades := regexp.MustCompile(`http_upgrade_request_protocols .*\n`)

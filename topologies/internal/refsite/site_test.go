@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
+
 	"github.com/gosnmp/gosnmp"
 )
 
@@ -74,6 +76,7 @@ func TestCountersFollowTheClockAndTheFaults(t *testing.T) {
 }
 
 func TestEachFaultShows(t *testing.T) {
+	needs.Time(t)
 	s, _ := start(t, 1)
 	for _, d := range s.Devices() {
 		state := func() (all []byte) {
@@ -100,6 +103,7 @@ func TestEachFaultShows(t *testing.T) {
 }
 
 func TestCablesDecideWhoAnswers(t *testing.T) {
+	needs.Time(t)
 	s, _ := start(t, 14)
 	expect := func(err error, want ...string) {
 		t.Helper()

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/release"
 	"banyan/model"
 )
@@ -43,6 +44,7 @@ func TestATrialEndsAfterTenLinkedMinutes(t *testing.T) {
 }
 
 func TestRootRunsNoProgramOfAnotherUser(t *testing.T) {
+	needs.Root(t)
 	l := &Launcher{Version: "1.0.0", Config: t.TempDir()}
 	l.Data = t.TempDir()
 	if err := os.Mkdir(l.folder().Path(), 0o700); err != nil {
@@ -51,8 +53,8 @@ func TestRootRunsNoProgramOfAnotherUser(t *testing.T) {
 	l.save(release.State{Current: "1.1.0"})
 
 	for _, path := range []string{l.Config, l.Data, l.folder().Path()} {
-		if os.Chown(path, 12345, -1) != nil {
-			t.Skip("only root can give a file away")
+		if err := os.Chown(path, 12345, -1); err != nil {
+			t.Fatal(err)
 		}
 		if _, err := l.Choose(t.Context()); model.KindOf(err) != model.KindDenied {
 			t.Errorf("%s: %v", path, err)

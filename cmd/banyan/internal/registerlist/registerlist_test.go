@@ -10,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/modbus"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 	"banyan/model"
 
@@ -162,6 +163,7 @@ func TestLongWorkbook(t *testing.T) {
 
 // TestImportedListReadsPymodbus polls the server of the driver's tests, whose registers are known.
 func TestImportedListReadsPymodbus(t *testing.T) {
+	needs.Program(t, "/usr/lib/python3/dist-packages/pymodbus")
 	const list = `Register,Name,Data type,Words,Unit,Gain,Byte order,Values
 40001,Voltage,UINT16,1,V,10,,
 40002,Temperature,INT16,1,°C,10,,

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/server/internal/alerting/notify/message"
 )
 
@@ -283,6 +284,7 @@ func TestDeferredRecipientIsRetriedAlone(t *testing.T) {
 
 // TestLastMessageMatchesTheState draws transitions, failures and restarts for each sort of channel.
 func TestLastMessageMatchesTheState(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 0))

@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"
@@ -153,6 +154,7 @@ func TestPresets(t *testing.T) {
 }
 
 func TestPresetsKeepToTheLimitsOfTheirServices(t *testing.T) {
+	needs.Time(t)
 	n := sample("n1", "hq", eventRaised, "critical", strings.Repeat(`"温`, 400), noon)
 	for range maxAlerts - 1 {
 		n.Alerts = append(n.Alerts, n.Alerts[0])

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"
 )
@@ -29,6 +30,7 @@ type receivedMail struct {
 // for the next mail.
 func startSMTP(t *testing.T, mode string) ([]string, func() receivedMail) {
 	t.Helper()
+	needs.Program(t, "/usr/lib/python3/dist-packages/aiosmtpd")
 	source := httptest.NewTLSServer(nil) // for its certificate, which is valid for 127.0.0.1
 	source.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(source.TLS.Certificates[0].PrivateKey)
@@ -62,6 +64,7 @@ func startSMTP(t *testing.T, mode string) ([]string, func() receivedMail) {
 }
 
 func TestMail(t *testing.T) {
+	needs.Time(t)
 	for _, mode := range []string{transport.TLSStartTLS, transport.TLSImplicit, transport.TLSNone} {
 		pairs, next := startSMTP(t, mode)
 		if mode != transport.TLSNone {

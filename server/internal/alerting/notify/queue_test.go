@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/store"
 )
 
@@ -99,6 +100,7 @@ func TestFallbackAndGivingUp(t *testing.T) {
 }
 
 func TestQueueAndLogAreBounded(t *testing.T) {
+	needs.Time(t)
 	q, reported := testQueue()
 	l := q.lane("ops")
 	if q.add(toOps(eventRaised, 2*maxAlerts+1), noon); len(l.waiting) != 3 || len(l.waiting[2].Alerts) != 1 {

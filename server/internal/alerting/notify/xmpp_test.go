@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices/devicetest"
 	"banyan/internal/httpclient"
+	"banyan/internal/needs"
 	"banyan/internal/porttest"
 
 	"github.com/xmppo/go-xmpp"
@@ -36,6 +37,7 @@ Component "rooms.plant.test" "muc"
 `
 
 func TestHeavyProsody(t *testing.T) {
+	needs.Time(t)
 	dir, authority := t.TempDir(), devicetest.NewAuthority(t)
 	port, direct := porttest.ReservePort(t), porttest.ReservePort(t)
 	certificate, key := authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "plant.test")
@@ -49,7 +51,7 @@ func TestHeavyProsody(t *testing.T) {
 			t.Fatal("cannot write", file)
 		}
 	}
-	server := exec.CommandContext(t.Context(), devicetest.Program(t, "prosody", "prosody"), "-F", "--config", filepath.Join(dir, "prosody.cfg.lua"))
+	server := exec.CommandContext(t.Context(), needs.Program(t, "prosody"), "-F", "--config", filepath.Join(dir, "prosody.cfg.lua"))
 	server.Stdout, server.Stderr = os.Stderr, os.Stderr
 	if err := server.Start(); err != nil {
 		t.Fatal(err)

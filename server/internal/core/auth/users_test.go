@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -58,6 +59,7 @@ func TestDrawPassword(t *testing.T) {
 
 // TestLockout: five tries in fifteen minutes, also when they are made at the same time; fifty from one address, whatever the names are.
 func TestLockout(t *testing.T) {
+	needs.Time(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := &lockout{now: time.Now}
 		var allowed atomic.Int32

@@ -3,6 +3,7 @@ package replication
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -10,6 +11,7 @@ import (
 
 // TestOffersAreBounded: a provider that names ever new starts of one node is followed for the newest of them, and one that names ever new nodes is refused.
 func TestOffersAreBounded(t *testing.T) {
+	needs.Time(t)
 	offers := map[model.EventSource][]model.CountedRange{}
 	add := func(node, start int) model.EventSource {
 		of := model.EventSource{Origin: model.NodeID{byte(node), byte(node >> 8)}, Epoch: model.Epoch{Ordinal: uint64(start), Random: 1}}

@@ -9,12 +9,15 @@ import (
 	"time"
 	"weak"
 
+	"banyan/internal/needs"
+
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
 	"github.com/prometheus/prometheus/storage"
 )
 
 func TestMatrixIsEncodedAsPrometheusDoes(t *testing.T) {
+	needs.Time(t)
 	values := []float64{0, math.Copysign(0, -1), 7, -0.1, 1e21, 1e-9, math.NaN(), math.Inf(-1), 1 << 53, -math.SmallestNonzeroFloat64}
 	for _, points := range []int{len(values), 200_000} {
 		matrix := promql.Matrix{{Metric: labels.FromStrings("a", `"<é>`)}, {}}

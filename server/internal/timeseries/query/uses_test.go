@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history"
@@ -82,6 +83,7 @@ func (p *paged) Select(_ context.Context, _ bool, hints *storage.SelectHints, ma
 }
 
 func TestThinnedSamplesGiveTheSameValuesAndGaps(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	e, r := New(Config{}), seedtest.Rand(t)
 	forms := strings.Split(`x;x offset 7s;x offset -13s;x @ 1500;timestamp(x);rate(x[R]);increase(x[R] offset 3s);irate(x[R]);delta(x[R]);changes(x[R]);`+

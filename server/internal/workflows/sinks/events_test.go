@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/store"
 )
 
 // TestEveryEventIsReadOrCounted lets a reader fall behind retention, again and again.
 func TestEveryEventIsReadOrCounted(t *testing.T) {
+	needs.Time(t)
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

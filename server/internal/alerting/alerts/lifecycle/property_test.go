@@ -7,12 +7,15 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // TestLifeCycleProperties drives an owner with random input and restarts, while a user acts on a
 // mirror that lags and whose requests arrive late, twice and out of order. Real nodes go through
 // the same in topologies.TestAlertsConverge.
 func TestLifeCycleProperties(t *testing.T) {
+	needs.Time(t)
 	for seed := range uint64(200) {
 		if err := exercise(rand.New(rand.NewPCG(seed, 0))); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 )
@@ -45,6 +46,7 @@ func recording(file string) (valueAt func(time.Time) (float64, bool), from, unti
 
 // TestRealData measures the baseline on labelled series, and requires that the manual has the result.
 func TestRealData(t *testing.T) {
+	needs.Time(t)
 	folder := filepath.Join(os.Getenv("BANYAN_REALDATA"), "series")
 	labels, err := os.ReadFile(filepath.Join(folder, "anomaly_windows.json"))
 	if os.Getenv("BANYAN_REALDATA") == "" || err != nil {

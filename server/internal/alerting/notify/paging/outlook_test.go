@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // unsent collects what the tracker reports as unsent.
@@ -15,6 +17,7 @@ func (s *story) unsent() map[string][]Grounds {
 }
 
 func TestStormOfSkippedAlertsIsReportedOnceEach(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const storm = 10_000
 	s := newStory(t)

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
+
 	"github.com/xuri/excelize/v2"
 )
 
@@ -42,6 +44,7 @@ func TestALogoIsASmallRasterImage(t *testing.T) {
 }
 
 func TestEveryFormatForPeopleHasLabelsMarksAChartAndTheLogo(t *testing.T) {
+	needs.Program(t, "pdftotext")
 	logo, err := ParseLogo(picture(t, 90, 30))
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
+
 	"github.com/xuri/excelize/v2"
 )
 
@@ -57,6 +59,7 @@ func TestTextStaysText(t *testing.T) {
 }
 
 func TestThePDFDrawsTextOrSaysThatItCannot(t *testing.T) {
+	needs.Program(t, "pdftotext")
 	texts := []string{"Zähler (Łódź) \\", "Счётчик Ωμέγα", "東京 😀", "Cafe\u0301", strings.Repeat("long ", 399) + "end"}
 	for i := range 100 {
 		texts = append(texts, fmt.Sprint("row-", i))

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/server/internal/reporting/reports/metertest"
 )
@@ -28,6 +29,7 @@ func usageOf(d Declaration, steps []Period, readings []metertest.Reading) []Usag
 }
 
 func TestEveryTypeOfMeterIsExactOrMarked(t *testing.T) {
+	needs.Time(t)
 	rng := seedtest.Rand(t)
 	starts := []time.Time{ // most are just before the clocks change
 		at(t, "Europe/Berlin", "2026-03-26 00:00"), at(t, "Europe/Berlin", "2026-10-22 00:00"),

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 )
 
@@ -44,6 +45,7 @@ func TestWildcards(t *testing.T) {
 
 // MQTT-2.2.1-4.
 func TestPacketIDsWrapAroundThoseInUse(t *testing.T) {
+	needs.Time(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, 4)
 		r.run("s subscribes t,01; p sends t x q1; s < publish t x q1 @1")

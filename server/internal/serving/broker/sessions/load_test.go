@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/server/internal/serving/broker/packet"
 )
@@ -101,6 +102,7 @@ func randomStep(st *State, r *rand.Rand) {
 }
 
 func TestLogRebuildsTheStateAfterEachStep(t *testing.T) {
+	needs.Time(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := seedtest.Rand(t)
 		st, _ := load(nil)

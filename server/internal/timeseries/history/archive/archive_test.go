@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/tree"
 
@@ -143,6 +144,7 @@ func randomValue(rng *rand.Rand, t model.Type) model.Value {
 }
 
 func TestWhatIsReadIsWhatWasPublished(t *testing.T) {
+	needs.Time(t)
 	for seed := range uint64(3) { // the higher the seed, the sparser the samples
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r, rng, want := newRig(t), rand.New(rand.NewPCG(seed, 0)), map[model.Type][]Point{}
@@ -309,6 +311,7 @@ func TestImportJoinsAndRepeats(t *testing.T) {
 }
 
 func TestStorageStaysWithinItsBudget(t *testing.T) {
+	needs.Time(t)
 	r, noise := newRig(t), rand.NewChaCha8([32]byte{})
 	var last Point
 	for range 40 {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
@@ -85,6 +86,7 @@ func (r *rig) restart() {
 }
 
 func TestRepeatsReadAsTheyWerePublished(t *testing.T) {
+	needs.Time(t)
 	for seed := range uint64(4) {
 		r, rng, schema := newRig(t), rand.New(rand.NewPCG(seed, 1)), ports(8, "")
 		keys, values, want := r.put(2, "/devices/p", schema), make([]float64, 8), make([][]Point, 8)
@@ -349,6 +351,7 @@ func TestReadsBesideCompactionSeeEachSampleOnce(t *testing.T) {
 }
 
 func TestSmallBuffersAreStoredWithinHours(t *testing.T) {
+	needs.Time(t)
 	r, schema := newRig(t), ports(fewSeries+1, "")
 	r.limit(2 * fewSeries)
 	keys, values := r.put(2, "/devices/p", schema), make([]float64, fewSeries+1)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/fill"
 	"banyan/server/internal/timeseries/history/archive/ship"
@@ -38,6 +39,7 @@ func (r *rig) values(t model.Type) string {
 }
 
 func TestCorrectionReplaces(t *testing.T) {
+	needs.Time(t)
 	for _, c := range []struct {
 		sent, want string
 		corrected  int64

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/server/internal/timeseries/history/archive/ship"
@@ -71,6 +72,7 @@ func (r *rig) expectErased(what string, kept, samples int, tables ...string) {
 }
 
 func TestErasedCopiesLeaveNoBytes(t *testing.T) {
+	needs.Time(t)
 	r := newRig(t)
 	all, canaries := copiesNamed(900)
 	r.appendTo(all)

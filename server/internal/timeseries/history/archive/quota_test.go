@@ -3,11 +3,13 @@ package archive
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
 func TestTrimDeletesTheOldestBelowAPath(t *testing.T) {
+	needs.Time(t)
 	r := newRig(t)
 	random := seedtest.Rand(t)
 	for range 20 {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
@@ -167,6 +168,7 @@ func TestMemberAdoptsRollupsWithoutSamples(t *testing.T) {
 // TestHeavyBudgetGivesWayLevelByLevel records until all levels are full, and compares the forecast
 // of the first weeks with what came of it.
 func TestHeavyBudgetGivesWayLevelByLevel(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	r, rng := newRig(t), rand.New(rand.NewPCG(1, 2))
 	r.rule.Retention = 100 * 24 * time.Hour

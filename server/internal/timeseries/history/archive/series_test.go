@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/tree"
@@ -146,6 +147,7 @@ func TestDecimalSensorsTakeLittleSpace(t *testing.T) {
 
 // TestRealData measures the CSV files in the folder series of BANYAN_REALDATA.
 func TestRealData(t *testing.T) {
+	needs.Time(t)
 	files, _ := filepath.Glob(filepath.Join(os.Getenv("BANYAN_REALDATA"), "series", "*.csv"))
 	if len(files) == 0 {
 		t.Skip("make realdata runs it")

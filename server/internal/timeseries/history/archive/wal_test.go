@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
@@ -82,6 +83,7 @@ func TestLongLogIsCopiedBesideACommit(t *testing.T) {
 }
 
 func TestLogStaysWithinItsLimit(t *testing.T) {
+	needs.Time(t)
 	for budget, limit := range map[int64]int64{MinBytes: 2 << 20, 1 << 30: 8 << 20} {
 		r := newLongLogRig(t, budget)
 		for range 10 {

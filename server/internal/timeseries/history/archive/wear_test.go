@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/tree"
@@ -25,6 +26,7 @@ func TestLogIndexIsNoFile(t *testing.T) {
 
 // TestCompactionRewritesLittle polls every 10 s and compacts hourly, and counts the rows that are written.
 func TestCompactionRewritesLittle(t *testing.T) {
+	needs.Time(t)
 	const hours, polls = 100, 360
 	r := newRig(t)
 	r.number(1, 0)
@@ -94,6 +96,7 @@ func TestUnchangedValuesAreWrittenOnce(t *testing.T) {
 // TestFlushWritesLittle polls ports with a counter, a rate and two constants. What a row of the journal
 // has beyond the new values is its overhead.
 func TestFlushWritesLittle(t *testing.T) {
+	needs.Time(t)
 	const count, valueBytes, maxOverhead = 1000, 8 + 4, 1
 	r, rng, schema := newRig(t), rand.New(rand.NewPCG(1, 1)), ports(4, "")
 	schema.Variables[0].Type = model.TypeInt64

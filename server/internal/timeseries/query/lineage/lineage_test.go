@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -177,6 +178,7 @@ func evaluate(ctx context.Context, engine *promql.Engine, query string, all []pr
 // TestEveryChangedSeriesLacksTheInput lets Prometheus's engine evaluate random queries with and
 // without some series. Whatever differs must have been named.
 func TestEveryChangedSeriesLacksTheInput(t *testing.T) {
+	needs.Time(t)
 	engine := promql.NewEngine(promql.EngineOpts{MaxSamples: 1e6, Timeout: time.Minute, Parser: promQL})
 	r, changed := rand.New(rand.NewPCG(1, 2)), 0
 	for range 5000 {

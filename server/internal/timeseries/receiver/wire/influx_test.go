@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 var influxCases = []struct{ precision, lines, want string }{
@@ -28,6 +30,7 @@ func TestInfluxFindsTheUnitOfATime(t *testing.T) {
 }
 
 func TestInfluxLines(t *testing.T) {
+	needs.Time(t)
 	for _, c := range influxCases {
 		b, err := (&Influx{Precision: c.precision, Now: time.UnixMilli(7)}).Decode([]byte(c.lines))
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/internal/desktest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -52,6 +53,7 @@ func TestBothDirectionsWithoutEcho(t *testing.T) {
 }
 
 func TestManyAndLongCommentsComeBackWhole(t *testing.T) {
+	needs.Time(t)
 	withEachDesk(t, func(r *rig) {
 		in, ticket := r.opened()
 		want := ""
@@ -71,6 +73,7 @@ func TestManyAndLongCommentsComeBackWhole(t *testing.T) {
 }
 
 func TestAlertStormMakesFewComments(t *testing.T) {
+	needs.Time(t)
 	withDesk(t, "jira", func(r *rig) {
 		in, ticket := r.opened()
 		for range 500 {

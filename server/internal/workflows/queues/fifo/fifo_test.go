@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -137,6 +138,7 @@ func TestTakeFitsOneValue(t *testing.T) {
 
 // TestRecordsRestoreTheQueue loads a queue from its records after each of many random operations.
 func TestRecordsRestoreTheQueue(t *testing.T) {
+	needs.Time(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	q, disk, now := newTestQueue(), map[string][]byte{}, second
 	var receipts []Receipt

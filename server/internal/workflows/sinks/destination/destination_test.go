@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"
@@ -132,6 +133,7 @@ func TestKafkaSignIn(t *testing.T) {
 }
 
 func TestKafkaReadByKcat(t *testing.T) {
+	needs.Program(t, "kcat")
 	t.Parallel()
 	config, ca := serverTLS()
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(2), kfake.SeedTopics(4, "events"), kfake.TLS(config))
@@ -178,6 +180,7 @@ func TestKafkaReadByKcat(t *testing.T) {
 }
 
 func TestJetStreamStoresEachRecordOnceInOrder(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	config, ca := serverTLS()
 	broker, err := natsserver.NewServer(&natsserver.Options{
