@@ -43,8 +43,6 @@ var folders = []folder{
 		above: "the tests of fault open no port"},
 	{name: "internal/desktest", layer: 1, shared: true,
 		above: "the tests of fault need no service desk"},
-	{name: "internal/needs", layer: 1, shared: true,
-		above: "the tests of fault need nothing but Go"},
 	{name: "internal/seedtest", layer: 1, shared: true,
 		above: "the tests of fault are not randomized"},
 	{name: "internal/waittest", layer: 1, shared: true,
@@ -213,6 +211,7 @@ var folders = []folder{
 
 // outside lists top-level folders that are no part of the product.
 var outside = map[string]string{
+	"internal/needs":   "skips tests that need time, root or a program",
 	"internal/testrun": "runs the gate's tests and the suites",
 	"structure":        "looks at the source of the others",
 }
@@ -342,6 +341,12 @@ func TestLayers(t *testing.T) {
 				to, ours = ".", true
 			}
 			if !ours {
+				continue
+			}
+			if to == "internal/needs" {
+				if !file.test && outside[file.dir] == "" {
+					t.Errorf("%s imports %s, which is for tests only", file.path, imported)
+				}
 				continue
 			}
 			if outside[file.dir] != "" {

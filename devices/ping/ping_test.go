@@ -21,7 +21,10 @@ import (
 	"banyan/model"
 )
 
-func TestDriver(t *testing.T) { devicetest.Run(t, New()) }
+func TestDriver(t *testing.T) {
+	needs.Root(t) // not every machine lets its users send pings
+	devicetest.Run(t, New())
+}
 
 func with(host string, more devices.Settings) devices.Settings {
 	s := devices.Settings{"host": model.String(host), "probes": model.Int64(3), "spacing": model.Duration(5 * time.Millisecond), "reply_wait": model.Duration(300 * time.Millisecond)}
@@ -47,7 +50,7 @@ func open(t testing.TB, d Driver, settings devices.Settings) *device {
 // TestThousandsShareASocket: four thousand hosts that the kernel answers for are pinged within one poll, over one socket, without a loss; the
 // socket is there as long as there is a device.
 func TestThousandsShareASocket(t *testing.T) {
-	needs.Time(t)
+	needs.Root(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	const hosts = 4000
 	driver := New()
@@ -262,6 +265,7 @@ func TestDeadNeighboursHoldUpNobody(t *testing.T) {
 
 // TestNames: names are resolved to the family that is wanted, and one that does not exist is told.
 func TestNames(t *testing.T) {
+	needs.Root(t)
 	p := devicetest.Poll(t, New(), with("localhost", devices.Settings{"family": model.String("ipv4")}))
 	if p.State != "ok" || p.Named("address").Value.Text() != "127.0.0.1" {
 		t.Errorf("localhost: %s, %q", p.State, p.Text)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // a round of a few probes to one target, sent at known times, without a socket.
@@ -230,6 +232,7 @@ func FuzzTake(f *testing.F) {
 }
 
 func TestUnreadRepliesAreNotLost(t *testing.T) {
+	needs.Root(t)
 	opened, err := openSocket(false, 7)
 	if err != nil {
 		t.Fatal(err)

@@ -42,7 +42,7 @@ type report struct {
 	output   map[string]map[string][]byte // of unfinished tests, by package and test
 	finished []event
 	failures []failure
-	maySkip  bool // skipped tests are expected, and are neither printed nor an error
+	quick    bool // skipped tests are expected; they and warnings are not printed
 
 	// whole has all that unfinished top-level tests have printed, also in subtests that passed. A
 	// package's own output has no test, and that of builds no package.
@@ -88,8 +88,9 @@ func (r *report) add(e event) {
 
 	tests := r.output[e.Package]
 	passedPackage := e.Test == "" && strings.HasPrefix(e.Output, "ok  \t")
+	warning := strings.HasPrefix(e.Output, "WARNING ") && !r.quick
 	switch {
-	case e.Action == "build-output", passedPackage, strings.HasPrefix(e.Output, "WARNING "):
+	case e.Action == "build-output", passedPackage, warning:
 		fmt.Fprint(r.out, e.Output)
 	case e.Action == "run":
 		tests[e.Test] = nil
@@ -113,7 +114,7 @@ func (r *report) finishTest(e event) {
 	case e.Action == "pass" && crash.MatchString(output):
 		// A timeout's stack traces are attributed to whichever test reported last.
 		tests[""] = append(tests[""], output...)
-	case e.Action == "skip" && !r.maySkip:
+	case e.Action == "skip" && !r.quick:
 		fmt.Fprintf(r.out, "SKIPPED %s %s\n%s", e.Package, e.Test, output)
 	case e.Action == "fail" && isSubtest:
 		tests[top] = append(tests[top], output...)
@@ -170,7 +171,7 @@ func (r *report) failPackage(pkg string) {
 func (r *report) checkSkips() error {
 	var errs []error
 	for _, e := range r.finished {
-		if e.Action == "skip" && !r.maySkip {
+		if e.Action == "skip" && !r.quick {
 			errs = append(errs, fmt.Errorf("FAILED %s %s: it was skipped", e.Package, e.Test))
 		}
 	}

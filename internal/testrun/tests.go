@@ -121,7 +121,7 @@ func newGoTest(suite testplan.Suite, full bool, flags []string, races string, ou
 // newReport returns a report that keeps the output of each failure in a file.
 func (g goTest) newReport() *report {
 	r := newReport(g.out)
-	r.maySkip = !g.full
+	r.quick = !g.full
 	r.keep = func(f failure, output []byte) { keepOutput(g.out, f.String(), g.seed, output) }
 	return r
 }

@@ -200,7 +200,7 @@ func TestProxiesThatFail(t *testing.T) {
 		"silent":          {silent, user, "does not answer (check that it works"},
 		"stops half-way":  {slow, user, "does not answer (check"},
 		"nobody there":    {"127.0.0.1:1", user, "cannot be reached: connection refused"},
-		"no such name":    {"proxy.invalid:3128", user, "cannot be reached: no such host proxy.invalid"},
+		"no such name":    {"proxy..invalid:3128", user, "cannot be reached: no such host proxy..invalid"}, // no name server is asked for an empty label
 		"wants TLS":       {strings.TrimPrefix(secured.URL, "https://"), user, ""},
 		"speaks no TLS":   {"https:" + answering(t, "HTTP/1.1 400 Bad\r\n\r\n"), user, "closed the connection during the TLS handshake (write http://"},
 		"speaks first, no TLS": {"https:" + listen(t, func(conn net.Conn) {
