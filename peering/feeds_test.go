@@ -187,6 +187,7 @@ func TestWithdrawnIsPurged(t *testing.T) {
 
 // Who was cut while a link was revoked or an export withdrawn learns so at the next contact, whichever end dials. One that is switched off is only stale.
 func TestWithdrawnWhileCut(t *testing.T) {
+	needs.Time(t)
 	for _, providerDials := range []bool{true, false} {
 		for _, what := range []string{"withdrawn", "revoked", "disabled"} {
 			t.Run(fmt.Sprintf("%s, provider dials %v", what, providerDials), func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
@@ -13,6 +14,7 @@ import (
 // An end that cannot judge the life of the other one, as with a full disk, does not say that it is a clone: nobody is told to stop a node, and the link
 // comes up when it can.
 func TestWhoCannotJudgeRefusesNobody(t *testing.T) {
+	needs.Time(t)
 	for _, atProvider := range []bool{true, false} {
 		known := pins{}
 		hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)

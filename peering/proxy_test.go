@@ -170,6 +170,7 @@ var cuts = map[string]func(*proxy){
 
 // Within two heartbeats and a margin both ends show a cut, the values being stale since the last heartbeat; it heals by itself.
 func TestCutsAreNoticedAtBothEndsAndHeal(t *testing.T) {
+	needs.Time(t)
 	const margin = 1500 * time.Millisecond // for two busy cores
 	for name, cut := range cuts {
 		t.Run(name, func(t *testing.T) {
@@ -230,6 +231,7 @@ func TestAProviderTellsACutPlainly(t *testing.T) {
 
 // A bulk connection that breaks in the middle of a listing costs nothing of it.
 func TestListingSurvivesTheBulkConnection(t *testing.T) {
+	needs.Time(t)
 	for _, providerDials := range []bool{true, false} {
 		t.Run(fmt.Sprintf("provider dials %v", providerDials), func(t *testing.T) {
 			t.Parallel()
@@ -311,6 +313,7 @@ func TestFrozenConsumerHoldsUpNobody(t *testing.T) {
 
 // A connection that the peer opens beside the one in use takes over: the peer has given up the old one, or is about to.
 func TestSecondConnectionTakesOver(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)

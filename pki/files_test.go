@@ -254,6 +254,7 @@ func FuzzIdentity(f *testing.F) {
 
 // TestRenewal: a certificate is renewed at two thirds of its life, with a fresh key, however long the node runs; it is never shown expired.
 func TestRenewal(t *testing.T) {
+	needs.Time(t)
 	synctest.Test(t, func(t *testing.T) {
 		begun := time.Now().AddDate(27, 0, 0) // a bubble begins in 2000
 		clock := func() time.Time { return time.Now().AddDate(27, 0, 0) }

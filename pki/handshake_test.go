@@ -176,6 +176,7 @@ var incidentPattern = regexp.MustCompile(`incident ([0-9a-f]{8})`)
 
 // TestRefusals puts every fault before every listener and asserts what both ends say, and what the log of the refusing end says.
 func TestRefusals(t *testing.T) {
+	needs.Time(t)
 	for _, listener := range listeners {
 		for _, f := range faults {
 			if f.except == listener {

@@ -150,6 +150,7 @@ func TestJoinAfterSuccession(t *testing.T) {
 
 // The directory has the new root and keeps the ID; the old key is gone from it, and people reach the API by the CAFile of before until its certificate is due.
 func TestRotateKeepsTheNode(t *testing.T) {
+	needs.Time(t)
 	a := older(t, "hq")
 	id, key, before := a.ID(), a.rootState().key, a.Root()
 	now := testNow.Add(-30 * 24 * time.Hour)

@@ -104,6 +104,7 @@ func mixed(t *testing.T, each int) (*eventLog, []model.KeptEvent) {
 // TestCompactedEventsComeBack: everything that an event has survives compaction, a restart and a
 // restore, whose newest segment is compacted.
 func TestCompactedEventsComeBack(t *testing.T) {
+	needs.Time(t)
 	l, all := mixed(t, 2000)
 	l.mustHave("mixed", all)
 	if err := l.IndexText(t.Context()); err != nil {

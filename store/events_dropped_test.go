@@ -3,6 +3,7 @@ package store
 import (
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -68,6 +69,7 @@ func TestIsolatedEventsAreDroppedAsOne(t *testing.T) {
 // TestMoreThatCameLaterStays: the severe events came first, and the others later. When the segment with the severe ones is dropped, a node above gets all others, and hears
 // of each one that is gone.
 func TestMoreThatCameLaterStays(t *testing.T) {
+	needs.Time(t)
 	for _, wish := range []Wish{{Least: model.SeverityError}, {Where: "third"}} {
 		random, probe, site, top := tiers(t, 60) // every third is an error or worse
 		fetchWished(t, random, probe, site, wish, 20_000)

@@ -47,6 +47,7 @@ func TestLostEventFilesAreFound(t *testing.T) {
 }
 
 func TestRetentionLosesNoEventFiles(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, drop := range map[string]func(*eventLog) error{
 		"retention": func(l *eventLog) error { return l.Tend(t.Context(), arrival+1e13, Retention{Age: 1}) },

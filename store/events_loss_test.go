@@ -255,6 +255,7 @@ func (l *eventLog) hasLostAbove(lost uint64, left int) {
 
 // A member that leads without a file reports its events like a single node.
 func TestMemberReportsLostFiles(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for ordinal := range uint64(3) {
 		l := replicatedLog(t)

@@ -125,6 +125,7 @@ func TestSearchInOrderOfCommit(t *testing.T) {
 
 // TestSearchForLongEvents: a page has no more of them than fit into memory well, and says that there are others until the last one is told.
 func TestSearchForLongEvents(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{})
 	events := sampleEvents(100, 0, l.node.NewID())
 	for i := range events {

@@ -149,6 +149,7 @@ func TestEventsComeBack(t *testing.T) {
 
 // TestEventNumbersNeverComeTwice: over segments and restarts numbers go on without a gap, each epoch tells where it begins, and keys rise though the clock goes back.
 func TestEventNumbersNeverComeTwice(t *testing.T) {
+	needs.Time(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 1})
 	of := l.node.NewID()
 	const lives, each = 4, 5

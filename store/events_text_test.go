@@ -119,6 +119,7 @@ func TestWordsAreFound(t *testing.T) {
 
 // TestIndexSkipsRows: a rare word is found within any bounds, in a fraction of the rows.
 func TestIndexSkipsRows(t *testing.T) {
+	needs.Time(t)
 	random, l := seedtest.Rand(t), openEvents(t, EventLogConfig{})
 	const total = 20_000
 	for from := 0; from < total; from += 250 {

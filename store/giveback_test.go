@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 var resident = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
@@ -56,6 +58,7 @@ func TestMemoryOfMirrorsIsGivenBack(t *testing.T) {
 
 // TestMemoryOfALongLifeIsBounded: however much is written to the node's file, no more of it is held in memory than there is room for.
 func TestMemoryOfALongLifeIsBounded(t *testing.T) {
+	needs.Time(t)
 	n, before := openNode(t, Config{Dir: t.TempDir()}), Taken()
 	for range 60 {
 		n.submit(auditRows()...)

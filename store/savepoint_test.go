@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/needs"
 	"banyan/internal/seedtest"
 	"banyan/model"
 
@@ -63,6 +64,7 @@ func (n *node) applyAlone(c *Commit) (refusal error) {
 
 // A group leaves what its commits would leave one by one, except for the change numbers.
 func TestGroupEqualsItsCommitsOneByOne(t *testing.T) {
+	needs.Time(t)
 	r, schema := seedtest.Rand(t), deviceSchema(t)
 	open := func() *node {
 		n := openNode(t, Config{Dir: t.TempDir(), Random: func() uint64 { return 4 }})

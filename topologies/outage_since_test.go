@@ -13,6 +13,7 @@ import (
 // TestOutageKeepsItsBeginningOverARestart: a site whose contexts have not changed for long is
 // unreachable since its last heartbeat, not since its last change.
 func TestOutageKeepsItsBeginningOverARestart(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, wait := range map[string]time.Duration{"the site stops first": time.Minute, "both stop together": 0} {
 		t.Run(name, func(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 
 // TestNotify: a node that is started as a service says when it is ready, that it lives, and that it stops.
 func TestNotify(t *testing.T) {
+	needs.Time(t)
 	dir := t.TempDir()
 	socket := filepath.Join(dir, "notify")
 	listener, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})

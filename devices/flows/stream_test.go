@@ -10,6 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
@@ -30,6 +31,7 @@ func (r *running) send(datagrams [][]byte) {
 
 // TestWindow: a window is recorded at its end, while the device runs on.
 func TestWindow(t *testing.T) {
+	needs.Time(t)
 	r := run(t, devices.Settings{"window": model.Duration(time.Second)})
 	all := netFlow5(someFlows(seeded(t), 60, false), 0)
 	r.send(all[:1])
@@ -59,6 +61,7 @@ func TestEnd(t *testing.T) {
 
 // TestFullDisk: while nothing can be recorded the sums grow on, and nothing is missing afterwards. What cannot be recorded at the end is counted.
 func TestFullDisk(t *testing.T) {
+	needs.Time(t)
 	r := run(t, devices.Settings{"window": model.Duration(time.Second)})
 	r.record.Refuse(model.Errorf(model.KindExhausted, "the disk is full"))
 	all := netFlow5(someFlows(seeded(t), 90, false), 0)

@@ -35,6 +35,7 @@ func TestDriver(t *testing.T) {
 }
 
 func TestGuarantees(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	consumertest.Run(t, func(t *testing.T) consumertest.Broker { return startBroker(t) })
 }
@@ -162,6 +163,7 @@ func TestTruncatedLog(t *testing.T) {
 }
 
 func TestCopyOfANodeBecomesAnotherMember(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t)
 	b.growTo(2)
@@ -245,6 +247,7 @@ func TestLargestMarkFits(t *testing.T) {
 }
 
 func TestSignIn(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	ca := devicetest.NewAuthority(t)
 	b := startBroker(t, kfake.TLS(ca.Server(time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "127.0.0.1")),
@@ -277,6 +280,7 @@ func TestAdvertisedBrokersMustBeAllowed(t *testing.T) {
 }
 
 func TestRevertedDiskIsReported(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	b := startBroker(t)
 	n := b.Node(false)

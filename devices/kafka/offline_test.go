@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
@@ -38,6 +39,7 @@ func (b *broker) takeOffline(partitions ...int32) (restore func()) {
 }
 
 func TestOfflinePartitionHoldsUpNoOther(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, when := range []string{"oldest", "now", "running"} {
 		t.Run(when, func(t *testing.T) {

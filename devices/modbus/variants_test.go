@@ -14,6 +14,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -155,6 +156,7 @@ func TestUnitsShareOneConnection(t *testing.T) {
 }
 
 func TestSilentUnitYieldsTheLine(t *testing.T) {
+	needs.Time(t)
 	address, connections := listen(t, gateway)
 	dead, healthy := newProbe(t, address, twoPoints, devices.Settings{"unit": model.Int64(100)}), newProbe(t, address, twoPoints, nil)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
@@ -190,6 +192,7 @@ func TestLenientHeaders(t *testing.T) {
 }
 
 func TestWriteOutcomes(t *testing.T) {
+	needs.Time(t)
 	on := func(function byte, answer ...byte) func([]byte) []byte {
 		return func(pdu []byte) []byte {
 			if pdu[0] == function {
@@ -294,6 +297,7 @@ func serveRTU(port io.ReadWriter, wrap func(request, response []byte) []byte) {
 }
 
 func TestRTUOverTCP(t *testing.T) {
+	needs.Time(t)
 	if got := fmt.Sprintf("%x", appendRTU(nil, 1, request(3, 0, 10))); got != "01030000000ac5cd" {
 		t.Errorf("the frame is %s", got)
 	}

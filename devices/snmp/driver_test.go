@@ -12,6 +12,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -104,6 +105,7 @@ func TestDriver(t *testing.T) {
 
 // TestShippedProfiles makes a plan of each profile that comes with the program.
 func TestShippedProfiles(t *testing.T) {
+	needs.Time(t)
 	r := shippedProfiles(t)
 	for _, p := range r.All(Kind) {
 		d := open(t, Driver{Profiles: r}, devices.Settings{"address": model.String("192.0.2.1"), "profile": model.String(p.Name)})

@@ -135,6 +135,7 @@ func TestBGPPeersInTheMakersTables(t *testing.T) {
 }
 
 func TestLargeASNumberIsNotNegative(t *testing.T) {
+	needs.Time(t)
 	w := automatic(t, shippedProfiles(t), columnsOf("M.15.3.1", "192.0.2.7", 2, 6, 9, -94967295))
 	peers := w.record.At("bgp_peers")
 	if got := peers.At(peers.Children()[0]).Named("remote_as").Value.String(); got != "4200000001" {

@@ -44,6 +44,7 @@ func TestPartsThatVanishAreMissing(t *testing.T) {
 }
 
 func TestMissingPartsEnd(t *testing.T) {
+	needs.Time(t)
 	w := stackWithoutAMember(t)
 	w.after(t, "E.9.9.13.1.5.1.2.7=Spare; E.9.9.13.1.5.1.3.7=1", "Gi2/0/1 port-down warning; Sw2 Fan fan critical")
 	w.pass(vanishedFor)
@@ -75,6 +76,7 @@ func TestPulledDisk(t *testing.T) {
 
 // TestRebootWhileTheNodeIsStopped is what a power cut at a site looks like.
 func TestRebootWhileTheNodeIsStopped(t *testing.T) {
+	needs.Time(t)
 	w := newWatched(t, shippedProfiles(t), "M.2.2.1.8.1=1")
 	w.after(t, "", "")
 	w.restartedFor(0)
@@ -85,6 +87,7 @@ func TestRebootWhileTheNodeIsStopped(t *testing.T) {
 }
 
 func TestMemberThatIsNoLongerListed(t *testing.T) {
+	needs.Time(t)
 	const first = isCisco + "E.9.9.500.1.2.1.1.6.1001=4"
 	w := newWatched(t, shippedProfiles(t), first+"; E.9.9.500.1.2.1.1.6.2001=4; E.9.9.500.1.2.1.1.6.3001=9")
 	w.after(t, "", "")

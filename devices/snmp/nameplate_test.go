@@ -8,6 +8,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -84,6 +85,7 @@ func TestNameplate(t *testing.T) {
 }
 
 func TestTheChassisIsReadRarely(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	a := newAgent(t, append(system("any", "1.3.6.1.4.1.99999.1", 500_000), objectsOf(withEntities(entity("1", "0", "3", "A", "S1", "v1")))...)...)
 	var ahead atomic.Int64

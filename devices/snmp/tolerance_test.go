@@ -14,6 +14,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -96,6 +97,7 @@ func TestOneBadCell(t *testing.T) {
 }
 
 func TestToleratedAgents(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	silentTo := func(ignored func(q, r *gosnmp.SnmpPacket) bool) func(a *agent) {
 		return func(a *agent) { a.mangle = func(q, r *gosnmp.SnmpPacket) bool { return !ignored(q, r) } }
@@ -175,6 +177,7 @@ func failWalks(q, r *gosnmp.SnmpPacket) bool {
 
 // TestSizesRecover: after trouble that has passed, a poll takes as many requests as before.
 func TestSizesRecover(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		trouble func(a *agent)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"banyan/internal/needs"
 	"banyan/internal/testplan"
 )
 
@@ -42,6 +43,7 @@ const leakCheck = "var leaked bool // stands in for goleak.VerifyTestMain(m)\n" 
 	"func TestMain(m *testing.M) { if m.Run() != 0 || leaked { os.Exit(1) } }"
 
 func TestGateVerdicts(t *testing.T) {
+	needs.Time(t)
 	const once = `f := first(t); t.Run("part", func(t *testing.T) { if f { t.Error("unlucky") } })`
 	for name, c := range map[string]struct{ source, shown, failure string }{
 		"passes":         {source(`if os.Getenv("BANYAN_SEED") != "1" || os.Getenv("BANYAN_FULL") != "1" { t.Fail() }`), "ok  \tsample/a", ""},
@@ -78,6 +80,7 @@ func TestGateVerdicts(t *testing.T) {
 }
 
 func TestFailuresKeepTheirOutput(t *testing.T) {
+	needs.Time(t)
 	const flaky = `f := first(t); t.Run("good", func(t *testing.T) { t.Log("before it") }); if f { t.Error("unlucky") }`
 	for name, c := range map[string]struct {
 		source string
@@ -112,6 +115,7 @@ func TestFailuresKeepTheirOutput(t *testing.T) {
 }
 
 func TestEachTestRunsWhereItBelongs(t *testing.T) {
+	needs.Time(t)
 	enter(t, map[string]string{
 		testplan.File: "suites: [{name: long, tests: [a Test1]}]",
 		"a/a_test.go": source("", ""),

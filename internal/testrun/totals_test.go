@@ -8,10 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/testplan"
 )
 
 func TestRunEndsWithItsNumbers(t *testing.T) {
+	needs.Time(t)
 	const (
 		parts = `t.Run("one", func(*testing.T) {}); t.Run("two", func(*testing.T) {})`
 		flaky = `if first(t) { t.Error("unlucky") }`

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
@@ -34,6 +35,7 @@ type story struct {
 
 // TestRollupsEqualAPlainComputation runs more seeds if BANYAN_SEEDS has their number.
 func TestRollupsEqualAPlainComputation(t *testing.T) {
+	needs.Time(t)
 	seeds, err := strconv.Atoi(os.Getenv("BANYAN_SEEDS"))
 	if err != nil {
 		seeds = 4

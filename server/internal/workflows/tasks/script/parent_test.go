@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -28,6 +29,7 @@ func echo(ctx context.Context, q Request) (Answer, error) {
 }
 
 func TestRun(t *testing.T) {
+	needs.Time(t)
 	const long, short = time.Minute, 300 * time.Millisecond
 	for _, test := range []struct {
 		name, source, input string
