@@ -16,7 +16,7 @@ const quick = "quick"
 // packagesPerTest decides which test programs the quick run links. Linking takes time in proportion
 // to the number of packages outside the standard library, and most tests take less. So a program
 // must have a test for each so many of those packages, or else one of the plan's trials.
-const packagesPerTest = 20
+const packagesPerTest = 10
 
 // dropCostly takes the packages out of a selection that have too few tests for their size. Tests
 // that state a need do not count, since they will skip themselves.
