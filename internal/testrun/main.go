@@ -13,7 +13,7 @@ import (
 )
 
 const usage = `usage:
-  testrun tests quick|gate|SUITE [GO TEST FLAG...]   run Go tests; PACKAGES=regexp selects folders
+  testrun tests quick|gate|SUITE [GO TEST FLAG...]   run Go tests; PACKAGES selects folders
   testrun suites [SUITE...]                          run these suites, or all, and record the results
   testrun due                                        the same for the failed suites, or else the two oldest`
 

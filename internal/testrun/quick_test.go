@@ -46,7 +46,11 @@ func Time(t *testing.T) { if os.Getenv("BANYAN_FULL") == "0" { t.Skip() } }`,
 		t.Errorf("%v\n%s", err, &out)
 	}
 
-	// A folder that is asked for is linked whatever it costs.
+	// A test or a folder that is asked for is linked whatever it costs.
+	err = run([]string{"tests", "quick", "-run=Test0"}, &out)
+	if !strings.Contains(fmt.Sprint(err), "FAILED sample/costly Test0") {
+		t.Errorf("got %v", err)
+	}
 	t.Setenv("PACKAGES", "costly")
 	err = run([]string{"tests", "quick"}, &out)
 	if !strings.Contains(fmt.Sprint(err), "0 passed, 1 failed, 1 left out") {

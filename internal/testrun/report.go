@@ -43,6 +43,7 @@ type report struct {
 	finished []event
 	failures []failure
 	quick    bool // skipped tests are expected; they and warnings are not printed
+	verbose  bool // the output of every test is printed
 
 	// whole has all that unfinished top-level tests have printed, also in subtests that passed. A
 	// package's own output has no test, and that of builds no package.
@@ -116,6 +117,8 @@ func (r *report) finishTest(e event) {
 		tests[""] = append(tests[""], output...)
 	case e.Action == "skip" && !r.quick:
 		fmt.Fprintf(r.out, "SKIPPED %s %s\n%s", e.Package, e.Test, output)
+	case e.Action != "fail" && r.verbose:
+		fmt.Fprint(r.out, output)
 	case e.Action == "fail" && isSubtest:
 		tests[top] = append(tests[top], output...)
 	case e.Action == "fail":

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,9 +16,10 @@ type phase [][]string
 
 // selection is the tests of one run.
 type selection struct {
-	names   map[string][]string // by folder
-	partial map[string]bool     // the folders that have other tests too
-	owned   []testplan.Test     // those that run nowhere else
+	asked  filter
+	names  map[string][]string // by folder
+	others map[string][]string // those that were asked for too, but belong elsewhere
+	owned  []testplan.Test     // those that run nowhere else
 }
 
 func (s selection) count() (tests int) {
@@ -29,21 +29,30 @@ func (s selection) count() (tests int) {
 	return tests
 }
 
-// selectTests chooses a suite's tests in the folders that match a regular expression.
-func selectTests(plan testplan.Plan, suite testplan.Suite, folders string) (selection, error) {
-	s := selection{names: map[string][]string{}, partial: map[string]bool{}}
-	wanted, err := regexp.Compile(folders)
+// selectTests chooses a suite's tests that pass a filter.
+func selectTests(plan testplan.Plan, suite testplan.Suite, asked filter) (selection, error) {
+	s := selection{asked: asked, names: map[string][]string{}, others: map[string][]string{}}
+	folders, err := asked.folderPattern()
 	if err != nil {
-		return s, fmt.Errorf("reading PACKAGES: %w", err)
+		return s, err
+	}
+	names, err := asked.namePattern()
+	if err != nil {
+		return s, err
 	}
 	tests, err := testplan.Find(".")
 	if err != nil {
 		return s, err
 	}
 
+	var elsewhere string
 	for _, test := range tests {
-		if !wanted.MatchString(test.Dir) || !plan.Includes(suite, test) {
-			s.partial[test.Dir] = true
+		if !folders.MatchString(test.Dir) || !names.MatchString(test.Name) {
+			continue
+		}
+		if !plan.Includes(suite, test) {
+			s.others[test.Dir] = append(s.others[test.Dir], test.Name)
+			elsewhere = fmt.Sprintf("; %s %s belongs to %q in %s", test.Dir, test.Name, plan.Owner(test), testplan.File)
 			continue
 		}
 		s.names[test.Dir] = append(s.names[test.Dir], test.Name)
@@ -52,7 +61,7 @@ func selectTests(plan testplan.Plan, suite testplan.Suite, folders string) (sele
 		}
 	}
 	if len(s.names) == 0 {
-		return s, fmt.Errorf("%s has no Go tests in the folders that match %q", suite.Name, folders)
+		return s, fmt.Errorf("%s has no Go tests%s%s", suite.Name, asked, elsewhere)
 	}
 	return s, nil
 }
@@ -65,7 +74,7 @@ func (s selection) phases() []phase {
 	var whole []string
 	var parts phase
 	for _, dir := range slices.SortedFunc(maps.Keys(s.names), largestFirst) {
-		if s.partial[dir] {
+		if len(s.others[dir]) > 0 {
 			parts = append(parts, s.arguments(dir))
 		} else {
 			whole = append(whole, "./"+dir)
@@ -77,8 +86,17 @@ func (s selection) phases() []phase {
 	return []phase{{whole}, parts}
 }
 
+// arguments returns what makes `go test` run a folder's part of the selection. They follow the
+// caller's flags, and of two flags with the same name only the last counts.
 func (s selection) arguments(dir string) []string {
-	return []string{"-run=^(" + strings.Join(s.names[dir], "|") + ")$", "./" + dir}
+	exactly := func(names []string) string { return "^(" + strings.Join(names, "|") + ")$" }
+	switch {
+	case s.asked.run == "":
+		return []string{"-run=" + exactly(s.names[dir]), "./" + dir}
+	case s.asked.skip == "":
+		return []string{"-skip=" + exactly(s.others[dir]), "./" + dir}
+	}
+	return []string{"-skip=" + exactly(s.others[dir]) + "|" + s.asked.skip, "./" + dir}
 }
 
 // checkAllRan fails for a test that has no result, as behind a build tag or after -failfast. It

@@ -29,7 +29,7 @@ const (
 )
 
 // narrowing matches the flags of `go test` with which a caller leaves tests out on purpose.
-var narrowing = regexp.MustCompile(`^-(run|skip|list|race)\b`)
+var narrowing = regexp.MustCompile(`^--?(test\.)?(run|skip|list|race)\b`)
 
 // goTest runs `go test` with the flags and the environment of one set of tests.
 type goTest struct {
@@ -50,12 +50,13 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 			return err
 		}
 	}
-	chosen, err := selectTests(plan, suite, os.Getenv("PACKAGES"))
+	asked := newFilter(os.Getenv("PACKAGES"), flags)
+	chosen, err := selectTests(plan, suite, asked)
 	if err != nil {
 		return err
 	}
 	all := chosen.count()
-	if !full && os.Getenv("PACKAGES") == "" {
+	if !full && asked.folders == "" && asked.run == "" {
 		if err := chosen.dropCostly(plan); err != nil {
 			return err
 		}
@@ -107,9 +108,12 @@ func newGoTest(suite testplan.Suite, full bool, flags []string, races string, ou
 
 	seed := cmp.Or(os.Getenv("BANYAN_SEED"), gateSeed)
 	env := append(os.Environ(), "BANYAN_SEED="+seed, "RAPID_SEED="+seed)
-	if full {
+	switch {
+	case full:
 		env = append(env, needs.Variable+"=1")
-	} else {
+	case flagValue(flags, "run") != "": // the caller's names count, as they do for plain `go test`
+		env = append(env, needs.Variable+"=")
+	default: // the names that selection.arguments gives do not
 		env = append(env, needs.Variable+"=0")
 	}
 
@@ -122,6 +126,7 @@ func newGoTest(suite testplan.Suite, full bool, flags []string, races string, ou
 func (g goTest) newReport() *report {
 	r := newReport(g.out)
 	r.quick = !g.full
+	r.verbose = slices.Contains(g.flags, "-v")
 	r.keep = func(f failure, output []byte) { keepOutput(g.out, f.String(), g.seed, output) }
 	return r
 }
