@@ -61,15 +61,19 @@ func (t totals) summary(flaky int, took time.Duration) string {
 	if t.skipped > 0 {
 		text += fmt.Sprintf(", %d skipped", t.skipped)
 	}
-	if t.leftOut > 0 {
+	// The tests of a broken package have no result either, and a full run would not help them.
+	isLeftOut := t.leftOut > 0 && t.brokenPackages == 0
+	if isLeftOut {
 		text += fmt.Sprintf(", %d left out", t.leftOut)
+	} else if t.leftOut > 0 {
+		text += fmt.Sprintf(", %d not run", t.leftOut)
 	}
 	text += fmt.Sprintf(", in %s.", took.Round(time.Second))
 
 	if t.brokenPackages > 0 {
 		text += fmt.Sprintf(" Packages that crashed or did not build: %d.", t.brokenPackages)
 	}
-	if t.leftOut > 0 {
+	if isLeftOut {
 		text += "\n`make test FULL=1` runs those too. It needs root, and offers to install the servers that they use."
 	}
 	return text

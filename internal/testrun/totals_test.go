@@ -38,6 +38,16 @@ func TestRunEndsWithItsNumbers(t *testing.T) {
 	}
 }
 
+func TestBrokenPackageIsNotLeftOut(t *testing.T) {
+	counted := totals{passed: 1, brokenPackages: 1}
+	counted.leaveOut(3)
+
+	const want = "Tests: 1 passed, 0 failed, 2 not run, in 1s. Packages that crashed or did not build: 1."
+	if got := counted.summary(0, time.Second); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestProgressIsShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
