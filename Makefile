@@ -109,9 +109,12 @@ SUITE_PACKAGES := $(addsuffix /node_modules/.package-lock.json,clients/typescrip
 ifeq ($(filter-out 0,$(FULL)),)
 test: ## run the quick tests, which install nothing; FULL=1 runs all of the gate's, as root and with real servers
 	@$(TESTRUN) tests quick $(ARGS)
-else
+else ifeq ($(strip $(FULL)),1)
 test: peers
 	@$(TESTRUN) tests gate $(ARGS)
+else
+test:
+	$(error FULL must be 1 or 0, not '$(FULL)')
 endif
 
 test-long: peers-long $(SUITE_PACKAGES) ## run all long suites, or those in SUITE, and record the results
