@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 
@@ -64,6 +66,27 @@ func selectTests(plan testplan.Plan, suite testplan.Suite, asked filter) (select
 		return s, fmt.Errorf("%s has no Go tests%s%s", suite.Name, asked, elsewhere)
 	}
 	return s, nil
+}
+
+// checkCgo fails if the tests contain C code that Go cannot compile here. Go itself would compile
+// for minutes, and then report only names that are undefined.
+func (s selection) checkCgo() error {
+	// If the go command fails, `go test` will say why.
+	enabled, _ := exec.Command("go", "env", "CGO_ENABLED").Output()
+	if strings.TrimSpace(string(enabled)) != "0" {
+		return nil
+	}
+
+	list := exec.Command("go", "list", "-e", "-test", "-deps", "-f", "{{if and .CgoFiles (not .Standard)}}{{.ImportPath}}{{end}}")
+	list.Env = append(os.Environ(), "CGO_ENABLED=1")
+	for dir := range s.names {
+		list.Args = append(list.Args, "./"+dir)
+	}
+	withC, _ := list.Output()
+	if len(withC) == 0 {
+		return nil
+	}
+	return errors.New("the tests contain C code, but cgo is off: install gcc or clang, and do not set CGO_ENABLED=0")
 }
 
 // phases returns the commands to run. Whole packages share one, which goes first and compiles most

@@ -55,6 +55,9 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 	if err != nil {
 		return err
 	}
+	if err := chosen.checkCgo(); err != nil {
+		return err
+	}
 	all := chosen.count()
 	if !full && asked.folders == "" && asked.run == "" {
 		if err := chosen.dropCostly(plan); err != nil {

@@ -114,6 +114,25 @@ func TestFailuresKeepTheirOutput(t *testing.T) {
 	}
 }
 
+func TestRunWithoutCgoSaysSo(t *testing.T) {
+	needs.Time(t)
+	enter(t, map[string]string{
+		testplan.File:    "suites: []",
+		"c/c.go":         "package c\nimport \"C\"",
+		"uses/a_test.go": strings.Replace(source(""), "\n", "\nimport _ \"sample/c\"\n", 1),
+		"pure/a_test.go": source(""),
+	})
+	t.Setenv("CGO_ENABLED", "0")
+
+	var out strings.Builder
+	if err := run([]string{"tests", "quick"}, &out); !strings.Contains(fmt.Sprint(err), "cgo is off") || out.Len() > 0 {
+		t.Errorf("got %v, after:\n%s", err, &out)
+	}
+	if err := (selection{names: map[string][]string{"pure": nil}}).checkCgo(); err != nil {
+		t.Errorf("a package without C code is refused: %v", err)
+	}
+}
+
 func TestEachTestRunsWhereItBelongs(t *testing.T) {
 	needs.Time(t)
 	enter(t, map[string]string{
