@@ -65,7 +65,8 @@ func TestOverridePutsBackWhatItReplaced(t *testing.T) {
 		"not if 0.4.0 has stored it": {func(r *running, _ controller) {
 			r.stop()
 			stored, _ := r.Obligations(r.Context())
-			old := fmt.Sprintf(`[{"object":%d,"priority":8,"until":"2000-01-01T00:01:11Z","value":"60"`, valve)
+			until := time.Date(2000, 1, 1, 0, 1, 11, 0, time.UTC).Local().Format(time.RFC3339)
+			old := fmt.Sprintf(`[{"object":%d,"priority":8,"until":%q,"value":"60"`, valve, until)
 			r.has(string(stored.State), old)
 			r.must(r.SaveObligations(r.Context(), devices.Obligations{State: []byte(old + "}]")}))
 			r.resume()
