@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 
 	"github.com/godbus/dbus/v5"
 )
@@ -168,7 +169,7 @@ func startPortal(t *testing.T) (device string, age func(bool)) {
 // device leaves out the disks of this machine.
 func startUnits(t *testing.T) (device string, fail func(bool)) {
 	dir := t.TempDir()
-	address, config := "unix:path="+filepath.Join(dir, "bus"), filepath.Join(dir, "bus.conf")
+	address, config := "unix:path="+filepath.Join(needs.SocketDir(t), "bus"), filepath.Join(dir, "bus.conf")
 	noError(t, os.WriteFile(config, []byte(`<busconfig><listen>`+address+`</listen><policy context="default">
 <allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>`), 0o600))
 	daemon := exec.Command("dbus-daemon", "--config-file="+config, "--nofork", "--print-address")

@@ -23,7 +23,7 @@ import (
 func TestNotify(t *testing.T) {
 	needs.Time(t)
 	dir := t.TempDir()
-	socket := filepath.Join(dir, "notify")
+	socket := filepath.Join(needs.SocketDir(t), "notify")
 	listener, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestNotify(t *testing.T) {
 
 // TestWatchdogOfAHungNode: no sign of life is given for a node that gives none.
 func TestWatchdogOfAHungNode(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "notify")
+	socket := filepath.Join(needs.SocketDir(t), "notify")
 	listener, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)

@@ -47,7 +47,7 @@ func startBus(t *testing.T) (address string, stop func()) {
 	t.Helper()
 	program := needs.Program(t, "dbus-daemon")
 	dir := t.TempDir()
-	address, file := "unix:path="+filepath.Join(dir, "bus"), filepath.Join(dir, "bus.conf")
+	address, file := "unix:path="+filepath.Join(needs.SocketDir(t), "bus"), filepath.Join(dir, "bus.conf")
 	config := `<busconfig><listen>` + address + `</listen><policy context="default"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>`
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)

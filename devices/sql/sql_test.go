@@ -11,6 +11,7 @@ import (
 
 	"banyan/devices/devicetest"
 	"banyan/egress"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -89,7 +90,7 @@ func serve(t *testing.T, network, address string, replies ...string) net.Listene
 }
 
 func TestAllowList(t *testing.T) {
-	address, socket := serve(t, "tcp", "127.0.0.1:0").Addr().String(), serve(t, "unix", filepath.Join(t.TempDir(), "s")).Addr().String()
+	address, socket := serve(t, "tcp", "127.0.0.1:0").Addr().String(), serve(t, "unix", filepath.Join(needs.SocketDir(t), "s")).Addr().String()
 	for _, scheme := range []string{"postgres", "mysql"} {
 		for _, c := range []struct {
 			allow, socket string

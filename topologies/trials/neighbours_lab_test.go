@@ -31,11 +31,7 @@ func newSwitches(t *testing.T, names []string, cables [][2]string) *switches {
 	needs.Program(t, "lldpd")
 	needs.Program(t, "snmpd")
 	needs.Program(t, "snmpget")
-	dir, err := os.MkdirTemp("", "banyan-lldp-") // short enough for the paths of sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	dir := needs.SocketDir(t)
 	if err := os.Chmod(dir, 0o755); err != nil { // lldpd works as a user of its own
 		t.Fatal(err)
 	}
