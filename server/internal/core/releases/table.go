@@ -35,6 +35,7 @@ const (
 	Drills
 
 	PatternsMatchPlainNames
+	CursorLog
 )
 
 var (
@@ -160,5 +161,9 @@ var table = []Row{
 	PatternsMatchPlainNames: {
 		Release: v060, Effect: NewFindings, Restored: true,
 		Sentence: "A pattern for `__name__` also finds a pushed series by its [name without the unit](reference/opentelemetry.md).",
+	},
+	CursorLog: {
+		Release: v060, Effect: NeedsAllMembers,
+		Sentence: "Remote write and history sinks [write little to disk](reference/performance.md#disk-writes-with-options) to store their positions.",
 	},
 }

@@ -18,6 +18,7 @@ import (
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/federation/links"
@@ -101,6 +102,7 @@ func New(cfg Config) *History {
 	h.archive = archive.New(archive.Config{
 		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
 		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump, SetBackFrom: cfg.ClockSetBackFrom,
+		NoCursorLog: func() bool { return !cfg.Releases.AllCan(releases.CursorLog) },
 	}, settings)
 	h.listing = make(chan struct{}, 1)
 	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{

@@ -1,15 +1,11 @@
 package archive
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
 	"errors"
-	"maps"
 	"math"
 	"os"
-	"slices"
-	"strings"
 	"time"
 
 	"banyan/model"
@@ -87,52 +83,6 @@ func (a *Archive) Tail(ctx context.Context, key Key) (tail Tail, err error) {
 		return err
 	})
 	return tail, err
-}
-
-// forgetCursorsAfter bounds the cursors of removed variables and sinks.
-const forgetCursorsAfter = 400 * 24 * time.Hour
-
-// Cursors returns for each series the time of the last point that a sink has accepted.
-func (a *Archive) Cursors(ctx context.Context, sink string) (map[Identity]int64, error) {
-	cursors := map[Identity]int64{}
-	return cursors, a.withReader(ctx, func(db *disk.DB) error {
-		if db == nil {
-			return nil
-		}
-		var identity []byte
-		var at int64
-		return disk.EachRow(ctx, db.SQL, "SELECT identity, time FROM cursors WHERE sink = ?", []any{sink}, []any{&identity, &at}, func() error {
-			if len(identity) == len(Identity{}) {
-				cursors[Identity(identity)] = at
-			}
-			return nil
-		})
-	})
-}
-
-// SaveCursors stores the cursors that have changed.
-func (a *Archive) SaveCursors(ctx context.Context, sink string, changed map[Identity]int64) error {
-	const cursorsPerStatement = 10
-	a.shipCursors(sink, changed)
-	identities := slices.SortedFunc(maps.Keys(changed), func(a, b Identity) int { return bytes.Compare(a[:], b[:]) })
-	return a.withDisk(ctx, true, func() error {
-		return a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
-			// Several jobs of a large site must save all their cursors within the time that a stop has.
-			tx.KeepsRows = true
-			for some := range slices.Chunk(identities, cursorsPerStatement) {
-				values := make([]any, 0, 3*len(some))
-				for i := range some {
-					values = append(values, sink, some[i][:], changed[some[i]])
-				}
-				statement := "INSERT INTO cursors (sink, identity, time) VALUES (?, ?, ?)" + strings.Repeat(", (?, ?, ?)", len(some)-1) +
-					" ON CONFLICT DO UPDATE SET time = excluded.time"
-				if _, err := tx.ExecContext(ctx, statement, values...); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-	})
 }
 
 // CopyTo writes a consistent copy of everything recorded so far to a new file, while recording goes

@@ -34,6 +34,9 @@ type Config struct {
 	Writable func() error
 	// FlushEvery is how much a crash can lose. Default 10 s.
 	FlushEvery time.Duration
+	// NoCursorLog reports whether a release that does not read the cursor log may yet open this file,
+	// or that of another member. It may be nil.
+	NoCursorLog func() bool
 }
 
 // Settings say what is recorded, and within which limits. They are immutable.
@@ -81,6 +84,7 @@ type Archive struct {
 
 	scrapes   scrapeLog
 	snapshots remoteSnapshots
+	cursorLog cursorLog
 
 	opened atomic.Pointer[disk.DB] // db, for those who do not take the disk lock
 	// filling is set during the first compaction since the start, when only some series may have blocks.
@@ -195,6 +199,7 @@ func New(cfg Config, settings *Settings) *Archive {
 	cfg.FlushEvery = cmp.Or(cfg.FlushEvery, 10*time.Second)
 	a := &Archive{cfg: cfg, crowded: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1
+	a.cursorLog.encoders = map[string]*disk.CursorEncoder{}
 	a.settings.Store(settings)
 	a.expected = func(key Key) int64 { return a.settings.Load().RuleOf(key).Expected }
 	a.recorder.init(a)

@@ -74,14 +74,16 @@ func (a *Archive) shipInsert(additions []Addition) (done func()) {
 	return done
 }
 
-func (a *Archive) shipCursors(sink string, changed map[Identity]int64) {
-	if a.cfg.Role == ship.Leader {
-		cursors := make([]ship.Cursor, 0, len(changed))
-		for identity, at := range changed {
-			cursors = append(cursors, ship.Cursor{Sink: sink, Identity: identity[:], Time: at})
-		}
-		a.Replica().AddCursors(cursors)
+// shipCursors adds cursors to a leader's next frame. logged is as in ship.Cursor.
+func (a *Archive) shipCursors(sink string, cursors []Cursor, logged bool) {
+	if a.cfg.Role != ship.Leader {
+		return
 	}
+	shipped := make([]ship.Cursor, len(cursors))
+	for i, c := range cursors {
+		shipped[i] = ship.Cursor{Sink: sink, Identity: c.Identity[:], Time: c.Time, Logged: logged}
+	}
+	a.Replica().AddCursors(shipped)
 }
 
 // deleteEverywhere deletes a range here, and lets the other members of a cluster follow.

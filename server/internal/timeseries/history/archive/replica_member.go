@@ -96,6 +96,29 @@ func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err
 	return err
 }
 
+// AcceptCursors is as in ship.Series. It stores them where the leader did.
+func (m member) AcceptCursors(ctx context.Context, shipped []ship.Cursor) (err error) {
+	for len(shipped) > 0 && err == nil {
+		first := shipped[0]
+		var cursors []Cursor
+		for ; len(shipped) > 0 && shipped[0].Sink == first.Sink && shipped[0].Logged == first.Logged; shipped = shipped[1:] {
+			if c := shipped[0]; len(c.Identity) == len(Identity{}) {
+				cursors = append(cursors, Cursor{Identity: Identity(c.Identity), Time: c.Time})
+			}
+		}
+
+		if first.Logged {
+			err = m.logCursors(ctx, first.Sink, cursors)
+		} else {
+			err = m.putCursors(ctx, first.Sink, cursors, putOptions{})
+		}
+	}
+	return err
+}
+
+// MergeCursorLog is as in ship.Series.
+func (m member) MergeCursorLog(ctx context.Context) error { return m.mergeCursorLog(ctx) }
+
 // Covers is as in ship.Series. The context may have been moved or replaced meanwhile.
 func (member) Covers(d *ship.Deletion, text string) bool {
 	if d.Below != "" {

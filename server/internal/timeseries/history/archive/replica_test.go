@@ -102,7 +102,7 @@ func TestFailoverLeavesAGapThatTheFormerLeaderFills(t *testing.T) {
 		c := newMembers(t)
 		a, b, third := c.add(ship.Leader), c.add(ship.Follower), c.add(ship.Follower)
 		copied := c.record(a, 1000, 1, 2, 3)
-		a.must(a.SaveCursors(t.Context(), "sink", map[Identity]int64{measured.Identity(): 7}))
+		a.must(a.RaiseCursors(t.Context(), "sink", []Cursor{{Identity: measured.Identity(), Time: 7}}))
 		c.pull(b, a, true)
 		tail := c.record(a, 1000, 4, 5)
 		acknowledged := []Point{sampleAt(c.now-400*Day, 9), {Time: c.now - 399*Day, Code: GapNoData}}
@@ -144,7 +144,7 @@ func TestNewMemberGetsRollupsWhoseSamplesAreGone(t *testing.T) {
 	}
 	began := c.now
 	c.record(a, 100_000, values...)
-	a.must(a.SaveCursors(t.Context(), "sink", map[Identity]int64{measured.Identity(): 7}))
+	a.must(a.RaiseCursors(t.Context(), "sink", []Cursor{{Identity: measured.Identity(), Time: 7}}))
 	a.must(a.withDisk(t.Context(), true, func() error { return a.storeBuffers(t.Context(), measured) }))
 	shortenTo(a, disk.LevelSamples, began+3*Day)
 	shortenTo(a, disk.LevelRollups, began+Day-1)
@@ -372,7 +372,7 @@ func TestKilledLeaderHasWhatItsFramesHave(t *testing.T) {
 		a.must(a.Replica().Beat(t.Context()))
 		a.number(1000, 2)
 		want = append(want, sampleAt(c.now+1000, 2))
-		a.must(a.SaveCursors(t.Context(), "sink", nil)) // a transaction that is no flush
+		a.must(a.RaiseCursors(t.Context(), "sink", []Cursor{{Time: 7}})) // a transaction that is no flush
 		c.now += 1001
 		c.become(a, role)
 		a.must(a.Replica().Beat(t.Context()))

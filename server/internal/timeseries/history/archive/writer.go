@@ -70,6 +70,10 @@ func (a *Archive) maintain(ctx context.Context) {
 			err = errors.Join(err, a.expire(ctx, settings))
 			expired, swept, first = time.Now(), settings, false
 		}
+		if !a.cursorLog.short.Load() {
+			// Also after an error, since jobs go on appending.
+			err = errors.Join(err, a.mergeCursorLog(ctx))
+		}
 		a.copyLongLog(ctx)
 		err = errors.Join(err, stop(), a.scrub(ctx))
 		a.report(ctx, err)

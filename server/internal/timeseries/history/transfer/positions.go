@@ -1,11 +1,8 @@
 package transfer
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -15,10 +12,8 @@ import (
 const (
 	// eagerSeries is the size of a job up to which it stores what is per series at every opportunity.
 	eagerSeries = 20_000
-	// delayPerSeries spaces those writes in a larger job: 4 minutes for 460,000 series, whose cursors
-	// take 30 MB.
+	// delayPerSeries spaces those writes in a larger job: 4 minutes for 460,000 series.
 	delayPerSeries = 500 * time.Microsecond
-	cursorsAtOnce  = 5000
 	// markOffset lifts a mark above all times, because cursors with an old time are deleted.
 	markOffset = 1 << 52
 )
@@ -40,7 +35,37 @@ type positions struct {
 	mu  sync.Mutex // guards the fields below
 	all map[archive.Identity]int64
 	// What is set is unconfirmed until the destination has it for good, and then unsaved.
-	unconfirmed, unsaved map[archive.Identity]int64
+	unconfirmed, unsaved cursorList
+}
+
+// cursorList has the last value that each of some cursors was set to. It keeps the order in which their
+// series were sent, because the archive then stores them in a few bytes.
+type cursorList struct {
+	cursors []archive.Cursor
+	index   map[archive.Identity]int // in cursors
+	lowered bool                     // some may be earlier than the stored ones
+}
+
+func (l *cursorList) set(of archive.Identity, to int64) {
+	if i, listed := l.index[of]; listed {
+		l.cursors[i].Time = to
+		return
+	}
+
+	if l.index == nil {
+		l.index = map[archive.Identity]int{}
+	}
+	l.index[of] = len(l.cursors)
+	l.cursors = append(l.cursors, archive.Cursor{Identity: of, Time: to})
+}
+
+// takeFrom moves the cursors of a newer list into this one.
+func (l *cursorList) takeFrom(newer *cursorList) {
+	for _, c := range newer.cursors {
+		l.set(c.Identity, c.Time)
+	}
+	l.lowered = l.lowered || newer.lowered
+	*newer = cursorList{}
 }
 
 func (p *positions) load(ctx context.Context) error {
@@ -51,7 +76,7 @@ func (p *positions) load(ctx context.Context) error {
 	}
 	all, err := p.archive.Cursors(ctx, p.job)
 	if err == nil {
-		p.all, p.unconfirmed, p.unsaved = all, map[archive.Identity]int64{}, map[archive.Identity]int64{}
+		p.all = all
 	}
 	return err
 }
@@ -67,7 +92,8 @@ func (p *positions) raise(of archive.Identity, to int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if at, known := p.all[of]; !known || to > at {
-		p.all[of], p.unconfirmed[of] = to, to
+		p.all[of] = to
+		p.unconfirmed.set(of, to)
 	}
 }
 
@@ -77,7 +103,9 @@ func (p *positions) lower(of archive.Identity, to int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if at, known := p.all[of]; known && to < at && at < markOffset {
-		p.all[of], p.unconfirmed[of] = to, to
+		p.all[of] = to
+		p.unconfirmed.set(of, to)
+		p.unconfirmed.lowered = true
 	}
 }
 
@@ -97,39 +125,38 @@ func (p *positions) raiseMark(name string, to int64) { p.raise(markIdentity(name
 // commit confirms all that was set, and stores it if that is due for a job of so many series.
 func (p *positions) commit(ctx context.Context, series int) error {
 	p.mu.Lock()
-	if len(p.unconfirmed) > 0 {
-		maps.Copy(p.unsaved, p.unconfirmed)
-		p.unconfirmed = map[archive.Identity]int64{}
-	}
+	p.unsaved.takeFrom(&p.unconfirmed)
 	p.mu.Unlock()
 	return p.save(ctx, series)
 }
 
-// save stores what is confirmed, in the order of the table, so that each page is written once.
+// save stores what is confirmed.
 func (p *positions) save(ctx context.Context, series int) error {
 	p.saving.Lock()
 	defer p.saving.Unlock()
 	if !writeDue(series, p.saved) {
 		return nil
 	}
+
 	p.mu.Lock()
-	rest := p.unsaved
-	p.unsaved = map[archive.Identity]int64{}
+	due := p.unsaved
+	p.unsaved = cursorList{}
 	p.mu.Unlock()
-	ordered := slices.SortedFunc(maps.Keys(rest), func(a, b archive.Identity) int { return bytes.Compare(a[:], b[:]) })
-	for some := range slices.Chunk(ordered, cursorsAtOnce) {
-		batch := make(map[archive.Identity]int64, len(some))
-		for _, of := range some {
-			batch[of] = rest[of]
-		}
-		if err := p.archive.SaveCursors(ctx, p.job, batch); err != nil {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			maps.Copy(rest, p.unsaved)
-			p.unsaved = rest
-			return err
-		}
-		p.saved = time.Now()
+	if len(due.cursors) == 0 {
+		return nil
 	}
+
+	store := p.archive.RaiseCursors
+	if due.lowered {
+		store = p.archive.ReplaceCursors
+	}
+	if err := store(ctx, p.job, due.cursors); err != nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		due.takeFrom(&p.unsaved)
+		p.unsaved = due
+		return err
+	}
+	p.saved = time.Now()
 	return nil
 }

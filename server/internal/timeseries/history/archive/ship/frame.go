@@ -64,6 +64,8 @@ type Cursor struct {
 	Sink     string
 	Identity []byte
 	Time     int64
+	// Logged says that the leader has appended it to its cursor log, and so that every member can read one.
+	Logged bool
 }
 
 // pending is the next frame.

@@ -57,6 +57,9 @@ type Series interface {
 	Scan(ctx context.Context, part *Swept, from, until int64, limit int) (next int64, err error)
 	// Merge stores what Scan returned on another member, durably. covered is as in Sweep.
 	Merge(ctx context.Context, parts []Swept, covered int64) error
+	// AcceptCursors raises cursors, durably. MergeCursorLog moves all cursors into their table.
+	AcceptCursors(ctx context.Context, cursors []Cursor) error
+	MergeCursorLog(ctx context.Context) error
 }
 
 // Config is what a Log is made of.

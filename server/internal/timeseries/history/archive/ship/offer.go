@@ -120,6 +120,7 @@ func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) error {
 	var frames []Frame
 	var contents []content
+	var cursors []Cursor
 	reached := l.Runs()
 	for _, f := range offer.Frames {
 		run, known := reached.Find(f.Run)
@@ -142,11 +143,15 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 		}
 		run.Have, run.End = f.Number, f.Cut
 		reached, frames, contents = reached.With(run), append(frames, f), append(contents, c)
+		cursors = append(cursors, c.Cursors...)
 	}
 	if len(frames) == 0 {
 		return nil
 	}
 	if err := l.cfg.Series.Sync(ctx); err != nil {
+		return err
+	}
+	if err := l.raise(ctx, cursors); err != nil {
 		return err
 	}
 	return l.changeRuns(ctx, member, offer.Runs, reached, func(ctx context.Context, tx SQL) error {
@@ -160,9 +165,6 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 			if err := l.noteLateIn(ctx, tx, contents[i].Parts, frames[i].Cut); err != nil {
 				return err
 			}
-			if err := l.raise(ctx, tx, contents[i].Cursors); err != nil {
-				return err
-			}
 		}
 		return nil
 	})
@@ -170,10 +172,9 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 
 // raise advances cursors. A leader leaves its own alone: its sinks have read them already, and an
 // older cursor only repeats samples.
-func (l *Log) raise(ctx context.Context, tx SQL, cursors []Cursor) (err error) {
-	const upsert = "INSERT INTO cursors (sink, identity, time) VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET time = max(time, excluded.time)"
-	for i := 0; i < len(cursors) && err == nil && l.cfg.Role != Leader; i++ {
-		_, err = tx.ExecContext(ctx, upsert, cursors[i].Sink, cursors[i].Identity, cursors[i].Time)
+func (l *Log) raise(ctx context.Context, cursors []Cursor) error {
+	if l.cfg.Role == Leader {
+		return nil
 	}
-	return err
+	return l.cfg.Series.AcceptCursors(ctx, cursors)
 }

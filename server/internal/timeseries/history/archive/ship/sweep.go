@@ -164,6 +164,9 @@ func (e *exporter) addSeries(ctx context.Context, key string, from, until int64)
 }
 
 func (e *exporter) addCursors(ctx context.Context) (err error) {
+	// A member with a full disk must still answer, and older cursors only repeat samples.
+	_ = e.cfg.Series.MergeCursorLog(ctx)
+
 	for last, more := (Cursor{Identity: []byte{}}), true; more && err == nil; {
 		err = e.cfg.File.Read(ctx, func(db SQL) error {
 			const query = "SELECT sink, identity, time FROM cursors WHERE (sink, identity) > (?, ?) ORDER BY sink, identity LIMIT 5000"
@@ -194,7 +197,10 @@ func (l *Log) AcceptPage(ctx context.Context, member string, sweep *Sweep, page 
 	if err := l.cfg.Series.Merge(ctx, page.Series, sweep.Covered); err != nil {
 		return err
 	}
-	if page.Last || len(page.Late)+len(page.Cursors) > 0 {
+	if err := l.raise(ctx, page.Cursors); err != nil {
+		return err
+	}
+	if page.Last || len(page.Late) > 0 {
 		var reached runs.List
 		if page.Last {
 			reached = sweep.Runs
@@ -203,10 +209,7 @@ func (l *Log) AcceptPage(ctx context.Context, member string, sweep *Sweep, page 
 			for i := 0; i < len(page.Late) && err == nil; i++ {
 				err = noteLate(ctx, tx, page.Late[i].Identity, page.Late[i].Oldest, page.Late[i].Cut)
 			}
-			if err != nil {
-				return err
-			}
-			return l.raise(ctx, tx, page.Cursors)
+			return err
 		})
 		if err != nil {
 			return err
