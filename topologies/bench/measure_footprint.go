@@ -56,6 +56,14 @@ func siteLoadOf(o *options) (siteLoad, error) {
 	return l, nil
 }
 
+// checkWindow refuses a window that would include the compaction of a probe's history.
+func (l siteLoad) checkWindow() error {
+	if footprintWarmUp+l.Duration >= time.Hour {
+		return errors.New("-minutes must be at most 50, because the hourly writes are measured in virtual time")
+	}
+	return nil
+}
+
 type footprintResult struct {
 	siteLoad
 	devices int
@@ -73,8 +81,8 @@ func measureFootprint(ctx context.Context, o *options) (*footprintResult, error)
 	if err != nil {
 		return nil, err
 	}
-	if footprintWarmUp+load.Duration >= time.Hour {
-		return nil, errors.New("-minutes must be at most 50, because the hourly writes are measured in virtual time")
+	if err := load.checkWindow(); err != nil {
+		return nil, err
 	}
 	r := &footprintResult{siteLoad: load, alone: o.alone}
 
@@ -101,7 +109,8 @@ func measureFootprint(ctx context.Context, o *options) (*footprintResult, error)
 	})
 }
 
-func (r *footprintResult) measurePair(ctx context.Context, program string, site *refsite.Site, f *footprint) error {
+// withProbe runs a probe that polls a site, and its HQ, while it calls measure.
+func withProbe(ctx context.Context, program string, site *refsite.Site, every time.Duration, measure func(*chain) error) error {
 	return inDirectory(func(dir string) error {
 		c := &chain{}
 		defer c.stop()
@@ -113,9 +122,15 @@ func (r *footprintResult) measurePair(ctx context.Context, program string, site 
 			c.nodes = append(c.nodes, n)
 		}
 
-		if err := errors.Join(c.join(ctx), c.edge().poll(ctx, site, r.every)); err != nil {
+		if err := errors.Join(c.join(ctx), c.edge().poll(ctx, site, every)); err != nil {
 			return err
 		}
+		return measure(c)
+	})
+}
+
+func (r *footprintResult) measurePair(ctx context.Context, program string, site *refsite.Site, f *footprint) error {
+	return withProbe(ctx, program, site, r.every, func(c *chain) error {
 		if err := f.warmUp(ctx, c.edge()); err != nil {
 			return err
 		}

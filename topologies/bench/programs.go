@@ -19,15 +19,25 @@ func buildPrograms(ctx context.Context, dir string, o *options) (current, releas
 	if o.release == "" {
 		return "", "", errors.New("name the released commit to compare with, using -release; make bench does")
 	}
-	current = filepath.Join(dir, "banyan")
-	for _, command := range [][]string{{"go", "build", "-o", current, "./cmd/banyan"}, {"tools/build-release", o.release}} {
-		build := exec.CommandContext(ctx, command[0], command[1:]...)
-		build.Stderr = os.Stderr
-		if err := build.Run(); err != nil {
-			return "", "", fmt.Errorf("%s, from the root of the repository: %w", strings.Join(command, " "), err)
-		}
+	if current, err = buildCurrent(ctx, dir); err != nil {
+		return "", "", err
 	}
-	return current, filepath.Join("bin", "compat", o.release, "banyan"), nil
+	return current, filepath.Join("bin", "compat", o.release, "banyan"), runBuild(ctx, "tools/build-release", o.release)
+}
+
+// buildCurrent builds the banyan program of this checkout into dir.
+func buildCurrent(ctx context.Context, dir string) (program string, err error) {
+	program = filepath.Join(dir, "banyan")
+	return program, runBuild(ctx, "go", "build", "-o", program, "./cmd/banyan")
+}
+
+func runBuild(ctx context.Context, command ...string) error {
+	build := exec.CommandContext(ctx, command[0], command[1:]...)
+	build.Stderr = os.Stderr
+	if err := build.Run(); err != nil {
+		return fmt.Errorf("%s, from the root of the repository: %w", strings.Join(command, " "), err)
+	}
+	return nil
 }
 
 // comparePrograms measures P1 to P4, or those that -only names, for each banyan program that -compare

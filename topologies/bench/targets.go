@@ -64,6 +64,7 @@ var targets = []target{
 var extras = []target{
 	{"BACNET", "200 BACnet devices of 100 objects and a tenth of that, polled and subscribed", measuredBy(measureBACnet)},
 	{"TRUNK", "commands and stale values with 30 BACnet controllers behind one router", measuredBy(measureTrunk)},
+	{"OPTIONS", "disk writes of P16's probe with a history copy, remote write, each sink, syslog and the broker", measuredBy(measureOptions)},
 	{"E12", "latency of updates during a flood of events", measuredBy(measureFlood)},
 	{"FLOWS", "NetFlow records per CPU second beside nfcapd", measuredBy(measureFlows)},
 	{"R8", "a monitoring server behind a reporting server", func(ctx context.Context, o *options) (reporter, error) {

@@ -39,8 +39,10 @@ func (w window) holdsWhole(period time.Duration) bool {
 // daily converts bytes in the window to GB a day.
 func (w window) daily(bytes float64) float64 { return bytes / 1e9 * 24 / w.Hours() }
 
+func (w window) hasVerdict() bool { return w.holdsWhole(checkpointMinutes * time.Minute) }
+
 func (w window) verdict(holds bool) string {
-	if !w.holdsWhole(checkpointMinutes * time.Minute) {
+	if !w.hasVerdict() {
 		return "no verdict, the window is too short"
 	}
 	return verdictOf(holds)
