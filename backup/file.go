@@ -48,7 +48,8 @@ func RoomError(known *model.Error, op string, cause error) error {
 	if told.Op == "" {
 		told.Op = op
 	}
-	if errors.Is(cause, syscall.ENOSPC) || errors.Is(cause, syscall.EDQUOT) {
+	explained := known.Kind == model.KindExhausted && known.Remedy != ""
+	if !explained && (errors.Is(cause, syscall.ENOSPC) || errors.Is(cause, syscall.EDQUOT)) {
 		told.Kind, told.Detail, told.Err = model.KindExhausted, "there is no room on the disk", cause
 		told.Remedy = "make room and try again; nothing was left behind"
 	}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/store"
 
@@ -67,8 +68,9 @@ func Tidy(dir string) {
 }
 
 // Make writes a backup to file. The file gets its name once it is complete and verified; an
-// existing one stays until then. The node's directory needs free space for a copy of the database.
-// A full disk gives an error of kind exhausted.
+// existing one stays until then. The node's directory needs free space for a copy of the databases,
+// which the file takes over as it grows. A disk that is down to its reserve gives an error of kind
+// exhausted.
 func Make(ctx context.Context, s Source, file string, tell Tell) (Manifest, error) {
 	if s.Recipient == "" {
 		return Manifest{}, NoRecipient()
@@ -93,6 +95,8 @@ func NoRecipient() error {
 }
 
 func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, error) {
+	reserved := diskspace.ForEvents(diskspace.Of(s.Dir)) // before the copies have taken their part
+	floor := func(diskspace.Disk) int64 { return reserved }
 	scratch, err := os.MkdirTemp(s.Dir, ScratchPrefix+"*")
 	if err != nil {
 		return Manifest{}, err
@@ -123,7 +127,7 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 			return Manifest{}, err
 		}
 		if _, err := os.Stat(file); err == nil {
-			parts = append(parts, origin{name: partHistory, file: file})
+			parts = append(parts, origin{name: partHistory, file: file, copied: true})
 		}
 	}
 	for _, p := range parts {
@@ -147,7 +151,11 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 		return Manifest{}, err
 	}
 	return m, PutFile(file, func(to *os.File) error {
-		if err := encrypt(ctx, to, &m, parts, verifyKey.Recipient(), tell); err != nil {
+		// If the file is on another disk, the node's only gains space.
+		err := diskspace.Write(ctx, s.Dir, 0, floor, func(ctx context.Context) error {
+			return encrypt(ctx, to, &m, parts, verifyKey.Recipient(), tell)
+		})
+		if err != nil {
 			return err
 		}
 		// The backup is also encrypted to a throwaway key, which is never stored. That lets the
@@ -173,9 +181,10 @@ func (s *Source) manifest(ctx context.Context, copied string) (Manifest, error) 
 
 // origin is the source of a part: bytes, or a file.
 type origin struct {
-	name  string
-	bytes []byte
-	file  string
+	name   string
+	bytes  []byte
+	file   string
+	copied bool // the file is not needed once it is encrypted
 }
 
 // parts lists the files of every backup. Small ones are read only once, so that they cannot change
@@ -191,7 +200,7 @@ func (s *Source) parts(copied string) ([]origin, error) {
 	}
 	parts = append(parts, s.profiles()...)
 	slices.SortStableFunc(parts, func(a, b origin) int { return strings.Compare(a.name, b.name) })
-	return append(parts, origin{name: partDatabase, file: copied}), nil
+	return append(parts, origin{name: partDatabase, file: copied, copied: true}), nil
 }
 
 // eventParts lists the files of the event logs in a directory.
@@ -285,7 +294,11 @@ func writePart(ctx context.Context, archive *tar.Writer, o *origin, size int64, 
 	if err := archive.WriteHeader(&tar.Header{Name: o.name, Size: size, Mode: 0o600, Typeflag: tar.TypeReg}); err != nil {
 		return err
 	}
-	from, err := o.open()
+	open := o.open
+	if o.copied {
+		open = func() (io.ReadCloser, error) { return diskspace.Consume(o.file) }
+	}
+	from, err := open()
 	if err != nil {
 		return err
 	}

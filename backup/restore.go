@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"banyan/durable"
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/store"
@@ -167,6 +168,9 @@ func cannotWrite(dir string, err error) error {
 
 // fill extracts and prepares a node in the staging directory.
 func (r *Restoring) fill(ctx context.Context, file, work string) (Restored, error) {
+	if err := checkRoom(file, filepath.Dir(work), diskspace.ForEvents); err != nil {
+		return Restored{}, err
+	}
 	m, err := extract(ctx, file, r.Key, work, "writing", r.Tell)
 	if err != nil {
 		return Restored{}, err

@@ -13,9 +13,9 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 
 	"banyan/durable"
+	"banyan/internal/diskspace"
 	"banyan/model"
 )
 
@@ -135,6 +135,9 @@ func (s *Shelf) Take(node model.NodeID, offer Offer, most int64) (*Incoming, err
 			Remedy: "on the node that stores the backups, increase the link's setting keep_backups",
 		}
 	}
+	if err := durable.MakeDirs(s.dir, 0o700); err != nil {
+		return nil, RoomError(&model.Error{Kind: model.KindInternal, Err: err}, "keep a backup", err)
+	}
 	if err := s.hasRoom(offer.Size); err != nil {
 		return nil, err
 	}
@@ -151,21 +154,14 @@ func (s *Shelf) Take(node model.NodeID, offer Offer, most int64) (*Incoming, err
 	return i, nil
 }
 
-// reserve is the free disk space that other nodes' backups must leave for this node, in bytes.
+// reserve is the least free disk space that other nodes' backups must leave for this node, in bytes.
 const reserve = 32 << 20
 
-// hasRoom refuses a backup that would use the reserve.
+// hasRoom refuses bytes that would use that, or the disk's own reserve.
 func (s *Shelf) hasRoom(size int64) error {
-	if err := durable.MakeDirs(s.dir, 0o700); err != nil {
-		return RoomError(&model.Error{Kind: model.KindInternal, Err: err}, "keep a backup", err)
-	}
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(s.dir, &disk); err != nil {
-		return nil //nolint:nilerr // what cannot be measured is tried
-	}
-	if free := int64(disk.Bavail) * int64(disk.Bsize); free < size+reserve { //nolint:unconvert // Bsize is int32 on 32-bit ARM
+	if disk := diskspace.Of(s.dir); disk.Size > 0 && disk.Free < size+max(reserve, diskspace.ForEvents(disk)) {
 		return &model.Error{
-			Kind: model.KindExhausted, Detail: fmt.Sprintf("the node that stores the backups has only %d bytes of free disk space", free), Remedy: "free some disk space on that node",
+			Kind: model.KindExhausted, Detail: fmt.Sprintf("the node that stores the backups has only %d bytes of free disk space", disk.Free), Remedy: "free some disk space on that node",
 		}
 	}
 	return nil
@@ -207,6 +203,9 @@ func (i *Incoming) Offset() int64 { return i.offset }
 func (i *Incoming) Write(b []byte) (int, error) {
 	if int64(len(b)) > i.offer.Size-i.offset {
 		return 0, model.Errorf(model.KindInvalid, "the backup is larger than its announced size")
+	}
+	if err := i.shelf.hasRoom(int64(len(b))); err != nil { // other nodes send at the same time
+		return 0, err
 	}
 	n, err := i.file.Write(b)
 	i.sum.Write(b[:n])

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"banyan/durable"
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/store"
@@ -48,11 +49,23 @@ func Verify(ctx context.Context, file string, key Key, scratch string, tell Tell
 		return Manifest{}, err
 	}
 	defer os.RemoveAll(dir)
+	if err := checkRoom(file, scratch, diskspace.Nothing); err != nil {
+		return Manifest{}, err
+	}
 	m, err := extract(ctx, file, key, dir, "verifying", tell)
 	if err != nil {
 		return m, err
 	}
 	return m, inspect(ctx, dir, &m)
+}
+
+// checkRoom refuses to extract a backup below a directory that lacks the space.
+func checkRoom(file, dir string, floor diskspace.Floor) error {
+	header, err := ReadHeader(file)
+	if err != nil {
+		return err
+	}
+	return diskspace.Check(dir, header.Bytes, floor)
 }
 
 // extract writes a backup's parts to a directory.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/durable"
+	"banyan/internal/diskspace"
 )
 
 // fileHeader precedes the bytes of a file. One without a name ends a series.
@@ -89,6 +90,9 @@ func receiveFiles(conn net.Conn, dir string, done func(header *fileHeader, path 
 		}
 		path := filepath.Join(dir, header.Name)
 		if err := durable.MakeDirs(filepath.Dir(path), 0o700); err != nil {
+			return err
+		}
+		if err := diskspace.Check(dir, header.Size, diskspace.ForAlerts); err != nil {
 			return err
 		}
 		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"banyan/fault"
+	"banyan/internal/diskspace"
 	"banyan/model"
 
 	"github.com/mattn/go-sqlite3"
@@ -17,7 +19,7 @@ import (
 // CopyTo writes a consistent copy of node.db to a new file. It contains every commit confirmed
 // before the call. The writer is not blocked, but the WAL grows meanwhile. The copy is complete but
 // not fsynced; it is read back before anything relies on it. An error of kind exhausted means that
-// there is no space for it.
+// there is no space for it above the disk's reserve.
 func (s *Store) CopyTo(ctx context.Context, file string) error {
 	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(err, model.Errorf(model.KindExists, "%s already exists", file))
@@ -33,11 +35,26 @@ func (s *Store) CopyTo(ctx context.Context, file string) error {
 	defer s.copying.Add(-1)
 	db := truth.open(s.nodeFile(), 1, false) // a read-only connection refuses to write even to another file
 	defer db.Close()
-	if _, err := db.ExecContext(ctx, "VACUUM INTO ?1", file); err != nil {
+	var used int64
+	if err := db.QueryRowContext(ctx, selectUsedBytes).Scan(&used); err != nil {
 		return copyFailed(err)
+	}
+
+	// The copy is smaller, since its pages are full.
+	err := diskspace.Write(ctx, filepath.Dir(file), used/2, diskspace.ForEvents, func(ctx context.Context) error {
+		if _, err := db.ExecContext(ctx, "VACUUM INTO ?1", file); err != nil {
+			return copyFailed(err)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	return os.Chmod(file, 0o600)
 }
+
+// selectUsedBytes returns the size of a database without its free pages.
+const selectUsedBytes = "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
 
 // copyFailed classifies a copy's error. It is never a Failure, since node.db was not written.
 func copyFailed(err error) error {

@@ -13,6 +13,7 @@ import (
 
 	"banyan/columnar"
 	"banyan/durable"
+	"banyan/internal/diskspace"
 	"banyan/model"
 
 	"github.com/mattn/go-sqlite3"
@@ -42,8 +43,17 @@ type compaction struct {
 	digest  uint64 // of the checksums of all rows
 }
 
-// writeCompacted writes a file, makes it durable, and checks that it has every row.
-func (l *EventLog) writeCompacted(ctx context.Context, from compactable, file string) (*columnar.File, error) {
+// writeCompacted writes a file, makes it durable, and checks that it has every row. It may use most
+// of the disk's reserve, since the file replaces larger ones.
+func (l *EventLog) writeCompacted(ctx context.Context, from compactable, file string) (blocks *columnar.File, err error) {
+	err = diskspace.Write(ctx, l.dir, 0, diskspace.ForAlerts, func(ctx context.Context) (err error) {
+		blocks, err = l.writeAndVerify(ctx, from, file)
+		return err
+	})
+	return blocks, err
+}
+
+func (l *EventLog) writeAndVerify(ctx context.Context, from compactable, file string) (*columnar.File, error) {
 	if err := l.cfg.Fault("events compact make"); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"path/filepath"
 
+	"banyan/internal/diskspace"
 	"banyan/model"
 )
 
@@ -123,6 +124,14 @@ func (l *EventLog) CopyTo(ctx context.Context, dir string) error {
 
 // copyTo writes a consistent copy of the database to a new file.
 func (s *session) copyTo(file string) error {
+	var used int64
+	if err := s.conn.QueryRowContext(context.Background(), selectUsedBytes).Scan(&used); err != nil {
+		return copyFailed(err)
+	}
+	if err := diskspace.Check(filepath.Dir(file), used, diskspace.ForEvents); err != nil {
+		return err
+	}
+
 	if _, err := s.conn.ExecContext(context.Background(), "VACUUM INTO ?1", file); err != nil {
 		return copyFailed(err)
 	}

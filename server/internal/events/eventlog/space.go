@@ -3,27 +3,16 @@ package eventlog
 import (
 	"context"
 	"fmt"
-	"syscall"
 
+	"banyan/internal/diskspace"
 	"banyan/model"
-)
-
-// Part of the disk is reserved for alerts, settings and the audit log, so that a flood of events
-// cannot crowd them out.
-const (
-	reserveShare = 16      // the reserve is 1/16 of the disk
-	maxReserve   = 1 << 30 // but at most this many bytes
 )
 
 // DiskRoom returns the free space, size and reserve of dir's file system, in bytes. All are zero if
 // the system cannot report them.
 func DiskRoom(dir string) (free, size, reserve int64) {
-	var system syscall.Statfs_t
-	if syscall.Statfs(dir, &system) != nil {
-		return 0, 0, 0
-	}
-	free, size = int64(system.Bavail)*int64(system.Bsize), int64(system.Blocks)*int64(system.Bsize) //nolint:unconvert // Bsize is int32 on 32-bit ARM
-	return free, size, min(size/reserveShare, maxReserve)
+	disk := diskspace.Of(dir)
+	return disk.Free, disk.Size, disk.Reserve()
 }
 
 // CheckRoom refuses events once free space falls below the reserve, and until it is a quarter above

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"crypto/sha256"
 	"encoding/base64"
 	"io"
 	"net/http"
@@ -8,9 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"crypto/sha256"
-
 	"banyan/backup"
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/rest"
 )
@@ -38,30 +38,37 @@ func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
 		b.refuse(w, rest.Interrupted(r.Context(), err))
 		return
 	}
-	made, err := os.Open(file)
+	sum, err := digestOf(file)
+	if err != nil {
+		b.refuse(w, err)
+		return
+	}
+	made, err := diskspace.Consume(file) // the client may write to the same disk
 	if err != nil {
 		b.refuse(w, err)
 		return
 	}
 	defer made.Close()
-	sum := sha256.New()
-	if _, err := io.Copy(sum, made); err != nil {
-		b.refuse(w, err)
-		return
-	}
-	if _, err := made.Seek(0, io.SeekStart); err != nil {
-		b.refuse(w, err)
-		return
-	}
 	header := w.Header()
 	header.Set("Content-Type", "application/octet-stream")
 	header.Set("Content-Length", strconv.FormatInt(size, 10))
 	header.Set("Content-Disposition", `attachment; filename="`+b.Config.Name+"-"+m.Made.Std().Format("20060102T150405Z")+BackupSuffix+`"`)
 	header.Set("Cache-Control", "no-store")
-	header.Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(sum.Sum(nil))+":") // RFC 9530
+	header.Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(sum)+":") // RFC 9530
 	if _, err := io.Copy(w, made); err != nil {
 		b.Log.Warn("a backup download was interrupted", "error", err)
 	}
+}
+
+func digestOf(name string) ([]byte, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	sum := sha256.New()
+	_, err = io.Copy(sum, file)
+	return sum.Sum(nil), err
 }
 
 func (b *Backups) refuse(w http.ResponseWriter, err error) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/peering/dialing"
@@ -66,8 +67,10 @@ func FetchBackup(ctx context.Context, f Fetch) (file string, err error) {
 	err = backup.PutFile(file, func(to *os.File) error {
 		return hub.Fetch(ctx, peering.Fetching{
 			Token: token, Proxy: f.Proxy, Self: authority.ID(), Answer: f.Key.Answer,
-			Begin: func(size int64) (io.Writer, error) { return &progressWriter{to: to, total: size, tell: f.Tell}, nil },
-			Done:  to.Sync,
+			Begin: func(size int64) (io.Writer, error) {
+				return &progressWriter{to: to, total: size, tell: f.Tell}, diskspace.Check(f.Dir, size, diskspace.ForEvents)
+			},
+			Done: to.Sync,
 		})
 	})
 	return file, err

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/server/internal/core/isolation"
 	"banyan/store"
@@ -109,6 +110,12 @@ func (s *Service) keep(ctx context.Context, c *tree.Context, e *edition) error {
 	key := report + "/" + e.ID
 	mail, _ := json.Marshal(e.mail) // it has only texts
 	e.Cost = runOverhead + len(e.content) + len(e.sources) + len(mail)
+	if e.Cost > partBytes {
+		// It is written to the write-ahead log first.
+		if err := diskspace.Check(s.cfg.Dir, 2*int64(e.Cost), diskspace.ForEvents); err != nil {
+			return err
+		}
+	}
 	described, _ := json.Marshal(e.storedRun) // it has only texts, numbers and a time
 	changes := []store.Change{
 		store.PutRecord{Space: spaceRuns, Key: key, Value: described},

@@ -3,13 +3,16 @@ package files
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/internal/release"
 	"banyan/model"
 )
@@ -72,5 +75,21 @@ func TestTheStoreIsBounded(t *testing.T) {
 	}
 	if left, _ := os.ReadDir(s.Dir); len(left) != maxFiles+1 || !s.Has(needed) {
 		t.Error(left)
+	}
+}
+
+func TestADownloadLeavesTheReserveOfALargeDisk(t *testing.T) {
+	needs.Root(t)
+	dir := t.TempDir()
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=16g"); err != nil { // it stays empty
+		t.Fatal(err)
+	}
+	defer func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) }()
+
+	if err := CheckSpace(dir, 15<<30); err != nil {
+		t.Error(err)
+	}
+	if err := CheckSpace(dir, 15<<30+1); !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("into the reserve: %v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/durable"
+	"banyan/internal/diskspace"
 	"banyan/internal/release"
 	"banyan/model"
 )
@@ -20,7 +21,7 @@ const (
 	maxFiles = 8
 	// keepFor is how long a file is stored after it was last asked for.
 	keepFor = 30 * 24 * time.Hour
-	// reserve is the disk space that an upgrade leaves for the node's data.
+	// reserve is the least disk space that an upgrade leaves for the node's data.
 	reserve = 256 << 20
 
 	partSuffix = ".part"
@@ -57,7 +58,7 @@ func CheckSpace(dir string, size int64) error {
 	if free := int64(disk.Bavail * uint64(disk.Bsize)); free-reserve < size {
 		return model.Errorf(model.KindExhausted, "too little disk space: %d MiB are free, and the upgrade needs %d", free>>20, size>>20+reserve>>20)
 	}
-	return nil
+	return diskspace.Check(dir, size, diskspace.ForEvents)
 }
 
 // Receive appends a chunk if it continues the file, and returns how many bytes the store has. So a chunk

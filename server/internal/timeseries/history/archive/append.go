@@ -6,8 +6,10 @@ import (
 	"errors"
 	"math"
 	"os"
+	"path/filepath"
 	"time"
 
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
@@ -98,6 +100,15 @@ func (a *Archive) CopyTo(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	_, err = reader.ExecContext(ctx, "VACUUM INTO ?", file)
-	return errors.Join(err, reader.Close())
+	defer reader.Close()
+
+	usage, err := disk.UsageOf(ctx, reader)
+	if err != nil {
+		return err
+	}
+	// The copy is smaller, since its pages are full.
+	return diskspace.Write(ctx, filepath.Dir(file), usage.Used/2, diskspace.ForEvents, func(ctx context.Context) error {
+		_, err := reader.ExecContext(ctx, "VACUUM INTO ?", file)
+		return err
+	})
 }
