@@ -33,6 +33,8 @@ func (s Status) AtLimit() bool { return s.Limit > 0 && s.Used > s.Allowed-s.marg
 
 func (s Status) margin() int64 { return max(s.Allowed/20, min(minMargin, s.Allowed/8)) }
 
+func (s Status) programPages() int64 { return min(programPages, s.Limit/4) }
+
 // usage is the memory of the process, in bytes.
 type usage struct {
 	own         int64 // as in detector.own
@@ -66,7 +68,7 @@ func budget(limits []limit, u usage) (s Status, soft int64) {
 	}
 
 	// SQLite, the C library, thread stacks and page tables are outside the runtime's count.
-	outside := max(u.own-u.runtime, 0) + min(programPages, s.Limit/4)
+	outside := max(u.own-u.runtime, 0) + s.programPages()
 	s.Used = outside + u.runtime
 	s.Needed = s.Used - u.reclaimable
 

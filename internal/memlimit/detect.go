@@ -164,9 +164,32 @@ func (d *detector) machine() []limit {
 	return []limit{{SourceMachine, total, total - available}}
 }
 
-// own returns the memory of this process that the kernel cannot drop.
-func (d *detector) own() int64 {
-	return sum(d.read("proc/self/status"), "RssAnon:", "RssShmem:", "VmPTE:") << 10
+// own returns the memory of this process that the kernel cannot drop, and what it has swapped out.
+func (d *detector) own() (resident, swapped int64) {
+	status := d.read("proc/self/status")
+	return sum(status, "RssAnon:", "RssShmem:", "VmPTE:") << 10, sum(status, "VmSwap:") << 10
+}
+
+// swap returns how much swap space the process can have, with what it has swapped out already.
+func (d *detector) swap(swapped int64) int64 {
+	bytes := sum(d.read("proc/meminfo"), "SwapFree:")<<10 + swapped
+	if bytes == 0 {
+		return 0
+	}
+
+	v1, v2 := d.groupDirs()
+	for _, dir := range v1 {
+		stat := d.read(dir + "/memory.stat")
+		if both := sum(stat, "hierarchical_memsw_limit"); both > 0 {
+			bytes = min(bytes, max(both-sum(stat, "hierarchical_memory_limit"), 0))
+		}
+	}
+	for _, dir := range v2 {
+		if text := strings.TrimSpace(d.read(dir + "/memory.swap.max")); text != "" && text != "max" {
+			bytes = min(bytes, number(text))
+		}
+	}
+	return bytes
 }
 
 // read returns "" for a file that cannot be read, which then sets no limit.

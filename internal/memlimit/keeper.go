@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Settings are what a node's configuration says about memory, in bytes. Each is 0 if it is not set.
@@ -23,6 +24,7 @@ type Settings struct {
 // keeper holds the limits of the process.
 type keeper struct {
 	size, declared atomic.Int64
+	maxOwn         atomic.Int64 // from ceiling; 0 without a limit
 
 	mu       sync.Mutex // guards the rest
 	detector *detector  // nil until Keep
@@ -30,6 +32,7 @@ type keeper struct {
 	setSoft  func(int64) int64 // nil where GOMEMLIMIT decides
 	soft     int64
 	status   Status
+	ceiling  ceiling
 	watchers map[*func(Status)]bool
 }
 
@@ -73,8 +76,17 @@ func (k *keeper) update(read func(own int64) usage) (Status, []*func(Status)) {
 		k.declared.Store(cmp.Or(k.settings.Runtime, hard/10*9, math.MaxInt64))
 	}
 
-	var soft int64
-	k.status, soft = budget(limits, read(k.detector.own()))
+	var soft, maxOwn int64
+	own, swapped := k.detector.own()
+	u := read(own)
+	k.status, soft = budget(limits, u)
+	if k.status.Limit > 0 {
+		// A query that swaps is slow, but ends nothing.
+		hard := lowest(k.status.Allowed+k.detector.swap(swapped), k.settings.Process)
+		maxOwn = k.ceiling.next(time.Now(), k.status, u, hard)
+	}
+	k.maxOwn.Store(maxOwn)
+
 	soft = cmp.Or(lowest(soft, k.settings.Runtime), math.MaxInt64)
 	if differs := max(soft-k.soft, k.soft-soft) > soft/256; differs && k.setSoft != nil {
 		k.soft = soft

@@ -121,10 +121,11 @@ func (c *Census) Here(ctx context.Context, q store.EventScan) (p CountedPart) {
 	if c.Where != "" {
 		q.Where = sight.Holds
 	}
-	if p.Err = c.Reading.Enter(ctx); p.Err != nil {
-		return p
+	end, err := c.beginReading(ctx)
+	if err != nil {
+		return CountedPart{Err: err}
 	}
-	defer c.Reading.Leave()
+	defer end()
 	if c.Damaged == nil {
 		c.Damaged = map[model.EventKey]bool{}
 	}

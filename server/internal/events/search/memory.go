@@ -1,9 +1,11 @@
 package search
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
 
+	"banyan/internal/memlimit"
 	"banyan/server/internal/events/eventlog"
 )
 
@@ -11,10 +13,32 @@ import (
 const (
 	maxPerSearch            = 32 << 20  // approximate bytes per search, divided among the nodes asked
 	minShare                = 64 << 10  // minimum bytes per node
-	maxGathered             = 256 << 20 // maximum bytes over all searches
+	maxGathered             = 256 << 20 // maximum bytes over all searches, and an eighth of the memory limit
 	MostGatheredForConsumer = 16 << 20  // over the searches of one consumer of an export
 	keptBytes               = 300       // overhead per event, besides its texts and values
 )
+
+// readingBytes is about what reading the log takes: a decompressed block, and the best events so far.
+const readingBytes = 8 << 20
+
+// spareForReading has room for one user's searches at any time, so that a slow one blocks nobody.
+func spareForReading() int64 { return max(memlimit.Spare(), MostOfPerson*readingBytes) }
+
+// beginReading waits for a turn to read the log. While memory is short, there are fewer.
+func (s *Query) beginReading(ctx context.Context) (end func(), err error) {
+	if err := s.Reading.Enter(ctx); err != nil {
+		return nil, err
+	}
+	if s.Node.room.Reserve(ctx, readingBytes) != nil {
+		s.Reading.Leave()
+		return nil, ctx.Err()
+	}
+
+	return func() {
+		s.Node.room.Release(readingBytes)
+		s.Reading.Leave()
+	}, nil
+}
 
 // memoryBudget is one search's share of the memory for all searches. It never waits for memory,
 // since a search with an unresponsive peer would then block all others.
@@ -53,7 +77,7 @@ func (r *memoryBudget) cut(a *branchAnswer) bool {
 func (r *memoryBudget) add(size int64) bool {
 	r.own.Add(size)
 	fits := r.consumer == nil || r.consumer.Add(size) <= MostGatheredForConsumer
-	return r.all.Add(size) <= maxGathered && fits
+	return r.all.Add(size) <= min(maxGathered, memlimit.Size()/8) && fits
 }
 
 // leave releases the search's memory.

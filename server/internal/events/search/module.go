@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
+	"banyan/internal/memguard"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -38,6 +39,7 @@ type Searcher struct {
 	Withdrawn func(model.ContextID) bool
 
 	gathered  atomic.Int64  // bytes of events held by searches
+	room      memguard.Room // for the searches that are reading a log
 	Searching chan struct{} // semaphore for the searches that are reading a log
 	searchers sync.Map      // a semaphore like Searching for each user name and each link
 	Patience  breaker       // circuit breaker for peers that time out
@@ -51,7 +53,9 @@ type Remote interface {
 
 // New makes the module. Connect must be called before it is used.
 func New(env controller.Env, router *router.Router) *Searcher {
-	return &Searcher{Env: env, Router: router, Searching: make(chan struct{}, MostSearches), Withdrawn: func(model.ContextID) bool { return false }}
+	s := &Searcher{Env: env, Router: router, Searching: make(chan struct{}, MostSearches), Withdrawn: func(model.ContextID) bool { return false }}
+	s.room.Spare = spareForReading
+	return s
 }
 
 // Connect sets the way to mounted nodes.

@@ -119,10 +119,11 @@ func (s *Query) here() askBranch {
 		if s.Where != "" {
 			q.Where = sight.Holds
 		}
-		if err := s.Reading.Enter(ctx); err != nil {
+		end, err := s.beginReading(ctx)
+		if err != nil {
 			return branchAnswer{Err: err}
 		}
-		defer s.Reading.Leave()
+		defer end()
 		found, err := s.Log.Kept.Search(ctx, q)
 		a := branchAnswer{Events: found.Events, damaged: found.Damaged, Err: err}
 		if err == nil && found.More {

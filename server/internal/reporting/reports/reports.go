@@ -12,6 +12,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/memguard"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/notify"
@@ -45,6 +46,7 @@ type Service struct {
 	controller.Passive
 	cfg     Config
 	running chan struct{} // one element for each report that is being made
+	guard   *memguard.Guard
 	wake    chan struct{}
 	shelf   shelf
 	// withheld marks the stored runs that only administrators may read.
@@ -62,6 +64,7 @@ func New(cfg Config) *Service {
 		cfg: cfg, running: make(chan struct{}, maxRunning), wake: make(chan struct{}, 1), saved: map[model.ContextID]model.Path{},
 		shelf: shelf{dropped: map[string]int64{}}, withheld: withdrawal.NewHolds(spaceWithheld),
 	}
+	s.guard = memguard.New(memguard.Process, "the report", "select fewer contexts or a shorter period")
 	s.authors = runas.NewMonitor(cfg.Env, isReport, s.authorProblem)
 	return s
 }

@@ -53,6 +53,24 @@ func (s *Service) render(ctx context.Context, who access.Principal, sp *spec, fo
 	case <-ctx.Done():
 		return nil, nil, model.Errorf(model.KindTimeout, "the report waited too long: %d others are running", maxRunning)
 	}
+
+	var r *run
+	err := s.guard.Run(ctx, func(ctx context.Context) (err error) {
+		r, err = s.compose(ctx, who, sp)
+		return err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := s.guard.Check(r.doc.RenderBytes(format)); err != nil {
+		return nil, nil, err
+	}
+	content, err := r.doc.Render(format)
+	return r, content, err
+}
+
+// compose makes a document.
+func (s *Service) compose(ctx context.Context, who access.Principal, sp *spec) (*run, error) {
 	r := &run{spec: sp, cfg: &s.cfg, who: who, decider: s.cfg.Router.Decider(), missing: map[string]*apiv1.MissingNode{}}
 	if sp.traced {
 		r.read = map[sourceEntry]map[model.Path]bool{}
@@ -65,9 +83,9 @@ func (s *Service) render(ctx context.Context, who access.Principal, sp *spec, fo
 		kindTable: r.table, kindAvailability: r.availability, kindAlerts: r.alerts, kindConsumption: r.consumption, kindQuery: r.promQL,
 	}[sp.kind]
 	if err := fill(ctx); ctx.Err() != nil {
-		return nil, nil, &model.Error{Kind: model.KindTimeout, Detail: "the report ran out of time; the limit is " + maxDuration.String(), Remedy: "select fewer contexts or a shorter period"}
+		return nil, &model.Error{Kind: model.KindTimeout, Detail: "the report ran out of time; the limit is " + maxDuration.String(), Remedy: "select fewer contexts or a shorter period"}
 	} else if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	r.doc.Title = cmp.Or(sp.title, r.doc.Title)
 	for _, m := range slices.SortedFunc(maps.Values(r.missing), func(a, b *apiv1.MissingNode) int { return cmp.Compare(a.GetName(), b.GetName()) }) {
@@ -77,11 +95,10 @@ func (s *Service) render(ctx context.Context, who access.Principal, sp *spec, fo
 	}
 	if r.present(ctx); sp.traced && sp.kind == kindQuery {
 		if err := r.usedByQuery(ctx); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	content, err := r.doc.Render(format)
-	return r, content, err
+	return r, nil
 }
 
 func zoneName(t time.Time) string {

@@ -12,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/codec"
@@ -81,7 +82,7 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 		return nil, model.Errorf(model.KindInvalid, "values of type %s have no rollups: leave out the step", v.Type)
 	}
 	q.Recent = true
-	series, err := h.Fetch(ctx, who, q)
+	series, err := h.fetchPage(ctx, who, q, controller.Own(&c))
 	if err != nil {
 		return nil, err
 	}

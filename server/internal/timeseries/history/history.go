@@ -14,6 +14,8 @@ import (
 
 	"banyan/access"
 	"banyan/doctor"
+	"banyan/internal/memguard"
+	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/audit"
@@ -61,6 +63,7 @@ type History struct {
 	orphans orphanCache
 	owners  ownerRecords
 	places  copyPlaces
+	pages   memguard.Room // of the API
 
 	rerouted sync.Map // the records of spaceRerouted
 	arriving atomic.Pointer[[]transfer.Arrival]
@@ -95,6 +98,7 @@ func New(cfg Config) *History {
 		tagged: map[model.Path]*described{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
 	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
+	h.pages.Spare = memlimit.Spare
 	h.handed.set(map[model.ContextID]lineage{})
 	h.forecast.Store(&plan.Forecast{})
 	settings, rules := settingsOf(nil, cfg.Releases)

@@ -1,55 +1,76 @@
 package query
 
 import (
+	"bufio"
 	"encoding/json"
 	"io"
 	"math"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/prometheus/prometheus/promql"
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
 const (
-	// partBytes is the size of the parts of an encoded matrix. One buffer for all of it would be copied
-	// as it grows, which needs more than twice the answer's size.
-	partBytes = 256 << 10
+	// partBytes is how much of an answer is encoded at a time. All of it could take more memory than
+	// the query did.
+	partBytes = 64 << 10
 	// maxPointBytes is more than any point takes; values have no exponent.
 	maxPointBytes = 512
-	// largeParts make an answer so large that freeing its points matters more than reusing them.
-	largeParts = 32
 )
 
-// write sends the envelope. Writing fails only when the client has gone.
+var idleWriters = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, partBytes) }}
+
+// write sends the envelope. Writing fails only when the client has gone, and texts, lists, maps and
+// the engine's results always encode.
 func (out *envelope) write(w io.Writer) {
-	rest, _ := json.Marshal(out) // texts, lists and maps always encode
-	if out.encoded != nil {
-		_, _ = w.Write(append(rest[:len(rest)-1], `,"data":`...))
-		for _, part := range out.encoded {
-			_, _ = w.Write(part)
-		}
+	to := idleWriters.Get().(*bufio.Writer) //nolint:forcetypeassert // nothing else is stored
+	defer idleWriters.Put(to)
+	defer to.Reset(nil)
+	to.Reset(w)
+
+	rest, _ := json.Marshal(out)
+	if out.stream != nil {
+		_, _ = to.Write(append(rest[:len(rest)-1], `,"data":`...))
+		out.stream(to)
 		rest = []byte{'}'}
 	}
-	_, _ = w.Write(append(rest, '\n'))
+	_, _ = to.Write(append(rest, '\n'))
+	_ = to.Flush()
 }
 
-// encodeResult writes the data of a query's answer, in parts. A matrix is written by hand: with
-// encoding/json that takes longer than evaluating most queries.
-func encodeResult(value parser.Value) ([][]byte, error) {
+// writeResult writes the data of a query's answer.
+func writeResult(to *bufio.Writer, value parser.Value) {
+	// Grafana reads the result by the type, which must come first.
+	_, _ = to.WriteString(`{"resultType":"` + string(value.Type()) + `","result":`)
 	switch v := value.(type) {
 	case promql.Matrix:
-		if !hasHistograms(v) {
-			return encodeMatrix(v)
-		}
+		writeMatrix(to, v)
 	case promql.Vector:
-		value = append(promql.Vector{}, v...) // empty is [], not null
+		writeList(to, v, writeJSON)
+	default:
+		writeJSON(to, &value)
 	}
-	encoded, err := json.Marshal(struct { // Grafana reads the result by the type, which must come first
-		Type   parser.ValueType `json:"resultType"`
-		Result parser.Value     `json:"result"`
-	}{value.Type(), value})
-	return [][]byte{encoded}, err
+	_ = to.WriteByte('}')
+}
+
+// writeList stops when the client has gone.
+func writeList[T any](to *bufio.Writer, list []T, write func(*bufio.Writer, *T)) {
+	_ = to.WriteByte('[')
+	for i := range list {
+		if i > 0 && to.WriteByte(',') != nil {
+			return
+		}
+		write(to, &list[i])
+	}
+	_ = to.WriteByte(']')
+}
+
+func writeJSON[T any](to *bufio.Writer, value *T) {
+	encoded, _ := json.Marshal(value)
+	_, _ = to.Write(encoded)
 }
 
 func hasHistograms(value parser.Value) bool {
@@ -62,40 +83,53 @@ func hasHistograms(value parser.Value) bool {
 	return false
 }
 
-// encodeMatrix removes the points of a large matrix from it as it goes.
-func encodeMatrix(matrix promql.Matrix) (parts [][]byte, err error) {
-	estimate := 64 + 200*len(matrix) + 24*matrix.TotalSamples()
-	to := append(make([]byte, 0, min(estimate, partBytes)), `{"resultType":"matrix","result":[`...)
-	for i, s := range matrix {
-		metric, err := s.Metric.MarshalJSON()
-		if err != nil {
-			return nil, err
+// writeMatrix removes the points of a large matrix from it as it goes: freeing them matters more than
+// reusing them.
+func writeMatrix(to *bufio.Writer, matrix promql.Matrix) {
+	large := matrix.TotalSamples() >= largePoints
+	writeList(to, matrix, func(to *bufio.Writer, s *promql.Series) {
+		if len(s.Histograms) > 0 {
+			writeJSON(to, s)
+		} else {
+			writeFloats(to, s)
+		}
+		if large {
+			s.Floats, s.Histograms = nil, nil
+		}
+	})
+}
+
+// writeFloats writes a series by hand: with encoding/json that takes longer than evaluating most queries.
+func writeFloats(to *bufio.Writer, s *promql.Series) {
+	metric, _ := s.Metric.MarshalJSON()
+	_, _ = to.WriteString(`{"metric":`)
+	_, _ = to.Write(metric)
+
+	part := append(to.AvailableBuffer(), `,"values":[`...)
+	for i, p := range s.Floats {
+		if len(part) > to.Available()-maxPointBytes {
+			_, _ = to.Write(part)
+			if to.Flush() != nil {
+				return
+			}
+			part = to.AvailableBuffer()
 		}
 		if i > 0 {
-			to = append(to, ',')
+			part = append(part, ',')
 		}
-		to = append(append(append(to, `{"metric":`...), metric...), `,"values":[`...)
-		for j, p := range s.Floats {
-			if len(to) > partBytes-maxPointBytes {
-				parts, to = append(parts, to), make([]byte, 0, partBytes)
-			}
-			if j > 0 {
-				to = append(to, ',')
-			}
-			to = append(appendSeconds(append(to, '['), p.T), `,"`...)
-			if whole := int64(p.F); float64(whole) == p.F && whole != 0 && math.Abs(p.F) < 1e15 {
-				to = strconv.AppendInt(to, whole, 10)
-			} else {
-				to = strconv.AppendFloat(to, p.F, 'f', -1, 64)
-			}
-			to = append(to, `"]`...)
-		}
-		to = append(to, `]}`...)
-		if len(parts) >= largeParts {
-			matrix[i].Floats = nil
-		}
+		part = appendPoint(part, p)
 	}
-	return append(parts, append(to, `]}`...)), nil
+	_, _ = to.Write(append(part, `]}`...))
+}
+
+func appendPoint(to []byte, p promql.FPoint) []byte {
+	to = append(appendSeconds(append(to, '['), p.T), `,"`...)
+	if whole := int64(p.F); float64(whole) == p.F && whole != 0 && math.Abs(p.F) < 1e15 {
+		to = strconv.AppendInt(to, whole, 10)
+	} else {
+		to = strconv.AppendFloat(to, p.F, 'f', -1, 64)
+	}
+	return append(to, `"]`...)
 }
 
 func appendSeconds(to []byte, millis int64) []byte {

@@ -11,8 +11,10 @@ import (
 
 	"banyan/internal/needs"
 
+	"github.com/prometheus/prometheus/model/histogram"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/storage"
 )
 
@@ -27,22 +29,51 @@ func TestMatrixIsEncodedAsPrometheusDoes(t *testing.T) {
 		result, _ := json.Marshal(matrix)
 
 		out := &envelope{Status: "success"}
-		if err := out.take(&outcome{value: matrix, lacks: &shortfall{}}); err != nil {
-			t.Fatal(err)
-		}
-		var got bytes.Buffer
+		out.take(&outcome{value: matrix, lacks: &shortfall{}, close: func() {}})
+		var got parts
 		out.write(&got)
 
 		if want := `{"status":"success","data":{"resultType":"matrix","result":` + string(result) + "}}\n"; got.String() != want {
-			t.Errorf("%d points: got %d bytes, %.500s\nwant %d bytes, %.500s", points, got.Len(), &got, len(want), want)
+			t.Errorf("%d points: got %d bytes, %.500s\nwant %d bytes, %.500s", points, got.Len(), &got.Buffer, len(want), want)
 		}
 		if freed := matrix[1].Floats == nil; freed != (points > len(values)) {
 			t.Errorf("%d points: freed is %t", points, freed)
 		}
-		for _, part := range out.encoded {
-			if cap(part) > partBytes {
-				t.Errorf("%d points: a part has grown to %d bytes", points, cap(part))
-			}
+		if got.largest > partBytes {
+			t.Errorf("%d points: a part has grown to %d bytes", points, got.largest)
+		}
+	}
+}
+
+// parts notes the largest write.
+type parts struct {
+	bytes.Buffer
+	largest int
+}
+
+func (p *parts) Write(b []byte) (int, error) {
+	p.largest = max(p.largest, len(b))
+	return p.Buffer.Write(b)
+}
+
+func TestOtherResultsAreEncodedAsPrometheusDoes(t *testing.T) {
+	metric, h := labels.FromStrings("a", "<b>"), &histogram.FloatHistogram{Count: 2, Sum: 3, ZeroCount: 2}
+	for _, value := range []parser.Value{
+		promql.Scalar{T: 1500, V: 7},
+		promql.String{T: 1500, V: "text"},
+		promql.Vector{},
+		promql.Vector{{Metric: metric, T: 1500, F: 7}, {T: 1500, H: h}},
+		promql.Matrix{{Metric: metric, Floats: []promql.FPoint{{T: 1, F: 2}}}, {Histograms: []promql.HPoint{{T: 1, H: h}}}},
+	} {
+		result, _ := json.Marshal(value)
+		out := &envelope{Status: "success"}
+		out.take(&outcome{value: value, lacks: &shortfall{}, close: func() {}})
+		var got bytes.Buffer
+		out.write(&got)
+
+		want := `{"status":"success","data":{"resultType":"` + string(value.Type()) + `","result":` + string(result) + "}}\n"
+		if got.String() != want {
+			t.Errorf("got %s, want %s", &got, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
@@ -25,7 +26,7 @@ type envelope struct {
 	Warnings  []string `json:"warnings,omitempty"`
 	Infos     []string `json:"infos,omitempty"`
 
-	encoded [][]byte // takes the place of Data
+	stream func(*bufio.Writer) // takes the place of Data
 }
 
 type endpoint func(ctx context.Context, r *http.Request, out *envelope) error
@@ -114,7 +115,7 @@ func (e *Engine) instant(ctx context.Context, r *http.Request, out *envelope) (e
 	if q.end, err = parseTime("time", r.Form.Get("time"), e.cfg.Now()); err != nil {
 		return err
 	}
-	return e.run(ctx, auth.CallerOf(ctx).Principal, q, out.take)
+	return e.answer(ctx, q, out)
 }
 
 func (e *Engine) overRange(ctx context.Context, r *http.Request, out *envelope) (err error) {
@@ -125,16 +126,28 @@ func (e *Engine) overRange(ctx context.Context, r *http.Request, out *envelope) 
 	if q.end, err = parseTime("end", r.Form.Get("end"), time.Time{}); err != nil {
 		return err
 	}
-	return e.run(ctx, auth.CallerOf(ctx).Principal, q, out.take)
+	return e.answer(ctx, q, out)
 }
 
-func (out *envelope) take(o *outcome) error {
-	encoded, err := encodeResult(o.value)
-	out.encoded, out.Warnings, out.Infos = encoded, o.warnings, o.infos
+func (e *Engine) answer(ctx context.Context, q question, out *envelope) error {
+	q.remote = true
+	o, err := e.run(ctx, auth.CallerOf(ctx).Principal, q)
+	if err == nil {
+		out.take(o)
+	}
+	return err
+}
+
+// take makes an outcome the envelope's data. Writing the envelope closes it.
+func (out *envelope) take(o *outcome) {
+	out.stream = func(to *bufio.Writer) {
+		defer o.close()
+		writeResult(to, o.value)
+	}
+	out.Warnings, out.Infos = o.warnings, o.infos
 	for _, m := range o.lacks.missing {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("node %s is missing (%s): its series are left out, or come from a copy that ends early", m.GetName(), m.GetReason()))
 	}
-	return err
 }
 
 // buildInfo names the Prometheus release whose engine this is: clients choose features by it.

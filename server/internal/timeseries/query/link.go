@@ -2,10 +2,12 @@ package query
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"banyan/access"
+	"banyan/internal/memguard"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/timeseries/history"
@@ -100,8 +102,15 @@ func (e *Engine) serve(ctx context.Context, who access.Principal, of []model.Add
 		c, _, _, err := e.cfg.History.Resolve(ctx, who, "history", at)
 		return err != nil || len(c.Route) == 0
 	})
-	result, err := (&reader{engine: e, who: who}).evaluateBatch(ctx, b)
-	if err != nil {
+	var result *batchResult
+	err = e.guard.Once(ctx, func(ctx context.Context) (err error) {
+		result, err = (&reader{engine: e, who: who}).evaluateBatch(ctx, b)
+		return err
+	})
+	switch {
+	case errors.Is(err, memguard.ErrNoMemory): // it may be an alert's, so the consumer reads samples instead
+		return nil, nil
+	case err != nil:
 		return nil, err
 	}
 	return encodeBatch(b, result), nil

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"maps"
@@ -11,13 +12,13 @@ import (
 	"strconv"
 	"time"
 
-	common "github.com/prometheus/common/model"
-	"github.com/prometheus/prometheus/model/labels"
-
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/timeseries/buckets"
+
+	common "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
 )
 
 // maxLabelValues bounds the answer about one label.
@@ -48,8 +49,8 @@ type listing struct {
 	unanswered  map[string]bool      // the names of the nodes whose history could not be read
 }
 
-// list runs a listing within the limit of running queries.
-func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look func(*listing) error) error {
+// list runs a listing within the limits of running queries and of memory.
+func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look func(context.Context, *listing) error) error {
 	startText, endText := r.Form.Get("start"), r.Form.Get("end")
 	selectors, err := e.parseSelectors(r.Form["match[]"])
 	if err != nil {
@@ -63,14 +64,16 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 	if err != nil {
 		return err
 	}
-	leave, err := e.admit(ctx)
-	if err != nil {
-		return err
-	}
-	defer leave()
 	l := &listing{engine: e, who: auth.CallerOf(ctx).Principal, selectors: selectors, timed: startText+endText != "", from: start, until: end + 1}
 	l.unanswered = map[string]bool{}
-	err = look(l)
+	err = e.guarded(ctx, func(ctx context.Context) error {
+		leave, err := e.admit(ctx)
+		if err != nil {
+			return err
+		}
+		defer leave()
+		return look(ctx, l)
+	})
 	for _, node := range slices.Sorted(maps.Keys(l.unanswered)) {
 		out.Warnings = append(out.Warnings, "node "+node+" did not answer: its series are listed even if they have no samples between start and end")
 	}
@@ -96,7 +99,7 @@ var farYear = regexp.MustCompile(`^(-\d+|\d{5,}|0\d{3}|[3-9]\d{3})-\d\d-\d\dT`)
 func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit func(*variable) bool) (err error) {
 	some, more := false, true
 	see := func(v *variable) bool {
-		some, more = true, more && visit(v)
+		some, more = true, more && ctx.Err() == nil && visit(v)
 		return more
 	}
 	for _, s := range l.engine.selectorsOf(matchers) {
@@ -113,9 +116,13 @@ func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit fu
 		}
 	}
 	if ctx.Err() != nil {
-		return model.Errorf(model.KindTimeout, "the series were not listed in time: narrow them with match[]")
+		return errListingTimeout()
 	}
 	return err
+}
+
+func errListingTimeout() error {
+	return model.Errorf(model.KindTimeout, "the series were not listed in time: narrow them with match[]")
 }
 
 // limited applies the parameter limit, and says so.
@@ -130,7 +137,7 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 	if len(r.Form["match[]"]) == 0 {
 		return model.Errorf(model.KindInvalid, "the parameter match[] is missing")
 	}
-	return e.list(ctx, r, out, func(l *listing) error {
+	return e.list(ctx, r, out, func(ctx context.Context, l *listing) error {
 		found := &selection{}
 		for _, matchers := range l.selectors {
 			err := l.each(ctx, matchers, func(v *variable) bool {
@@ -146,17 +153,19 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 		}
 		namingOfSelectors(l.selectors).apply(found.list)
 		var all []labels.Labels
-		seen := map[string]bool{} // a series that was removed and has come back is listed once
+		seen := map[labels.Labels]bool{} // a series that was removed and has come back is listed once
 		for i := range found.list {
-			set := found.list[i].labels()
-			if key := string(set.Bytes(nil)); !seen[key] {
-				seen[key], all = true, append(all, set)
+			if ctx.Err() != nil {
+				return errListingTimeout()
+			}
+			if set := found.list[i].labels(); !seen[set] {
+				seen[set], all = true, append(all, set)
 			}
 		}
 		if all = limited(r, out, all); len(all) > MaxSeries {
 			return model.Errorf(model.KindExhausted, "more than %d series match: narrow them by node, kind or path, or set limit", MaxSeries)
 		}
-		out.Data = all
+		out.stream = func(to *bufio.Writer) { writeList(to, all, writeJSON) }
 		return nil
 	})
 }
@@ -164,7 +173,7 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 // distinct returns a variable for each value of a label.
 func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, label string) (map[string]variable, error) {
 	values := map[string]variable{}
-	return values, e.list(ctx, r, out, func(l *listing) error {
+	return values, e.list(ctx, r, out, func(ctx context.Context, l *listing) error {
 		l.ofNames = label == labelName
 		l.addsNothing = func(v *variable) bool { return v.label(label) == "" || values[v.label(label)].Variable != nil }
 		for _, matchers := range l.selectors {
@@ -189,7 +198,7 @@ func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, l
 }
 
 func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope) error {
-	return e.list(ctx, r, out, func(l *listing) error {
+	return e.list(ctx, r, out, func(ctx context.Context, l *listing) error {
 		names := map[string]string{}
 		for _, matchers := range l.selectors {
 			err := l.each(ctx, matchers, func(v *variable) bool {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/memguard"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -58,6 +59,8 @@ type Config struct {
 	// SpareMemory, if set, returns how many more bytes the process can take. Users' large queries
 	// take turns if they do not fit into that together.
 	SpareMemory func() int64
+	// Memory decides whether a user's query fits. The default is that of the process.
+	Memory *memguard.Memory
 }
 
 // Engine is the module.
@@ -67,7 +70,8 @@ type Engine struct {
 	// watchful looks for a cancellation at every sample; fast, only between series.
 	fast, watchful *promql.Engine
 	places         places
-	room           room
+	room           memguard.Room
+	guard          *memguard.Guard
 	index          index
 }
 
@@ -75,7 +79,7 @@ type Engine struct {
 func New(cfg Config) *Engine {
 	cfg.MaxSamples = cmp.Or(cfg.MaxSamples, config.DefaultQuerySamples)
 	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), places: newPlaces()}
-	e.room.spare = cfg.SpareMemory
+	e.room.Spare, e.guard = cfg.SpareMemory, newGuard(*cmp.Or(cfg.Memory, &memguard.Process))
 	options := promql.EngineOpts{
 		MaxSamples: cfg.MaxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
 		EnableAtModifier: true, EnableNegativeOffset: true,
@@ -106,6 +110,7 @@ type question struct {
 	start, end time.Time
 	step       time.Duration
 	chart      bool    // the result is for display, so a thinned copy may stand in for a missing node
+	remote     bool    // the answer is sent to a client, by the time that the context ends
 	weigh      Weigher // nil unless avg_over_time is weighted by time
 	tracer     *tracer // nil unless the caller asks which series lack what
 }
@@ -118,27 +123,46 @@ func (q *question) steps() int {
 	return int((q.end.UnixMilli()-q.start.UnixMilli())/q.step.Milliseconds()) + 1
 }
 
-// outcome is valid until the function that was given it returns: the engine reuses its memory.
+// outcome is valid until it is closed: the engine reuses its memory.
 type outcome struct {
 	value           parser.Value
 	warnings, infos []string
 	lacks           *shortfall
 	mixedUnits      bool
+	reserved        int64 // bytes of the engine's room
+	close           func()
 }
 
-func (e *Engine) run(ctx context.Context, who access.Principal, q question, use func(*outcome) error) error {
-	ctx, cancel := context.WithTimeout(ctx, maxDuration)
-	defer cancel()
+// run evaluates a question. The caller must close the outcome.
+func (e *Engine) run(ctx context.Context, who access.Principal, q question) (out *outcome, err error) {
 	if q.step == 0 {
 		q.start = q.end
 	}
 
-	var err error
+	running, cancel := context.WithTimeout(ctx, maxDuration)
+	defer cancel()
+	err = e.guarded(running, func(ctx context.Context) (err error) {
+		out, err = e.runWithinSamples(ctx, who, q)
+		return err
+	})
+
+	switch {
+	case err != nil, out.reserved == 0:
+	case q.remote:
+		e.room.ReleaseWhenSent(ctx, out.reserved)
+	default:
+		e.room.Release(out.reserved)
+	}
+	return out, err
+}
+
+// runWithinSamples looks for a plan that holds no more samples than the limit allows.
+func (e *Engine) runWithinSamples(ctx context.Context, who access.Principal, q question) (out *outcome, err error) {
 	var from *source
 	overflows := func(d delegation) bool {
 		from = &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, delegation: d}
-		err = from.run(ctx, use)
-		return from.held.Load() > int64(e.cfg.MaxSamples)
+		out, err = from.run(ctx)
+		return err != nil && from.held.Load() > int64(e.cfg.MaxSamples)
 	}
 
 	// Frequent samples take more room than was expected.
@@ -152,44 +176,48 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 	if failed && delegated {
 		overflows(delegateNone)
 	}
-	return err
+	return out, err
 }
 
-func (s *source) run(ctx context.Context, use func(*outcome) error) error {
+func (s *source) run(ctx context.Context) (out *outcome, err error) {
 	e, q, who := s.engine, s.question, s.who
 	s.units = map[posrange.Pos][]measure{}
 	s.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
 	s.lacks.tracer = q.tracer
 	prepared, err := e.parseQuery(ctx, s, q)
 	if err != nil {
-		return model.Errorf(model.KindInvalid, "%w", err)
+		return nil, model.Errorf(model.KindInvalid, "%w", err)
 	}
-	defer prepared.Close()
+	defer func() {
+		if out == nil {
+			prepared.Close()
+			s.releaseRoom()
+		}
+	}()
 	written, err := s.plan(prepared)
 	if err != nil {
-		return model.Errorf(model.KindInvalid, "%w", err)
+		return nil, model.Errorf(model.KindInvalid, "%w", err)
 	}
 	s.alerting = ctx.Value(existingKey{}) != nil
 	s.lenient = s.alerting && !tallies(written)
 	leave, err := e.admit(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer leave()
-	defer s.releaseRoom()
 	result := prepared.Exec(archive.WithSnapshot(ctx))
 	if err := cmp.Or(s.err, result.Err); err != nil {
-		return e.explain(ctx, err)
+		return nil, e.explain(ctx, err)
 	}
 	dropSamples(prepared)
-	out := &outcome{value: result.Value, lacks: &s.lacks}
+	out = &outcome{value: result.Value, lacks: &s.lacks, reserved: s.reserved, close: prepared.Close}
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
 	mixed := mixedUnits(written, s.units)
 	out.warnings, out.mixedUnits = slices.Concat(s.lacks.warnings(), s.skewWarnings(), mixed, out.warnings), len(mixed) > 0
 	if s.coarsened {
 		out.infos = append(out.infos, noteClassicBounds)
 	}
-	return use(out)
+	return out, nil
 }
 
 // dropSamples frees the samples that an evaluated query has read, before its answer is encoded. The
@@ -255,7 +283,7 @@ func (e *Engine) parseQuery(ctx context.Context, from storage.Queryable, q quest
 
 // Query answers the gRPC method.
 func (e *Engine) Query(ctx context.Context, wire *apiv1.QueryRequest) (*apiv1.QueryResponse, error) {
-	q := question{text: wire.GetQuery()}
+	q := question{text: wire.GetQuery(), remote: true}
 	var err error
 	if q.end, err = parseTime("time", wire.GetTime(), e.cfg.Now()); err != nil {
 		return nil, err
@@ -267,35 +295,4 @@ func (e *Engine) Query(ctx context.Context, wire *apiv1.QueryRequest) (*apiv1.Qu
 	}
 	q.chart = q.step != 0
 	return e.evaluate(ctx, auth.CallerOf(ctx).Principal, q)
-}
-
-func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question) (*apiv1.QueryResponse, error) {
-	out := &apiv1.QueryResponse{}
-	return out, e.run(ctx, who, q, func(o *outcome) error {
-		if hasHistograms(o.value) {
-			return errHistogramResult
-		}
-		out.Type, out.Warnings, out.Missing = string(o.value.Type()), append(o.warnings, o.infos...), o.lacks.missing
-		out.Gaps, out.Estimated = o.lacks.gaps(), o.lacks.estimated() || o.mixedUnits
-		out.Incomplete = len(out.Missing)+len(out.Gaps) > 0
-		switch v := o.value.(type) {
-		case promql.String:
-			out.Text = v.V
-		case promql.Scalar:
-			out.Series = append(out.Series, &apiv1.QuerySeries{Times: []int64{v.T}, Values: []float64{v.V}})
-		case promql.Vector:
-			for _, s := range v {
-				out.Series = append(out.Series, &apiv1.QuerySeries{Labels: s.Metric.Map(), Times: []int64{s.T}, Values: []float64{s.F}})
-			}
-		case promql.Matrix:
-			for _, s := range v {
-				series := &apiv1.QuerySeries{Labels: s.Metric.Map()}
-				for _, p := range s.Floats {
-					series.Times, series.Values = append(series.Times, p.T), append(series.Values, p.F)
-				}
-				out.Series = append(out.Series, series)
-			}
-		}
-		return nil
-	})
 }

@@ -2,89 +2,50 @@ package query
 
 import (
 	"context"
-	"sync"
 
-	"banyan/model"
+	"banyan/internal/memguard"
 )
 
 const (
 	// pointBytes is about what a point takes at a query's peak, from reading to the encoded answer.
 	pointBytes = 50
+	// seriesPoints take as much as a series does for itself and its labels.
+	seriesPoints = 20
 	// largePoints take about 10 MiB. Smaller queries never wait for room.
 	largePoints = 200_000
 )
 
-// room makes users' large queries wait for each other where together they would take more memory
-// than the process has left, as the panels of a dashboard can on a small node. One always runs.
-type room struct {
-	spare func() int64 // bytes; nil without a limit
+// What an answer of the RPC service takes beside the engine's result, in bytes. Its encoding cannot
+// be cancelled.
+const (
+	messageSeriesBytes = 600
+	protobufPointBytes = 24
+	jsonPointBytes     = 64
+)
 
-	mu          sync.Mutex
-	size, taken int64         // size is what was spare when none was taken
-	freed       chan struct{} // closed by the next release
+func newGuard(memory memguard.Memory) *memguard.Guard {
+	return memguard.New(memory, "the query", "select fewer series or a shorter time, use a longer step")
 }
 
-// reserve takes bytes for a query that holds none yet.
-func (r *room) reserve(ctx context.Context, bytes int64) error {
-	for {
-		freed := r.tryReserve(bytes)
-		if freed == nil {
-			return nil
-		}
-		select {
-		case <-freed:
-		case <-ctx.Done():
-			return model.Errorf(model.KindTimeout, "the query waited too long: the node lacks the memory to run it beside others")
-		}
+// guarded refuses a user's work that does not fit into memory. That of alerts and models always runs.
+func (e *Engine) guarded(ctx context.Context, work func(context.Context) error) error {
+	if classOf(ctx) != forUser {
+		return work(ctx)
 	}
-}
-
-// tryReserve returns nil if it took the bytes, and otherwise what to wait for.
-func (r *room) tryReserve(bytes int64) <-chan struct{} {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.taken == 0 {
-		r.size = r.spare()
-	}
-	if r.taken == 0 || r.taken+bytes <= r.size {
-		r.taken += bytes
-		return nil
-	}
-	if r.freed == nil {
-		r.freed = make(chan struct{})
-	}
-	return r.freed
-}
-
-// grow takes more bytes without waiting, since two queries that hold some could wait for each other.
-func (r *room) grow(bytes int64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.taken += bytes
-}
-
-func (r *room) release(bytes int64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.taken -= bytes
-	if r.freed != nil {
-		close(r.freed)
-		r.freed = nil
-	}
+	return e.guard.Run(ctx, work)
 }
 
 // admitSeries reserves room for a user's query, once its series make it large.
 func (s *source) admitSeries(ctx context.Context, series int) error {
-	s.points += int64(series) * int64(max(s.question.steps(), int(s.cost.steps)))
-	room := &s.engine.room
-	if s.points < largePoints || room.spare == nil || classOf(ctx) != forUser {
+	s.points += int64(series) * int64(max(s.question.steps(), int(s.cost.steps), seriesPoints))
+	if s.points < largePoints || classOf(ctx) != forUser {
 		return nil
 	}
 
-	bytes := min(s.points, int64(s.engine.cfg.MaxSamples)) * pointBytes
+	room, bytes := &s.engine.room, min(s.points, int64(s.engine.cfg.MaxSamples))*pointBytes
 	if s.reserved > 0 {
-		room.grow(bytes - s.reserved)
-	} else if err := room.reserve(ctx, bytes); err != nil {
+		room.Grow(bytes - s.reserved)
+	} else if err := room.Reserve(ctx, bytes); err != nil {
 		return err
 	}
 	s.reserved = bytes
@@ -93,6 +54,6 @@ func (s *source) admitSeries(ctx context.Context, series int) error {
 
 func (s *source) releaseRoom() {
 	if s.reserved > 0 {
-		s.engine.room.release(s.reserved)
+		s.engine.room.Release(s.reserved)
 	}
 }

@@ -2,9 +2,13 @@ package query
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"banyan/access"
+	"banyan/internal/memguard"
 )
 
 // admitted starts a query of 1,000 steps with some selectors, and gives up waiting after a second.
@@ -42,4 +46,39 @@ func TestLargeQueriesTakeTurnsOnlyIfTheyDoNotFit(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOnlyUsersAreRefusedForLackOfMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := New(Config{Memory: &memguard.Memory{Headroom: func() int64 { return -1 }, Collect: func() {}}})
+		for _, c := range []class{forUser, forRule, forTenantRule} {
+			// Virtual time passes only while the query waits for a place.
+			for range cap(e.places[c]) {
+				e.places[c] <- struct{}{}
+			}
+			freeing := time.AfterFunc(time.Second, func() { <-e.places[c] })
+
+			_, err := e.Instant(context.WithValue(t.Context(), classKey{}, c), access.Principal{}, "vector(1)", time.Now())
+			if c == forUser && !errors.Is(err, memguard.ErrNoMemory) || c != forUser && err != nil {
+				t.Errorf("class %d: %v", c, err)
+			}
+			freeing.Stop()
+		}
+	})
+}
+
+func TestAnswerThatCannotBeEncodedIsRefused(t *testing.T) {
+	const points = 200_000
+	for _, c := range []struct {
+		class
+		headroom int64
+		refused  bool
+	}{{forUser, 2 * points * protobufPointBytes, false}, {forUser, points, true}, {forRule, points, false}} {
+		e := New(Config{Memory: &memguard.Memory{Headroom: func() int64 { return c.headroom }, Collect: func() {}}})
+		ctx := context.WithValue(t.Context(), classKey{}, c.class)
+		answer, err := e.Instant(ctx, access.Principal{}, "vector(1)[200s:1ms]", time.Now())
+		if errors.Is(err, memguard.ErrNoMemory) != c.refused || !c.refused && len(answer.GetSeries()[0].GetValues()) != points {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
 }

@@ -42,7 +42,7 @@ func (e *Engine) targets(ctx context.Context, r *http.Request, out *envelope) er
 	}
 	wanted := func(pool string) bool { return pool == cmp.Or(r.Form.Get("scrapePool"), pool) }
 
-	return e.list(ctx, r, out, func(l *listing) error {
+	return e.list(ctx, r, out, func(_ context.Context, l *listing) error {
 		scraped := l.variablesOf(devices.KindScrapeTarget, metricUp)
 		if len(scraped) > MaxSeries {
 			return model.Errorf(model.KindExhausted, "there are more than %d targets: ask a node further down", MaxSeries)
