@@ -12,6 +12,7 @@ import (
 const (
 	programsFolder = "programs"
 	programFile    = "banyan"
+	runsFile       = "runs"
 )
 
 // Unpack stores the program of a release from its compressed file. It does not run until a State names it.
@@ -27,6 +28,7 @@ func (f Folder) Unpack(s Signed, keys, compressed string) error {
 	if err := durable.MakeDirs(f.Path(programsFolder, version), 0o700); err != nil {
 		return err
 	}
+	f.SetRuns(version, 0)
 	if err := gunzip(f.Path(programsFolder, version, programFile), compressed, p.Unpacked.Size); err != nil {
 		return err
 	}
@@ -83,4 +85,24 @@ func (f Folder) Verified(version, keys string) (string, error) {
 
 	path := f.Path(programsFolder, version, programFile)
 	return path, p.Unpacked.Check(path)
+}
+
+// Runs returns how many runs of a version on trial have begun, and not ended by themselves.
+func (f Folder) Runs(version string) int {
+	info, err := os.Stat(f.Path(programsFolder, version, runsFile))
+	if err != nil {
+		return 0
+	}
+	return int(info.Size())
+}
+
+// SetRuns stores that number as the length of an empty file, which needs no space on a full disk. It
+// need not outlive the machine, because the supervisor counts power cuts.
+func (f Folder) SetRuns(version string, runs int) {
+	file, err := os.OpenFile(f.Path(programsFolder, version, runsFile), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return
+	}
+	defer file.Close()
+	_ = file.Truncate(int64(runs)) // the supervisor's own count remains
 }

@@ -40,6 +40,7 @@ type Trial struct {
 	Starts  int         `json:"starts"` // that did not end with an orderly stop
 	Roles   []string    `json:"roles"`  // of the links that were up before
 	Formats formats.Set `json:"formats"`
+	Ended   string      `json:"ended,omitempty"` // how the last start ended, if the service was stopped with it
 }
 
 // Failure is the last trial that was rolled back.

@@ -1,4 +1,4 @@
-// Package releasetest signs small releases for tests. It makes no program that can run.
+// Package releasetest signs small releases for tests. It compiles no program.
 package releasetest
 
 import (
@@ -14,7 +14,7 @@ import (
 	"aead.dev/minisign"
 )
 
-// Release is signed with a key of its own. Starting its program fails with "exec format error".
+// Release is signed with a key of its own.
 type Release struct {
 	release.Signed
 	Key    string // the public key
@@ -22,9 +22,11 @@ type Release struct {
 	Digest release.Digest
 }
 
-// New makes a release for this platform.
-func New(version string) Release {
-	program := []byte("version " + version)
+// New makes a release for this platform. Starting its program fails with "exec format error".
+func New(version string) Release { return Of(version, []byte("version "+version)) }
+
+// Of makes a release of a program, such as a shell script.
+func Of(version string, program []byte) Release {
 	var file bytes.Buffer
 	compressor := gzip.NewWriter(&file)
 	_, _ = compressor.Write(program) // a buffer takes everything

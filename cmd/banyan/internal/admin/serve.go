@@ -26,8 +26,8 @@ func newServe(c *cli.Invocation) *cobra.Command {
 		Short: "Run a node",
 		Long: `Run a node in the foreground. SIGTERM or SIGINT shuts it down cleanly within ten seconds.
 --dir DIR is short for --config DIR/node.yaml, the file that "banyan init" writes. The log
-goes to standard error. A node that was upgraded through its link runs the downloaded version,
-unless this one is newer.`,
+goes to standard error. Under systemd, SIGHUP is ignored. A node that was upgraded through its
+link runs the downloaded version, unless this one is newer.`,
 		Example: `  banyan serve --dir /var/lib/banyan
   banyan serve --config /etc/banyan/node.yaml`,
 		Args: cobra.NoArgs,
@@ -61,13 +61,27 @@ func serve(ctx context.Context, version, config string, file server.File, then f
 		Version: version, Config: config, Data: file.Data, Keys: file.Upgrades.Keys, TrialLength: file.Upgrades.TrialLength(),
 		Environment: os.Environ(), Log: server.NewLogger(file.Log, file.Name),
 	}
-	l.Service = sdnotify.FromEnvironment()
+	manager := sdnotify.FromEnvironment()
+	l.Service = manager
+	if manager.Socket != "" || launch.IsOnTrial() {
+		l.OutliveHangups()
+	}
+	starting, started := context.WithCancel(ctx)
+	defer started()
+	go manager.WhileStarting(starting)
+
 	host, err := l.Choose(ctx)
-	if err != nil || ctx.Err() != nil {
+	if err != nil {
 		return err
 	}
+	if host.Trial != nil {
+		defer l.EndTrialRun()
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
 
-	switch err := runNode(ctx, l, file, host, then); {
+	switch err := runNode(ctx, l, file, host, started, then); {
 	case !errors.Is(err, errRestart):
 		return err
 	case ctx.Err() != nil, host.Trial != nil: // a trial's supervisor starts the next version
@@ -77,7 +91,7 @@ func serve(ctx context.Context, version, config string, file server.File, then f
 }
 
 // runNode reports the node's state to the service manager. It also returns when the node asks for a restart.
-func runNode(ctx context.Context, l *launch.Launcher, file server.File, host *release.Host, then firstStep) error {
+func runNode(ctx context.Context, l *launch.Launcher, file server.File, host *release.Host, started func(), then firstStep) error {
 	log, service := l.Log, l.Service
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
@@ -88,6 +102,7 @@ func runNode(ctx context.Context, l *launch.Launcher, file server.File, host *re
 	}
 	serving := make(chan struct{})
 	node, err := server.NewServer(server.Config{File: file, Version: l.Version, Logger: log, Host: host, Console: help.Beside(console.Handler()), Serving: func() {
+		started()
 		tell("READY=1", "STATUS=serving")
 		close(serving)
 	}})
@@ -102,18 +117,23 @@ func runNode(ctx context.Context, l *launch.Launcher, file server.File, host *re
 		stop()
 	}
 	var work sync.WaitGroup
-	work.Go(func() { service.Watchdog(living, node.Alive) })
-	work.Go(func() { server.KeepThrift(living) })
-	var failed error
-	if then != nil {
+	onceServing := func(do func()) {
 		work.Go(func() {
 			select {
 			case <-living.Done():
 			case <-serving:
-				if err := then(living, node); err != nil && living.Err() == nil {
-					failed = err
-					stop()
-				}
+				do()
+			}
+		})
+	}
+	work.Go(func() { server.KeepThrift(living) })
+	onceServing(func() { service.Watchdog(living, node.Alive) })
+	var failed error
+	if then != nil {
+		onceServing(func() {
+			if err := then(living, node); err != nil && living.Err() == nil {
+				failed = err
+				stop()
 			}
 		})
 	}

@@ -39,7 +39,7 @@ func (l *Launcher) folder() release.Folder { return release.FolderIn(l.Data) }
 // Choose returns if this process is to run the node, or if ctx ends. Otherwise it becomes a newer program.
 func (l *Launcher) Choose(ctx context.Context) (*release.Host, error) {
 	state, err := l.folder().Load()
-	if os.Getenv(trialVariable) != "" {
+	if IsOnTrial() {
 		return l.beginTrial(state.Trial)
 	}
 

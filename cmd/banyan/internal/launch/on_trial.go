@@ -19,10 +19,16 @@ const (
 	endSignal     = syscall.SIGUSR1 // stop for a planned restart
 )
 
+// IsOnTrial reports whether a supervisor has started this process. It must be called before Choose.
+func IsOnTrial() bool { return os.Getenv(trialVariable) != "" }
+
 // beginTrial prepares the process that is on trial.
 func (l *Launcher) beginTrial(t *release.Trial) (*release.Host, error) {
 	if versionOf(t) != l.Version {
 		return nil, model.Errorf(model.KindConflict, "the program has the version %s, and its manifest %q", l.Version, versionOf(t))
+	}
+	if err := l.beginTrialRun(); err != nil {
+		return nil, err
 	}
 	formats.Hold(&t.Formats)
 
@@ -34,4 +40,23 @@ func (l *Launcher) beginTrial(t *release.Trial) (*release.Host, error) {
 	ended := make(chan os.Signal, 1)
 	signal.Notify(ended, endSignal)
 	return &release.Host{Trial: t, Report: report, Ended: ended}, nil
+}
+
+// beginTrialRun counts a run of the version on trial, and refuses after too many that ended abruptly.
+//
+// When the kernel kills a process for lack of memory, systemd by default stops the whole service.
+// The first release with upgrades takes that for an orderly restart, and would start the new version
+// for ever. It does count exits, so a version that gives up by itself is rolled back.
+func (l *Launcher) beginTrialRun() error {
+	abrupt := l.folder().Runs(l.Version)
+	if abrupt >= maxStarts {
+		return model.Errorf(model.KindUnavailable, "version %s has ended abruptly %d times, as by a kill for lack of memory, and gives up its trial", l.Version, abrupt)
+	}
+	l.folder().SetRuns(l.Version, abrupt+1)
+	return nil
+}
+
+// EndTrialRun takes back the count of a run that is ending by itself. If it has failed, the supervisor counts that.
+func (l *Launcher) EndTrialRun() {
+	l.folder().SetRuns(l.Version, l.folder().Runs(l.Version)-1)
 }

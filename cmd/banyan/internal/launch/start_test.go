@@ -29,7 +29,11 @@ func must(t *testing.T, err error) {
 
 // withDownload returns a launcher of version 1.0.0 that has downloaded 1.1.0.
 func withDownload(t *testing.T, state release.State) *Launcher {
-	r, file := releasetest.New("1.1.0"), filepath.Join(t.TempDir(), "banyan.gz")
+	return withRelease(t, releasetest.New("1.1.0"), state)
+}
+
+func withRelease(t *testing.T, r releasetest.Release, state release.State) *Launcher {
+	file := filepath.Join(t.TempDir(), "banyan.gz")
 	l := &Launcher{Version: "1.0.0", Config: t.TempDir(), Data: t.TempDir(), Keys: r.Key, Service: noManager{}, Log: hclog.NewNullLogger()}
 	must(t, os.WriteFile(file, r.File, 0o600))
 	must(t, l.folder().Unpack(r.Signed, r.Key, file))

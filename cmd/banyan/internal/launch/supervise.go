@@ -2,6 +2,7 @@ package launch
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,38 +63,59 @@ func (l *Launcher) try(ctx context.Context, state release.State) (passed bool, e
 // startUntilJudged returns why the version has failed, or nil.
 func (l *Launcher) startUntilJudged(ctx context.Context, state release.State) error {
 	t := state.Trial
-	cause := errors.New("the service was killed, or the machine went down")
+	cause := errors.New(cmp.Or(t.Ended, "the service was killed, or the machine went down"))
 	for t.Starts < maxStarts {
 		program, err := l.folder().Verified(t.Version, l.Keys)
 		if err != nil {
 			return err
 		}
 		t.Starts++
+		t.Ended = ""
 		if err := l.folder().Save(state); err != nil {
 			return err
 		}
 
-		cause = l.supervise(ctx, program, t.Version)
+		var exit *os.ProcessState
+		exit, cause = l.supervise(ctx, program, t.Version)
 		if errors.Is(cause, errExited) && backoff.Sleep(ctx, time.Second) { // a signal to the whole service may reach it first
 			continue
 		}
-		if ctx.Err() != nil {
-			t.Starts--
-			l.save(state)
+		if ctx.Err() == nil {
+			return cause
 		}
+
+		// systemd also stops the service because the new version was killed for lack of memory.
+		if wasKilled(exit) {
+			t.Ended = exited(exit).Error()
+		} else {
+			t.Starts--
+		}
+		l.save(state)
 		return cause
 	}
 	return fmt.Errorf("it was started %d times, and then %w", maxStarts, cause)
 }
 
+// wasKilled reports whether a process ended by SIGKILL. One that was never started has no state.
+func wasKilled(exit *os.ProcessState) bool {
+	return exit != nil && exit.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL
+}
+
+func exited(exit *os.ProcessState) error {
+	if wasKilled(exit) {
+		return fmt.Errorf("%w (%s), perhaps for lack of memory", errExited, exit)
+	}
+	return fmt.Errorf("%w (%s)", errExited, exit)
+}
+
 // supervise runs a program until it is judged, and stops it.
-func (l *Launcher) supervise(ctx context.Context, program, version string) error {
+func (l *Launcher) supervise(ctx context.Context, program, version string) (exit *os.ProcessState, verdict error) {
 	runtime.LockOSThread() // Pdeathsig follows the thread, not the process
 	defer runtime.UnlockOSThread()
 
 	lines, toLines, err := os.Pipe()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer lines.Close()
 
@@ -115,19 +137,19 @@ func (l *Launcher) supervise(ctx context.Context, program, version string) error
 	err = child.Start()
 	toLines.Close()
 	if err != nil {
-		return fmt.Errorf("it cannot be started: %w", err)
+		return nil, fmt.Errorf("it cannot be started: %w", err)
 	}
 
 	reports := make(chan bool)
 	go relayReports(running, lines, version, reports)
-	verdict := judge(ctx, l.TrialLength, reports)
+	verdict = judge(ctx, l.TrialLength, reports)
 
 	stop()
 	_ = child.Wait() // ProcessState has the outcome
 	if errors.Is(verdict, errExited) {
-		return fmt.Errorf("%w (%s)", verdict, child.ProcessState)
+		verdict = exited(child.ProcessState)
 	}
-	return verdict
+	return child.ProcessState, verdict
 }
 
 func relayReports(ctx context.Context, from io.Reader, version string, to chan<- bool) {

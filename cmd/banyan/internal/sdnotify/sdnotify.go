@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"banyan/internal/backoff"
 )
 
 // Manager is the service manager that started this program. Without a socket, nothing is sent.
@@ -50,22 +52,23 @@ func (m Manager) Notify(state ...string) error {
 	return err
 }
 
-// Watchdog sends keep-alives at twice the required rate, for as long as alive reports true.
+// Watchdog sends keep-alives for as long as alive reports true.
 func (m Manager) Watchdog(ctx context.Context, alive func(context.Context) bool) {
-	if m.Socket == "" || m.Timeout == 0 {
-		return
+	if m.Socket != "" && m.Timeout > 0 {
+		feedWatchdog(ctx, m.Timeout, alive, m.Notify)
 	}
-	ticker := time.NewTicker(m.Timeout / 2)
-	defer ticker.Stop()
+}
+
+// feedWatchdog waits for each answer as long as the manager does, because a slow node does not hang.
+func feedWatchdog(ctx context.Context, timeout time.Duration, alive func(context.Context) bool, notify func(...string) error) {
 	for {
-		look, cancel := context.WithTimeout(ctx, m.Timeout/4)
+		look, cancel := context.WithTimeout(ctx, timeout)
 		if alive(look) {
-			_ = m.Notify("WATCHDOG=1") // if this notification is lost, the next one may arrive
+			_ = notify("WATCHDOG=1") // if this notification is lost, the next one may arrive
 		}
 		cancel()
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+
+		if !backoff.Sleep(ctx, timeout/4) {
 			return
 		}
 	}
