@@ -80,6 +80,8 @@ var folders = []folder{
 		above: "model defines the durations and errors that schedules use"},
 	{name: "internal/release", layer: 2, shared: true,
 		above: "the domain types know nothing of programs"},
+	{name: "internal/sandbox", layer: 2, shared: true,
+		above: "model defines the errors that this package explains"},
 	{name: "internal/lineprotocol", layer: 2, shared: true,
 		above: "domain types do not depend on a sender's format"},
 	{name: "internal/picture", layer: 2, shared: true,

@@ -165,6 +165,7 @@ func (p *plugin) Poll(ctx context.Context, publish devices.Publisher) error {
 	}
 	r.output = []byte(p.runner.options.secrets.Text(string(r.output)))
 	state, out := interpret(r, timeout)
+	out.Summary = r.withHint(out.Summary)
 	if !r.ended {
 		r.code = -1
 	}

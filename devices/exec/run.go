@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"banyan/internal/sandbox"
 	"banyan/model"
 )
 
@@ -49,6 +50,7 @@ type result struct {
 	how       string // "exit status 3", "signal: killed"
 	output    []byte
 	complaint string // the last line of its error output
+	hint      string // what to do, if the service's sandbox has made it fail
 }
 
 // run runs the program in its own process group and working directory. Both are gone when it
@@ -108,7 +110,7 @@ func run(ctx context.Context, o *options) (result, error) {
 	}
 	out.wait(outputWait)
 	complaints.wait(outputWait)
-	return judge(cmd, out, lastLine(o.secrets.Text(string(complaints.taken()))), exit)
+	return judge(cmd, out, o.secrets.Text(string(complaints.taken())), exit)
 }
 
 func errTimedOut() error {
@@ -116,8 +118,8 @@ func errTimedOut() error {
 }
 
 // judge converts a program's exit to a result and an error.
-func judge(cmd *exec.Cmd, out *sink, complaint string, err error) (result, error) {
-	r := result{ended: true, code: cmd.ProcessState.ExitCode(), how: cmd.ProcessState.String(), output: out.taken(), complaint: complaint}
+func judge(cmd *exec.Cmd, out *sink, complaints string, err error) (result, error) {
+	r := result{ended: true, code: cmd.ProcessState.ExitCode(), how: cmd.ProcessState.String(), output: out.taken(), complaint: lastLine(complaints)}
 	select {
 	case <-out.full:
 		r.flooded = true
@@ -127,10 +129,18 @@ func judge(cmd *exec.Cmd, out *sink, complaint string, err error) (result, error
 	if err == nil {
 		return r, nil
 	}
+	r.hint = sandbox.HintForOutput(string(r.output) + complaints)
 	if r.complaint != "" {
-		return r, errors.New(r.how + ": " + r.complaint)
+		return r, errors.New(r.withHint(r.how + ": " + r.complaint))
 	}
-	return r, errors.New(r.how)
+	return r, errors.New(r.withHint(r.how))
+}
+
+func (r *result) withHint(text string) string {
+	if r.hint == "" {
+		return text
+	}
+	return text + " (" + r.hint + ")"
 }
 
 // startError tells why a program could not be started, without the path.

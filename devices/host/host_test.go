@@ -2,6 +2,8 @@ package host
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"math"
 	"os"
 	"runtime"
@@ -11,6 +13,8 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/model"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestDriver(t *testing.T) { devicetest.Run(t, Driver{}) }
@@ -149,9 +153,21 @@ func TestThingsComeAndGo(t *testing.T) {
 }
 
 func TestCounterName(t *testing.T) {
-	for device, want := range map[string]string{"/dev/no-such-disk1": "no-such-disk1", "C:": "C:", "tank/data": "tank/data"} {
-		if got := counterName(device); got != want {
-			t.Errorf("%s is counted as %s", device, got)
+	sysfs := t.TempDir()
+	var here unix.Stat_t
+	err := errors.Join(unix.Stat(sysfs, &here), os.MkdirAll(sysfs+"/dev/block", 0o700), os.MkdirAll(sysfs+"/block/dm-3/dm", 0o700))
+	link := fmt.Sprintf("%s/dev/block/%d:%d", sysfs, unix.Major(here.Dev), unix.Minor(here.Dev))
+	err = errors.Join(err, os.Symlink("../../devices/virtual/block/dm-7", link), os.WriteFile(sysfs+"/block/dm-3/dm/name", []byte("vg-btrfs\n"), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, c := range []struct{ device, mountPoint, want string }{
+		{"/dev/no-such-disk1", "", "no-such-disk1"}, {"C:", "", "C:"}, {"tank/data", sysfs, "tank/data"},
+		{"/dev/mapper/vg-data", sysfs, "dm-7"}, {"/dev/root", sysfs, "dm-7"}, {"/dev/mapper/vg-btrfs", "", "dm-3"},
+	} {
+		if got := counterName(c.device, c.mountPoint, sysfs); got != c.want {
+			t.Errorf("%s is counted as %s", c.device, got)
 		}
 	}
 }

@@ -3,12 +3,15 @@ package host
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/shirou/gopsutil/v4/disk"
 	"github.com/shirou/gopsutil/v4/net"
+	"golang.org/x/sys/unix"
 
 	"banyan/model"
 )
@@ -47,7 +50,7 @@ func readDisks(ctx context.Context) ([]thing, error) {
 		t.batch.add(diskDevice, model.String(m.Device), nil)
 		t.batch.add(diskFileSystem, model.String(m.Fstype), nil)
 		t.batch.add(diskMountPoint, model.String(m.Mountpoint), nil)
-		io, told := counters[counterName(m.Device)]
+		io, told := counters[counterName(m.Device, m.Mountpoint, "/sys")]
 		err = nil
 		if !told {
 			err = errNotTold
@@ -62,10 +65,28 @@ func readDisks(ctx context.Context) ([]thing, error) {
 }
 
 // counterName returns a device's name in the I/O counters: dm-0 for /dev/mapper/data, C: for C:.
-func counterName(device string) string {
+// It asks sysfs first, because the service's sandbox hides /dev, and /dev/root is nowhere.
+func counterName(device, mountPoint, sysfs string) string {
 	if !strings.HasPrefix(device, "/dev/") {
 		return device
 	}
+
+	var mounted unix.Stat_t
+	if unix.Stat(mountPoint, &mounted) == nil {
+		number := fmt.Sprintf("%d:%d", unix.Major(mounted.Dev), unix.Minor(mounted.Dev))
+		if target, err := os.Readlink(filepath.Join(sysfs, "dev/block", number)); err == nil {
+			return filepath.Base(target)
+		}
+	}
+
+	// The files of Btrfs have the number of no device.
+	mapped, _ := filepath.Glob(filepath.Join(sysfs, "block/dm-*"))
+	for _, folder := range mapped {
+		if name, _ := os.ReadFile(filepath.Join(folder, "dm/name")); "/dev/mapper/"+string(name) == device+"\n" {
+			return filepath.Base(folder)
+		}
+	}
+
 	if real, err := filepath.EvalSymlinks(device); err == nil {
 		device = real
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/sandbox"
 	"banyan/model"
 )
 
@@ -80,13 +81,15 @@ func (d *device) readable() error {
 }
 
 func explain(path string, err error) error {
+	failure := model.Errorf(model.KindUnavailable, "%s cannot be read: %w", path, err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return model.Errorf(model.KindUnavailable, "%s does not exist; it will be followed when it appears", path)
+		failure = model.Errorf(model.KindUnavailable, "%s does not exist; it will be followed when it appears", path)
 	case errors.Is(err, fs.ErrPermission):
-		return model.Errorf(model.KindUnavailable, "the node may not read %s: grant its user read access, for example through the file's group", path)
+		failure = model.Errorf(model.KindUnavailable, "the node may not read %s: grant its user read access, for example through the file's group", path)
 	}
-	return model.Errorf(model.KindUnavailable, "%s cannot be read: %w", path, err)
+	failure.Remedy = sandbox.Hint(path, err)
+	return failure
 }
 
 // Stream follows the files.

@@ -6,6 +6,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"banyan/internal/sandbox"
 )
 
 var speeds = map[int]uint32{
@@ -20,7 +22,7 @@ func knownBaud(baud int) bool { return speeds[baud] != 0 }
 func openSerial(path string, mode serialMode) (port, error) {
 	fd, err := unix.Open(path, unix.O_RDWR|unix.O_NOCTTY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, sandbox.Explain(path, fmt.Errorf("%s: %w", path, err))
 	}
 	if err := configure(fd, mode); err != nil {
 		_ = unix.Close(fd) // the port is being discarded, so a close error does not matter

@@ -19,6 +19,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
 	"banyan/egress"
+	"banyan/internal/sandbox"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -170,7 +171,8 @@ func (t *target) String() string { return cmp.Or(t.socket, t.endpoint.String()) 
 // dial connects to the server, if the allow-list in ctx permits it. None permits a Unix socket.
 func (t *target) dial(ctx context.Context) (net.Conn, error) {
 	if t.socket != "" {
-		return egress.Dial(ctx, "unix", t.socket)
+		conn, err := egress.Dial(ctx, "unix", t.socket)
+		return conn, sandbox.Explain(t.socket, err)
 	}
 	return egress.Dial(ctx, "tcp", t.endpoint.String())
 }

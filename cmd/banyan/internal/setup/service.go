@@ -24,8 +24,10 @@ type Service struct {
 	Start func(ctx context.Context) error
 }
 
+const systemdDir = "/var/lib/banyan"
+
 // Systemd matches packaging/banyan.service.
-var Systemd = Service{Dir: "/var/lib/banyan", Prepare: prepareSystemd, Start: startSystemd}
+var Systemd = Service{Dir: systemdDir, Prepare: prepareSystemd, Start: startSystemd}
 
 func prepareSystemd(ctx context.Context) (User, error) {
 	if os.Geteuid() != 0 {
@@ -36,6 +38,9 @@ func prepareSystemd(ctx context.Context) (User, error) {
 			Kind: model.KindUnsupported, Detail: "systemd is not running on this machine",
 			Remedy: "in a container or under another service manager, use `banyan bootstrap`",
 		}
+	}
+	if err := allowLinkedDir(systemdDir, linkedDirDropIn); err != nil {
+		return User{}, err
 	}
 	const install = "install the package, or run `make install`"
 	if err := runTool(ctx, "check that systemd works", "systemctl", "daemon-reload"); err != nil {

@@ -82,6 +82,7 @@ func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Find
 	found = append(found, n.apiCertificates(now)...)
 	found = append(found, n.reachable(ctx, "API", n.Doors.Address(config.DoorAPI)), n.reachable(ctx, "links", n.Doors.Address(config.DoorLinks)))
 	found = append(found, n.backedUp(now)...)
+	found = append(found, n.serviceFound()...)
 	found = append(found, n.SentFound(by)...)
 	found = append(found, n.linksFound(by)...)
 	found = append(found, n.devicesFound(by)...)

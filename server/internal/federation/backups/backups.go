@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/backup"
+	"banyan/internal/sandbox"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
@@ -164,6 +166,7 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 		return backup.Manifest{}, 0, ctx.Err()
 	}
 	m, size, err := b.produce(ctx, file, why)
+	err = sandbox.Explain(filepath.Dir(file), err)
 	why &^= withHistory
 	counts := why == forDirectory || (why == ForDownload || why == ForDownloadWithEvents) && b.Config.SystemSetting(SettingBackupDir).Text() == ""
 	b.updateState(func() {
@@ -273,7 +276,7 @@ func (b *Backups) CheckSettings(p *controller.Proposal) error {
 		if at, err := os.Stat(v.Text()); err != nil || !at.IsDir() {
 			return &model.Error{
 				Kind: model.KindInvalid, Detail: SettingBackupDir + ": there is no directory " + v.Text() + " on this node's host, or the node may not see it",
-				Remedy: "create it as the user that the node runs as, and set it again; or use " + b.ownDir() + ", which the node creates",
+				Remedy: cmp.Or(sandbox.Hint(v.Text(), err), "create it as the user that the node runs as") + ", and set it again; or use " + b.ownDir() + ", which the node creates",
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/sandbox"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
@@ -259,7 +260,7 @@ func checkDirectory(p *controller.Proposal) error {
 	if at, err := os.Stat(dir.Text()); err != nil || !at.IsDir() {
 		return &model.Error{
 			Kind: model.KindInvalid, Detail: "directory: there is no directory " + dir.Text() + " on this node's host, or the node may not see it",
-			Remedy: "create it as the user that the node runs as",
+			Remedy: cmp.Or(sandbox.Hint(dir.Text(), err), "create it as the user that the node runs as"),
 		}
 	}
 	return nil

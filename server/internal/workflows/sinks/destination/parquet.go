@@ -13,6 +13,7 @@ import (
 
 	"banyan/durable"
 	"banyan/internal/invalid"
+	"banyan/internal/sandbox"
 	"banyan/model"
 
 	"github.com/parquet-go/parquet-go"
@@ -111,7 +112,7 @@ type parquetWriter struct {
 
 func (w *parquetWriter) begin() (err error) {
 	if w.file, err = os.CreateTemp(w.Directory, w.prefix+"*.tmp"); err != nil {
-		return err
+		return sandbox.Explain(w.Directory, err)
 	}
 	w.rows, w.buffered = parquet.NewGenericWriter[any](w.file, w.schema, parquet.Compression(&parquet.Zstd)), 0
 	return w.file.Chmod(0o640)
