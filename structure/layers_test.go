@@ -45,6 +45,8 @@ var folders = []folder{
 		above: "the tests of fault need no service desk"},
 	{name: "internal/seedtest", layer: 1, shared: true,
 		above: "the tests of fault are not randomized"},
+	{name: "internal/cuttest", layer: 1, shared: true,
+		above: "the tests of fault have no peer"},
 	{name: "internal/waittest", layer: 1, shared: true,
 		above: "the tests of fault wait for nothing"},
 	{name: "internal/testplan", layer: 1, shared: true,

@@ -20,6 +20,7 @@ var listens = map[string]string{
 	"server/internal/core/config/listeners.go":        "opens the rows of the table",
 	"server/internal/admin/system/doctor_offline.go":  "looks whether a port is free, and closes it at once",
 	"devices/devicetest/port.go":                      "finds a free port for a test, and closes it at once",
+	"internal/cuttest/proxy.go":                       "stands between a test's client and server, on loopback",
 	"internal/porttest/*.go":                          "reserves a port for a test, without listening",
 	"server/internal/serving/broker/engine/listen.go": "takes MQTT clients, behind the same limits for unauthenticated connections",
 	"devices/bacnet/internal/client/pool.go":          "hears answers and notifications, and replies only to the devices that it asks",

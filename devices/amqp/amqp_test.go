@@ -200,6 +200,22 @@ func TestHeavyRabbitMQ(t *testing.T) {
 	devicetest.Await(t, tank.Recorder, "state no-response", "level 0.75 bad/")
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	r := startRabbit(t)
+	r.declare(t, "events", nil)
+	r.publish(t, "", "events", time.Now(), "a", "b")
+
+	// This broker also sends heartbeats on a channel that is in use.
+	peer := devicetest.Peer{Network: "tcp", Address: strings.TrimPrefix(r.plain, "amqp://"), Rewrite: func(answer []byte, _ string) []byte {
+		if strings.HasSuffix(string(answer), "\xce") {
+			answer = append(answer, heartbeatFrame, 0, 1, 0, 0, 0, 0, 0xce)
+		}
+		return answer
+	}}
+	devicetest.RunWithBrokenPeer(t, Driver{}, peer, devices.Settings{"url": model.String(r.plain)})
+}
+
 func TestEventOfJSON(t *testing.T) {
 	body := `{"msg":"door open","level":"WARN","time":"2026-03-04T05:06:07Z","source":"gate","door":{"id":4}}`
 	e := eventOf(&amqp091.Delivery{RoutingKey: "k", Body: []byte(body)})

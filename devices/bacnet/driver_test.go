@@ -13,6 +13,7 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/needs"
 	"banyan/model"
 )
 
@@ -24,6 +25,19 @@ func TestDriver(t *testing.T) {
 	defer conn.Close()
 	go simulated.Server{Direct: airHandler(simulated.Options{})}.Serve(conn)
 	devicetest.Run(t, &Driver{}, devices.Settings{"address": model.String(conn.LocalAddr().String())})
+}
+
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	go simulated.Server{Direct: airHandler(simulated.Options{})}.Serve(conn)
+
+	address := conn.LocalAddr().String()
+	devicetest.RunWithBrokenPeer(t, &Driver{}, devicetest.Peer{Network: "udp", Address: address}, devices.Settings{"address": model.String(address)})
 }
 
 func TestSettings(t *testing.T) {

@@ -129,6 +129,15 @@ func TestHeavyLibcoap(t *testing.T) {
 	devicetest.Await(t, plain.Recorder, "state no-response", "temp:value 19 bad/no-response")
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	s := startServer(t, "-k", "sesame")
+	s.put("/room", `{"rh":455}`)
+	peer := devicetest.Peer{Network: "udp", Address: strings.TrimPrefix(s.plain, "coap://")}
+	settings := devices.Settings{"url": model.String(s.plain), "observe": model.Bool(true), "resources": model.String("/room, /example_data")}
+	devicetest.RunWithBrokenPeer(t, Driver{}, peer, settings)
+}
+
 func TestHeavyLibcoapCertificates(t *testing.T) {
 	needs.Time(t)
 	authority, file := devicetest.NewAuthority(t), filepath.Join(t.TempDir(), "server.pem")

@@ -26,6 +26,12 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, driver.Driver{}, devices.Settings{"server": model.String(startNSD(t).plain)})
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	address := startNSD(t).plain
+	devicetest.RunWithBrokenPeer(t, driver.Driver{}, devicetest.Peer{Network: "udp", Address: address}, devices.Settings{"server": model.String(address)})
+}
+
 func with(server string, more ...any) devices.Settings {
 	s := devices.Settings{"server": model.String(server), "name": model.String("www.example.org"), "recursion": model.Bool(false)}
 	for i := 0; i < len(more); i += 2 {

@@ -2,6 +2,7 @@ package host
 
 import (
 	"bufio"
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/cuttest"
 	"banyan/internal/needs"
 	"banyan/model"
 )
@@ -80,10 +82,10 @@ func TestFailedUnits(t *testing.T) {
 	}
 	defer func() { _ = systemd.Close() }()
 	var state atomic.Value
-	listUnits := func() ([]unitStatus, *dbus.Error) {
+	list := func() ([]unitStatus, *dbus.Error) {
 		return []unitStatus{{Name: "billing.service", ActiveState: state.Load().(string), Path: "/", JobPath: "/"}, {Name: "idle.service", ActiveState: "inactive", Path: "/", JobPath: "/"}}, nil
 	}
-	if err := systemd.ExportMethodTable(map[string]any{"ListUnits": listUnits}, "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"); err != nil {
+	if err := systemd.ExportMethodTable(map[string]any{"ListUnits": list}, "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := systemd.RequestName("org.freedesktop.systemd1", 0); err != nil {
@@ -100,6 +102,16 @@ func TestFailedUnits(t *testing.T) {
 			t.Errorf("%s: got %q, and failed_units is %s", c.state, got, record.Named("failed_units").Quality)
 		}
 	}
+	t.Run("broken peer", func(t *testing.T) {
+		cuttest.AtEachByte(t, cuttest.Server{Network: "unix", Address: systemBus(), Intact: true}, func(ctx context.Context, socket string) error {
+			states, err := listUnits(ctx, socket)
+			if err == nil && len(states) != 2 {
+				t.Errorf("a partial list counts as good: %v", states)
+			}
+			return err
+		})
+	})
+
 	stop()
 	d, _ := Driver{}.Open(devices.Settings{"systemd": model.Bool(true)})
 	failing(t, d, record, "systemd-unit")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net"
 	"os"
 	"strings"
 	"time"
@@ -85,26 +84,12 @@ func (u *units) read(ctx context.Context) (things []thing, failed int64, err err
 func listUnits(ctx context.Context, socket string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, busTimeout)
 	defer cancel()
-	wire, err := new(net.Dialer).DialContext(ctx, "unix", socket)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = wire.Close() }()
-	bus, err := dbus.NewConn(wire, dbus.WithContext(ctx)) // it closes when ctx ends
-	if err != nil {
-		return nil, err
-	}
-	if err := bus.Auth(nil); err != nil {
-		return nil, err
-	}
-	if err := bus.Hello(); err != nil {
-		return nil, err
-	}
 	var list []unitStatus
-	manager := bus.Object("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
-	if err := manager.CallWithContext(ctx, "org.freedesktop.systemd1.Manager.ListUnits", dbus.FlagNoAutoStart).Store(&list); err != nil {
+	err := callBus(ctx, socket, "org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager.ListUnits", &list)
+	if err != nil {
 		return nil, err
 	}
+
 	states := make(map[string]string, len(list))
 	for _, unit := range list {
 		states[unit.Name] = unit.ActiveState

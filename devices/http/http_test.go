@@ -32,6 +32,13 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, http.Driver{}, devices.Settings{"url": model.String("https://" + n.secure + "/"), "ca": model.String(n.authority.PEM)})
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	n := startNginx(t)
+	settings := devices.Settings{"url": model.String("https://" + n.secure + "/"), "ca": model.String(n.authority.PEM)}
+	devicetest.RunWithBrokenPeer(t, http.Driver{}, devicetest.Peer{Network: "tcp", Address: n.secure}, settings)
+}
+
 func with(url string, more ...any) devices.Settings {
 	s := devices.Settings{"url": model.String(url)}
 	for i := 0; i < len(more); i += 2 {

@@ -2,9 +2,11 @@ package kafka
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"math"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +34,25 @@ func TestDriver(t *testing.T) {
 	settings := b.Node(false).Settings
 	b.Rewind() // starts the group's goroutine before the check for leaks
 	devicetest.Run(t, driver, settings)
+}
+
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	b := startBroker(t)
+	defer b.Close()
+	b.Produce("a", "b")
+	settings := b.Node(false).Settings
+
+	// A broker names its own address, which the client would then dial instead of the proxy's.
+	onWire := func(address string) []byte {
+		at := netip.MustParseAddrPort(address)
+		return binary.BigEndian.AppendUint32([]byte(at.Addr().String()), uint32(at.Port()))
+	}
+	peer := devicetest.Peer{Network: "tcp", Address: settings["address"].Text()}
+	peer.Rewrite = func(answer []byte, proxy string) []byte {
+		return bytes.ReplaceAll(answer, onWire(peer.Address), onWire(proxy))
+	}
+	devicetest.RunWithBrokenPeer(t, driver, peer, settings)
 }
 
 func TestGuarantees(t *testing.T) {

@@ -117,6 +117,12 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, Driver{Profiles: registry(t, nil)}, devices.Settings{"address": model.String(address)})
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	address := peer(t)
+	devicetest.RunWithBrokenPeer(t, Driver{Profiles: registry(t, nil)}, devicetest.Peer{Network: "tcp", Address: address}, devices.Settings{"address": model.String(address)})
+}
+
 func open(t *testing.T, driver Driver, s devices.Settings) *device {
 	t.Helper()
 	d, err := driver.Open(s)

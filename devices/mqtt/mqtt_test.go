@@ -160,6 +160,16 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, Driver{Profiles: registry(t)}, devices.Settings{"url": model.String("mqtt://" + b.address())})
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	b := startBroker(t)
+	b.publish(t, "plant/level", `{"mm": 7}`, "-r", "-q", "1")
+	for _, version := range []string{"3.1.1", "5"} {
+		settings := devices.Settings{"url": model.String("mqtt://" + b.address()), "mqtt_version": model.String(version)}
+		devicetest.RunWithBrokenPeer(t, Driver{Profiles: registry(t)}, devicetest.Peer{Network: "tcp", Address: b.address()}, settings)
+	}
+}
+
 func open(t *testing.T, b *mosquitto, given devices.Settings) *device {
 	t.Helper()
 	driver := Driver{Profiles: registry(t)}

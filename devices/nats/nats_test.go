@@ -119,6 +119,14 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, driver, b.Node(false).Settings)
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	b := startBroker(t, jetstream.StreamConfig{})
+	defer b.Close()
+	b.Produce("a", "b")
+	devicetest.RunWithBrokenPeer(t, driver, devicetest.Peer{Network: "tcp", Address: b.server.Addr().String()}, b.Node(false).Settings)
+}
+
 func TestGuarantees(t *testing.T) {
 	t.Parallel()
 	consumertest.Run(t, func(t *testing.T) consumertest.Broker { return startBroker(t, jetstream.StreamConfig{}) })

@@ -160,6 +160,15 @@ func TestHeavyNodeOPCUA(t *testing.T) {
 	devicetest.Await(t, mapped.Recorder, "setpoint 60 good", "state ok")
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	p := &plc{dir: t.TempDir(), port: porttest.ReservePort(t)}
+	p.start(t)
+	address := net.JoinHostPort("127.0.0.1", p.port)
+	settings := devices.Settings{"url": model.String("opc.tcp://" + address), "security": model.String("none")}
+	devicetest.RunWithBrokenPeer(t, Driver{Dir: t.TempDir()}, devicetest.Peer{Network: "tcp", Address: address}, settings)
+}
+
 func TestServerCertificateIsVerified(t *testing.T) {
 	authority, now := devicetest.NewAuthority(t), time.Now()
 	issue := func(by *devicetest.Authority, until time.Time, name string) []byte {

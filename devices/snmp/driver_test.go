@@ -103,6 +103,13 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, Driver{Profiles: library(t, map[string]string{"sample": sampleProfile})}, devices.Settings{"address": model.String(a.address())})
 }
 
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	a := newAgent(t, sampleObjects()...)
+	driver := Driver{Profiles: library(t, map[string]string{"sample": sampleProfile})}
+	devicetest.RunWithBrokenPeer(t, driver, devicetest.Peer{Network: "udp", Address: a.address()}, devices.Settings{"address": model.String(a.address())})
+}
+
 // TestShippedProfiles makes a plan of each profile that comes with the program.
 func TestShippedProfiles(t *testing.T) {
 	needs.Time(t)

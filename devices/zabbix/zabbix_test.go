@@ -16,6 +16,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -149,6 +150,13 @@ func TestDriver(t *testing.T) {
 	f := startFake(t, nil, map[string]string{"a": "1", "vfs.fs.discovery": `[{"{#FSNAME}":"/","{#FSTYPE}":"ext4"}]`})
 	driver := Driver{Profiles: devicetest.Profile(t, Check, "kind: zabbix\npoints: {a: {key: a}}"+volumes)}
 	devicetest.Run(t, driver, devices.Settings{"address": model.String(f.address)})
+}
+
+func TestHeavyBrokenPeer(t *testing.T) {
+	needs.Time(t)
+	f := startFake(t, nil, map[string]string{"a": "1", "vfs.fs.discovery": `[{"{#FSNAME}":"/","{#FSTYPE}":"ext4"}]`})
+	driver := Driver{Profiles: devicetest.Profile(t, Check, "kind: zabbix\npoints: {a: {key: a}}"+volumes)}
+	devicetest.RunWithBrokenPeer(t, driver, devicetest.Peer{Network: "tcp", Address: f.address}, devices.Settings{"address": model.String(f.address)})
 }
 
 func TestABadReplySpoilsOnlyItsValue(t *testing.T) {

@@ -112,13 +112,17 @@ func (c *chat) converse(ctx context.Context, say func(*conversation) error) erro
 	done := make(chan error, 1)
 	go func() {
 		defer func() { <-c.logins }()
+		defer survive(done)
 		client, err := c.login()
 		if err != nil {
 			done <- err
 			return
 		}
 		talk := conversation{client: client, deferred: map[string]string{}}
-		timedOut := context.AfterFunc(ctx, func() { _ = client.Close() }) // ends a Recv that waits
+		timedOut := context.AfterFunc(ctx, func() {
+			defer survive(done)
+			_ = client.Close() // ends a Recv that waits
+		})
 		if err = ctx.Err(); err == nil {
 			err = say(&talk)
 		}
@@ -132,6 +136,19 @@ func (c *chat) converse(ctx context.Context, say func(*conversation) error) erro
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+// survive reports a panic of the library, which trusts the form of what a server sends, as the outcome
+// of an attempt that has none yet.
+func survive(outcome chan<- error) {
+	problem := recover()
+	if problem == nil {
+		return
+	}
+	select {
+	case outcome <- fmt.Errorf("the server's answer is malformed: %v", problem):
+	default:
 	}
 }
 

@@ -1,0 +1,69 @@
+package devicetest
+
+import (
+	"context"
+	"maps"
+	"strings"
+	"sync"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"banyan/devices"
+	"banyan/internal/cuttest"
+	"banyan/internal/waittest"
+	"banyan/model"
+)
+
+// Peer is a test's server, for RunWithBrokenPeer.
+type Peer = cuttest.Server
+
+// RunWithBrokenPeer polls and streams with a peer that stalls, hangs up or sends a wrong value, at each
+// byte of its answers in turn. Whatever comes of that, the device must not panic, must return when its
+// context ends, and must leave no goroutine behind. So a test defers the end of a server in its own process.
+//
+// instead overrides sample.yaml, as for Run. Wherever it has the peer's address, a proxy's takes its place.
+func RunWithBrokenPeer(t *testing.T, driver devices.Driver, peer Peer, instead devices.Settings) {
+	t.Helper()
+	before := goleak.IgnoreCurrent()
+	t.Cleanup(func() {
+		waittest.Eventually(t, func() error { return goleak.Find(before) }) // a closed device may still cancel its subscriptions
+	})
+	s := &suite{driver: driver, own: driver.Schema(), schema: devices.Complete(driver.Schema()), instead: []devices.Settings{instead}}
+	given := s.there(s.read(t, "sample.yaml"))
+
+	cuttest.AtEachByte(t, peer, func(ctx context.Context, address string) error {
+		settings := maps.Clone(given)
+		for name, value := range instead {
+			if value.Type() == model.TypeString {
+				settings[name] = model.String(strings.ReplaceAll(value.Text(), peer.Address, address))
+			}
+		}
+		return s.pollAndStream(ctx, settings)
+	})
+}
+
+// pollAndStream returns the error of the first poll. A stream runs until ctx ends.
+func (s *suite) pollAndStream(ctx context.Context, settings devices.Settings) error {
+	resolved, err := devices.Resolve(s.schema, settings)
+	if err != nil {
+		return err
+	}
+	d, err := s.driver.Open(resolved)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+
+	record := NewRecorder(s.shapeOf(d))
+	if err := d.Poll(ctx, record); err != nil {
+		return err
+	}
+	if stream, streams := d.(devices.Streamer); streams {
+		var polling sync.WaitGroup
+		defer polling.Wait()
+		polling.Go(func() { _ = d.Poll(ctx, record) }) // some devices subscribe in a poll
+		_ = stream.Stream(ctx, record)                 // it ends with an error in any case
+	}
+	return nil
+}
