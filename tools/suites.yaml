@@ -57,6 +57,15 @@ suites:
   - name: packages
     command: make --keep-going package-check chart-check clone-check
 
+  # The packaged service under a booted systemd, and nodes under a real memory limit.
+  - name: machine
+    tests:
+      - .* TestHeavyMachine.*
+
+  - name: broken-peers
+    tests:
+      - devices/.* TestHeavyBrokenPeer
+
   - name: console-1
     command: make console-stories SHARD=1/2
 
@@ -178,7 +187,7 @@ suites:
     repeats:
       - devices(/.*)? .*
     except:
-      - .* TestRealData.*
+      - .* TestRealData.*|TestHeavyBrokenPeer
       # They measure memory, CPU time or response times, which the detector distorts.
       - &measuring .* TestBombsAreNotUnpacked|TestHiddenTakesAsLong|TestMemoryOfMirrorsIsGivenBack|TestSlowRuleIsStopped
 
@@ -205,7 +214,7 @@ suites:
     except:
       - (devices|server|peering)(/.*)?|store|follow .* # in the other race suites
       - structure .* # reads source code, and runs none of the product
-      - topologies(/(bench|compat|hostile|mqtt|siege|soak|trials|wan))? .* # networks of processes
+      - topologies(/(bench|compat|hostile|machine|mqtt|siege|soak|trials|wan))? .* # networks of processes
       # Too slow under the detector, for code that other tests reach.
       - .* TestHeavy.*|TestRealData.*|TestPowerCuts.*
       - failover TestDamagedMemberIsRebuilt|TestRevertedMemberDoesNotSplitTheData|TestEachFailingStep|TestKillLoop
