@@ -25,6 +25,8 @@ const (
 	settle = 40 * time.Millisecond
 	// quiet is how long a server is silent before an exchange counts as complete.
 	quiet = 1500 * time.Millisecond
+	// maxTalk is how long the answers of a server that is never silent count, from the first one on.
+	maxTalk = 3 * time.Second
 	// returnWithin is how long a client may take to return after its context has ended.
 	returnWithin = time.Minute
 	// maxGrowth is the memory that all clients together may take. A damaged length that a client
@@ -97,7 +99,7 @@ func offsetsIn(t *testing.T, length int) []int {
 
 // run runs one exchange, and returns the number of bytes that the server has sent.
 func run(t *testing.T, server Server, exchange Exchange, f fault, offset int) (int, error) {
-	ctx, cancel := context.WithTimeout(t.Context(), returnWithin) // for a server that is never silent
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	p, err := listen(t, server, f, offset, cancel)
 	if err != nil {

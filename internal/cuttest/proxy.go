@@ -31,6 +31,7 @@ type proxy struct {
 
 	mu     sync.Mutex // guards the rest
 	sent   int
+	began  time.Time // to answer
 	open   []io.Closer
 	closed bool
 }
@@ -142,12 +143,17 @@ func (p *proxy) pass(answer []byte) (_ []byte, broken bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.sent == 0 {
+		p.began = time.Now()
+	}
 	at := p.offset - p.sent
 	p.sent += len(answer)
 
 	switch {
 	case p.fault == none, at >= len(answer):
-		p.over.Reset(quiet)
+		if time.Since(p.began) < maxTalk {
+			p.over.Reset(quiet)
+		}
 		return answer, false
 	case at >= 0:
 		p.over.Reset(settle)

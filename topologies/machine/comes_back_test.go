@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -48,13 +49,16 @@ func TestHeavyMachineComesBack(t *testing.T) {
 	})
 
 	t.Run("a slow start", func(t *testing.T) {
-		const timeout = 30 * time.Second
-		p.run(t, "systemctl stop banyan")
-		p.edit(t, "TimeoutStartSec=30", "CPUQuota=8%", "ExecStartPre=")
-		began := time.Now()
-		p.run(t, "systemctl start banyan")
-		if took := time.Since(began); took < timeout {
-			t.Errorf("the start took only %s, so its timeout was not extended", took)
+		start := func(lines ...string) time.Duration {
+			p.run(t, "systemctl stop banyan")
+			p.edit(t, append(lines, "ExecStartPre=")...)
+			began := time.Now()
+			p.run(t, "systemctl start banyan")
+			return time.Since(began)
+		}
+		timeout := start() * 3 / 2
+		if took := start(fmt.Sprintf("TimeoutStartSec=%dms", timeout.Milliseconds()), "CPUQuota=30%"); took < timeout {
+			t.Errorf("the start took only %s, so its timeout of %s was not extended", took, timeout)
 		}
 	})
 

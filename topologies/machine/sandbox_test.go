@@ -42,7 +42,7 @@ func TestHeavyMachineSandboxExplainsItself(t *testing.T) {
 		p.run(t, `echo 'banyan ALL=(root) NOPASSWD: /usr/bin/id' >/etc/sudoers.d/banyan
 			touch /tmp/app.log; install -g adm -m 640 /dev/null /var/log/app.log`)
 		p.addPlugin(t, "privileged", "sudo -n /usr/bin/id || exit 3")
-		p.run(t, banyan+"create /devices/meter modbus serial_device=/dev/ttyS1 poll_interval=5s")
+		p.run(t, banyan+"create /devices/meter modbus serial_device=/dev/ttyS1 profile=power-meter poll_interval=5s")
 		p.run(t, banyan+"create /devices/temporary logfile path=/tmp/app.log")
 		p.run(t, banyan+"create /devices/private logfile path=/var/log/app.log")
 
