@@ -99,7 +99,7 @@ func (g *guest) reboot(t *testing.T) {
 	const bootID = "cat /proc/sys/kernel/random/boot_id"
 	before := g.run(t, bootID)
 	_, _ = g.try("systemctl reboot") // the connection may end first
-	eventually(t, "the next boot", func() error {
+	waittest.Within(t, patience, seldom("the next boot", func() error {
 		if err := g.logIn(); err != nil {
 			return err
 		}
@@ -107,19 +107,19 @@ func (g *guest) reboot(t *testing.T) {
 			return errors.New("it has not rebooted")
 		}
 		return nil
-	})
+	}))
 }
 
 func (g *guest) awaitLogin(t *testing.T) {
 	t.Helper()
-	eventually(t, "the boot", func() error {
+	waittest.Within(t, patience, seldom("the boot", func() error {
 		err := g.logIn()
 		if err != nil {
 			console, _ := os.ReadFile(g.dir + "/console")
 			err = fmt.Errorf("%w; the console shows: %s", err, console)
 		}
 		return err
-	})
+	}))
 }
 
 // logIn opens the connection that all commands share, because each handshake takes seconds.
@@ -185,22 +185,21 @@ func (g *guest) run(t *testing.T, script string) string {
 // await repeats a script until it succeeds.
 func (g *guest) await(t *testing.T, script string) {
 	t.Helper()
-	eventually(t, "the guest", func() error {
+	waittest.Within(t, patience, seldom("the guest", func() error {
 		_, err := g.try(script)
 		return err
-	})
+	}))
 }
 
-// eventually asks seldom, to leave the CPU to the guest.
-func eventually(t *testing.T, what string, try func() error) {
-	t.Helper()
-	waittest.Within(t, patience, waittest.Described(what, func() error {
+// seldom pauses after each failed attempt, to leave the CPU to the guest.
+func seldom(what string, try func() error) func() error {
+	return waittest.Described(what, func() error {
 		err := try()
 		if err != nil {
 			time.Sleep(2 * time.Second)
 		}
 		return err
-	}))
+	})
 }
 
 func contains(t *testing.T, text, want string) {

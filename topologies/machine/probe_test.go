@@ -13,6 +13,7 @@ import (
 
 	"banyan/internal/needs"
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 )
 
 // The two versions of this checkout. The second is made by replacing the first in the program, so
@@ -87,10 +88,10 @@ func (p *probe) startHeadquarters(t *testing.T) (links string) {
 		_ = node.Wait()
 	})
 
-	eventually(t, "headquarters", func() error {
+	waittest.Within(t, patience, seldom("headquarters", func() error {
 		_, err := output(p.command("login", api, "--ca", "hq/ca.pem", "--name", "admin"))
 		return err
-	})
+	}))
 	return links
 }
 
@@ -115,13 +116,13 @@ func (p *probe) hq(t *testing.T, args ...string) string {
 // shows waits until a command at headquarters prints what matches a pattern, and returns it.
 func (p *probe) shows(t *testing.T, pattern string, args ...string) (out string) {
 	t.Helper()
-	eventually(t, fmt.Sprint(args), func() (err error) {
+	waittest.Within(t, patience, seldom(fmt.Sprint(args), func() (err error) {
 		out, err = output(p.command(args...))
 		if !regexp.MustCompile(pattern).MatchString(out) {
 			return fmt.Errorf("%s is not in %q (%w)", pattern, out, err)
 		}
 		return nil
-	})
+	}))
 	return out
 }
 
