@@ -208,7 +208,7 @@ func TestHeavyBrokenPeer(t *testing.T) {
 
 	// This broker also sends heartbeats on a channel that is in use.
 	peer := devicetest.Peer{Network: "tcp", Address: strings.TrimPrefix(r.plain, "amqp://"), Rewrite: func(answer []byte, _ string) []byte {
-		if strings.HasSuffix(string(answer), "\xce") {
+		if text := string(answer); strings.HasPrefix(text, "\x01\x00\x01") && strings.HasSuffix(text, "\xce") { // methods on channel 1
 			answer = append(answer, heartbeatFrame, 0, 1, 0, 0, 0, 0, 0xce)
 		}
 		return answer
