@@ -206,13 +206,7 @@ func TestHeavyBrokenPeer(t *testing.T) {
 	r.declare(t, "events", nil)
 	r.publish(t, "", "events", time.Now(), "a", "b")
 
-	// This broker also sends heartbeats on a channel that is in use.
-	peer := devicetest.Peer{Network: "tcp", Address: strings.TrimPrefix(r.plain, "amqp://"), Rewrite: func(answer []byte, _ string) []byte {
-		if text := string(answer); strings.HasPrefix(text, "\x01\x00\x01") && strings.HasSuffix(text, "\xce") { // methods on channel 1
-			answer = append(answer, heartbeatFrame, 0, 1, 0, 0, 0, 0, 0xce)
-		}
-		return answer
-	}}
+	peer := devicetest.Peer{Network: "tcp", Address: strings.TrimPrefix(r.plain, "amqp://")}
 	devicetest.RunWithBrokenPeer(t, Driver{}, peer, devices.Settings{"url": model.String(r.plain)})
 }
 

@@ -90,7 +90,7 @@ func (b *broker) with(ctx context.Context, grace time.Duration, use func(*amqp09
 		}
 		wire = secure
 	}
-	conn, err := amqp091.Open(withSafeHeartbeats(wire), amqp091.Config{
+	conn, err := amqp091.Open(wire, amqp091.Config{
 		SASL: []amqp091.Authentication{b.credentials}, Vhost: b.vhost, Locale: "en_US", Heartbeat: 10 * time.Second, FrameSize: 128 << 10,
 		Properties: amqp091.Table{"product": "Banyan", "capabilities": amqp091.Table{"consumer_cancel_notify": true}},
 	})
