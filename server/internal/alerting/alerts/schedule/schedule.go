@@ -60,19 +60,8 @@ func (s *Schedule) setRecurrence(at string, get func(string) model.Value) error 
 
 // Open reports whether the window is in effect at a time.
 func (s *Schedule) Open(now model.Time) bool {
-	over := s.until != 0 && now >= s.until
-	if !s.enabled || now < s.from || over {
-		return false
-	}
-	if s.length == 0 {
+	for range s.Spans(now.Std(), now.Std().Add(time.Nanosecond)) {
 		return true
-	}
-	local := now.Std().In(s.zone)
-	for back := range len(s.days) + 1 {
-		start := time.Date(local.Year(), local.Month(), local.Day()-back, s.hour, s.minute, 0, 0, s.zone)
-		if s.days[start.Weekday()] && !local.Before(start) && local.Before(start.Add(s.length)) {
-			return true
-		}
 	}
 	return false
 }
@@ -94,17 +83,44 @@ func (s *Schedule) Spans(from, until time.Time) iter.Seq2[time.Time, time.Time] 
 			yield(from, until)
 			return
 		}
-		local := from.In(s.zone)
-		for day := local.Day() - len(s.days) - 1; ; day++ {
-			start := time.Date(local.Year(), local.Month(), day, s.hour, s.minute, 0, 0, s.zone)
-			if !start.Before(until) {
-				return
-			}
-			if end := start.Add(s.length); s.days[start.Weekday()] && end.After(from) && !yield(later(start, from), earlier(end, until)) {
-				return
+
+		year, month, today := from.In(s.zone).Date()
+		for day := today - len(s.days) - 1; ; day++ {
+			reading := time.Date(year, month, day, s.hour, s.minute, 0, 0, time.UTC)
+			for _, start := range instantsOf(reading, s.zone) {
+				if !start.Before(until) {
+					return
+				}
+				end := start.Add(s.length)
+				counts := s.days[reading.Weekday()] && end.After(from)
+				if counts && !yield(later(start, from), earlier(end, until)) {
+					return
+				}
 			}
 		}
 	}
+}
+
+// instantsOf returns when the clocks of a zone show a reading, which is given as if it were in UTC. A
+// reading that they repeat has two instants, and one that they skip moves forward by the gap. time.Date
+// would choose one side of the change, and another one west of Greenwich than east of it.
+func instantsOf(reading time.Time, zone *time.Location) []time.Time {
+	withOffsetAt := func(near time.Time) (at time.Time, shown bool) {
+		_, assumed := near.In(zone).Zone()
+		at = reading.Add(-time.Duration(assumed) * time.Second).In(zone)
+		_, actual := at.Zone()
+		return at, actual == assumed
+	}
+	first, shownBefore := withOffsetAt(reading.Add(-24 * time.Hour))
+	second, shownAfter := withOffsetAt(reading.Add(24 * time.Hour))
+
+	switch {
+	case first.Equal(second), !shownAfter:
+		return []time.Time{first}
+	case !shownBefore:
+		return []time.Time{second}
+	}
+	return []time.Time{first, second}
 }
 
 func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
