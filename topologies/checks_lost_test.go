@@ -9,7 +9,9 @@ import (
 	"banyan/proto/apiv1"
 )
 
-const lostParts = "r1: 1 watched part is gone or unreadable "
+func lostPart(name, checks string) string {
+	return "r1: the watched part " + name + " is gone or unreadable " + checks
+}
 
 func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 	needs.Time(t)
@@ -36,7 +38,7 @@ func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 					if got := n.checkCells("hq", c.check, "label", "state", "lost"); !strings.Contains(got, "c unknown true") {
 						n.Fatalf("the list has %q", got)
 					}
-					n.expect(30*time.Second, "hq", lostParts+c.names)
+					n.expect(30*time.Second, "hq", lostPart("c", c.names))
 				}
 				lose()
 				r.put("c", rackRow{"up", 20, 100})
@@ -45,7 +47,7 @@ func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 				lose()
 				n.must(n.Kill("berlin"))
 				n.restart("berlin")
-				id := n.expect(2*time.Minute, "hq", lostParts+c.names)[0].GetId()
+				id := n.expect(2*time.Minute, "hq", lostPart("c", c.names))[0].GetId()
 				n.mustCallChecks("hq", "accept", "path=/devices/r1/slots/c")
 				n.expect(2*time.Second, "hq")
 				if got := n.timeline("berlin", id); !strings.Contains(got, "cleared admin@hq") {
@@ -67,11 +69,11 @@ func TestHeavyFurtherLossIsNotifiedAgain(t *testing.T) {
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
 		n.mustCallChecks("hq", "set", "check=part-lost", "delay=1m")
 		r.change(func() { delete(r.rows, "a") })
-		id := n.expect(80*time.Second, "hq", lostParts+"(heat, link)")[0].GetId()
+		id := n.expect(80*time.Second, "hq", lostPart("a", "(heat, link)"))[0].GetId()
 		_, err := n.act("hq", &apiv1.ActOnAlertRequest{Id: id, Action: "acknowledge"})
 		n.must(err)
 		n.restart("berlin")
-		n.expect(2*time.Minute, "hq", lostParts+"(heat, link) [admin@hq]")
+		n.expect(2*time.Minute, "hq", lostPart("a", "(heat, link) [admin@hq]"))
 
 		const both = "r1: 2 watched parts are gone or unreadable (heat, link)"
 		r.change(func() { delete(r.rows, "b") })
@@ -98,6 +100,25 @@ func TestHeavyHiddenPartStaysHiddenWhenItIsLost(t *testing.T) {
 	})
 }
 
+func TestHeavyLostPartIsNamedOnlyToThoseWhoSeeIt(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+		n.mustCallChecks("hq", "set", "check=part-lost", "delay=10s")
+		r.change(func() { delete(r.rows, "b") })
+		n.expect(30*time.Second, "hq", lostPart("b", "(heat)"))
+		n.expect(0, "partial@hq")
+		if got := n.checkCells("partial@hq", "part-lost", "detail"); strings.Contains(got, "part b") {
+			n.Errorf("the list has %q", got)
+		}
+
+		r.change(func() { delete(r.rows, "a") })
+		n.expect(30*time.Second, "partial@hq", "r1: 2 watched parts are gone or unreadable (heat, link)")
+		r.put("b", rackRow{"up", 20, 0})
+		n.expect(30*time.Second, "partial@hq", lostPart("a", "(heat, link)"))
+	})
+}
+
 func TestHeavyRenamedPartIsNotLost(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -113,7 +134,7 @@ func TestHeavyRenamedPartIsNotLost(t *testing.T) {
 		})
 		n.expect(time.Minute, "hq")
 		r.change(func() { delete(r.rows, "new") })
-		n.expect(time.Minute, "hq", lostParts+"(heat, link)")
+		n.expect(time.Minute, "hq", lostPart("new", "(heat, link)"))
 	})
 }
 

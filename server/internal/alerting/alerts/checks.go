@@ -42,7 +42,7 @@ type checked struct {
 	bootSeen      model.Time // since when it has been failing while its device starts
 	memory        *rule.Memory
 	lastCount     float64 // for a check with a Window: its previous measure during an alert
-	losses        string  // for PartLost: what has been lost
+	loss          loss    // for PartLost
 }
 
 // remembers reports whether the check learns anything of its part.
@@ -55,7 +55,7 @@ func (c *checked) measuresAge() bool { return c.Age && c.Below && c.Unit == "min
 
 // listed reports whether lists of checks have a row for this one.
 func (c *checked) listed() bool {
-	if c.countsLosses() && c.losses == "" {
+	if c.countsLosses() && c.loss.count == "" {
 		return false
 	}
 	return c.presence == lost || !c.reading.Excluded
@@ -249,7 +249,7 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 		state.Lost = c.presence == lost && !e.deviceIsDown(c.Rule)
 		if c.countsLosses() {
 			state.Value = model.Value{}
-			state.Detail = cmp.Or(state.Detail, c.losses)
+			state.Detail = cmp.Or(state.Detail, c.loss.count)
 		}
 		if c.memo.InUse && in.level > rule.OK {
 			state.InUse, _ = c.InUse(e.inputOf(in, c.Vars, c.Settings))

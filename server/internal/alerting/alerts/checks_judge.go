@@ -259,7 +259,7 @@ func (e *engine) periodic(in *instance) bool {
 		if e.within(c.judged, lossesEvery) {
 			return false
 		}
-		return c.losses != "" || in.Active() || e.Checks.Learned.Lapsed(c.part.Device) != nil
+		return c.loss.count != "" || in.Active() || e.Checks.Learned.Lapsed(c.part.Device) != nil
 	default:
 		return c.Due(time.Duration(e.now - c.judged))
 	}

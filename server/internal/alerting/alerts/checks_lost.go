@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -144,23 +145,47 @@ func (e *engine) losses(in *instance) []checks.State {
 	return all
 }
 
-// lossText counts the parts, and names their checks. It does not name the parts, since a reader of the
-// device's alerts may not be allowed to see them.
-func lossText(losses []checks.State) string {
-	parts, names := map[model.Address]bool{}, map[string]bool{}
+// loss is what a device has lost, in words.
+type loss struct {
+	count   string     // names no part, so that all who see the device may read it
+	message string     // of the alert
+	named   model.Path // the part in the message, or the root
+}
+
+// lossOf names a single part, with which the alert is then hidden. It only counts several: naming them
+// would hide the loss of all from a user who may not see one.
+func lossOf(losses []checks.State) (l loss) {
+	parts, names := map[model.Address]string{}, map[string]bool{}
 	for _, state := range losses {
-		part := model.Address{Path: state.Path}
 		if state.Path == state.Rule.Device {
-			part.Name = state.Rule.Variable
+			parts[model.Address{Path: state.Path, Name: state.Rule.Variable}] = "value " + state.Rule.Variable
+		} else {
+			parts[model.Address{Path: state.Path}] = "part " + cmp.Or(state.Label, state.Path.Base())
 		}
-		parts[part] = true
 		names[state.Rule.Name] = true
 	}
-	subject := "1 watched part is"
+	gone := "gone or unreadable (" + strings.Join(slices.Sorted(maps.Keys(names)), ", ") + ")"
+
 	if len(parts) > 1 {
-		subject = fmt.Sprint(len(parts), " watched parts are")
+		l.count = fmt.Sprint(len(parts), " watched parts are ", gone)
+		l.message = l.count
+		return l
 	}
-	return fmt.Sprintf("%s gone or unreadable (%s)", subject, strings.Join(slices.Sorted(maps.Keys(names)), ", "))
+	for part, name := range parts {
+		l = loss{count: "1 watched part is " + gone, message: "the watched " + name + " is " + gone}
+		if part.Name == "" {
+			l.named = part.Path
+		}
+	}
+	return l
+}
+
+// hide hides a device's alert with the part that it now names, in place of one that it named before.
+func (l loss) hide(r *lifecycle.Record, device model.Path) {
+	r.Named = slices.DeleteFunc(slices.Clone(r.Named), device.Contains)
+	if !l.named.IsRoot() {
+		r.Named = append(r.Named, l.named)
+	}
 }
 
 // judgeLosses evaluates the check PartLost of a device.
@@ -171,13 +196,13 @@ func (e *engine) judgeLosses(in *instance) (lifecycle.Verdict, string) {
 	}
 
 	losses := e.losses(in)
-	c.losses = ""
+	c.loss = loss{}
 	c.reading.Excluded = len(losses) == 0
 	if len(losses) == 0 {
 		return lifecycle.Clear, ""
 	}
 
-	c.losses = lossText(losses)
+	c.loss = lossOf(losses)
 	in.level = c.Level(&rule.Reading{Measure: rule.None, State: rule.Warning}, rule.OK)
 	e.refreshMessage(in)
 	if in.Active() {
@@ -202,7 +227,7 @@ func (e *engine) tellLosses(in *instance, losses []checks.State) {
 		e.Checks.Learned.Change(part, func(m *checks.Memo) { m.Told = true })
 	}
 	if further {
-		in.Worsen(e.step(in, nil), in.check.losses)
+		in.Worsen(e.step(in, nil), in.check.loss.count)
 	}
 }
 

@@ -31,10 +31,11 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	message, measure, unit := in.def.message, r.Value, r.Unit
 	if k := in.check; k != nil {
 		message = template.OfCheck(k.Name, k.Message, variableNames, in.device)
-		measure = cmp.Or(k.losses, checks.Rounded(k.reading.Measure), r.Value)
+		measure = cmp.Or(k.loss.message, checks.Rounded(k.reading.Measure), r.Value)
 		unit = cmp.Or(k.Unit, unit)
 		if k.countsLosses() {
 			r.Value = "" // the state of the device says nothing about them
+			k.loss.hide(r, in.path)
 		}
 		r.Labels = map[string]string{labelCheck: k.Name}
 		r.Description = lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
@@ -132,6 +133,9 @@ func (e *engine) renderAgain(in *instance) {
 	if now.Message != r.Message {
 		r.Message = now.Message
 		r.Value = now.Value
+		if in.check != nil && in.check.countsLosses() {
+			r.Named = now.Named
+		}
 		e.touch(in)
 	}
 }
