@@ -221,6 +221,17 @@ func TestOnCallUsersShareNoQueue(t *testing.T) {
 	})
 }
 
+func TestOnCallUserGetsTimesInTheirOwnZone(t *testing.T) {
+	needs.Time(t)
+	withRota(t, []string{"channel=/users/alice,/users/bob"}, func(n *alertNetwork, r *toldReceiver) {
+		n.set("berlin", "/channels/push:title", `{{.Alert.Since.Format "15 MST"}}`)
+		n.set("berlin", "/channels/push:timezone", "Europe/Berlin")
+		n.set("berlin", "/users/alice:timezone", "Asia/Tokyo")
+		n.raiseHot()
+		r.expect(n, 0, "alice 12 JST; bob 04 CET")
+	})
+}
+
 func TestOnCallOverrideFromAbove(t *testing.T) {
 	needs.Time(t)
 	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, r *toldReceiver) {

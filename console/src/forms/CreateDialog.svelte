@@ -8,6 +8,7 @@
   import { toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
+  import { zone } from '../state/zone.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Icon from '../ui/Icon.svelte';
   import Loaded from '../ui/Loaded.svelte';
@@ -61,7 +62,9 @@
   let typedName = $state(untrack(() => start.name));
   /** Safer than the defaults, which suit older programs. Only a kind that has such a setting gets it. */
   const recommended: Record<string, Draft> = { protect_commands: true };
-  let drafts = $state(untrack(() => ({ ...recommended, ...preset })));
+  /** A channel gives times as the user reads them here. */
+  const local = (): Record<string, Draft> => (place === '/channels' ? { timezone: zone.name } : {});
+  let drafts = $state(untrack(() => ({ ...recommended, ...local(), ...preset })));
 
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
   const folder = $derived(place || (kind?.folder ?? '/'));

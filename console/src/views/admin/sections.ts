@@ -5,7 +5,6 @@ import { within } from '../../format/paths';
 import { openDialog, toastFailure } from '../../state/overlays.svelte';
 import { route } from '../../state/route.svelte';
 import { session } from '../../state/session.svelte';
-import { zone } from '../../state/zone.svelte';
 import type { IconName } from '../../ui/icons';
 import { deviceForm } from '../devices/devices';
 
@@ -340,7 +339,7 @@ export function addMail(done?: (path: string) => void): void {
     noun: 'mail channel',
     site: session.tenant?.home ?? '/',
     folder: '/channels',
-    preset: { timezone: zone.name, personal: session.can('/users', 'administer') },
+    preset: { personal: session.can('/users', 'administer') },
     accepts: (kind) => kind.name === 'email',
     opens: () => route.with({}),
     done,

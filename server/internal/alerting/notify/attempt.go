@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -15,10 +16,12 @@ func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Tim
 	l.busy = nil
 	l.attempted = sent.Attempted
 	later, partly := l.leftOut(sent, refused)
+	lasting := lastingRefusals(refused, partly)
 	if partly {
 		refused = nil // the others have it, and those who were deferred get copies
 	}
 	l.note(answer, refused, now)
+	l.problem = cmp.Or(lasting, l.problem)
 	l.noteReach(refused, now)
 	switch {
 	case sent.key == "" && sent.covers == nil: // a refresh
@@ -32,8 +35,26 @@ func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Tim
 	q.store(l)
 }
 
+// lastingRefusals words the problem of an attempt that some recipients have refused for good, while
+// others have accepted or deferred it. It is empty for any other attempt.
+func lastingRefusals(refused *failure, partly bool) string {
+	switch {
+	case refused == nil || refused.Refused == "":
+		return ""
+	case refused.Partial:
+		return "accepted" + transport.NotDeliveredTo + refused.Refused
+	case partly:
+		return refused.Refused
+	}
+	return ""
+}
+
 // note updates the lane's health and pauses after an attempt.
 func (l *lane) note(answer string, refused *failure, now time.Time) {
+	if l.problem == "" {
+		l.failingSince = l.attempted
+	}
+
 	switch l.succeeded = refused == nil; {
 	case refused == nil:
 		l.failures, l.problem, l.owedAt = 0, "", time.Time{}

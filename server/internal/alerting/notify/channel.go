@@ -37,6 +37,7 @@ type channel struct {
 	medium       contact.Medium           // empty unless it is personal
 	onlyPersonal bool                     // it has no recipients of its own
 	addressOf    func(user string) string // empty if it cannot reach the user
+	zoneOf       func(user string) *time.Location
 }
 
 // newSharedChannel makes a channel for the recipients in its settings.
@@ -178,6 +179,7 @@ func (c *channel) outcome(ctx context.Context, answer string, err error) (string
 		refused = &failure{Text: err.Error(), Unreached: true}
 	}
 	refused.Text = c.mask(refused.Text)
+	refused.Refused = c.mask(refused.Refused)
 	if refused.Deferred != nil {
 		for recipient, reason := range *refused.Deferred {
 			(*refused.Deferred)[recipient] = c.mask(reason)

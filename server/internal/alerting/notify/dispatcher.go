@@ -168,6 +168,7 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Message, now time.Time) {
 	for _, o := range out {
 		d.addCurrent(o.Alerts)
+		d.restateReach(o.Alerts)
 		next := delivery{Notification: Notification{ID: o.ID, Event: o.Event, Sender: d.cfg.Name, Route: r.route.path, Alerts: o.Alerts, Summary: o.Summary}, Channel: o.Channel}
 		if o.Fallback != "" {
 			next.Fallback, next.FallbackAt = o.Fallback, now.Add(r.route.fallbackAfter)

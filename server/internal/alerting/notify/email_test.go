@@ -112,6 +112,10 @@ func TestMailThatIsRefused(t *testing.T) {
 			t.Errorf("got %#v, want %q, permanent %v", got, test.want, test.permanent)
 		}
 	}
+	_, mixed := mustChannel(t, KindEmail, append(secure, "to=busy@example.com, gone@example.com")...).attempt(t.Context(), n)
+	if mixed == nil || mixed.Partial || !strings.HasPrefix(mixed.Refused, "<gone@example.com> (SMTP 550") {
+		t.Errorf("a refusal beside a deferral: %#v", mixed)
+	}
 	answer, refused := mustChannel(t, KindEmail, append(secure, "to=gone@example.com, ops@example.com")...).attempt(t.Context(), n)
 	if refused != nil || !strings.Contains(answer, "not delivered to <gone@example.com> (SMTP 550") {
 		t.Fatalf("one bad recipient: %q, %v", answer, refused)

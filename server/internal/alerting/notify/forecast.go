@@ -73,7 +73,7 @@ func (f *Forecast) noteChannel(path string, l *lane) {
 		problem = "the channel is disabled or cannot be used"
 	case l.channel.onlyPersonal:
 		problem = detailOnlyPersonal
-	case l.problem != "":
+	case !l.reachesOwn():
 		problem = "the channel is failing"
 	}
 	f.refusing[laneKey{channel: path}] = problem

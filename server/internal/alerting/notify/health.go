@@ -1,12 +1,15 @@
 package notify
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"banyan/fault"
 	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
+	"banyan/server/internal/alerting/notify/transport"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
@@ -23,12 +26,86 @@ func (d *dispatcher) channelState(path string) (state, detail string) {
 		return stateDisabled, ""
 	}
 	if detail = l.trouble(); detail != "" && !fault.Planted(fault.FailingChannelLooksWell) {
+		if l.reachesSome() {
+			detail = message.ReachesSome + detail
+		}
 		return stateFailing, detail
 	}
 	if l.last.IsZero() {
 		return stateIdle, ""
 	}
 	return stateOK, ""
+}
+
+// trouble says why the channel cannot deliver to all of its recipients, or is empty.
+func (l *lane) trouble() string {
+	var all []string
+	if l.problem != "" {
+		all = append(all, l.describe(l.problem))
+	}
+	if l.nearlyFull() {
+		all = append(all, "the queue is nearly full")
+	}
+	for _, recipient := range slices.Sorted(maps.Keys(l.deferred)) {
+		if text := l.deferred[recipient].trouble(); text != "" {
+			all = append(all, text)
+		}
+	}
+	return clip(strings.Join(all, "; "), 1000)
+}
+
+func (l *lane) nearlyFull() bool {
+	return len(l.waiting) > maxQueued*9/10 || l.bytes > maxQueuedBytes*9/10
+}
+
+// reaches reports whether nothing is known against one recipient of a channel, or one user.
+func (l *lane) reaches(recipient string) bool {
+	own := l.deferred[recipient]
+	return own == nil || own.problem == ""
+}
+
+// reachesOwn reports whether a channel can deliver to at least one of the recipients in its settings.
+// It reads the problem's text, because that is all that older releases store.
+func (l *lane) reachesOwn() bool {
+	switch {
+	case l.channel == nil:
+		return false
+	case l.problem != "" && !strings.Contains(l.problem, transport.NotDeliveredTo):
+		return false
+	}
+	return len(l.channel.recipients) == 0 || slices.ContainsFunc(l.channel.recipients, l.reaches)
+}
+
+// delivers reports whether a channel works, apart from single recipients and users.
+func (l *lane) delivers() bool { return l.reachesOwn() && !l.nearlyFull() }
+
+// reachesSome reports whether a failing channel is known to deliver. A user's failure may be that of the
+// whole server, until the channel has delivered something else.
+func (l *lane) reachesSome() bool {
+	for _, own := range l.deferred {
+		deliveredSince := !l.last.IsZero() && !l.last.Before(own.failingSince)
+		if own.user != "" && own.problem != "" && !deliveredSince {
+			return false
+		}
+	}
+	return l.delivers()
+}
+
+// restateReach gives the alert about a channel that reached some recipients the channel's present
+// detail. The alert keeps its first message, although the channel may reach nobody by now.
+func (s *Service) restateReach(alerts []Alert) {
+	for i := range alerts {
+		a := &alerts[i]
+		what, _, partly := strings.Cut(a.Message, message.ReachesSome)
+		if !partly || !strings.HasSuffix(a.Definition, "/alerts/channel-failing") {
+			continue
+		}
+
+		path, _ := model.ParsePath(a.Path) // this node wrote it
+		if detail := s.cfg.Variable(path, "detail").Text(); detail != "" && a.Active {
+			a.Message = what + detail
+		}
+	}
 }
 
 // noteUsers finds the routes and heartbeats that name each channel, enabled or not.

@@ -1,12 +1,10 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -36,8 +34,8 @@ var heartbeatSchema = model.Schema{
 		secret(transport.SettingSecretURL, "Instead of url, for an address that is a credential."),
 		secret(transport.SettingHeaders, "Further headers, one Name: value a line."),
 		address(transport.SettingCA, "", "Certificates to trust instead of the system's, as PEM."),
-		text(settingChannel, "Channels that must be able to deliver, separated by commas."),
-		text(settingRoute, "Routes that must work, along with their channels, separated by commas."),
+		text(settingChannel, "Channels that must be able to deliver, separated by commas. Of the routes that use them, one must work."),
+		text(settingRoute, "Routes that must work, and reach somebody at each step, separated by commas."),
 		option(settingInterval, model.Duration(time.Minute), "The time between calls, 1s to 24h."),
 		option(settingTimeout, model.Duration(10*time.Second), "How long the node's checks and the call may each take, 100ms to 5m."),
 		option(settingEnabled, model.Bool(true), "If false, no calls are made."),
@@ -193,15 +191,14 @@ func (s *Service) beat(ctx context.Context, c *tree.Context) error {
 	if err != nil {
 		return err
 	}
-	named, err := s.checkAlarmPath(ctx, h)
+	needed, err := s.checkAlarmPath(ctx, h)
+	if err == nil {
+		err = needed.probe(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("stopped: %w", err)
 	}
-	for path, ch := range named { // a channel with nothing to send has not noticed an outage
-		if refused := ch.probe(ctx); refused != nil {
-			return fmt.Errorf("stopped: %s cannot reach its receiver: %w", path, refused)
-		}
-	}
+
 	ctx, cancel := h.limits.bound(ctx)
 	defer cancel()
 	body := marshal(map[string]any{"event": "heartbeat", "sender": s.cfg.Name, "time": s.cfg.Now().UTC()})
@@ -213,14 +210,14 @@ func (s *Service) beat(ctx context.Context, c *tree.Context) error {
 }
 
 // checkAlarmPath passes through the alert engine, the dispatcher's loop and a commit of the queue.
-// It returns the channels that the heartbeat depends on, if none is known to fail.
-func (s *Service) checkAlarmPath(ctx context.Context, h *heartbeat) (map[string]*channel, error) {
+// It returns the receivers that the heartbeat depends on, if none is known to fail.
+func (s *Service) checkAlarmPath(ctx context.Context, h *heartbeat) (receivers, error) {
 	ctx, cancel := h.limits.bound(ctx)
 	defer cancel()
 	if err := s.cfg.Pulse(ctx); err != nil {
 		return nil, fmt.Errorf("the node cannot store alerts: %w", err)
 	}
-	named := map[string]*channel{}
+	var needed receivers
 	var problem error
 	err := s.inLoop(ctx, func(d *dispatcher) {
 		if d.saveAt.IsZero() {
@@ -231,35 +228,10 @@ func (s *Service) checkAlarmPath(ctx context.Context, h *heartbeat) (map[string]
 			problem = errors.New("the node cannot commit")
 			return
 		}
-		var paths []string
-		paths, problem = s.channelsOfRoutes(h.routes)
-		for _, path := range slices.Concat(h.channels, paths) {
-			if state, detail := d.channelState(path); state == stateOK || state == stateIdle {
-				named[path] = d.queue.lanes[path].channel
-			} else if problem == nil {
-				problem = fmt.Errorf("%s cannot deliver: %s", path, cmp.Or(detail, state))
-			}
-		}
+		needed, problem = d.receiversOf(h, s.cfg.Now())
 	})
 	if err != nil {
 		return nil, fmt.Errorf("the node does not process notifications: %w", err)
 	}
-	return named, problem
-}
-
-// channelsOfRoutes fails if one of the routes is missing, disabled or failing.
-func (s *Service) channelsOfRoutes(routes []string) (channels []string, err error) {
-	for _, text := range routes {
-		path, _ := model.ParsePath(text) // the root if it is none
-		r, there := s.cfg.Tree.Lookup(path)
-		if !there || r.Schema.Kind != KindRoute {
-			return nil, fmt.Errorf("there is no route %s", text)
-		}
-		state, _ := s.cfg.Tree.Read(model.Address{Path: path, Name: "state"})
-		if word := state.Sample.Value.Text(); word != stateOK && word != stateOffDuty {
-			return nil, fmt.Errorf("the route %s is %s", text, cmp.Or(word, "starting"))
-		}
-		channels = append(channels, controller.SplitList(r.SettingNamed(settingChannel).Text())...)
-	}
-	return channels, nil
+	return needed, problem
 }

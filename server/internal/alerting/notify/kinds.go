@@ -90,12 +90,15 @@ func secret(name, description string) model.Setting {
 	return s
 }
 
-var wordingSettings = []model.Setting{
-	text(message.SettingTitle, "Go template of the title or subject, like {{.Severity}}: {{.Alert.Message}}. Empty uses the default."),
-	text(message.SettingText, "Go template of the plain text. Empty lists the alerts."),
-	option(message.SettingTimezone, model.String("UTC"), "The time zone of the times in messages, like Europe/Berlin. Local is the node's."),
-	text(settingRateLimit, "The most messages in a period, like 10/1m. What it holds back is sent as one digest. Empty is no limit."),
-	personalSetting,
+// wordingSettings takes the default time zone. That of a webhook is UTC, since a program may read it.
+func wordingSettings(zone string) []model.Setting {
+	return []model.Setting{
+		text(message.SettingTitle, "Go template of the title or subject, like {{.Severity}}: {{.Alert.Message}}. Empty uses the default."),
+		text(message.SettingText, "Go template of the plain text. Empty lists the alerts."),
+		option(message.SettingTimezone, model.String(zone), "The time zone of the times in messages, like Europe/Berlin. Local is the node's."),
+		text(settingRateLimit, "The most messages in a period, like 10/1m. What it holds back is sent as one digest. Empty is no limit."),
+		personalSetting,
+	}
 }
 
 func channelSchema(kind, description string, form model.Form, own ...model.Setting) model.Schema {
@@ -110,7 +113,7 @@ func channelSchema(kind, description string, form model.Form, own ...model.Setti
 		}),
 		Variables: []model.Variable{
 			{Name: "state", Type: model.TypeString, Description: "idle (nothing sent since the start), ok, failing or disabled."},
-			{Name: "detail", Type: model.TypeString, Description: "Why it is failing."},
+			{Name: "detail", Type: model.TypeString, Description: "Why it is failing, and whether it still reaches some recipients."},
 			{Name: "queued", Type: model.TypeInt64, Description: "Notifications that are waiting."},
 			{Name: "delivered", Type: model.TypeInt64, Description: "Notifications delivered since the node started."},
 			{Name: "failed", Type: model.TypeInt64, Description: "Notifications given up since the node started."},
@@ -165,7 +168,7 @@ var webhookSchema = channelSchema(KindWebhook, "A channel that posts notificatio
 		secret(transport.SettingHeaders, "Further headers, one Name: value a line."),
 		address(transport.SettingTemplate, "", "Go template of the whole body, instead of the preset's. Values are escaped for content_type."),
 		address(transport.SettingContentType, transport.MediaJSON, "The media type of template."),
-	}, wordingSettings)...)
+	}, wordingSettings("UTC"))...)
 
 var emailSchema = channelSchema(KindEmail, "A channel that sends notifications as mail through an SMTP server.", emailForm,
 	slices.Concat([]model.Setting{
@@ -180,7 +183,7 @@ var emailSchema = channelSchema(KindEmail, "A channel that sends notifications a
 		secret(transport.SettingOAuthSecret, "The client secret for OAuth 2."),
 		secret(transport.SettingOAuthRefresh, "The refresh token, as for Gmail. Empty uses client credentials, as for Microsoft 365."),
 		address(transport.SettingOAuthScope, "", "The scope of client credentials. Empty is https://outlook.office365.com/.default."),
-	}, wordingSettings)...)
+	}, wordingSettings("Local"))...)
 
 var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as XMPP (Jabber) messages to users and rooms.", xmppForm,
 	slices.Concat([]model.Setting{
@@ -190,7 +193,7 @@ var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as 
 		address(transport.SettingRooms, "", "Up to 100 group chats, like control@conference.example.com, separated by commas."),
 		address(transport.SettingServer, "", "HOST or HOST:PORT. Empty finds the server by the account's domain."),
 		address(transport.SettingTLS, transport.TLSStartTLS, "starttls (required, not opportunistic) or tls (from the first byte)."),
-	}, wordingSettings)...)
+	}, wordingSettings("Local"))...)
 
 var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts alerts to Prometheus Alertmanager.", alertmanagerForm,
 	address(transport.SettingURL, "", "Alertmanager's address, like http://alertmanager.example.com:9093."),

@@ -3,7 +3,6 @@ package notify
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -44,7 +43,8 @@ type lane struct {
 	refreshes []*delivery
 	refreshAt time.Time
 
-	problem           string // of the latest attempt
+	problem           string    // of the latest attempt
+	failingSince      time.Time // while it has a problem: when the first such attempt began, if that is known
 	delivered, failed int64
 	last              time.Time
 	stored            string // its record, as last written
@@ -144,23 +144,6 @@ func (l *lane) limitEnd() time.Time {
 		return l.sent[len(l.sent)-limit.count].Add(limit.period)
 	}
 	return time.Time{}
-}
-
-// trouble says why the channel cannot deliver to all of its recipients, or is empty.
-func (l *lane) trouble() string {
-	var all []string
-	if l.problem != "" {
-		all = append(all, l.describe(l.problem))
-	}
-	if len(l.waiting) > maxQueued*9/10 || l.bytes > maxQueuedBytes*9/10 {
-		all = append(all, "the queue is nearly full")
-	}
-	for _, recipient := range slices.Sorted(maps.Keys(l.deferred)) {
-		if text := l.deferred[recipient].trouble(); text != "" {
-			all = append(all, text)
-		}
-	}
-	return clip(strings.Join(all, "; "), 1000)
 }
 
 // retryNow ends the pauses of a channel that may have been repaired. With nothing left to retry,

@@ -107,6 +107,7 @@ func (l *lane) followUser() {
 		l.channel, l.unusable = nil, "the user is disabled or removed, or has no address for this channel"
 	case source != l.source || address != l.address:
 		l.channel = source.to(address)
+		l.channel.wording.ReaderZone = func() *time.Location { return source.zoneOf(l.user) }
 	}
 	if corrected := l.address != "" && address != l.address; corrected {
 		l.notBefore, l.owedAt = time.Time{}, time.Time{}

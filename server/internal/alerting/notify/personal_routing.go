@@ -16,6 +16,11 @@ import (
 
 func mayNotView(user string) string { return user + " may not view the alert" }
 
+func isRota(target string) bool {
+	path, _ := model.ParsePath(target) // the root if it is none
+	return path.Parent() == oncall.Folder
+}
+
 // recipient returns whom a target of a route stands for. The route may be nil if it was removed.
 func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time) paging.Recipient {
 	to := paging.Recipient{Target: target}
@@ -124,7 +129,7 @@ func (d *dispatcher) sendToUser(next delivery, to paging.Recipient, now time.Tim
 
 	own.ID = derivedID(own.ID, to.User)
 	own.Recipient = userMark + to.User
-	if path, _ := model.ParsePath(to.Target); path.Parent() == oncall.Folder {
+	if isRota(to.Target) {
 		own.Rota = to.Target
 	}
 	for _, own.Channel = range channels {

@@ -232,16 +232,11 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	if route := r.route; !slices.ContainsFunc(route.Channels, enabled) && !enabled(route.Fallback) {
 		return stateFailing, "its channels are disabled", alerts
 	}
-	covered := d.coverageOf(r, now)
-	if covered.problem != "" && !r.selectsAnAlert() {
-		return stateFailing, covered.problem, alerts
-	}
-	labels := d.labelCoverageOf(r, now)
-	if labels.problem != "" {
-		return stateFailing, labels.problem, alerts
+	if problem := d.matchProblem(r, now); problem != "" {
+		return stateFailing, problem, alerts
 	}
 
-	detail = strings.Trim(covered.warning+"; "+labels.warning, "; ")
+	detail = strings.Trim(d.coverageOf(r, now).warning+"; "+d.labelCoverageOf(r, now).warning, "; ")
 	if outlived {
 		detail = detailOutlived
 	}
@@ -249,6 +244,14 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 		return stateOffDuty, detail, alerts
 	}
 	return stateOK, detail, alerts
+}
+
+// matchProblem says why a route can match no alert, or is empty.
+func (d *dispatcher) matchProblem(r *routed, now time.Time) string {
+	if problem := d.coverageOf(r, now).problem; problem != "" && !r.selectsAnAlert() {
+		return problem
+	}
+	return d.labelCoverageOf(r, now).problem
 }
 
 // publishValues publishes the values that have changed. They are in the order of the schema.

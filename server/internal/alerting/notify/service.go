@@ -141,6 +141,7 @@ func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, err
 	if err == nil {
 		ch.wording.OwnConsole = s.ConsoleURL
 		ch.addressOf = func(user string) string { return s.cfg.OnCall.Address(user, ch.medium) }
+		ch.zoneOf = s.cfg.OnCall.Zone
 	}
 	if path := c.Path; err == nil && s.inTenant(path) {
 		ch.allowed = func() *egress.List { return isolation.Egress(s.cfg.Tree, path) }

@@ -91,6 +91,9 @@ func (s *Service) Address(name string, medium contact.Medium) string {
 	return s.usableCard(name).Addresses[medium]
 }
 
+// Zone returns the time zone that a user has chosen, or nil.
+func (s *Service) Zone(name string) *time.Location { return s.usableCard(name).Zone() }
+
 // Resting reports whether a user is in their quiet hours, and on call for no rota of this node.
 func (s *Service) Resting(name string, at time.Time) bool {
 	return s.usableCard(name).Quiet(at) && !slices.ContainsFunc(s.ownRotas(), func(c tree.Context) bool {

@@ -36,6 +36,7 @@ const (
 
 	PatternsMatchPlainNames
 	CursorLog
+	LocalTimesInMessages
 )
 
 var (
@@ -165,5 +166,9 @@ var table = []Row{
 	CursorLog: {
 		Release: v060, Effect: NeedsAllMembers,
 		Sentence: "Remote write and history sinks [write little to disk](reference/performance.md#disk-writes-with-options) to store their positions.",
+	},
+	LocalTimesInMessages: {
+		Release: v060, Effect: KeptByContext, Kinds: []string{"email", "xmpp"}, Settings: []string{"timezone"}, Old: model.String("UTC"),
+		Sentence: "A mail or XMPP channel gives times in UTC, instead of [the node's time zone](reference/notifications.md#times).",
 	},
 }

@@ -51,13 +51,11 @@ func compactSections(n *Notification) []section {
 	all := sections(n)
 	for i := range all {
 		s := &all[i]
-		var alerts []*Alert
 		states := map[*Alert]string{}
 		for _, c := range s.Cards {
-			alerts = append(alerts, c.alert)
 			states[c.alert] = c.State
 		}
-		for _, a := range variedFirst(alerts) {
+		for _, a := range variedFirst(s.alerts()) {
 			s.Lines = append(s.Lines, line{Text: states[a] + ": " + OneLine(subject(a))})
 		}
 		s.Cards = nil

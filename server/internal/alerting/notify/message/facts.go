@@ -24,6 +24,14 @@ type section struct {
 // Len is the number of its entries.
 func (s section) Len() int { return len(s.Cards) + len(s.Lines) + s.folded }
 
+// alerts returns those of its cards.
+func (s section) alerts() (all []*Alert) {
+	for _, c := range s.Cards {
+		all = append(all, c.alert)
+	}
+	return all
+}
+
 // card is what the text and the HTML say about one alert. All of it is single lines of plain text.
 type card struct {
 	State, Message, Link string
@@ -243,22 +251,14 @@ func defaultTitle(n *Notification) string {
 	if n.Summary != nil {
 		return summaryTitle(n)
 	}
+	if n.Event == EventDigest {
+		return digestTitle(n)
+	}
 
-	a := n.Alert()
-	tag, summary := n.Event, ""
-	switch {
-	case n.Event == EventDigest:
-		var counts []string
-		for i, s := range sections(n) {
-			if len(s.Cards) > 0 {
-				counts = append(counts, fmt.Sprint(len(s.Cards), []string{" active", " ended", " came and went"}[i]))
-			}
-		}
-		if summary = strings.Join(counts, ", "); n.Urgent() {
-			tag = a.Severity
-		}
-	case n.More() > 0:
-		summary = fmt.Sprint(len(n.Alerts), " alerts")
+	a := worstOf(sections(n)[0].alerts())
+	tag, count := n.Event, ""
+	if n.More() > 0 {
+		count = fmt.Sprint(len(n.Alerts), " alerts")
 	}
 	switch {
 	case a.Flapping && (n.Event == EventRaised || n.Event == EventReminder):
@@ -268,7 +268,23 @@ func defaultTitle(n *Notification) string {
 	case n.Event == EventKnown:
 		tag = "still active"
 	}
-	return tagged(tag, joined(": ", summary, subject(&a)))
+	return tagged(tag, joined(": ", count, subject(a)))
+}
+
+// digestTitle begins with the worst that is still open. If nothing is, it begins with the counts.
+func digestTitle(n *Notification) string {
+	all := sections(n)
+	var counts []string
+	for i, s := range all {
+		if len(s.Cards) > 0 {
+			counts = append(counts, fmt.Sprint(len(s.Cards), []string{" active", " ended", " came and went"}[i]))
+		}
+	}
+
+	if open := all[sectionActive].alerts(); len(open) > 0 {
+		return tagged(tagOf(open), subject(worstOf(open))+"; "+strings.Join(counts, ", "))
+	}
+	return tagged(EventDigest, strings.Join(counts, ", ")+": "+subject(&n.Alerts[0]))
 }
 
 func tagged(tag, title string) string { return "[" + strings.ToUpper(tag) + "] " + title }

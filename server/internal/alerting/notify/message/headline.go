@@ -1,7 +1,6 @@
 package message
 
 import (
-	"path"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,12 +9,14 @@ import (
 	"banyan/server/internal/alerting/alerts/builtin"
 )
 
+// ReachesSome begins the detail of a failing channel that still delivers to some of its recipients.
+const ReachesSome = "it reaches only some recipients: "
+
 // headline splits an alert's message into what is wrong and why. Only the messages of built-in
 // definitions have a cause: an error text of any length, which does not belong in a title.
 func headline(a *Alert) (what, cause string) {
-	folder, name := path.Split(a.Definition)
-	lead := builtin.CauseLead(name)
-	if lead == "" || path.Base(folder) != "alerts" {
+	lead := builtin.CauseLead(a.builtinName())
+	if lead == "" {
 		return a.Message, ""
 	}
 
@@ -23,6 +24,9 @@ func headline(a *Alert) (what, cause string) {
 	_, cause, found := strings.Cut(afterLabel, lead)
 	if !found { // a user has changed the message
 		return a.Message, ""
+	}
+	if refusals, partly := strings.CutPrefix(cause, ReachesSome); partly {
+		return strings.TrimSuffix(a.Message, lead+cause) + " reaches only some recipients", refusals
 	}
 	return strings.TrimSuffix(a.Message, ": "+cause), cause
 }

@@ -23,6 +23,7 @@ func TestTitleNamesEachThingOnce(t *testing.T) {
 		{"disk-full", "", "the disk of hq is full", "the disk of hq is full"},
 		{"backup-failed", "", "the backup of hq failed: open /mnt: no such folder", "the backup of hq failed"},
 		{"channel-failing", "mail", "the channel /channels/mail cannot deliver notifications: SMTP 550: no", "hq: the channel /channels/mail cannot deliver notifications"},
+		{"channel-failing", "mail", "the channel /channels/mail cannot deliver notifications: " + ReachesSome + "ben: no", "hq: the channel /channels/mail reaches only some recipients"},
 		{"device-down", "Rack (a): sw", "Rack (a): sw is down (failed): wrong: very", "hq: Rack (a): sw is down (failed)"},
 		{"device-down", "sw", "call Ann: sw is dead", "hq: call Ann: sw is dead"},
 		{"events-lost", "", "events were dropped before they reached hq: 5 in total", "events were dropped before they reached hq: 5 in total"},

@@ -209,19 +209,22 @@ func (r Return) story(zone *time.Location) string {
 	return fmt.Sprintf("%s went down %d times since %s, and has stayed %s since %s.", name, r.Drops, since, state, ended)
 }
 
-// summaryTitle says what is back, and then the worst that is still active or that came and went.
+// summaryTitle begins with the worst that is still open, because a phone shows little more. What is back
+// follows, and then what came and went.
 func summaryTitle(n *Notification) string {
 	back := n.Summary.Back
+	fresh, known, missed := inSection(n, summaryNew), inSection(n, summaryKnown), inSection(n, summaryMissed)
+	open := slices.Concat(fresh, known)
+
 	tag := "summary"
 	switch {
-	case n.Urgent():
-		tag = n.Alert().Severity
+	case len(open) > 0:
+		tag = tagOf(open)
 	case len(back) > 0 && !slices.ContainsFunc(back, func(r Return) bool { return r.Down }):
 		tag = "recovered"
 	}
 
-	fresh, known, missed := inSection(n, summaryNew), inSection(n, summaryKnown), inSection(n, summaryMissed)
-	if len(back) == 1 && back[0].Down { // the title begins with that
+	if len(back) == 1 && back[0].Down { // whatIsBack says that
 		itself := func(a *Alert) bool { return a.Occurrences > 1 && cmp.Or(a.Label, path.Base(a.Path)) == back[0].Name }
 		fresh = slices.DeleteFunc(fresh, itself)
 		known = slices.DeleteFunc(known, itself)
@@ -232,17 +235,26 @@ func summaryTitle(n *Notification) string {
 
 	lead := whatIsBack(back)
 	if settled := slices.DeleteFunc(newsIn(n), func(a *Alert) bool { return !a.Settled }); lead == "" && len(settled) > 0 {
-		state := "active"
-		if IsEnd(settled[0].Event) {
-			state = settled[0].Event
+		named, state := worstOf(settled), "active"
+		if IsEnd(named.Event) {
+			state = named.Event
 		}
 		lead = firstOf(settled, "stopped flapping, and "+state)
-		known = slices.DeleteFunc(known, func(a *Alert) bool { return a == settled[0] })
+		known = slices.DeleteFunc(known, func(a *Alert) bool { return a == named })
 	}
 	if lead == "" && len(fresh)+len(missed) == 0 { // the title must have some news
 		lead = cmp.Or(firstOf(inSection(n, summaryEnded), "ended"), firstOf(inSection(n, summaryRestarted), "restarted"))
 	}
-	return tagged(tag, joined("; ", lead, firstOf(fresh, "new"), firstOf(known, "still active"), firstOf(missed, "came and went")))
+
+	news, rest := firstOf(fresh, "new"), firstOf(known, "still active")
+	parts := []string{lead, news, rest} // nothing is open, or the lead is about the worst
+	switch worst := worstOf(open); {
+	case slices.Contains(fresh, worst):
+		parts = []string{news, rest, lead}
+	case slices.Contains(known, worst):
+		parts = []string{rest, news, lead}
+	}
+	return tagged(tag, joined("; ", append(parts, firstOf(missed, "came and went"))...))
 }
 
 func inSection(n *Notification, wanted int) []*Alert {
@@ -256,7 +268,7 @@ func firstOf(alerts []*Alert, what string) string {
 	case 1:
 		return what + ": " + subject(alerts[0])
 	}
-	return fmt.Sprintf("%s: %s (+%d)", what, subject(alerts[0]), len(alerts)-1)
+	return fmt.Sprintf("%s: %s (+%d)", what, subject(worstOf(alerts)), len(alerts)-1)
 }
 
 func whatIsBack(back []Return) string {

@@ -31,6 +31,8 @@ const (
 type Wording struct {
 	// OwnConsole returns the address for links if the channel sets none. It may be nil.
 	OwnConsole func() string
+	// ReaderZone returns the time zone that the only reader has chosen, or nil. It may be nil.
+	ReaderZone func() *time.Location
 
 	title, text *template.Template // nil for the default
 	zone        *time.Location
@@ -107,7 +109,11 @@ func (w Wording) RenderOrDefault(n *Notification) *Notification {
 // linked returns a copy of n with links. A link names the alert and grants nothing.
 func (w Wording) linked(n *Notification) *Notification {
 	linked, console := *n, w.console
-	if linked.zone = w.zone; console == "" && w.OwnConsole != nil {
+	linked.zone = w.zone
+	if w.ReaderZone != nil {
+		linked.zone = cmp.Or(w.ReaderZone(), w.zone)
+	}
+	if console == "" && w.OwnConsole != nil {
 		console = w.OwnConsole()
 	}
 	if console == "" || console == noConsole {

@@ -58,7 +58,7 @@ func TestWordingOfEachEvent(t *testing.T) {
 		EventUnknown:      "State: unknown, and active when last seen: the device does not respond",
 		EventWithdrawn:    "not known to have cleared: the definition was removed",
 		EventKnown:        "[STILL ACTIVE]",
-		EventDigest:       "[CRITICAL] 1 active, 1 ended, 1 came and went: Berlin plant / Oven 3: too hot",
+		EventDigest:       "[CRITICAL] Berlin plant / Oven 3: too hot; 1 active, 1 ended, 1 came and went",
 	} {
 		n := worded(t, example(event), "")
 		all := n.Title + n.Text + HTML(n)
@@ -81,7 +81,7 @@ func TestDigestHasEachAlertOnceInItsLatestState(t *testing.T) {
 	for i := range n.Alerts {
 		n.Alerts[i].Key = "oven"
 	}
-	if n = worded(t, n, ""); !strings.HasPrefix(n.Title, "[CRITICAL] 1 active: ") || !strings.Contains(n.Text, "Occurrences: 3") || strings.Contains(n.Text, "resolved") {
+	if n = worded(t, n, ""); n.Title != "[CRITICAL] Berlin plant / Oven 3: too hot; 1 active" || !strings.Contains(n.Text, "Occurrences: 3") || strings.Contains(n.Text, "resolved") {
 		t.Errorf("%s\n%s", n.Title, n.Text)
 	}
 }

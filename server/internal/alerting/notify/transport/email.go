@@ -282,7 +282,7 @@ func transfer(client *smtp.Client, m *mail.Msg, only []string) (string, error) {
 	}
 	switch {
 	case len(deferred) > 0:
-		return "", &Failure{Text: smtpFailure(reason).Error(), Partial: accepted > 0, Deferred: &deferred}
+		return "", &Failure{Text: smtpFailure(reason).Error(), Partial: accepted > 0, Deferred: &deferred, Refused: strings.Join(refused, ", ")}
 	case accepted == 0:
 		return "", reason
 	case len(refused) > 0:

@@ -73,6 +73,8 @@ type Failure struct {
 	Unreached  bool          // the receiver gave no answer at all
 	// Deferred has the reason for each recipient who may get it later, if all others are done with.
 	Deferred *map[string]string
+	// Refused names, with the reasons, those of the others who were refused for good.
+	Refused string
 }
 
 func (f *Failure) Error() string { return f.Text }

@@ -96,6 +96,8 @@ func (t *twilio) Send(ctx context.Context, n *message.Notification) (string, err
 	}
 	switch {
 	case len(deferred) > 0:
+		later.Partial = accepted != ""
+		later.Refused = strings.Join(refused, ", ")
 		return "", later
 	case accepted == "":
 		return "", &Failure{Text: strings.Join(refused, ", "), Permanent: true}

@@ -191,7 +191,10 @@ func (c *chat) deliver(talk *conversation, text string, only []string) error {
 	case len(talk.refusals) == 0:
 		return nil
 	}
-	refused := &Failure{Text: strings.Join(talk.refusals, "; "), Permanent: len(talk.deferred) == 0, Partial: len(talk.refusals) < len(to)+len(rooms)}
+	refused := &Failure{
+		Text: strings.Join(talk.refusals, "; "), Refused: strings.Join(talk.lasting, "; "),
+		Permanent: len(talk.deferred) == 0, Partial: len(talk.refusals) < len(to)+len(rooms),
+	}
 	deferred := map[string]string{}
 	for _, jid := range slices.Concat(to, rooms) {
 		if condition := talk.deferred[strings.ToLower(jid)]; condition != "" {
@@ -211,6 +214,7 @@ type conversation struct {
 	err      error
 	broken   bool // receiving failed
 	refusals []string
+	lasting  []string          // those that will not pass
 	deferred map[string]string // those that may pass, by bare address in lower case
 }
 
@@ -282,11 +286,14 @@ func (t *conversation) post(room, nick, text string) {
 }
 
 func (t *conversation) refuse(jid, condition string) {
-	t.refusals = append(t.refusals, fmt.Sprintf("%s: %s", jid, condition))
+	refusal := fmt.Sprintf("%s: %s", jid, condition)
+	t.refusals = append(t.refusals, refusal)
 	switch condition {
 	case "resource-constraint", "internal-server-error", "remote-server-timeout", "remote-server-not-found", "recipient-unavailable":
 		bare, _, _ := strings.Cut(strings.ToLower(jid), "/")
 		t.deferred[bare] = condition
+	default:
+		t.lasting = append(t.lasting, refusal)
 	}
 }
 

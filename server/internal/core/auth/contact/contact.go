@@ -83,7 +83,7 @@ func Settings() (all []model.Setting) {
 		Description: "When notifications wait unless the user is on call, like 22:00-07:00; sat,sun. Empty is never.",
 	}, model.Setting{
 		Name: SettingTimezone, Type: model.TypeString, Default: model.String("UTC"), Right: model.RightAdminister,
-		Description: "The time zone of quiet_hours, like Europe/Berlin.",
+		Description: "The time zone of quiet_hours and of the times in the user's messages, like Europe/Berlin. With UTC, messages have the channel's.",
 	})
 }
 
@@ -126,3 +126,11 @@ func Parse(get func(setting string) string) (*Card, error) {
 
 // Quiet reports whether a time is in the user's quiet hours.
 func (c *Card) Quiet(at time.Time) bool { return len(c.quiet) > 0 && c.quiet.Covers(at.In(c.zone)) }
+
+// Zone returns the user's time zone, or nil if they have left the default.
+func (c *Card) Zone() *time.Location {
+	if c.zone == time.UTC {
+		return nil
+	}
+	return c.zone
+}
