@@ -6051,6 +6051,13 @@ paths:
           schema:
             description: Only devices, each with a summary. Words also match IP and MAC addresses, serial numbers, models and host names.
             type: boolean
+        - description: "With devices: also the devices that report to MQTT brokers, one by one. They are listed with the kind mqtt.device."
+          explode: false
+          in: query
+          name: mqtt
+          schema:
+            description: "With devices: also the devices that report to MQTT brokers, one by one. They are listed with the kind mqtt.device."
+            type: boolean
         - description: next of the previous page.
           explode: false
           in: query

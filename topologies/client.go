@@ -35,6 +35,7 @@ type Client struct {
 	Node    apiv1connect.NodeServiceClient
 	History apiv1connect.HistoryServiceClient
 	Queries apiv1connect.QueryServiceClient
+	Catalog apiv1connect.CatalogServiceClient
 
 	Incidents apiv1connect.IncidentServiceClient
 
@@ -65,6 +66,7 @@ func newClient(name, address string, ca []byte, dial dialer) (*Client, error) {
 	c.Node = apiv1connect.NewNodeServiceClient(c.http, c.url, limit)
 	c.History = apiv1connect.NewHistoryServiceClient(c.http, c.url, limit)
 	c.Queries = apiv1connect.NewQueryServiceClient(c.http, c.url, limit)
+	c.Catalog = apiv1connect.NewCatalogServiceClient(c.http, c.url, limit)
 	c.Incidents = apiv1connect.NewIncidentServiceClient(c.http, c.url, limit)
 	return c, nil
 }

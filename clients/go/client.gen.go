@@ -4153,6 +4153,9 @@ type FindContextsParams struct {
 	// Devices Only devices, each with a summary. Words also match IP and MAC addresses, serial numbers, models and host names.
 	Devices *bool `form:"devices,omitempty" json:"devices,omitempty"`
 
+	// Mqtt With devices: also the devices that report to MQTT brokers, one by one. They are listed with the kind mqtt.device.
+	Mqtt *bool `form:"mqtt,omitempty" json:"mqtt,omitempty"`
+
 	// After next of the previous page.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
@@ -7780,6 +7783,18 @@ func NewFindContextsRequest(server string, params *FindContextsParams) (*http.Re
 		if params.Devices != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "devices", *params.Devices, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Mqtt != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "mqtt", *params.Mqtt, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

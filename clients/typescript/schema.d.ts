@@ -5316,6 +5316,8 @@ export interface operations {
                 tags?: string;
                 /** @description Only devices, each with a summary. Words also match IP and MAC addresses, serial numbers, models and host names. */
                 devices?: boolean;
+                /** @description With devices: also the devices that report to MQTT brokers, one by one. They are listed with the kind mqtt.device. */
+                mqtt?: boolean;
                 /** @description next of the previous page. */
                 after?: string;
                 /** @description The size of the page. */

@@ -40,20 +40,29 @@ func (m *member) recognize() firmware {
 		return nil
 	}
 
-	var found firmware
-	var device []string
-	if t, is := tasmotaOf(levels); is {
-		found, device = t, t.under("tele")
-		m.scope = keyOfTopic(strings.Join(device, "/") + "/" + t.leaf)
-	} else if s, is := firstShellyOf(levels); is {
-		found, device = s, levels[:2]
-	} else if s, is := shellyOf(levels); is {
-		found, device = s, strings.Split(s.prefix, "/")
-	} else {
+	found, device := firmwareOf(levels)
+	if found == nil {
 		return nil
+	}
+	if t, is := found.(tasmota); is {
+		m.scope = keyOfTopic(strings.Join(device, "/") + "/" + t.leaf)
 	}
 	m.family = keyOfTopic(strings.Join(device, "/"))
 	return found
+}
+
+// firmwareOf returns the firmware that a topic's levels show and the levels of its device, or nil.
+func firmwareOf(levels []string) (firmware, []string) {
+	if t, is := tasmotaOf(levels); is {
+		return t, t.under("tele")
+	}
+	if s, is := firstShellyOf(levels); is {
+		return s, levels[:2]
+	}
+	if s, is := shellyOf(levels); is {
+		return s, strings.Split(s.prefix, "/")
+	}
+	return nil, nil
 }
 
 // isRequest reports whether a topic is sent to a device, and so does not show that the device is there.

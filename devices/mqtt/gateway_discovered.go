@@ -11,8 +11,7 @@ import (
 )
 
 const (
-	discoveredKind = Kind + ".discovered"
-	maxFields      = 256
+	maxFields = 256
 	// wholePayload describes the variable of a payload that is not a JSON object. A field's
 	// description is its JSON pointer, by which it is recognised after a restart.
 	wholePayload = "The payload."
@@ -58,7 +57,7 @@ type discovered struct {
 func (d *discovered) restore(stored *model.Schema) {
 	d.variables = []model.Variable{clientOnline}
 	d.index = map[string]int{}
-	if stored.Kind == discoveredKind {
+	if stored.Kind == KindDiscovered {
 		d.variables, d.bound = slices.Clone(stored.Variables), len(stored.Variables)
 		d.stored = stored.Variables
 	}
@@ -249,7 +248,7 @@ func (d *discovered) variableOf(f *jsonField) int {
 // bind gives the context its new variables. That drops its samples, so all must be published again.
 func (d *discovered) bind() outcome {
 	d.assignRights()
-	schema := &model.Schema{Kind: discoveredKind, Description: "An MQTT topic, with a variable for each field of its messages.", Variables: slices.Clone(d.variables)}
+	schema := &model.Schema{Kind: KindDiscovered, Description: "An MQTT topic, with a variable for each field of its messages.", Variables: slices.Clone(d.variables)}
 	result := leftOut
 	if _, err := d.rebind(schema); err == nil {
 		d.bound, result = len(d.variables), taken

@@ -83,7 +83,7 @@ func newRule(entry string, from Profiles) (*rule, error) {
 	if slices.ContainsFunc(r.layout.points, func(p *point) bool { return p.Name == online.Name }) {
 		online.Name = "connected" // no MQTT profile can have a point with this name
 	}
-	r.schema = p.Schema(&model.Schema{Kind: Kind + ".device", Description: "A client of the broker.", Variables: []model.Variable{online}})
+	r.schema = p.Schema(&model.Schema{Kind: KindProfiled, Description: "A client of the broker.", Variables: []model.Variable{online}})
 	points := slices.Clone(r.layout.points)
 	for i := range r.layout.tables {
 		points = append(points, r.layout.tables[i].columns...)

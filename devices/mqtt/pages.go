@@ -121,7 +121,7 @@ func (p *page) adopt(d *draft) {
 	byName := func(a, b model.Variable) int { return strings.Compare(a.Name, b.Name) }
 	sorted := func(list []model.Variable) []model.Variable { return slices.SortedFunc(slices.Values(list), byName) }
 	if p.schema == nil || !slices.Equal(sorted(p.schema.Variables), sorted(variables)) {
-		p.schema = &model.Schema{Kind: Kind + ".sparkplug", Description: "A Sparkplug B edge node, or a device of one, as its birth declared it.", Variables: variables}
+		p.schema = &model.Schema{Kind: KindSparkplug, Description: "A Sparkplug B edge node, or a device of one, as its birth declared it.", Variables: variables}
 		p.last = nil
 	}
 	index := make(map[string]int, len(variables))

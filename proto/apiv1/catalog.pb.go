@@ -36,7 +36,10 @@ type FindRequest struct {
 	Tags       string                 `protobuf:"bytes,8,opt,name=tags,proto3" json:"tags,omitempty"`              // a selector over own and inherited tags, like "env=prod, floor!=2"
 	// Only devices, each with a summary. Words also match IP and MAC addresses, serial numbers, models
 	// and host names. The status of a device whose site is unreachable is unknown.
-	Devices       bool `protobuf:"varint,9,opt,name=devices,proto3" json:"devices,omitempty"`
+	Devices bool `protobuf:"varint,9,opt,name=devices,proto3" json:"devices,omitempty"`
+	// With devices: also the devices that report to MQTT brokers, one by one. They are listed with the
+	// kind mqtt.device.
+	Mqtt          bool `protobuf:"varint,10,opt,name=mqtt,proto3" json:"mqtt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -130,6 +133,13 @@ func (x *FindRequest) GetTags() string {
 func (x *FindRequest) GetDevices() bool {
 	if x != nil {
 		return x.Devices
+	}
+	return false
+}
+
+func (x *FindRequest) GetMqtt() bool {
+	if x != nil {
+		return x.Mqtt
 	}
 	return false
 }
@@ -1136,7 +1146,7 @@ var File_banyan_api_v1_catalog_proto protoreflect.FileDescriptor
 
 const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\n" +
-	"\x1bbanyan/api/v1/catalog.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\"\xe1\x01\n" +
+	"\x1bbanyan/api/v1/catalog.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\"\xf5\x01\n" +
 	"\vFindRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
@@ -1148,7 +1158,9 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\x05after\x18\x06 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\a \x01(\x05R\x05limit\x12\x12\n" +
 	"\x04tags\x18\b \x01(\tR\x04tags\x12\x18\n" +
-	"\adevices\x18\t \x01(\bR\adevices\"h\n" +
+	"\adevices\x18\t \x01(\bR\adevices\x12\x12\n" +
+	"\x04mqtt\x18\n" +
+	" \x01(\bR\x04mqtt\"h\n" +
 	"\fFindResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +

@@ -20,7 +20,7 @@
   import { addDevice } from '../admin/sections';
   import LeftOut from '../alerts/LeftOut.svelte';
   import DeviceList, { columnsOf } from './DeviceList.svelte';
-  import { atSite, hasTags, loadDevices, sheet, STATUSES, tagsOf } from './devices';
+  import { atSite, hasTags, isConfigured, loadDevices, sheet, STATUSES, tagsOf } from './devices';
   import RemoveDialog from './RemoveDialog.svelte';
   import SettingsDialog from './SettingsDialog.svelte';
   import TagsDialog from './TagsDialog.svelte';
@@ -41,7 +41,7 @@
     const timer = setTimeout(() => (searched = text), PAUSE);
     return () => clearTimeout(timer);
   });
-  const found = new Resource((signal) => loadDevices(searched, signal), 3000);
+  const found = new Resource((signal) => loadDevices(searched, signal, true), 3000);
   /** While the user types, the rows at hand are those of another search. */
   const current = $derived(searched === q.trim() ? found : { value: undefined, problem: undefined });
   const all = $derived(current.value ?? []);
@@ -77,6 +77,7 @@
   let checked = $state.raw(new Set<string>());
   /** No action reaches a device that is not listed. */
   const selection = $derived(checked.size ? items.filter((device) => checked.has(device.path)) : []);
+  const configured = $derived(selection.filter(isConfigured));
   const filter = $derived([q, status, site, kind, tag].join('\0'));
   const filtered = $derived(Boolean(q || status || site || kind || tag));
 
@@ -157,13 +158,21 @@
       <strong role="status">{selection.length.toLocaleString('en')} selected</strong>
       <MaintenanceButton paths={selection.map((device) => device.path)} />
       {#if session.canAnywhere('configure')}
-        <button class="button" onclick={() => openDialog(SettingsDialog, { devices: selection, siteOf })}>
+        <button
+          class="button"
+          disabled={!configured.length}
+          onclick={() => openDialog(SettingsDialog, { devices: configured, siteOf })}
+        >
           <Icon name="edit" />Settings…
         </button>
         <button class="button" onclick={() => openDialog(TagsDialog, { devices: selection, siteOf })}>
           <Icon name="tag" />Tags…
         </button>
-        <button class="button" onclick={() => openDialog(RemoveDialog, { devices: selection, siteOf })}>
+        <button
+          class="button"
+          disabled={!configured.length}
+          onclick={() => openDialog(RemoveDialog, { devices: configured, siteOf })}
+        >
           <Icon name="remove" />Remove…
         </button>
       {/if}

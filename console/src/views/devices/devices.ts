@@ -23,12 +23,15 @@ export const addressSetting = (kind: Kind | undefined) =>
 /** The worst first. */
 export const STATUSES = ['down', 'critical', 'error', 'unknown', 'warning', 'ok'];
 
+/** An MQTT device belongs to its broker: it has no settings, and only the broker can forget it. */
+export const isConfigured = (device: Child) => device.kind !== 'mqtt.device';
+
 /** Every device that matches the words. Sorting, counting and export need them all. */
-export async function loadDevices(text: string, signal: AbortSignal): Promise<Child[]> {
+export async function loadDevices(text: string, signal: AbortSignal, mqtt = false): Promise<Child[]> {
   const all: Child[] = [];
   let after: string | undefined;
   do {
-    const page = await find({ devices: true, text, after, limit: 1000 }, signal);
+    const page = await find({ devices: true, mqtt, text, after, limit: 1000 }, signal);
     all.push(...page.children);
     after = page.next;
   } while (after);

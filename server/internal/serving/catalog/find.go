@@ -35,8 +35,9 @@ type query struct {
 	words           []string // in lower case
 	kinds, statuses []string
 	positioned      bool
-	devices         *inventory.Reader // nil unless the search is for devices
-	terms           []inventory.Term  // in place of words, for devices
+	devices         *inventory.Reader                    // nil unless the search is for devices
+	mqtt            map[model.Path]*inventory.MQTTDevice // nil unless they are wanted too
+	terms           []inventory.Term                     // in place of words, for devices
 	tags            tags.Selector
 	limit           int
 }
@@ -45,6 +46,9 @@ func queryOf(q *apiv1.FindRequest) (*query, error) {
 	out := &query{
 		words: strings.Fields(strings.ToLower(q.GetText())), kinds: q.GetKinds(), statuses: q.GetStatuses(),
 		positioned: q.GetPositioned(), limit: int(cmp.Or(q.GetLimit(), defaultLimit)),
+	}
+	if q.GetMqtt() && !q.GetDevices() {
+		return nil, model.Errorf(model.KindInvalid, "mqtt needs devices")
 	}
 	if q.GetDevices() {
 		out.words, out.terms = nil, inventory.ParseTerms(q.GetText())
@@ -84,6 +88,10 @@ func (c *Catalog) Find(ctx context.Context, request *apiv1.FindRequest) (*apiv1.
 		}
 		q.devices = inventory.NewReader(c.cfg.Tree, c.cfg.Router.Decider(), who, c.isDevice)
 	}
+	wantsMQTT := len(q.kinds) == 0 || slices.Contains(q.kinds, anyDevice) || slices.Contains(q.kinds, inventory.KindMQTT)
+	if request.GetMqtt() && wantsMQTT {
+		q.mqtt = q.devices.MQTTDevices(q.path)
+	}
 	paths, found := c.matches(who, q), map[model.Path][]*apiv1.DeviceMatch{}
 	if len(q.terms) > 0 {
 		paths = slices.DeleteFunc(paths, func(p model.Path) bool {
@@ -107,6 +115,9 @@ func (c *Catalog) Find(ctx context.Context, request *apiv1.FindRequest) (*apiv1.
 			if q.devices != nil {
 				entry.Device = q.devices.Summary(path)
 				entry.Device.Matches = found[path]
+			}
+			if q.mqtt[path] != nil {
+				entry.Kind = inventory.KindMQTT
 			}
 			out.Entries = append(out.Entries, entry)
 		}
@@ -142,6 +153,7 @@ func (c *Catalog) matches(who access.Principal, q *query) []model.Path {
 			wanted = wanted && (q.devices == nil || c.isDevice(at.Schema))
 			ofKind[at.Schema] = wanted
 		}
+		wanted = wanted || q.mqtt[at.Path] != nil
 		if wanted && (!q.positioned || proto.LocationOf(at.Extra).Known) && hasWords(at, q.words) && controller.Sees(decider, who, at) {
 			paths = append(paths, at.Path)
 		}

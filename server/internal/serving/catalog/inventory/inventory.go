@@ -71,6 +71,7 @@ type Reader struct {
 	who      access.Principal
 	isDevice func(*model.Schema) bool
 	layouts  map[*model.Schema]*layout
+	mqtt     map[model.Path]*MQTTDevice // what MQTTDevices has found
 }
 
 // layout is what a schema has to offer.

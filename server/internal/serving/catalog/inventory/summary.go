@@ -48,6 +48,11 @@ func (r *Reader) Summary(device model.Path) *apiv1.DeviceSummary {
 	fields := r.fields(device, func(of role) bool { return of == roleModel || of == roleSerial || of == roleVersion })
 	out.Model, out.SerialNumber = r.ofWhole(device, fields, roleModel), r.ofWhole(device, fields, roleSerial)
 	out.SoftwareVersion = r.ofWhole(device, fields, roleVersion)
+	if d := r.mqtt[device]; d != nil {
+		out.Address = d.address(device)
+		out.Values = r.mqttValues(d)
+		return out
+	}
 	for _, name := range r.layoutOf(c.Schema).values {
 		if value := r.keyValue(device, name); value != nil {
 			if out.Values = append(out.Values, value); len(out.Values) == maxValues {

@@ -1,0 +1,44 @@
+package mqtt
+
+import (
+	"slices"
+	"strings"
+)
+
+// The kinds of the contexts that hold the values of MQTT devices, below a broker or an mqtt device.
+const (
+	KindDiscovered = Kind + ".discovered" // a topic without a profile, or one of its series
+	KindProfiled   = Kind + ".device"     // a device with a profile
+	KindSparkplug  = Kind + ".sparkplug"  // an edge node, one of its devices, or a further page of their metrics
+)
+
+// announcements begin the topics on which devices describe themselves to others.
+var announcements = []string{"tasmota/discovery/", "shellies/announce/"}
+
+// bridgeTopics are the levels that Zigbee2MQTT has below bridge.
+var bridgeTopics = []string{"state", "info", "devices", "groups", "logging", "extensions", "definitions", "converters", "event", "health", "request", "response"}
+
+// DeviceOfTopic returns the context that stands for the device of a discovered topic, as segments below
+// the broker. It is the topic's own unless its levels show a firmware or an availability topic. It is nil
+// for a command or an announcement.
+func DeviceOfTopic(levels []string) []string {
+	topic := strings.Join(levels, "/") + "/"
+	isAnnouncement := slices.ContainsFunc(announcements, func(prefix string) bool { return strings.HasPrefix(topic, prefix) }) ||
+		strings.HasPrefix(topic, "homeassistant/") && strings.HasSuffix(topic, "/config/")
+	if len(levels) == 0 || isAnnouncement || isRequest(levels) {
+		return nil
+	}
+
+	_, device := firmwareOf(levels)
+	bridge := slices.Index(levels[:len(levels)-1], "bridge")
+	switch scope := availabilityOf(levels).scope; {
+	case device != nil:
+	case bridge > 0 && slices.Contains(bridgeTopics, levels[bridge+1]):
+		device = levels[:bridge+1]
+	case scope != nil:
+		device = scope[1:]
+	default:
+		device = levels
+	}
+	return segmentsOf(topicsFolder, device)
+}
