@@ -45,6 +45,10 @@ var schema = &model.Schema{
 		mapping.FormatSetting,
 		{Name: SettingKeyHash, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "SHA-256 of the key in the URL at which a cron job reports, in hexadecimal. Empty for no such URL."},
+		{Name: settingHours, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+			Description: "When it is expected to report, like mon-fri 08:00-18:00. Only these hours count towards stale_after and offline_after. Empty is always."},
+		{Name: settingTimezone, Type: model.TypeString, Default: model.String("UTC"), Right: model.RightConfigure,
+			Description: "The time zone of hours, like Europe/Berlin."},
 	},
 	Variables: []model.Variable{
 		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages received since the device was started."},
@@ -83,14 +87,42 @@ func IsIdentifier(text string) bool { return mapping.IsIdentifier(text) }
 // Driver opens push devices.
 type Driver struct{ Profiles mapping.Profiles }
 
+var _ devices.Reserver = Driver{}
+
 // Kind is "push".
 func (Driver) Kind() string { return Kind }
 
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 
+// Reserved lists the names that no point of a profile can have.
+func (Driver) Reserved() []string {
+	return []string{
+		"profile", "stale_after", "offline_after", "payload_format", "key_sha256",
+		"messages", "refused", "last_refused_message",
+	}
+}
+
+// Validity returns how long a device with these settings takes a reading as current, or 0 if they are
+// invalid. A restart makes the reading stale, but the sender need not report any sooner.
+func (d Driver) Validity(s devices.Settings, variable string, source model.Time) time.Duration {
+	opened, err := d.open(s)
+	if err != nil {
+		return 0
+	}
+	return opened.view.Validity(variable, source)
+}
+
 // Open validates the settings.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
+	opened, err := d.open(s)
+	if err != nil {
+		return nil, err
+	}
+	return opened, nil
+}
+
+func (d Driver) open(s devices.Settings) (*device, error) {
 	stale, offline := s["stale_after"].Duration(), s["offline_after"].Duration()
 	if stale < time.Second {
 		return nil, devices.BadSetting("stale_after", "%s is less than 1s", stale)
@@ -101,11 +133,16 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err := checkKeyHash(s[SettingKeyHash].Text()); err != nil {
 		return nil, err
 	}
+	hours, err := workingHoursOf(s)
+	if err != nil {
+		return nil, err
+	}
 	view, err := mapping.OpenView(d.Profiles, schema, s, stale)
 	if err != nil {
 		return nil, err
 	}
-	return &device{view: view, silence: silence{limit: offline, started: time.Now()}}, nil
+	view.Stretch = hours.stretch
+	return &device{view: view, silence: silence{limit: offline, hours: hours, started: time.Now()}}, nil
 }
 
 type device struct {

@@ -20,6 +20,7 @@ const offlineSuffix = " offline"
 // device's events, so that a restart neither resets the time nor ends an outage. Only Poll uses it.
 type silence struct {
 	limit   time.Duration // offline_after
+	hours   workingHours
 	started time.Time
 
 	loaded     bool
@@ -36,8 +37,8 @@ func (s *silence) isTooLong(ctx context.Context, publish devices.Publisher, hear
 		last = s.saved
 	}
 
-	hadTime := s.wasOffline || time.Since(s.started) > min(s.limit, startGrace)
-	offline := s.limit > 0 && hadTime && time.Since(last) > s.limit
+	hadTime := s.wasOffline || s.hours.havePassed(min(s.limit, startGrace), s.started)
+	offline := s.limit > 0 && hadTime && s.hours.havePassed(s.limit, last)
 	if offline != s.wasOffline || s.isContactDue(last) {
 		s.save(ctx, publish, last, offline)
 	}

@@ -143,3 +143,42 @@ func (w Weekly) Covers(now time.Time) bool {
 		return p.Days[today] && minute >= p.From || p.Days[(today+6)%7] && minute < p.Until
 	})
 }
+
+// horizon bounds the search of After.
+const horizon = 366 * 24 * time.Hour
+
+// After returns the time at which the periods have covered a duration since a start, in the zone of
+// that start. Beyond a year from the start, all time counts.
+func (w Weekly) After(start time.Time, d time.Duration) time.Time {
+	at := start
+	for len(w) > 0 && at.Sub(start) < horizon {
+		step := w.nextEdge(at).Sub(at)
+		if w.Covers(at) {
+			if step > d {
+				break
+			}
+			d -= step
+		}
+		at = at.Add(step)
+	}
+	return at.Add(d)
+}
+
+// nextEdge returns the first time after now at which Covers may change.
+func (w Weekly) nextEdge(now time.Time) time.Time {
+	minute, next := now.Hour()*60+now.Minute(), minutesPerDay
+	for _, p := range w {
+		for _, edge := range []int{p.From, p.Until} {
+			if edge > minute {
+				next = min(next, edge)
+			}
+		}
+	}
+
+	intoMinute := time.Duration(now.Second())*time.Second + time.Duration(now.Nanosecond())
+	edge := now.Add(time.Duration(next-minute)*time.Minute - intoMinute)
+	if _, shift := now.ZoneBounds(); shift.After(now) && shift.Before(edge) { // the wall clock jumps
+		return shift
+	}
+	return edge
+}

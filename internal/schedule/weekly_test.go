@@ -82,3 +82,28 @@ func FuzzGrammars(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyCoveredTimeCounts(t *testing.T) {
+	berlin, err := ParseZone("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const layout = "2006-01-02 15:04:05 -07"
+	for _, c := range []struct{ periods, start, duration, want string }{
+		{"", "2026-01-02 17:00:00 +01", "2h", "2026-01-02 19:00:00 +01"},
+		{"mon-fri", "2026-01-02 02:30:00 +01", "25h", "2026-01-05 03:30:00 +01"},
+		{"mon-fri 08:00-18:00", "2026-01-02 17:00:30 +01", "90m", "2026-01-05 08:30:30 +01"},
+		{"mon-fri 08:00-18:00", "2026-01-03 12:00:00 +01", "5m", "2026-01-05 08:05:00 +01"},
+		{"fri 22:00-06:00; sat 05:00-07:00", "2026-01-02 12:00:00 +01", "8h30m", "2026-01-03 06:30:00 +01"},
+		{"08:00-09:00", "2026-03-28 09:00:00 +01", "30m", "2026-03-29 08:30:00 +02"},       // clocks go forward
+		{"02:00-03:00", "2026-10-24 12:00:00 +02", "90m", "2026-10-25 02:30:00 +01"},       // and back
+		{"mon 08:00-08:01", "2026-01-01 00:00:00 +01", "8000h", "2027-12-01 07:08:00 +01"}, // the horizon
+	} {
+		weekly, _ := ParseWeekly(c.periods)
+		start, _ := time.Parse(layout, c.start)
+		d, _ := time.ParseDuration(c.duration)
+		if got := weekly.After(start.In(berlin), d).Format(layout); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

@@ -20,6 +20,7 @@
   const setting = (name: string) => device.settings.find((s) => s.name === name);
   const stored = $derived(setting('key_sha256'));
   const silence = $derived(parseDuration(String(setting('offline_after')?.value)));
+  const hours = $derived(setting('hours')?.value);
   const mounted = $derived(Boolean(device.via?.length));
 
   const values = $derived(`${device.path}/values`);
@@ -79,6 +80,7 @@
         A job reports by requesting a secret URL, which can do nothing else.
         {#if silence}The device is down after {duration(silence)} without a report.
         {:else}A missing report raises no alert until Offline after is set.{/if}
+        {#if silence && hours}Only its working hours count: {hours} ({setting('timezone')?.value}).{/if}
       </p>
     </div>
   </section>

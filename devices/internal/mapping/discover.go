@@ -153,7 +153,7 @@ func (v *View) discover(publish devices.Publisher, m Message, now model.Time) er
 	}
 
 	b := batch{to: to, group: g, m: &m, now: now}
-	problem = cmp.Or(problem, g.read(&b, fields, v.staleAfter))
+	problem = cmp.Or(problem, g.read(&b, fields, v.stretched(m.when.At, v.staleAfter)))
 	if g.schema != before { // a new schema has new slots
 		b.live = slices.DeleteFunc(slices.Clone(g.last), func(u devices.Update) bool { return u.Source == 0 })
 	}

@@ -143,7 +143,7 @@ func (v *View) takePoints(publish devices.Publisher, m Message, now model.Time) 
 		if !ok && err == nil {
 			err = p.Problem(m.content)
 		}
-		b.add(p.Name, &v.last[i], value, quality, cmp.Or(p.expire, v.staleAfter))
+		b.add(p.Name, &v.last[i], value, quality, v.stretched(m.when.At, cmp.Or(p.expire, v.staleAfter)))
 	}
 	if len(b.names) == 0 {
 		if m.content.Series != nil {

@@ -36,6 +36,10 @@ type Message struct {
 // View publishes the values in messages: as the points of a profile or, without one, as variables
 // that it discovers. A value never replaces a newer one. A View is safe for concurrent use.
 type View struct {
+	// Stretch, if it is set before the first message, returns how long a reading stays valid when only
+	// some hours count towards its validity.
+	Stretch func(source model.Time, valid time.Duration) time.Duration
+
 	shape      *model.Schema
 	layout     *layout // nil without a profile
 	format     Format
@@ -99,9 +103,32 @@ func (v *View) Points() []*Mapped {
 	return v.layout.points
 }
 
+// Validity returns how long the reading of a point or of a discovered variable stays good; 0 is for ever.
+func (v *View) Validity(variable string, source model.Time) time.Duration {
+	for _, p := range v.Points() {
+		if p.Name == variable {
+			return v.stretched(source, cmp.Or(p.expire, v.staleAfter))
+		}
+	}
+	return v.stretched(source, v.staleAfter)
+}
+
+func (v *View) stretched(source model.Time, valid time.Duration) time.Duration {
+	if v.Stretch == nil || valid == 0 {
+		return valid
+	}
+	return v.Stretch(source, valid)
+}
+
+// isOverdue reports whether a reading that still counts is older than valid.
+func isOverdue(u *devices.Update, now model.Time, valid time.Duration) bool {
+	counts := u.Source != 0 && u.Quality.Level != model.Bad && u.Quality != model.QualityStale
+	return counts && valid != 0 && time.Duration(now-u.Source) > valid
+}
+
 // expire marks a reading stale if it is older than valid, and reports whether that changed it.
 func expire(u *devices.Update, now model.Time, valid time.Duration) bool {
-	if valid == 0 || u.Source == 0 || u.Quality.Level == model.Bad || u.Quality == model.QualityStale || time.Duration(now-u.Source) <= valid {
+	if !isOverdue(u, now, valid) {
 		return false
 	}
 	u.Quality = model.QualityStale
@@ -112,7 +139,9 @@ func expire(u *devices.Update, now model.Time, valid time.Duration) bool {
 func (v *View) Expire(publish devices.Publisher, now model.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.revise(publish, func(_ string, _ *group, u *devices.Update, valid time.Duration) bool { return expire(u, now, valid) })
+	v.revise(publish, func(_ string, _ *group, u *devices.Update, valid time.Duration) bool {
+		return isOverdue(u, now, valid) && expire(u, now, v.stretched(u.Source, valid)) // stretching is the costlier test
+	})
 }
 
 // Outdate publishes all values as stale, after a gap in which messages may have been missed.

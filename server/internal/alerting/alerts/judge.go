@@ -30,6 +30,9 @@ func (e *engine) judge(in *instance) {
 	} else {
 		e.grade(in, verdict, condition.NumberOf(in.value))
 	}
+	if verdict == lifecycle.Unknown && e.restsOnLastReport(in) {
+		verdict = lifecycle.Hold
+	}
 
 	defer e.followEvent(in)
 	if in.unchangedBy(verdict) {
@@ -58,6 +61,12 @@ func (e *engine) judge(in *instance) {
 		e.setBehind(in, e.behind(in, verdict))
 	}
 	e.schedule(in)
+}
+
+// restsOnLastReport reports whether an active alert is as certain as it was before a restart, like that of
+// a nightly job. The restored value may be older than the last report, so it can raise or clear nothing.
+func (e *engine) restsOnLastReport(in *instance) bool {
+	return in.Active() && !in.cut && !in.missing && e.AwaitsReport(model.Address{Path: in.path, Name: in.variable}, e.now)
 }
 
 // unchangedBy reports whether a verdict only repeats what the instance knows. Most samples do.

@@ -41,6 +41,8 @@ type Config struct {
 	Topology Topology
 	// Unconfirmed reports whether a device is down by a single failed poll, and is soon polled again.
 	Unconfirmed func(model.ContextID) bool
+	// AwaitsReport reports whether a pushed value is stale only since a restart, and no report is overdue.
+	AwaitsReport func(model.Address, model.Time) bool
 	// Restarting reports whether a restart explains for now that a link is down.
 	Restarting func(link string) bool
 	// Upgraded returns the recent upgrade of the node that owns a mounted context.

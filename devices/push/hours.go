@@ -1,0 +1,45 @@
+package push
+
+import (
+	"time"
+
+	"banyan/devices"
+	"banyan/internal/invalid"
+	"banyan/internal/schedule"
+	"banyan/model"
+)
+
+const (
+	settingHours    = "hours"
+	settingTimezone = "timezone"
+)
+
+// workingHours are when a sender is expected to report. Its silence counts only then.
+type workingHours struct {
+	periods schedule.Weekly // empty for always
+	zone    *time.Location
+}
+
+func workingHoursOf(s devices.Settings) (h workingHours, err error) {
+	if h.periods, err = schedule.ParseWeekly(s[settingHours].Text()); err != nil {
+		return h, invalid.In(settingHours, err)
+	}
+	if h.zone, err = schedule.ParseZone(s[settingTimezone].Text()); err != nil {
+		return h, invalid.In(settingTimezone, err)
+	}
+	return h, nil
+}
+
+// stretch returns how long it takes from a time until a duration has passed within the hours.
+func (h workingHours) stretch(from model.Time, d time.Duration) time.Duration {
+	if len(h.periods) == 0 {
+		return d
+	}
+	start := from.Std().In(h.zone)
+	return h.periods.After(start, d).Sub(start)
+}
+
+// havePassed reports whether more than a duration has passed within the hours since a time.
+func (h workingHours) havePassed(d time.Duration, since time.Time) bool {
+	return time.Since(since) > h.stretch(model.TimeOf(since), d)
+}
