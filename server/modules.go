@@ -94,7 +94,7 @@ func (n *Node) list() []controller.Module {
 	n.api.Reviews = review.New(review.Config{Node: n.cfg.Name, Now: n.cfg.Now, Incident: incidentService.GetIncident, History: n.history.History})
 	siteService := sites.New(sites.Config{
 		Env: n.env(), Router: n.router, Audit: n.audit, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, IsDevice: n.devices.IsDevice,
-		Assignment: n.fleet.Containing, Incidents: incidentService.Index,
+		Assignment: n.fleet.Containing, Incidents: incidentService.Index, Checks: n.checks, Alerts: n.alerts.Open,
 	})
 	n.api.Sites = siteService
 	n.peers.MoveSite = siteService.MoveSite
@@ -237,7 +237,7 @@ func (n *Node) compose(context.Context) error {
 	n.topology = cabling.New(cabling.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
 	n.checks = checks.New(checks.Config{
 		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
-		Neighbours: n.topology.Neighbours, Engine: func() checks.Engine { return n.alerts },
+		Neighbours: n.topology.Neighbours, BackUpSoon: n.backups.NoteChange, Engine: func() checks.Engine { return n.alerts },
 	})
 	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive()})
 	n.models = models.New(models.Config{Env: env, Decider: n.router.Decider, Query: n.query, Receivers: n.receivers})

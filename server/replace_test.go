@@ -134,6 +134,23 @@ func keeps(hq, berlin *linkedNode) {
 	}
 }
 
+func TestUsedPortReachesTheKeptBackup(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	hq, berlin, _ := gateway(t, 1)
+	hq.waits("/sites/berlin/devices/d0:all_bool", is("true good"))
+	keeps(hq, berlin)
+	before, _ := hq.peers.Shelf.Of(berlin.ID())
+
+	berlin.call("/checks", "import_learned",
+		model.Argument{Name: "path", Value: model.Ref(model.Address{Path: model.MustPath("/devices/d0")})},
+		model.Argument{Name: "learned", Value: model.Bytes([]byte(`[{"row":"/interfaces/a","check":"port-down oper_status","in_use":true}]`))})
+	hq.waits("/links/berlin:kept_backup", func(string) bool {
+		kept, _ := hq.peers.Shelf.Of(berlin.ID())
+		return kept.Made > before.Made
+	})
+}
+
 // A gateway that died is replaced from the backup that its consumer keeps: by one token and its recovery key, once; it has the same ID and an epoch of its
 // own, its link comes back by itself, only differences cross, and the one that was replaced does not come back unnoticed.
 func TestGatewayIsReplaced(t *testing.T) {

@@ -35,7 +35,14 @@ type rackRow struct {
 }
 
 var (
-	rackSchema    = model.Schema{Kind: "rack", Settings: []model.Setting{{Name: "only", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure}}, Variables: []model.Variable{{Name: "certificate_not_after", Type: model.TypeTime}, {Name: "uptime", Type: model.TypeDuration}}}
+	rackSchema = model.Schema{
+		Kind: "rack",
+		Settings: []model.Setting{
+			{Name: "only", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
+			{Name: "address", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
+		},
+		Variables: []model.Variable{{Name: "certificate_not_after", Type: model.TypeTime}, {Name: "uptime", Type: model.TypeDuration}},
+	}
 	rackRowSchema = &model.Schema{Kind: "rack.slot", Variables: []model.Variable{
 		{Name: "link", Type: model.TypeString}, {Name: "heat", Type: model.TypeFloat64, Unit: "°C"}, {Name: "limit", Type: model.TypeFloat64},
 		{Name: "alias", Type: model.TypeString},

@@ -52,7 +52,7 @@ func portChecks() []profiles.DeviceCheck {
 	down.Where = profiles.All("!("+guestPort+")", profiles.Any(physicalPort, aggregate))
 	down.Identity = "index,hardware_address"
 	down.Unless = profiles.All(physicalPort, fmt.Sprintf("vars.recent_changes != null && vars.recent_changes >= %g", *flapping.Warning.Threshold))
-	down.Transient = fmt.Sprintf("%s || vars.name.matches(%q)", transientPort, slotAndPort) // the driver keeps those
+	down.Transient = transientPort
 	down.Learn = `value == "up"`
 	down.Warning.When = `!(value in ["up", "dormant"]) && !(has(vars.admin_status) && vars.admin_status in ["down", "testing"])`
 

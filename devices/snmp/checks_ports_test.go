@@ -40,8 +40,8 @@ func TestBridgeOfStoppedContainersRaisesNothing(t *testing.T) {
 	}
 }
 
-// TestWhichPortsMayVanish: the driver keeps the ports of stack members, and the loss of any other
-// counts unless it is virtual.
+// TestWhichPortsMayVanish: the driver keeps the ports of stack members, until other hardware brings
+// as many new ones. The loss of any port counts unless it is virtual.
 func TestWhichPortsMayVanish(t *testing.T) {
 	transient, err := cel.ParseCheck(portChecks()[0].Transient)
 	if err != nil {
@@ -54,10 +54,10 @@ func TestWhichPortsMayVanish(t *testing.T) {
 	} {
 		for _, name := range names {
 			got := "lost"
-			if slotAndPort.MatchString(name) {
-				got = "kept"
-			} else if holds, err := transient.Holds(&cel.Input{Vars: map[string]model.Value{"name": model.String(name), "type": model.String("ethernetCsmacd")}}); holds && err == nil {
+			if holds, err := transient.Holds(&cel.Input{Vars: map[string]model.Value{"name": model.String(name), "type": model.String("ethernetCsmacd")}}); holds && err == nil {
 				got = "virtual"
+			} else if slotAndPort.MatchString(name) {
+				got = "kept"
 			}
 			if got != want {
 				t.Errorf("%s is %s, expected %s", name, got, want)

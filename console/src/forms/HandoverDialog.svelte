@@ -48,7 +48,7 @@
   <SitePicker label="To the site" bind:site />
   <label class="field">
     <span>Path there</span><input class="input mono" required bind:value={below} /><span class="hint">
-      It keeps its settings, tags and charts. Open alerts end, and are raised anew.
+      It keeps its settings, tags, charts and the ports in use. Open alerts end, and are raised anew.
     </span>
   </label>
   {#if site !== root}

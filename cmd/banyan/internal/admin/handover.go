@@ -30,7 +30,7 @@ this node and above reach back into the time before.
 
 The old node's alert definitions, check overrides, maintenance windows and history policies that
 name only this device go with it. This node's settings are rewritten as in a move. Open alerts
-end, and are raised anew.
+end, and are raised anew. What its checks have learned, such as which ports are in use, is kept.
 
 No node can read secrets from another, so the command asks for them. In a script, give
 --secret for each, or --no-secrets.`,

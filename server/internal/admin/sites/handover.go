@@ -90,6 +90,7 @@ func (h *handover) run(ctx context.Context) error {
 		}
 	}
 	carried := h.carry(ctx, false)
+	h.carryLearned(ctx, false)
 	h.follow(ctx)
 	return h.cleanUp(ctx, carried)
 }

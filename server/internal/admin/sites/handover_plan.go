@@ -77,6 +77,7 @@ func (h *handover) plan(ctx context.Context) error {
 	}
 	if h.q.GetDryRun() {
 		h.carry(ctx, true)
+		h.carryLearned(ctx, true)
 	}
 	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
@@ -37,6 +39,8 @@ type Config struct {
 	Links     *links.Links
 	Backups   *offsite.KeptShelf
 	History   *history.History
+	Checks    *checks.Service
+	Alerts    func() []*alerts.Alert // the open ones
 	// IsDevice reports whether a kind is that of one of this node's drivers.
 	IsDevice func(kind string) bool
 	// Assignment returns the fleet assignment that contains a mounted context.

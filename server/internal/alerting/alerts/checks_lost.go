@@ -39,6 +39,7 @@ func (e *engine) expect(in *instance) {
 	c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) {
 		m.Expected = lasting
 		m.Told = false
+		m.Inherited = false
 		m.Kind = in.kind
 		m.Label = row.Label
 		m.Identity = identity

@@ -28,6 +28,8 @@ type Config struct {
 	Profiles func(controller.View) *profiles.Registry // as a batch would leave them
 	// Neighbours returns the names of what a port of a device is cabled to.
 	Neighbours func(device, port model.Path) []string
+	// BackUpSoon is called when what checks have learned has changed in a way that a backup should have.
+	BackUpSoon func()
 	// Engine returns what evaluates the checks, which is made after this module.
 	Engine func() Engine
 }
@@ -86,7 +88,7 @@ type Service struct {
 // New makes the module.
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("checks")
-	return &Service{cfg: cfg, Learned: newLearned(cfg.Env), windows: windows{env: cfg.Env, memories: map[Part]*rule.Memory{}}, resolver: newResolver()}
+	return &Service{cfg: cfg, Learned: newLearned(cfg.Env, cfg.BackUpSoon), windows: windows{env: cfg.Env, memories: map[Part]*rule.Memory{}}, resolver: newResolver()}
 }
 
 // Module registers checks with a node. It must start before alerts.
@@ -94,7 +96,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "checks",
 		Kinds: []controller.Declaration{
-			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Implied: implied, Shows: map[string]bool{functionList: true}}},
+			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Implied: implied, Shows: map[string]bool{functionList: true, FunctionExportLearned: true}}},
 			{Schema: overrideSchema, Kind: controller.Kind{Controller: overrides{Service: s}, Folder: Path}},
 		},
 		Start: func(ctx context.Context) error {

@@ -48,6 +48,10 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 		return f.drill(ctx, at, by, path, given["for"])
 	case functionAccept:
 		return f.accept(ctx, by, path, given["dry_run"].Bool())
+	case FunctionExportLearned:
+		return f.exportLearned(by, path)
+	case FunctionImportLearned:
+		return nil, f.importLearned(ctx, by, path, given[FieldLearned].Bytes())
 	}
 	return f.edit(ctx, by, at.Path, function == functionUnset, given)
 }

@@ -34,8 +34,10 @@ const (
 type Part struct {
 	Device model.ContextID
 	Row    model.Path // below the device
-	Check  string
+	Check  string     // see checkKey
 }
+
+func checkKey(name, variable string) string { return name + " " + variable }
 
 // key is the key of the part's records.
 func (p Part) key() string { return p.Device.String() + " " + p.Row.String() + " " + p.Check }
@@ -70,6 +72,8 @@ type Memo struct {
 	Label    string `json:"label,omitempty"`
 	Identity string `json:"identity,omitempty"` // the values of the variables that the check's Identity names
 	Told     bool   `json:"told,omitempty"`     // an alert has reported its loss
+	// Inherited says that another node has seen the part, and this one has not yet.
+	Inherited bool `json:"inherited,omitempty"`
 
 	Neighbours string `json:"neighbours,omitempty"` // the names at the other end of a port, one on each line
 }
@@ -78,6 +82,7 @@ type Memo struct {
 // failover, and is written when it changes rather than at each poll.
 type Learned struct {
 	env      controller.Env
+	backUp   func() // see Config.BackUpSoon
 	wake     chan struct{}
 	flushing sync.Mutex // keeps commits in order
 
@@ -86,18 +91,22 @@ type Learned struct {
 	mu      sync.Mutex // guards the rest
 	parts   map[Part]Memo
 	unsaved map[Part]bool
+	vital   bool                                    // a restore would miss a fault without one of the unsaved changes
 	lapsed  map[model.ContextID]map[Part]model.Time // by device: since when expected parts have not been checked
 }
 
-func newLearned(env controller.Env) *Learned {
-	return &Learned{env: env, wake: make(chan struct{}, 1), parts: map[Part]Memo{}, unsaved: map[Part]bool{}, lapsed: map[model.ContextID]map[Part]model.Time{}}
+func newLearned(env controller.Env, backUp func()) *Learned {
+	return &Learned{
+		env: env, backUp: backUp, wake: make(chan struct{}, 1),
+		parts: map[Part]Memo{}, unsaved: map[Part]bool{}, lapsed: map[model.ContextID]map[Part]model.Time{},
+	}
 }
 
 // Part names a device or a row for one of its checks.
 func (l *Learned) Part(path model.Path, r *rule.Rule) Part {
 	device, _ := l.env.Tree.Lookup(r.Device)
 	row, _ := r.Device.Below(path)
-	return Part{Device: device.ID, Row: row, Check: r.Name + " " + r.Variable}
+	return Part{Device: device.ID, Row: row, Check: checkKey(r.Name, r.Variable)}
 }
 
 // Of returns what is known of a part.
@@ -118,11 +127,13 @@ func (l *Learned) Change(p Part, edit func(*Memo)) Memo {
 		m.Label = ""
 		m.Identity = ""
 		m.Told = false
+		m.Inherited = false
 		l.setLapsed(p, false)
 	}
 	if m == l.parts[p] {
 		return m
 	}
+	l.vital = l.vital || m.InUse != l.parts[p].InUse || m.Peak != l.parts[p].Peak
 	l.parts[p] = m
 	l.unsaved[p] = true
 	if m == (Memo{}) {
@@ -189,8 +200,9 @@ func (l *Learned) flush(ctx context.Context) error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
 	l.mu.Lock()
-	taken := l.unsaved
+	taken, vital := l.unsaved, l.vital
 	l.unsaved = map[Part]bool{}
+	l.vital = false
 	changes := make([]store.Change, 0, len(taken))
 	for p := range taken {
 		if m, known := l.parts[p]; known {
@@ -206,9 +218,13 @@ func (l *Learned) flush(ctx context.Context) error {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			maps.Copy(l.unsaved, taken)
+			l.vital = l.vital || vital
 			controller.Signal(l.wake)
 			return err
 		}
+	}
+	if vital {
+		l.backUp()
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"banyan/model"
 	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
-	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
 
@@ -26,19 +25,31 @@ var PartLost = profiles.DeviceCheck{
 // neutralSettings do not decide which parts a device shows.
 var neutralSettings = []string{devices.SettingPollInterval, devices.SettingTimeout, devices.SettingEnabled, devices.SettingParent, devices.SettingMember, "user"}
 
+// addressSettings say where a device is. Another address may be other hardware in its place.
+var addressSettings = []string{"address", "host", "server", "port"}
+
 // noteSettings excuses the parts that go in the first poll after a user has changed what a device reads.
+// Parts that go with a change of its address are not excused: the new hardware lacks them.
 func (d *device) noteSettings(c *tree.Context, now time.Time) {
-	var all strings.Builder
+	var reads, address strings.Builder
 	for _, s := range c.Schema.Settings {
-		if !s.Secret && !slices.Contains(neutralSettings, s.Name) {
-			all.WriteString(c.SettingNamed(s.Name).String() + "\x00")
+		switch text := c.SettingNamed(s.Name).String() + "\x00"; {
+		case slices.Contains(addressSettings, s.Name):
+			address.WriteString(text)
+		case !s.Secret && !slices.Contains(neutralSettings, s.Name):
+			reads.WriteString(text)
 		}
 	}
-	digest := maphash.String(settingsSeed, all.String())
-	if d.settings != 0 && d.settings != digest {
+
+	digest := maphash.String(settingsSeed, reads.String())
+	switch {
+	case d.address != address.String():
+		d.excusedUntil = time.Time{}
+	case d.settings != 0 && d.settings != digest:
 		d.excusedUntil = now.Add(c.SettingNamed(devices.SettingPollInterval).Duration() + time.Minute)
 	}
 	d.settings = digest
+	d.address = address.String()
 }
 
 var settingsSeed = maphash.MakeSeed()
@@ -90,42 +101,24 @@ func (s *Service) Lapsed(below model.Path) (states []State) {
 }
 
 // Expecting returns the check that expects a part at a path, or nil. It ends the expectation if the
-// check no longer exists or is disabled, or if the row has been replaced or renamed.
+// check is disabled or a user has removed it, or if the row has been replaced or renamed.
 func (s *Service) Expecting(path model.Path, p Part) *rule.Rule {
 	rules, availability := s.Rules(path)
 	if availability != Known || !s.Learned.Of(p).Expected {
 		return nil
 	}
-	at := slices.IndexFunc(rules, func(r *rule.Rule) bool { return r.Name+" "+r.Variable == p.Check })
-	enabled := at >= 0 && rules[at].Enabled
+
+	r := ruleOf(rules, p.Check)
 	_, there := s.cfg.Tree.Lookup(path)
-	if !enabled || !there && s.replaced(path, p, rules[at]) {
+	if r == nil && !there {
+		r = s.formerCheck(path, p)
+	}
+	countsLoss := r != nil && r.Enabled && r.Transient != "true"
+	if !countsLoss || !there && s.replaced(path, p, r) {
 		s.Learned.Change(p, Unexpect)
 		return nil
 	}
-	return rules[at]
-}
-
-func (s *Service) replaced(path model.Path, p Part, r *rule.Rule) bool {
-	identity := s.Learned.Of(p).Identity
-	if r.Replaceable || identity == "" {
-		return r.Replaceable
-	}
-	rows := controller.DirectlyBelow(s.cfg.Tree, path.Parent())
-	return slices.ContainsFunc(rows, func(row tree.Context) bool { return s.Identity(row.Path, r) == identity })
-}
-
-// Identity returns the values by which a check knows a row under any name. It is empty if one of them is.
-func (s *Service) Identity(row model.Path, r *rule.Rule) string {
-	var values []string
-	for _, name := range controller.SplitList(r.Identity) {
-		read, _ := s.cfg.Tree.Read(model.Address{Path: row, Name: name})
-		if v := read.Sample.Value; v.IsNone() || v.String() == "" {
-			return ""
-		}
-		values = append(values, read.Sample.Value.String())
-	}
-	return strings.Join(values, " ")
+	return r
 }
 
 // classes are the kinds of parts that a piece of equipment may have, each with its check.

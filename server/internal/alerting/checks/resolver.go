@@ -59,6 +59,7 @@ type device struct {
 	rows     map[model.Path]*knownRow
 
 	settings     uint64 // a digest of those that decide which parts it shows
+	address      string // those that say where it is
 	excusedUntil time.Time
 }
 

@@ -36,7 +36,7 @@ func TestPortKeepsItsNeighbourWhileItIsDown(t *testing.T) {
 		live.Apply(port, nil)
 		var reported []string
 		env := controller.Env{Tree: live, Now: time.Now}
-		s := &Service{cfg: Config{Env: env, Neighbours: func(_, _ model.Path) []string { return reported }}, Learned: newLearned(env)}
+		s := &Service{cfg: Config{Env: env, Neighbours: func(_, _ model.Path) []string { return reported }}, Learned: newLearned(env, nil)}
 
 		for _, step := range []struct {
 			link     string

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"banyan/access"
@@ -81,6 +82,8 @@ type Backups struct {
 	Wake   chan struct{} // capacity 1: settings changed
 	began  time.Time     // the node's start; monotonic, so clock changes do not move it
 
+	changes atomic.Uint64 // see NoteChange
+
 	mu     sync.Mutex // guards all below
 	state  string
 	detail string
@@ -88,6 +91,12 @@ type Backups struct {
 	size   int64
 	doing  string // progress of the running backup; empty if there is none
 }
+
+// NoteChange says that a record has been stored which a restore needs as much as a setting.
+func (b *Backups) NoteChange() { b.changes.Add(1) }
+
+// Changes counts the calls of NoteChange since the node's start.
+func (b *Backups) Changes() uint64 { return b.changes.Load() }
 
 // purpose says what a backup is for, and so whether it updates the backup state. With backup_dir
 // set, only backups written there do, so that a download cannot hide their failures.

@@ -42,6 +42,7 @@ type Sent struct {
 	log     hclog.Logger
 	file    string
 	wake    chan struct{} // capacity 1: settings changed
+	changes uint64        // Backups.Changes before the newest backup; only Run uses it
 
 	mu      sync.Mutex // guards all below
 	failed  time.Time  // time of the last failure; zero after a success
@@ -171,10 +172,12 @@ func (s *Sent) due() bool {
 	case !made, header.Recipient != recipient, age < 0, age > maxBackupAge, s.backups.RootSince(header.Made):
 		return true
 	}
-	return age >= s.every() && s.backups.Config.Store.LastChange() != header.Change
+	changed := s.backups.Config.Store.LastChange() != header.Change || s.backups.Changes() != s.changes
+	return changed && age >= s.every()
 }
 
 func (s *Sent) make(ctx context.Context) error {
+	changes := s.backups.Changes()
 	_, _, err := s.backups.Make(ctx, s.file, backups.ForConsumers)
 	s.mu.Lock()
 	s.failed = time.Time{}
@@ -185,6 +188,7 @@ func (s *Sent) make(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.changes = changes
 	return s.load()
 }
 
