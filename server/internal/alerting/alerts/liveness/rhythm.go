@@ -1,0 +1,96 @@
+package liveness
+
+import (
+	"math"
+	"time"
+)
+
+// The histogram of gaps has four buckets for each doubling, from firstEdge to over two days.
+const (
+	firstEdge          = 10 * time.Second
+	bucketsPerDoubling = 4
+	buckets            = 60
+	// maxReports is the count at which all are halved, so that a new rhythm replaces an old one.
+	maxReports = 4000
+)
+
+const (
+	// A timer shows as at least minCluster gaps of about one length, which outnumber all longer ones.
+	minCluster  = 20
+	outnumberBy = 4
+	// shortestNight keeps nights from being taken for the period of a sensor that has a shorter one.
+	shortestNight = 4 * time.Hour
+	// minRepeatGap keeps a message that was delivered twice from counting as a repeated reading.
+	minRepeatGap = 500 * time.Millisecond
+)
+
+// Rhythm is the distribution of the gaps between the reports of a value.
+type Rhythm struct {
+	// Numeric is false for a state, such as that of a contact, which has a rhythm only if it is repeated.
+	Numeric bool            `json:"numeric,omitempty"`
+	Watched time.Duration   `json:"watched,omitempty"` // up to LearningTime
+	Learned bool            `json:"learned,omitempty"`
+	Gaps    [buckets]uint16 `json:"gaps"`
+	Reports int             `json:"reports,omitempty"` // the sum of Gaps
+	Repeats int             `json:"repeats,omitempty"` // reports of an unchanged value
+}
+
+func edgeOf(bucket int) time.Duration {
+	return time.Duration(float64(firstEdge) * math.Exp2(float64(bucket)/bucketsPerDoubling))
+}
+
+func bucketOf(gap time.Duration) int {
+	if gap <= firstEdge {
+		return 0
+	}
+	return min(int(math.Ceil(bucketsPerDoubling*math.Log2(float64(gap)/float64(firstEdge)))), buckets-1)
+}
+
+func (r *Rhythm) add(gap time.Duration, unchanged bool) {
+	r.Gaps[bucketOf(gap)]++
+	r.Reports++
+	if unchanged && gap >= minRepeatGap {
+		r.Repeats++
+	}
+	if r.Reports < maxReports {
+		return
+	}
+
+	r.Reports = 0
+	r.Repeats /= 2
+	for i := range r.Gaps {
+		r.Gaps[i] /= 2
+		r.Reports += int(r.Gaps[i])
+	}
+}
+
+// Period returns the time within which the value is reported again, or 0 if it has no steady rhythm.
+//
+// It looks for an upper edge in the gaps, which a fixed interval has, and also a heartbeat between
+// reports of changes. Reports at random have one only so far out that several times as much never occurs.
+func (r *Rhythm) Period() time.Duration {
+	var period time.Duration
+	longer, widest, atEdge := 0, 0, 0
+	for b := buckets - 2; b >= 0; b-- { // the last bucket has no upper edge
+		longer += int(r.Gaps[b+1])
+		cluster := int(r.Gaps[b])
+		if b > 0 { // jitter can split a period between two buckets
+			cluster += int(r.Gaps[b-1])
+		}
+		widest = max(widest, cluster)
+
+		isEdge := r.Gaps[b] > 0 && cluster >= minCluster && cluster >= outnumberBy*longer
+		if isEdge && (period == 0 || period > shortestNight) {
+			period = edgeOf(b)
+			atEdge = cluster
+		}
+	}
+
+	// A contact that reports only changes follows its users, however regular they have been.
+	repeatsItself := outnumberBy*r.Repeats >= atEdge
+	runsOnATimer := r.Numeric && 3*widest >= 2*r.Reports
+	if !repeatsItself && !runsOnATimer {
+		return 0
+	}
+	return period
+}
