@@ -14,6 +14,7 @@ type CoverageReporter interface {
 type CoverageQuery struct {
 	Path    string `query:"path" example:"/devices" doc:"Only the devices at or below it, and their sites."`
 	Summary bool   `query:"summary" doc:"Only the counts, which may be up to 5 minutes old."`
+	MQTT    bool   `query:"mqtt" doc:"Also the devices that report to MQTT brokers, one by one. A summary leaves them out."`
 }
 
 // Coverage says where a failure would go unnoticed, or lose data.

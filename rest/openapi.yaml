@@ -5547,6 +5547,13 @@ paths:
           schema:
             description: Only the counts, which may be up to 5 minutes old.
             type: boolean
+        - description: Also the devices that report to MQTT brokers, one by one. A summary leaves them out.
+          explode: false
+          in: query
+          name: mqtt
+          schema:
+            description: Also the devices that report to MQTT brokers, one by one. A summary leaves them out.
+            type: boolean
       responses:
         "200":
           content:

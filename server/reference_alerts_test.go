@@ -17,6 +17,7 @@ const builtInAlertsIntroduction = "# Built-in alerts\n\n" +
 // severitySources are for the definitions whose alerts bring their own severity.
 var severitySources = map[string]string{
 	"alert-log":             "That of the entry",
+	builtin.BlindLimit:      "That of the limit, at most `error`",
 	builtin.Checks:          "That of the check",
 	builtin.DeviceAlarm:     "That of the alarm",
 	builtin.External:        "As reported",
@@ -40,6 +41,9 @@ func builtInAlertsPage(t *testing.T, n *Node) string {
 		delay := cmp.Or(defaultInWords(settings["delay"]), "None")
 		if name == builtin.Checks {
 			delay = "That of the check"
+		}
+		if name == builtin.BlindLimit {
+			delay = "At least `5m`"
 		}
 		rows = append(rows, markdownRow("`"+name+"`", builtin.RaisedWhen[name], severity, delay))
 	}

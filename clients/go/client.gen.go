@@ -4068,6 +4068,9 @@ type GetCoverageParams struct {
 
 	// Summary Only the counts, which may be up to 5 minutes old.
 	Summary *bool `form:"summary,omitempty" json:"summary,omitempty"`
+
+	// Mqtt Also the devices that report to MQTT brokers, one by one. A summary leaves them out.
+	Mqtt *bool `form:"mqtt,omitempty" json:"mqtt,omitempty"`
 }
 
 // ApplyEditsParams defines parameters for ApplyEdits.
@@ -7332,6 +7335,18 @@ func NewGetCoverageRequest(server string, params *GetCoverageParams) (*http.Requ
 		if params.Summary != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "summary", *params.Summary, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Mqtt != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "mqtt", *params.Mqtt, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -215,6 +215,7 @@ var topics = map[string]string{
 	"alert/alert-log":               "reference/events#the-alert-log",
 	"alert/author-lost":             "reference/security#tokens-and-authors",
 	"alert/backup-failed":           "reference/operations#scheduled-backups",
+	"alert/blind-limit":             "reference/blind-limits",
 	"alert/broker-blocked":          "reference/broker#bridge-another-broker",
 	"alert/certificate-expiring":    "reference/security#certificates",
 	"alert/channel-failing":         "reference/notifications#delivery",

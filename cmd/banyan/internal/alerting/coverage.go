@@ -15,7 +15,7 @@ import (
 )
 
 func newCoverage(c *cli.Invocation) *cobra.Command {
-	var check, onlyHoles bool
+	var check, onlyHoles, withMQTT bool
 	cmd := &cobra.Command{
 		Use:   "coverage [PATH]",
 		Short: "Show where a failure would reach nobody, or lose data",
@@ -36,7 +36,11 @@ that is unknown for a device. A hole that an accepted-hole accepts does not coun
 			if err != nil {
 				return err
 			}
-			content, _, err := c.FetchRoute(cmd.Context(), cmd.Name(), rest.Prefix+"/coverage", url.Values{"path": {path.String()}})
+			query := url.Values{"path": {path.String()}}
+			if withMQTT {
+				query.Set("mqtt", "true")
+			}
+			content, _, err := c.FetchRoute(cmd.Context(), cmd.Name(), rest.Prefix+"/coverage", query)
 			if err != nil {
 				return err
 			}
@@ -57,6 +61,7 @@ that is unknown for a device. A hole that an accepted-hole accepts does not coun
 	}
 	cmd.Flags().BoolVar(&check, "check", false, "exit with 1 while a device's failure would reach nobody")
 	cmd.Flags().BoolVar(&onlyHoles, "holes", false, "list only the holes, without the sites and devices")
+	cmd.Flags().BoolVar(&withMQTT, "mqtt", false, "also list the devices that report to MQTT brokers")
 	return cmd
 }
 

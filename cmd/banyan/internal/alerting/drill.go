@@ -75,6 +75,9 @@ func startDrill(ctx context.Context, c *cli.Invocation, at *cli.Client, path mod
 	if model.KindOf(err) == model.KindNotFound {
 		return "", &model.Error{Kind: model.KindUnsupported, Detail: "the device's node offers no drills", Remedy: "upgrade it, and let it export the functions of its /checks"}
 	}
+	if warning := cli.Result(answer, "warning"); warning != "" {
+		c.Note("Warning: %s.", cli.Clean(warning))
+	}
 	return cli.Result(answer, "id"), err
 }
 

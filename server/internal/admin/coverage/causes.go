@@ -9,6 +9,8 @@ type cause string
 const (
 	causeOnlyReachability cause = "only-reachability"
 	causeQuietChecks      cause = "quiet-checks"
+	causeSilence          cause = "silence-unnoticed"
+	causeLongWindow       cause = "long-maintenance"
 	causeNoAlert          cause = "no-alert"
 	causeNeverOffline     cause = "never-offline"
 	causeNoRoute          cause = "no-route"
@@ -46,15 +48,20 @@ const (
 var wordings = map[cause]struct{ detail, remedy string }{
 	causeOnlyReachability: {"only reachability is watched", "define an alert on a value, or choose a profile that has checks"},
 	causeQuietChecks:      {"the checks notify nobody", "review them, and set notify and notify_new of {about} to true"},
-	causeNoAlert:          {"a failure would raise no alert", "enable or repair the definition device-down, or link-down for a site"},
-	causeNeverOffline:     {"silence never counts as a failure", "set offline_after of the device"},
-	causeNoRoute:          {"no route would take the alert of a failure", "create a route, or widen the filters of one"},
-	causeRouteWithholds:   {"{about} would not send the alert of a failure: {text}", "change that route, or add another"},
-	causeNoReceiver:       {"a failure would reach nobody at {about}: {text}", "repair that, or give the route a fallback that works"},
-	causeNoHeartbeat:      {"nobody would be told if this node went down", "create a heartbeat, or repair the one that it has"},
-	causeStoppedRoute:     {"{about} has stopped, because its author is gone or may no longer see it", "take it over by setting its channel again"},
-	causeStoppedChannel:   {"{about} no longer sends to {text}, because its author is gone", "take it over by setting its channel again"},
-	causeRotaGap:          {"{about} will reach nobody from {text}", "give the user of that shift an address, add an override, or give the route a fallback"},
+	causeSilence: {
+		"a value that a limit watches is pushed, and has no known rhythm, so its silence would go unnoticed",
+		"set missing_for of the definition; a steady rhythm is also learned within a week",
+	},
+	causeLongWindow:     {"the maintenance window {about} silences alerts for more than a week", "shorten it, or disable what it covers"},
+	causeNoAlert:        {"a failure would raise no alert", "enable or repair the definition device-down, or link-down for a site"},
+	causeNeverOffline:   {"silence never counts as a failure", "set offline_after of the device"},
+	causeNoRoute:        {"no route would take the alert of a failure", "create a route, or widen the filters of one"},
+	causeRouteWithholds: {"{about} would not send the alert of a failure: {text}", "change that route, or add another"},
+	causeNoReceiver:     {"a failure would reach nobody at {about}: {text}", "repair that, or give the route a fallback that works"},
+	causeNoHeartbeat:    {"nobody would be told if this node went down", "create a heartbeat, or repair the one that it has"},
+	causeStoppedRoute:   {"{about} has stopped, because its author is gone or may no longer see it", "take it over by setting its channel again"},
+	causeStoppedChannel: {"{about} no longer sends to {text}, because its author is gone", "take it over by setting its channel again"},
+	causeRotaGap:        {"{about} will reach nobody from {text}", "give the user of that shift an address, add an override, or give the route a fallback"},
 	causeNoBackup: {
 		"no other node holds a backup of the settings",
 		"run `banyan doctor` at the site; it needs a recovery key, and its link needs backup_up and keep_backups",

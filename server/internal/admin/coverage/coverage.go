@@ -114,9 +114,12 @@ func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Cov
 		return &cached.counts, nil
 	}
 
-	report, err := s.report(ctx, who, path)
+	report, err := s.report(ctx, who, path, q.MQTT && !q.Summary)
 	if err != nil {
 		return nil, err
+	}
+	if q.MQTT && !q.Summary { // its counts are not those of the summary
+		return report, nil
 	}
 	counts := *report
 	counts.Holes = []rest.CoverageHole{}

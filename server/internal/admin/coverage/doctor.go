@@ -22,7 +22,7 @@ var warnings = map[string]string{
 	aspectRoutes:   "a route has stopped, at least in part, or will reach nobody",
 	aspectSettings: "settings have no recent backup",
 	aspectHistory:  "history has no complete copy",
-	aspectWatched:  "only the reachability of some devices is watched",
+	aspectWatched:  "only the reachability of some devices is watched, or their silence would go unnoticed",
 }
 
 // findings warns of the open holes. It never fails, because scripts rely on doctor's exit code.
@@ -30,7 +30,7 @@ func (s *Service) findings(ctx context.Context, by access.Principal) (found []do
 	const check = "coverage"
 	ctx, cancel := context.WithTimeout(ctx, doctorTimeout)
 	defer cancel()
-	report, err := s.report(ctx, by, model.Root)
+	report, err := s.report(ctx, by, model.Root, false)
 	if err != nil {
 		return []doctor.Finding{doctor.Found(check, doctor.Unknown, "run `banyan coverage`", "it cannot be worked out now: %v", err)}
 	}

@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"slices"
 
 	"banyan/model"
@@ -73,6 +74,7 @@ func (v *survey) merge(into, other *facts) {
 	}
 	into.Checks = max(into.Checks, other.Checks)
 	into.Definitions = max(into.Definitions, other.Definitions)
+	into.Silence = cmp.Or(into.Silence, other.Silence)
 	into.Raises = into.Raises || other.Raises
 	into.Silenced = into.Silenced || other.Silenced
 

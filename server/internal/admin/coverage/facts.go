@@ -24,6 +24,10 @@ type facts struct {
 	// Tenant means that it belongs to a tenant, for whom the provider's hidden routes do not count.
 	Tenant bool `json:"tenant,omitempty"`
 
+	Silence note         `json:"silence,omitzero"`  // a limit would not learn that its value has stopped
+	Topics  []topic      `json:"topics,omitempty"`  // the watched ones of a broker, once for each tier
+	Windows []model.Path `json:"windows,omitempty"` // the long maintenance windows of a site
+
 	Alerts    []alert           `json:"alerts,omitempty"` // those that reach the next tier
 	Receivers []notify.Prospect `json:"receivers,omitempty"`
 	Stopped   []notify.Prospect `json:"stopped,omitempty"` // of a site
@@ -45,6 +49,14 @@ type note struct {
 	Cause cause      `json:"cause"`
 	About model.Path `json:"about"`
 	Text  string     `json:"text,omitempty"`
+}
+
+// topic is what one tier watches of a context that holds the values of an MQTT device.
+type topic struct {
+	Path        model.Path `json:"path"` // below its broker
+	Checks      int        `json:"checks,omitempty"`
+	Definitions int        `json:"definitions,omitempty"`
+	Silence     bool       `json:"silence,omitempty"`
 }
 
 // alert is one that a failure would raise. Link is its subject if the failure is that of a site.
@@ -80,6 +92,12 @@ func (f facts) translated(translate func(model.Path) model.Path) facts {
 
 	for _, e := range f.aspects() {
 		change(&e.Doubt.About, &e.Problem.About)
+	}
+	change(&f.Silence.About)
+	f.Topics = slices.Clip(f.Topics)
+	f.Windows = slices.Clone(f.Windows)
+	for i := range f.Windows {
+		change(&f.Windows[i])
 	}
 	f.Alerts = slices.Clip(slices.Clone(f.Alerts))
 	for i := range f.Alerts {

@@ -68,7 +68,7 @@ type judge struct {
 	byKey    map[holeKey]*hole
 }
 
-func (s *Service) report(ctx context.Context, who access.Principal, path model.Path) (*rest.Coverage, error) {
+func (s *Service) report(ctx context.Context, who access.Principal, path model.Path, withMQTT bool) (*rest.Coverage, error) {
 	v, err := s.survey(ctx, who, path)
 	if err != nil {
 		return nil, err
@@ -89,7 +89,15 @@ func (s *Service) report(ctx context.Context, who access.Principal, path model.P
 			rowOf[e] = len(out.Sites)
 			out.Sites = append(out.Sites, j.site(e))
 		} else {
-			out.Devices = append(out.Devices, j.device(e, &out.Sites[rowOf[e.site]]))
+			splits := withMQTT && slices.Contains([]string{"mqtt", "mqtt-broker"}, e.Schema.Kind)
+			if splits && len(e.Topics) > 0 {
+				e.Silence = note{} // each of its devices has its own
+			}
+			row := j.device(e, &out.Sites[rowOf[e.site]])
+			out.Devices = append(out.Devices, row)
+			if splits && row.Watched != stateNone {
+				out.Devices = append(out.Devices, j.mqttDevices(e, &row)...)
+			}
 		}
 	}
 
@@ -118,6 +126,12 @@ func (j *judge) site(e *entry) rest.CoverageEntry {
 	}
 	row.Settings = j.state(e, system, aspectSettings, e.Backup, usual)
 
+	if e.Silence != (note{}) {
+		row.Watched = j.state(e, e.Silence.About, aspectWatched, evidence{Problem: e.Silence}, "")
+	}
+	for _, window := range e.Windows {
+		j.state(e, window, aspectNotified, evidence{Problem: note{Cause: causeLongWindow, About: window}}, "")
+	}
 	for _, p := range e.Stopped {
 		why := note{Cause: causeStoppedRoute, About: p.Route}
 		if !p.Target.IsRoot() {
@@ -145,7 +159,11 @@ func (j *judge) device(e *entry, site *rest.CoverageEntry) rest.CoverageEntry {
 	if disabled := e.SettingNamed(devices.SettingEnabled).Equal(model.Bool(false)); !disabled {
 		row.Checks = e.Checks
 		row.Definitions = e.Definitions
-		row.Watched = j.state(e, e.Path, aspectWatched, e.Watched, causeOnlyReachability)
+		watched := e.Watched
+		if e.Silence != (note{}) {
+			watched = evidence{Problem: e.Silence}
+		}
+		row.Watched = j.state(e, e.Path, aspectWatched, watched, causeOnlyReachability)
 		j.notified(e, e.Path, &row)
 	}
 

@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"slices"
 
 	"banyan/model"
@@ -36,6 +37,13 @@ func (v *survey) addWatches() {
 		w := watches[subjects[i]]
 		if !e.isSite() {
 			v.addWatch(e, w)
+			v.addTopics(e, w)
+		}
+		if !e.isSite() || e.isOwn() {
+			v.addSilence(e, w)
+		}
+		if e.isSite() && e.isOwn() {
+			e.Windows = slices.DeleteFunc(v.Alerts.LongWindows(), func(window model.Path) bool { _, visible := v.visible(window); return !visible })
 		}
 		if !e.isSite() && e.SettingNamed("offline_after").Equal(model.Duration(0)) && e.Schema.Kind == "push" {
 			e.Notified.problem(note{Cause: causeNeverOffline, About: e.Path})
@@ -68,15 +76,28 @@ func (v *survey) subjectOf(e *entry) model.Path {
 	return link
 }
 
-func (v *survey) addWatch(e *entry, w *alerts.Watch) {
-	e.Checks += w.Checks
-	for _, definition := range w.Definitions {
+func (v *survey) countVisible(definitions []model.Path) (n int) {
+	for _, definition := range definitions {
 		if _, visible := v.visible(definition); visible {
-			e.Definitions++
+			n++
 		}
 	}
+	return n
+}
+
+// addSilence notes a limit that would not learn that its value has stopped.
+func (v *survey) addSilence(e *entry, w *alerts.Watch) {
+	if v.countVisible([]model.Path{w.Unnoticed}) > 0 && !w.Unnoticed.IsRoot() {
+		e.Silence = cmp.Or(e.Silence, note{Cause: causeSilence, About: w.Unnoticed})
+	}
+}
+
+func (v *survey) addWatch(e *entry, w *alerts.Watch) {
+	e.Checks += w.Checks
+	e.Definitions += v.countVisible(w.Definitions)
+	checksContent := e.Schema.Kind == "http" && e.SettingNamed("body_contains").Text()+e.SettingNamed("body_pattern").Text() != ""
 	reportsAlarms := e.Schema.Kind == "bacnet" && slices.Contains([]string{"read", "register"}, e.SettingNamed("alarms").Text())
-	e.Watched.Covered = e.Watched.Covered || e.Checks+e.Definitions > 0 || reportsAlarms
+	e.Watched.Covered = e.Watched.Covered || e.Checks+e.Definitions > 0 || reportsAlarms || checksContent
 	if e.Watched.Covered {
 		return
 	}

@@ -12,8 +12,8 @@ import (
 	"banyan/tree"
 )
 
-// missingChecks returns the changes that give a tenant the two contexts that its checks need, where
-// their paths are free. An older release can load both, as it does those of the node. They have no
+// missingChecks returns the changes that give a tenant the contexts that its checks and blind limits need,
+// where their paths are free. An older release can load them, as it does those of the node. They have no
 // labels, or a settings file would list them, and could not create the tenant on another node.
 func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store.Change) {
 	add := func(at model.Path, kind string, settings []store.Setting) {
@@ -30,6 +30,9 @@ func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store
 	}
 	if at := checks.Beside(tenant, checks.DefinitionPath); !hasAnything(s.Tree, at) {
 		add(at, alerts.KindDefinition, builtin.Settings(builtin.Checks))
+	}
+	if at := checks.Beside(tenant, builtin.BlindLimitPath); !hasAnything(s.Tree, at) {
+		add(at, alerts.KindDefinition, builtin.Settings(builtin.BlindLimit))
 	}
 	return changes
 }
@@ -54,7 +57,7 @@ func (s *Service) restoreChecks(ctx context.Context) {
 	})
 }
 
-// forChecks reports whether a context is one of the two. They count against no quota, so that a
+// forChecks reports whether a context is one of those. They count against no quota, so that a
 // tenant that is at its limit gets them too.
 func forChecks(c *tree.Context) bool {
 	return c.Schema.Kind == checks.Kind || c.Schema.Kind == alerts.KindDefinition && c.SettingNamed(builtin.Setting).Text() != ""

@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/internal/invalid"
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/blind"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/replay"
@@ -22,6 +23,7 @@ import (
 type definitions struct {
 	controller.Passive
 	*Config
+	blind *blind.Monitor
 }
 
 // Check refuses a definition that cannot be evaluated, and records its author.
@@ -75,6 +77,7 @@ func (d definitions) Call(ctx context.Context, at *tree.Context, _ string, argum
 	return source.Run(ctx, &replay.Definition{
 		Policy: s.policy, Rule: s.rule, Query: d.rangeOf(by, get(series.SettingQuery).Text()),
 		Watch: get(settingWatch).Text(), Mounted: s.mounted, When: s.when, Clear: s.clear, MissingFor: s.missingFor, IsDevice: isDevice,
+		SilenceIsUnnoticed: func(at model.Address) bool { return d.blind.SilenceIsUnnoticed(ctx, by, at) },
 	}, given, d.Now())
 }
 

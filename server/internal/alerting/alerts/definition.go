@@ -47,6 +47,9 @@ type spec struct {
 	when, clear *condition.OnValue
 	levels      *rule.Limits // nil without thresholds
 	missingFor  time.Duration
+	againAfter  time.Duration // notify_again_after
+	frozen      bool          // its condition and delay are those of unchanged_for
+	reportBlind bool
 	// everySample means that an unchanged value can change the verdict, and periodic that the
 	// verdict can change without a sample.
 	everySample, periodic bool
@@ -68,7 +71,8 @@ type spec struct {
 // watch selects variables.
 type watch struct {
 	pattern  model.Pattern
-	variable string // may contain *
+	variable string        // may contain *
+	exact    model.Address // what it names, if it has no wildcard
 }
 
 func (w *watch) names(variable string) bool {
@@ -87,7 +91,7 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	s := &spec{
 		onSuspended: strings.Contains(get(settingWhen).Text(), devices.StateSuspended),
 		enabled:     get(settingEnabled).Bool(), mounted: get("mounted").Bool(), local: get("local").Bool(), rootCause: get("root_cause").Bool(),
-		builtin: get(settingBuiltin).Text(), missingFor: get("missing_for").Duration(),
+		builtin: get(settingBuiltin).Text(), missingFor: get("missing_for").Duration(), reportBlind: get(settingReportBlind).Bool(),
 		policy: lifecycle.Policy{
 			Delay: get("delay").Duration(), ClearDelay: get("clear_delay").Duration(), ClearAfter: get("clear_after").Duration(),
 			CloseAfter: get("close_after").Duration(), EscalateAfter: get("escalate_after").Duration(),
@@ -97,7 +101,11 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	if n := s.policy.FlapCount; n != 0 && (n < 2 || n > maxFlapCount) {
 		return nil, invalid.Setting("flap_count", "use 2 to 100, or 0 to turn flap detection off", "the count is out of range")
 	}
-	get, err := s.parseLevels(get)
+	get, err := s.parseFrozen(get)
+	if err != nil {
+		return nil, err
+	}
+	get, err = s.parseLevels(get)
 	if err == nil && get(series.SettingQuery).Text() == "" {
 		_, err = series.NewAlerting(get) // refuses its settings
 	}
@@ -120,6 +128,9 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 		err = invalid.Setting(settingWatch, "set it like watch='/devices/*:temperature', or set query for PromQL, or log=event for events", "the definition watches nothing")
 	}
 	if err != nil {
+		return nil, err
+	}
+	if err := s.parseAgainAfter(get); err != nil {
 		return nil, err
 	}
 	if err := s.parseTexts(get); err != nil {
@@ -153,6 +164,9 @@ func (s *spec) parseTexts(get func(string) model.Value) error {
 	if s.builtin == "" { // their conditions would tell a reader nothing
 		s.limit = lifecycle.Shorten(cmp.Or(when, query), lifecycle.MaxValueBytes)
 	}
+	if s.frozen {
+		s.limit = "unchanged for " + s.policy.Delay.String()
+	}
 	return nil
 }
 
@@ -170,7 +184,11 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 		case !found || model.CheckName(strings.ReplaceAll(variable, "*", "x")) != nil:
 			return invalid.Setting(settingWatch, hint, "item %d names no variable after %s", i+1, pattern)
 		}
-		s.watches = append(s.watches, watch{pattern, variable})
+		w := watch{pattern: pattern, variable: variable}
+		if !strings.Contains(item, "*") {
+			w.exact = model.Address{Path: pattern.Prefix(), Name: variable}
+		}
+		s.watches = append(s.watches, w)
 	}
 	if n := len(s.watches); n == 0 || n > maxWatches {
 		return invalid.Setting(settingWatch, hint, "it has %d items, and needs 1 to %d", n, maxWatches)
@@ -181,7 +199,7 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 	s.expectsNull = strings.Contains(get(settingWhen).Text()+get(settingClear).Text(), "null")
 	when, usual := get(settingWhen).Text(), "{path}:{variable} is {value} {unit}"
 	if when == "" && s.missingFor == 0 {
-		return invalid.Setting(settingWhen, "set it like when='value > 80', or set warning_at or missing_for", "the definition has no condition")
+		return invalid.Setting(settingWhen, "set it like when='value > 80', or set warning_at, missing_for or unchanged_for", "the definition has no condition")
 	}
 	if when == "" {
 		when = "false"
@@ -283,7 +301,7 @@ func (s *spec) parseActions(get func(string) model.Value) error {
 
 // readsAnew lists the settings that decide what a definition reads or does. Whoever changes one
 // becomes its author.
-var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingLog, settingWhen, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
+var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingLog, settingWhen, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingUnchangedFor, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
 
 // changesAuthor reports whether setting these values makes a user the author. With corrective
 // actions, anything but disabling does: any setting could make an action run.

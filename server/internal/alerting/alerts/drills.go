@@ -11,16 +11,20 @@ import (
 	"banyan/server/internal/alerting/checks"
 )
 
-// StartDrill raises a test alert that is routed as a device's failure would be, and returns its ID.
-func (s *Service) StartDrill(ctx context.Context, device model.Path, length time.Duration, by access.Principal) (string, error) {
+// StartDrill raises a test alert that is routed as a device's failure would be. The warning says what
+// the drill's success must not be taken for.
+func (s *Service) StartDrill(ctx context.Context, device model.Path, length time.Duration, by access.Principal) (id, warning string, err error) {
 	r, err := s.engine.failureOf(device)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	if err := s.engine.drills.Start(ctx, r, length, by); err != nil {
-		return "", err
+		return "", "", err
 	}
-	return r.ID, nil
+	if s.engine.hasBlindLimit(device, &author{Principal: by}) {
+		warning = "a watched value of this device is bad, gone or silent, so its limit cannot raise an alert; the drill tests only the routes"
+	}
+	return r.ID, warning, nil
 }
 
 // failureOf returns what decides where the alert device-down about a device goes.

@@ -12,6 +12,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/blind"
 	"banyan/server/internal/alerting/alerts/drill"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/series"
@@ -36,6 +37,7 @@ type engine struct {
 	correct     chan struct{} // capacity 1: a corrective action is due
 	start       uint64        // the position in the ring of samples when the alerts were loaded
 	storage     storage
+	blind       *blind.Monitor // guarded by mu
 
 	mu       sync.Mutex // guards everything below
 	now      model.Time
@@ -61,6 +63,7 @@ type engine struct {
 
 	windowsApplied bool
 	started, swept model.Time
+	lookedForBlind model.Time
 	pulse          pulse
 	checkpoint     checkpoint
 }
@@ -129,6 +132,8 @@ type instance struct {
 	check       *checked                // nil unless a check decides it
 	level       rule.Level              // of its latest input, if it has levels
 	critical    lifecycle.Timer         // for how long that has been critical
+	life        blind.Handle
+	accepted    string // of an alert about blind limits: the occurrence whose clearing by a user was applied
 	input
 }
 

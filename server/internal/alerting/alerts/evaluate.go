@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/blind"
+	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
@@ -105,6 +107,9 @@ func (e *engine) consumeRing(reader *tree.Reader) bool {
 					e.read(in)
 				} else if run.First+uint64(i) >= in.from && !in.cut {
 					e.sample(in, valueAt(&run, i, in.typ), model.QualityFromCode(run.Quality[i]&^tree.NoValue))
+					if in.life.Tracked() {
+						in.life.Sample(e.now, model.Sample{Value: in.value, Quality: in.quality, Source: run.Source[i]})
+					}
 				}
 			}
 		}
@@ -141,6 +146,12 @@ func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
 	if !same || in.everySample() {
 		e.judge(in)
 	}
+	if in.def.frozen {
+		e.awaitChange(in)
+	}
+	if in.def.againAfter > 0 {
+		e.repeatFailure(in)
+	}
 	if in.check != nil && in.check.Live {
 		e.refreshMessage(in)
 	}
@@ -153,7 +164,7 @@ func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
 // before the change, or the next sample would always end the delay.
 func (in *instance) baseline(v model.Value) model.Value {
 	switch {
-	case in.Pending() && !in.previous.IsNone():
+	case (in.Pending() || in.def.frozen) && !in.previous.IsNone():
 		return in.previous
 	case in.value.IsNone():
 		return v
@@ -189,6 +200,16 @@ func (e *engine) read(in *instance) {
 		in.missing = false
 	}
 	e.judge(in)
+
+	if in.def.frozen {
+		e.awaitChange(in)
+	}
+	if in.def.againAfter > 0 && in.Active() && template.Text(in.value) != in.Record.Value {
+		e.repeatFailure(in)
+	}
+	if in.life.Tracked() {
+		in.life.Sample(e.now, r.Sample)
+	}
 }
 
 // sweep does what no sample triggers: missing data, conditions on time or on other variables,
@@ -210,6 +231,10 @@ func (e *engine) sweep() {
 				e.judge(in)
 			}
 		}
+	}
+
+	if !e.within(e.lookedForBlind, blind.LookEvery) {
+		e.lookForBlindLimits()
 	}
 
 	var closed []*instance

@@ -252,7 +252,7 @@ func (e *engine) applyEvent(m match) {
 // listen marks an alert on events as unknown while its subject is behind a link that is down, since
 // neither a repetition nor the clearing event could arrive. That also pauses clear_after.
 func (e *engine) listen(in *instance) {
-	if in.def.builtin == builtin.DeviceAlarm { // its device decides
+	if in.def.builtin == builtin.DeviceAlarm || in.def.builtin == builtin.BlindLimit { // no events decide these
 		return
 	}
 

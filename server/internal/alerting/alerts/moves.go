@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/blind"
 	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
@@ -80,6 +81,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	delete(e.records, in.context())
 
 	in.path = to
+	in.life = blind.Handle{}
 	in.key = key
 	in.identity = identity
 	in.labels = relabel(in.labels, move)

@@ -20,6 +20,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/releases"
+	"banyan/server/internal/timeseries/query"
 )
 
 // maxPolls is how many definitions run their queries at a time, and again those of tenants.
@@ -38,6 +39,9 @@ type poll struct {
 	waiting map[string]model.Time // since when each series waits for the alert of its root cause
 
 	restarting map[string]model.Time // since when each series waits for a planned restart
+
+	inputs map[model.Address]*queryInput // what its query selects, to find blind limits
+	listed model.Time
 }
 
 func (c *Config) rangeOf(who access.Principal, text string) series.Range {
@@ -101,14 +105,24 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			followed[key] = true
 		}
 	}
+	mayGoBlind, selected, listedLately := e.mayGoBlind(d), d.selected, e.within(p.listed, listInputsEvery)
 	e.mu.Unlock()
 
 	began := time.Now()
 	o, err := p.Observe(ctx, clock, followed)
+	var inputs []query.Input
+	relist := mayGoBlind && err == nil && (!listedLately || o.Selected != selected)
+	if relist {
+		inputs = e.listInputs(p)
+	}
 	e.lock()
 	defer e.mu.Unlock()
 
 	p.running = false
+	if relist {
+		p.setInputs(inputs)
+		p.listed = e.now
+	}
 	if ctx.Err() != nil || d.spec != p.spec || !d.running() {
 		return
 	}

@@ -36,6 +36,7 @@ const (
 	settingAuthor      = runas.SettingAuthor
 	settingPrincipal   = runas.SettingPrincipal
 	settingBuiltin     = "builtin"
+	settingReportBlind = "report_blind"
 )
 
 // Variables of a definition.
@@ -97,7 +98,11 @@ var definitionSchema = model.Schema{
 		setting("action_limit", model.TypeInt64, model.Int64(10), "The maximum number of corrective actions within action_window."),
 		duration("action_window", time.Hour, "The period for action_limit."),
 		text(settingBuiltin, "Written by the node: the name of a built-in definition."),
-	}, series.Settings, runas.Settings, levelSettings, series.AlertingSettings),
+	}, series.Settings, runas.Settings, levelSettings, series.AlertingSettings, []model.Setting{
+		duration(settingUnchangedFor, 0, "Raises the alert when the value has not changed for this long; 0 is off. With it, when only selects."),
+		duration(settingAgainAfter, 0, "For jobs: an active alert notifies again, even if acknowledged, for another value, or for the same one reported this much later; 0 is off."),
+		flag(settingReportBlind, true, "Whether blind-limit is raised when a value that it watches becomes bad, gone or silent."),
+	}),
 	Functions: []model.Function{replay.Function},
 	Variables: []model.Variable{
 		variableWatched:   {Name: "watched", Type: model.TypeInt64, Description: "How many variables it watches."},

@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/alerting/alerts/blind"
 	"banyan/server/internal/alerting/alerts/drill"
 	"banyan/server/internal/alerting/alerts/endpoint"
 	"banyan/server/internal/alerting/alerts/index"
@@ -83,6 +84,10 @@ func New(cfg Config) *Service {
 		definitions: map[model.Path]*definition{}, windows: map[model.Path]*window{}, records: map[model.Path]*instance{},
 		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})},
 	}
+	s.engine.blind = blind.New(blind.Config{
+		Env: &s.Config.Env, History: cfg.History, Lock: &s.engine.mu, Selects: s.engine.selectsForBlind, Outage: s.engine.outageAt,
+		AwaitsReport: cfg.AwaitsReport,
+	})
 	s.engine.drills = drill.New(cfg.Env)
 	s.engine.openWindows.Store(new(windowSet))
 	s.index = index.New(index.Config{
@@ -100,7 +105,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "alerts", Roots: []controller.Root{{Path: Root, Label: "Alert definitions"}},
 		Kinds: []controller.Declaration{
-			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{Config: &s.Config}, Whole: true, Implied: implied, Folder: Root}},
+			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{Config: &s.Config, blind: e.blind}, Whole: true, Implied: implied, Folder: Root}},
 			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
 			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied, Folder: Root}},
 		},
@@ -114,6 +119,8 @@ func (s *Service) Module() controller.Module {
 		Metrics: []prometheus.Collector{metrics.Collector(s.figures)},
 		Tasks: []controller.Task{
 			{Name: "drills", Run: e.drills.Run},
+			{Name: "rhythms of watched values", Run: e.blind.RunSaves},
+			{Name: "history of watched values", Run: e.blind.RunSeeding},
 			{Name: "alert timers", Run: e.runCheckpoints},
 			{Name: "authors of maintenance windows", Run: s.windowAuthors.Run},
 			{Name: "alerts on queries", Run: e.runQueries},

@@ -1,8 +1,10 @@
 package alerts
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"banyan/access"
 	"banyan/devices"
@@ -10,6 +12,9 @@ import (
 	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/core/controller"
 )
+
+// longWindow is the length beyond which a maintenance window has probably been forgotten.
+const longWindow = 7 * 24 * time.Hour
 
 // Supposed is an alert that the failure of a device or a link would raise.
 type Supposed struct {
@@ -29,6 +34,10 @@ type Watch struct {
 	Definitions []model.Path
 	// QuietBy is the context whose switch keeps some of its checks from notifying, or the root.
 	QuietBy model.Path
+	// Unnoticed is a definition that would not learn that one of its values has stopped, or the root.
+	Unnoticed model.Path
+	// Topics has the same for the contexts of a broker's MQTT devices, if anything watches them.
+	Topics map[model.Path]*Watch
 }
 
 // reachability lists the variables that only say whether a device answers.
@@ -48,6 +57,20 @@ func (all Watches) above(path model.Path) (w *Watch, itself bool) {
 		}
 	}
 	return nil, false
+}
+
+// withTopic returns w, and the Watch of a context too if that holds the values of an MQTT device.
+func (w *Watch) withTopic(path model.Path, kind string) []*Watch {
+	if !strings.HasPrefix(kind, "mqtt.") || kind == devices.KindAvailability {
+		return []*Watch{w}
+	}
+	if w.Topics == nil {
+		w.Topics = map[model.Path]*Watch{}
+	}
+	if w.Topics[path] == nil {
+		w.Topics[path] = &Watch{}
+	}
+	return []*Watch{w, w.Topics[path]}
 }
 
 func (w *Watch) addDefinition(path model.Path) {
@@ -74,9 +97,12 @@ func (s *Service) Suppose(who access.Principal, all Watches) {
 	for path, list := range e.byPath {
 		w, itself := all.above(path)
 		for i := 0; i < len(list) && w != nil; i++ {
-			e.suppose(list[i], w, itself, viewer)
+			for _, into := range w.withTopic(path, list[i].kind) {
+				e.suppose(list[i], into, itself, viewer)
+			}
 		}
 	}
+	e.supposeSilence(all, viewer)
 	for path, d := range e.definitions {
 		if d.rule != nil && d.author != nil && d.running() {
 			queries[path] = d.spec
@@ -87,6 +113,30 @@ func (s *Service) Suppose(who access.Principal, all Watches) {
 
 	for path, d := range queries {
 		s.supposeQuery(path, d, all, viewer)
+	}
+}
+
+// supposeSilence finds the limits whose values could stop without a word. One that has opted out is no hole.
+func (e *engine) supposeSilence(all Watches, viewer *author) {
+	e.lookForBlindLimits()
+	for _, u := range e.blind.Unnoticed() {
+		c, there := e.Tree.Lookup(u.At.Path)
+		if !there || !viewer.sees(e.decider, c.Path, c.Schema.Kind, model.EntryVariable, u.At.Name) {
+			continue
+		}
+		w, _ := all.above(c.Path)
+		if _, ofDevice := e.deviceOf(c.Path); !ofDevice { // a series that is pushed to a receiver
+			w = all[model.Root]
+		}
+		if w == nil {
+			continue
+		}
+
+		for _, into := range w.withTopic(c.Path, c.Schema.Kind) {
+			if into.Unnoticed.IsRoot() || u.Definition.Compare(into.Unnoticed) < 0 {
+				into.Unnoticed = u.Definition
+			}
+		}
 	}
 }
 
@@ -198,7 +248,9 @@ func (s *Service) supposeQuery(path model.Path, d *spec, all Watches, viewer *au
 			w.addAlert(Supposed{Definition: path, Severity: model.SeverityCritical, Local: d.local, Uncertain: true})
 		}
 		if !ofReachability && viewer.sees(s.Router.Decider(), at.Path, inputs[i].Kind, model.EntryVariable, at.Name) {
-			w.addDefinition(path)
+			for _, into := range w.withTopic(at.Path, inputs[i].Kind) {
+				into.addDefinition(path)
+			}
 		}
 	}
 }
@@ -206,4 +258,27 @@ func (s *Service) supposeQuery(path model.Path, d *spec, all Watches, viewer *au
 // WouldSilence reports whether a maintenance window of this node covers an alert now.
 func (s *Service) WouldSilence(a *Alert) bool {
 	return !s.engine.openWindows.Load().Covering(s.Router.Decider(), a.Context, a.Path, a.Covers).IsRoot()
+}
+
+// LongWindows returns this node's maintenance windows that last more than a week without a break, and
+// have yet to end.
+func (s *Service) LongWindows() (long []model.Path) {
+	e := s.engine
+	e.lock()
+	defer e.mu.Unlock()
+	for path, w := range e.windows {
+		c, _ := e.Tree.Lookup(path)
+		if c.Schema == nil {
+			continue
+		}
+		from := e.now
+		if c.SettingNamed("at").Text() == "" { // that of a recurring window is not when it last opened
+			from = cmp.Or(c.SettingNamed("from").Time(), e.now)
+		}
+		if at := max(from, e.now); w.Open(at) && time.Duration(w.End(at)-from) > longWindow {
+			long = append(long, path)
+		}
+	}
+	slices.SortFunc(long, model.Path.Compare)
+	return long
 }

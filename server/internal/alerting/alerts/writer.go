@@ -293,6 +293,9 @@ func (e *engine) load(ctx context.Context) error {
 	if err := e.loadTimers(ctx); err != nil {
 		return err
 	}
+	if err := e.blind.Load(ctx, e.now); err != nil {
+		return err
+	}
 	slices.SortFunc(e.journal, func(a, b transition) int { return cmp.Compare(a.Serial, b.Serial) })
 	e.committed = e.serial
 	e.start = e.Tree.Head()

@@ -30,7 +30,10 @@ var drillFunction = model.Function{
 		{Name: parameterPath, Type: model.TypeRef, Description: "The device."},
 		{Name: "for", Type: model.TypeDuration, Optional: true, Description: "How long it lasts, 10s to 4h. The default is 2m."},
 	},
-	Results: []model.Field{{Name: "id", Type: model.TypeString, Description: "The ID of the test alert, whose explanation lists the deliveries."}},
+	Results: []model.Field{
+		{Name: "id", Type: model.TypeString, Description: "The ID of the test alert, whose explanation lists the deliveries."},
+		{Name: "warning", Type: model.TypeString, Description: "Says so if a limit of the device is blind; otherwise empty."},
+	},
 }
 
 // KnowsDrills reports whether every member of a cluster can tell a drill from an alert.
@@ -58,9 +61,9 @@ func (s *Service) drill(ctx context.Context, at *tree.Context, by access.Princip
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "a member of the cluster would take a drill for a real alert", Remedy: "upgrade and start all members"}
 	}
 
-	id, err := s.cfg.Engine().StartDrill(ctx, path, length, by)
+	id, warning, err := s.cfg.Engine().StartDrill(ctx, path, length, by)
 	if err != nil {
 		return nil, err
 	}
-	return []model.Argument{{Name: "id", Value: model.String(id)}}, nil
+	return []model.Argument{{Name: "id", Value: model.String(id)}, {Name: "warning", Value: model.String(warning)}}, nil
 }

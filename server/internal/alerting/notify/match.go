@@ -17,6 +17,7 @@ type observed struct {
 	affected func(*route) int // as the route's author may know it; nil if the alert has no count
 	// reaches reports whether a route selects anything for which it is the root cause. It may be nil.
 	reaches func(*route) bool
+	limits  []*observed // the alerts that cannot be raised, if it says that limits are blind
 }
 
 // offer matches an alert with a route, and passes it to the route's tracker. For adopted, see
@@ -52,7 +53,7 @@ func (r *route) match(o *observed, known *paging.Entry) {
 	}
 
 	switch {
-	case r.matches(o):
+	case r.matches(o), r.takesForLimit(o):
 		o.Match = paging.Direct
 	case known != nil && known.Match == paging.Reached && !o.Adopted:
 		o.Match = paging.Reached

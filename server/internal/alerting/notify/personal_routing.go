@@ -29,6 +29,9 @@ func (d *dispatcher) recipient(r *routed, target string, a *Alert, now time.Time
 		return paging.Recipient{Target: target, Problem: problemStopped}
 	}
 	if d.channels[target] != nil {
+		if r != nil && r.route != nil && d.isForPrograms(target) && r.route.isOnlyForPeople(a) {
+			to.Problem = problemOnlyPeople
+		}
 		return to
 	}
 
@@ -109,6 +112,7 @@ func (d *dispatcher) send(next delivery, now time.Time) {
 		d.queue.add(next, now)
 	case to.User != "":
 		d.sendToUser(next, to, now)
+	case to.Problem == problemOnlyPeople:
 	case next.Urgent() || next.Event == eventDigest || next.Fallback != "": // an end that nobody waits for is no failure
 		d.queue.fail(next, to.Problem, now)
 	}

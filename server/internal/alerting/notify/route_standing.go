@@ -92,7 +92,7 @@ func (d *dispatcher) whyNotTaken(r *route, a *alerts.Alert, now time.Time) (pagi
 
 	text, _ := r.explain(o, true, model.TimeOf(now))
 	switch {
-	case !r.matches(o):
+	case !r.matches(o) && !r.takesForLimit(o):
 		return paging.ReasonUnmatched, text
 	case r.Disabled:
 		return paging.ReasonDisabled, paging.ReasonDisabled.Text()

@@ -37,6 +37,7 @@ const (
 	PatternsMatchPlainNames
 	CursorLog
 	LocalTimesInMessages
+	BlindLimits
 )
 
 var (
@@ -170,5 +171,9 @@ var table = []Row{
 	LocalTimesInMessages: {
 		Release: v060, Effect: KeptByContext, Kinds: []string{"email", "xmpp"}, Settings: []string{"timezone"}, Old: model.String("UTC"),
 		Sentence: "A mail or XMPP channel gives times in UTC, instead of [the node's time zone](reference/notifications.md#times).",
+	},
+	BlindLimits: {
+		Release: v060, Effect: NewFindings, Alerts: []string{"blind-limit"},
+		Sentence: "The built-in alert [`blind-limit`](reference/blind-limits.md) is new. It also goes to the people and chats that its limit would reach.",
 	},
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/access"
@@ -14,6 +15,7 @@ import (
 	"banyan/internal/schedule"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/eventlog"
 	"banyan/store"
@@ -125,6 +127,10 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 	for i := range page.Events {
 		e := &page.Events[i]
 		path, visible := t.s.placeOf(who, e)
+		ofBlindLimit := strings.HasSuffix(path, builtin.BlindLimitPath.String())
+		if ofBlindLimit && !strings.Contains(d.text(settingOnEvent), builtin.BlindLimit) { // see startsFor
+			continue
+		}
 		if !visible || !when.Holds(&condition.Subject{KeptEvent: e, Path: path, Shown: shown}) {
 			continue
 		}
@@ -178,7 +184,7 @@ func (t *task) followAlerts(ctx context.Context, d *definition) {
 	defer changes.Close()
 	for grace := time.After(mirrorGrace); ctx.Err() == nil; {
 		for _, change := range changes.Next() {
-			matches := func(p model.Pattern) bool { return p.Matches(change.After.Definition) }
+			matches := func(p model.Pattern) bool { return startsFor(p, change.After) }
 			raises, clears := slices.ContainsFunc(raising, matches), slices.ContainsFunc(clearing, matches)
 			if (raises || clears) && !t.triggerByAlert(ctx, d, change, raises, clears) {
 				return
@@ -198,6 +204,13 @@ func (t *task) followAlerts(ctx context.Context, d *definition) {
 			}
 		}
 	}
+}
+
+// startsFor reports whether a pattern selects an alert. A task that was written for failures must not
+// act on a limit that is merely blind, so it has to name that definition.
+func startsFor(p model.Pattern, a *alerts.Alert) bool {
+	namesIt := strings.HasSuffix(p.String(), "/"+a.Definition.Base())
+	return p.Matches(a.Definition) && (namesIt || !a.IsBlindLimit())
 }
 
 func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.Change, raises, clears bool) bool {

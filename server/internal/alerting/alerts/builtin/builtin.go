@@ -21,7 +21,11 @@ const (
 	DeviceAlarm     = "device-alarm"      // holds the alarms that devices detect themselves
 	NotStored       = "alerts-not-stored" // holds the alerts about nodes below that cannot store their own
 	SenderProblem   = "sender-problem"    // holds the alerts about senders that lose data, or soon will
+	BlindLimit      = "blind-limit"       // holds the alerts about limits that can no longer be judged
 )
+
+// BlindLimitPath is where a node has BlindLimit. Each tenant has one below its own folder too.
+var BlindLimitPath = model.MustPath("/alerts/" + BlindLimit)
 
 // DeviceDown is the definition for devices that do not work. Each tenant has one of that name too.
 const DeviceDown = "device-down"
@@ -41,7 +45,7 @@ const (
 
 // Received reports whether a definition's alerts are handed to it, with their own texts.
 func Received(name string) bool {
-	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem}, name)
+	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem, BlindLimit}, name)
 }
 
 // linkDown holds for a link that should be up and is not. States such as invited and disabled are
@@ -201,10 +205,11 @@ var Definitions = map[string]map[string]model.Value{
 		"when":     model.String(`!(name in ["incident_end", "incident_revoked", "gap"]) && !(name == "state" && path == "/events")`),
 		"severity": model.String("event"), "by": model.String("path,source,message"), "clear_after": model.Duration(time.Hour),
 	},
-	// The log and the condition of these four are not used. They make them valid for older releases.
+	// The log and the condition of these five are not used. They make them valid for older releases.
 	DeviceAlarm:     {"log": model.String("alert"), "when": model.String("false")},
 	NotStored:       {"log": model.String("alert"), "when": model.String("false"), "severity": model.String("critical")},
 	SenderProblem:   {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
+	BlindLimit:      {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0), "severity": model.String("error")},
 	IncidentWaiting: {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	"incident-policy-failing": {
 		"watch": model.String("/incident-policies/**:problem"), "when": model.String(`kind == "incident-policy" && value != ""`),

@@ -8,6 +8,7 @@ var RaisedWhen = map[string]string{
 	NodeCloned:             "[Several machines](clones.md) have the ID of a linked node, and no administrator has chosen one.",
 	"uplink-down":          "A link to a consumer is down. The alert is listed only on this node.",
 	DeviceDown:             "A device is misconfigured, or its [polls fail](devices.md#one-failed-poll) or get no response, or an MQTT device is [offline](mqtt-availability.md).",
+	BlindLimit:             "A value that a limit or a check watches was good, and [has been bad, gone or silent](blind-limits.md) for longer than is normal for it.",
 	DeviceAlarm:            "A device reports [an alarm of its own](alerts.md#device-alarms).",
 	"disk-full":            "The node's disk is full, or the node refuses events for lack of space.",
 	NotStored:              "A node below [cannot store alerts](alerts.md#nodes-that-cannot-store-alerts).",

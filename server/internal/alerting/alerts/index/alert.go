@@ -40,9 +40,10 @@ type Alert struct {
 	Unit, Limit          string     // Limit is the condition that raises it
 	Description, Runbook string
 	Thresholds           lifecycle.Thresholds
-	Covers               []model.Path    // the subtrees for which it is the root cause
-	Named                []model.Path    // further contexts in its message
-	unwatched            []model.Pattern // of an alert about a failing definition
+	Covers               []model.Path        // the subtrees for which it is the root cause
+	Named                []model.Path        // further contexts in its message
+	Blinded              []lifecycle.Blinded // the limits that it is about, if they can no longer be judged
+	unwatched            []model.Pattern     // of an alert about a failing definition
 
 	Current   string         // the latest value of a series, at most a minute old
 	Missing   bool           // it was raised because no data arrived
@@ -126,6 +127,11 @@ func (a *Alert) isQuietSwitch(cause model.Path) bool {
 // IsCall reports whether the alert calls someone to an incident.
 func (a *Alert) IsCall() bool {
 	return a.Definition.Base() == builtin.IncidentWaiting && a.Definition.Parent().Parent() == a.Root
+}
+
+// IsBlindLimit reports whether the alert says that limits can no longer be judged.
+func (a *Alert) IsBlindLimit() bool {
+	return len(a.Blinded) > 0 && a.Definition.Base() == builtin.BlindLimit
 }
 
 // IDAtOwner is the ID that actions must name. It differs from ID only if two nodes claim the same.

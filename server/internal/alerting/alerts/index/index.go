@@ -263,6 +263,11 @@ func (s *stored) translate(point model.Path) {
 			paths[i] = below(paths[i])
 		}
 	}
+	for i := range s.Blinded {
+		limit := &s.Blinded[i]
+		limit.Definition = below(limit.Definition)
+		limit.Path = below(limit.Path)
+	}
 }
 
 func (x *Index) link(s *stored) {

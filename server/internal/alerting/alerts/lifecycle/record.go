@@ -100,6 +100,19 @@ type Causality struct {
 	Affected int          `json:"affected,omitempty"`
 	Covers   []model.Path `json:"covers,omitempty"` // it is the root cause for these subtrees
 	Behind   model.Path   `json:"behind,omitzero"`  // the device or mount that hides its input
+	// Blinded are the limits that an alert of blind-limit is about. Routes that would take their alerts take it.
+	Blinded []Blinded `json:"blinded,omitempty"`
+}
+
+// MaxBlindedPaths is how many contexts Causality.Blinded names at most.
+const MaxBlindedPaths = 16
+
+// Blinded is the alert that a limit can no longer raise. Path is the record's own, or one of Named.
+type Blinded struct {
+	Definition model.Path     `json:"definition"`
+	Check      string         `json:"check,omitempty"`
+	Path       model.Path     `json:"path"`
+	Severity   model.Severity `json:"severity"` // the highest that it can have
 }
 
 // Details describe the subject and the condition of an alert.

@@ -49,6 +49,8 @@ type Definition struct {
 	When, Clear *condition.OnValue
 	MissingFor  time.Duration
 	IsDevice    func(*model.Schema) bool
+	// SilenceIsUnnoticed reports whether a variable could stop without raising blind-limit.
+	SilenceIsUnnoticed func(model.Address) bool
 }
 
 // Source is the past as one user may see it.

@@ -21,6 +21,8 @@ import (
 const (
 	maxVariables = 1000
 	maxSamples   = 5_000_000
+	// maxRhythms is for how many variables weeks of history are read, to see whether they have a rhythm.
+	maxRhythms = 10
 )
 
 // watched is one variable with everything that its conditions read.
@@ -55,6 +57,11 @@ func (r *run) variables(ctx context.Context, s *Source) error {
 	if len(all) == 0 {
 		r.notes["watch matches no variable that you may see and that can be recorded"] = true
 	}
+	isUnnoticed := func(w *watched) bool { return r.SilenceIsUnnoticed(w.at) }
+	if r.MissingFor == 0 && slices.ContainsFunc(all[:min(len(all), maxRhythms)], isUnnoticed) {
+		r.notes["silence would go unnoticed: the value is sent by its device, and no steady rhythm is known yet; set missing_for to be told"] = true
+	}
+
 	samples := 0
 	for _, w := range all {
 		if err := r.load(ctx, s, w); err != nil {

@@ -43,7 +43,7 @@ func lastIf(a, b bool) int {
 func (a *Alert) isEquipmentFault() bool { return a.Level() >= model.SeverityError && !a.isOwnTrouble() }
 
 // ofEquipment are the built-in definitions that stand for equipment although their subject is no device.
-var ofEquipment = []string{"link-down", "alert-log", builtin.External, builtin.IncidentWaiting}
+var ofEquipment = []string{"link-down", "alert-log", builtin.BlindLimit, builtin.External, builtin.IncidentWaiting}
 
 // isOwnTrouble reports whether an alert is about Banyan itself, such as a channel or a backup.
 func (a *Alert) isOwnTrouble() bool {

@@ -1,0 +1,71 @@
+package coverage
+
+import (
+	"maps"
+	"slices"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/rest"
+	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/serving/catalog/inventory"
+)
+
+// addTopics notes what this node watches of the MQTT devices of a broker.
+func (v *survey) addTopics(broker *entry, w *alerts.Watch) {
+	for _, path := range slices.SortedFunc(maps.Keys(w.Topics), model.Path.Compare) {
+		of := w.Topics[path]
+		t := topic{Checks: of.Checks, Definitions: v.countVisible(of.Definitions)}
+		t.Path, _ = broker.Path.Below(path)
+		t.Silence = !of.Unnoticed.IsRoot() && t.Checks+t.Definitions > 0
+		if t.Checks+t.Definitions > 0 {
+			broker.Topics = append(broker.Topics, t)
+		}
+	}
+}
+
+// mqttDevices returns a row for each MQTT device of a broker, and files their holes.
+func (j *judge) mqttDevices(broker *entry, brokerRow *rest.CoverageEntry) (rows []rest.CoverageEntry) {
+	byPath := map[model.Path][]topic{}
+	for _, t := range broker.Topics {
+		path := join(broker.Path, t.Path)
+		byPath[path] = append(byPath[path], t)
+	}
+
+	found := inventory.NewReader(j.Tree, j.decider, j.who, subjects.IsDevice).MQTTDevices(broker.Path)
+	for _, path := range slices.SortedFunc(maps.Keys(found), model.Path.Compare) {
+		c, _ := j.Tree.Lookup(path)
+		row := *brokerRow
+		row.Path = path.String()
+		row.Label = c.Label
+		row.Checks = 0
+		row.Definitions = 0
+
+		silent := false
+		for _, context := range found[path].Topics {
+			for _, t := range byPath[context] {
+				row.Checks += t.Checks
+				row.Definitions += t.Definitions
+				silent = silent || t.Silence
+			}
+		}
+		isWatched := row.Checks+row.Definitions > 0
+		watched := evidence{Covered: isWatched && !silent}
+		switch {
+		case silent:
+			watched.Problem = note{Cause: causeSilence}
+		case !isWatched:
+			watched.Doubt = broker.Watched.Doubt
+		}
+		row.Watched = j.state(broker, path, aspectWatched, watched, causeOnlyReachability)
+
+		// Only a last will or a blind limit shows its loss.
+		if status, _ := path.Child(devices.SegmentAvailability); !watched.Covered && !j.Router.Has(status) {
+			row.Notified = stateNone
+			row.Receivers = nil
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}

@@ -1,0 +1,245 @@
+package blind
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/tree"
+)
+
+const (
+	kindModel    = "model"
+	kindReceiver = "metrics-receiver"
+
+	// reappearWithin is how long after a start a missing device may still come back, as a mirror does.
+	reappearWithin = 2 * time.Minute
+)
+
+// PushingKinds are the sources whose values arrive unasked, and stay as they are when nothing does.
+var PushingKinds = []string{"amqp", "mqtt", "mqtt-broker", "push", kindReceiver}
+
+// equipment is what one alert is about: a device, one of the many MQTT devices of a broker, a metrics
+// receiver or a model.
+type equipment struct {
+	equipmentKey
+	source   model.Path // the device, receiver or model at or above the subject
+	sourceID model.ContextID
+	groups   map[groupKey]*group
+	outage   *tracker // is bad while the equipment is down
+
+	condition condition
+	looked    uint64 // the look that condition is of
+	// together marks one of many MQTT devices that became blind at once.
+	together bool
+}
+
+type equipmentKey struct {
+	scope   model.Path // the tenant whose limits these are, or the root
+	subject model.Path
+	pushes  bool
+}
+
+// condition is the state of a piece of equipment during one look.
+type condition struct {
+	answers  bool       // its values are expected to be good
+	outage   model.Path // the site or device that is down, or the root
+	disabled bool
+	since    model.Time    // when its source got its state
+	grace    time.Duration // how long a value may be bad
+	expiry   time.Duration // after which a value turns stale, if a user has chosen that
+	hold     time.Duration // the same for a receiver's series, chosen or not
+}
+
+// group is the values of one limit at one piece of equipment.
+type group struct {
+	Limit
+	groupKey
+	of       *equipment
+	trackers map[model.Address]*tracker
+
+	alive, overflow uint64 // the last look in which a value was alive, or was beyond maxValues
+	dropped         bool
+}
+
+type groupKey struct {
+	definition model.Path
+	check      string
+	wildcard   bool
+	series     bool   // its values are scraped or received
+	sender     string // tells the hosts of one receiver apart
+}
+
+// comesAndGoes reports whether single values of the group may end without notice.
+func (g *group) comesAndGoes() bool { return g.series && g.wildcard }
+
+// sourceOf returns the device, receiver or model that a path is, or is a part of.
+func sourceOf(t *tree.Tree, path model.Path) (tree.Context, bool) {
+	for ; !path.IsRoot(); path = path.Parent() {
+		c, there := t.Lookup(path)
+		if there && (subjects.IsDevice(c.Schema) || c.Schema.Kind == kindReceiver || c.Schema.Kind == kindModel) {
+			return c, true
+		}
+	}
+	return tree.Context{}, false
+}
+
+// isPushed reports whether a variable is sent by its source's equipment, rather than polled or counted.
+func (m *Monitor) isPushed(source *tree.Context, at model.Address) bool {
+	if !slices.Contains(PushingKinds, source.Schema.Kind) {
+		return false
+	}
+	declared := m.Kinds[source.Schema.Kind].Schema
+	return at.Path != source.Path || declared != nil && declared.VariableIndex(at.Name) < 0
+}
+
+// groupOf returns nil for a value that belongs to no equipment.
+func (m *Monitor) groupOf(in *Input) *group {
+	source, there := sourceOf(m.Tree, in.At.Path)
+	if !there || in.Kind == devices.KindAvailability {
+		return nil
+	}
+
+	key := equipmentKey{checks.Scope(in.Definition), source.Path, m.isPushed(&source, in.At)}
+	if strings.HasPrefix(in.Kind, "mqtt.") {
+		key.subject = in.At.Path
+	}
+	which := groupKey{definition: in.Definition, check: in.Check, wildcard: in.Wildcard}
+	which.series = in.Kind == devices.KindScraped || in.Kind == archive.KindReceived
+	if c, there := m.Tree.Lookup(in.At.Path); there && in.Kind == archive.KindReceived {
+		labels := history.SeriesLabels(&c)
+		which.sender = cmp.Or(labels["instance"], labels["host"], labels["job"])
+	}
+	return m.equipmentAt(key, source.Path, source.ID).group(which)
+}
+
+func (m *Monitor) equipmentAt(key equipmentKey, source model.Path, id model.ContextID) *equipment {
+	q := m.equipment[key]
+	if q == nil {
+		q = &equipment{equipmentKey: key, source: source, sourceID: id, groups: map[groupKey]*group{}}
+		q.outage = &tracker{group: &group{of: q}, advanced: m.now}
+		m.equipment[key] = q
+	}
+	return q
+}
+
+func (q *equipment) group(key groupKey) *group {
+	g := q.groups[key]
+	if g == nil {
+		g = &group{groupKey: key, of: q, trackers: map[model.Address]*tracker{}}
+		g.Definition = key.definition
+		g.Check = key.check
+		q.groups[key] = g
+	}
+	return g
+}
+
+// conditionOf reads the state of a piece of equipment once in each look.
+func (m *Monitor) conditionOf(q *equipment) *condition {
+	c := &q.condition
+	if q.looked == m.look {
+		return c
+	}
+	q.looked = m.look
+
+	*c = condition{outage: m.Outage(q.subject), grace: Grace, since: c.since}
+	source, there := m.Tree.Lookup(q.source)
+	if !there {
+		return c
+	}
+	c.disabled = source.SettingNamed(devices.SettingEnabled).Equal(model.Bool(false))
+	c.answers = c.outage.IsRoot()
+	if subjects.IsDevice(source.Schema) {
+		state, _ := m.Tree.Read(model.Address{Path: q.source, Name: devices.VariableState})
+		since, _ := m.Tree.Read(model.Address{Path: q.source, Name: devices.VariableStateSince})
+		c.answers = c.answers && state.Sample.Quality == model.QualityGood && state.Sample.Value.Text() == devices.StateOK
+		c.since = since.Sample.Value.Time()
+	}
+
+	if !q.pushes { // a rate needs two polls, and one bad poll is no fault yet
+		c.grace = max(Grace, source.SettingNamed(devices.SettingPollInterval).Duration()*5/2)
+		return c
+	}
+	c.hold = source.SettingNamed("stale_after").Duration()
+	c.expiry = chosenExpiry(&source)
+	return c
+}
+
+// chosenExpiry returns the time after which a source's values turn stale, unless that is only the default.
+func chosenExpiry(source *tree.Context) time.Duration {
+	for _, name := range []string{"expire", "stale_after"} {
+		if i := source.Schema.SettingIndex(name); i >= 0 && !source.Setting(i).Equal(source.Schema.Settings[i].Default) {
+			return source.Setting(i).Duration()
+		}
+	}
+	return 0
+}
+
+// followDevices forgets the equipment whose source a user has removed, and follows that which has moved.
+func (m *Monitor) followDevices() {
+	var displaced []*equipment
+	for _, q := range m.equipment {
+		if c, there := m.Tree.Lookup(q.source); !there || c.ID != q.sourceID {
+			displaced = append(displaced, q)
+		}
+	}
+
+	for _, q := range displaced {
+		paths := m.Tree.ByID(q.sourceID)
+		_, taken := m.Tree.Lookup(q.source)
+		switch {
+		case len(paths) == 1:
+			m.move(q, &references.Move{From: q.source, To: paths[0]})
+		case taken, time.Duration(m.now-m.started).Abs() >= reappearWithin:
+			m.dropEquipment(q)
+		}
+	}
+}
+
+func (m *Monitor) move(q *equipment, move *references.Move) {
+	key := q.equipmentKey
+	key.subject, _ = move.NewPath(q.subject)
+	if m.equipment[key] != nil {
+		m.dropEquipment(q)
+		return
+	}
+
+	delete(m.equipment, q.equipmentKey)
+	m.equipment[key] = q
+	q.equipmentKey = key
+	q.source = move.To
+	m.storeAnew(q.outage)
+	for _, g := range q.groups {
+		moved := make(map[model.Address]*tracker, len(g.trackers))
+		for _, t := range g.trackers {
+			t.at.Path, _ = move.NewPath(t.at.Path)
+			moved[t.at] = t
+			m.storeAnew(t)
+		}
+		g.trackers = moved
+	}
+}
+
+func (m *Monitor) dropEquipment(q *equipment) {
+	for _, g := range q.groups {
+		m.dropGroup(g)
+	}
+	m.drop(q.outage)
+	delete(m.equipment, q.equipmentKey)
+}
+
+func (m *Monitor) dropGroup(g *group) {
+	for _, t := range g.trackers {
+		m.drop(t)
+	}
+	g.dropped = true
+	delete(g.of.groups, g.groupKey)
+}

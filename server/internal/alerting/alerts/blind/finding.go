@@ -1,0 +1,211 @@
+package blind
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/liveness"
+)
+
+// maxNamed is how many values or devices a message names. It counts the rest.
+const maxNamed = 5
+
+// Finding is the state of the alert about one piece of equipment.
+type Finding struct {
+	Scope, Subject model.Path
+	// OfMany marks the root cause for MQTT devices that became blind at once. Subject is their source.
+	OfMany bool
+
+	// Text follows the subject's label in the message. It is empty if no limit is blind any more.
+	Text      string
+	Recovered bool // that is because the values can be judged again
+	Worse     bool // a further value is blind
+
+	Limits []lifecycle.Blinded
+	Named  []model.Path // what Text and Limits name besides the subject
+	Local  bool
+	Behind model.Path // the outage that explains it, or the root
+}
+
+// findings words the reviews of one source.
+func (m *Monitor) findings(source equipmentKey, reviews []*review) (found []Finding) {
+	bySubject := map[model.Path][]*review{} // a device can have both pushed and polled values
+	for _, r := range reviews {
+		bySubject[r.subject] = append(bySubject[r.subject], r)
+	}
+
+	many := Finding{Scope: source.scope, Subject: source.subject, OfMany: true}
+	var members []*tracker
+	var labels []string
+	for subject, parts := range bySubject {
+		f, blind := m.findingOf(parts)
+		if r := parts[0]; r.together {
+			r.together = len(blind) > 0
+			many.Recovered = many.Recovered || f.Recovered
+		}
+		if parts[0].together {
+			f.Behind = cmp.Or(f.Behind, source.subject)
+			many.Worse = many.Worse || f.Worse
+			members = append(members, blind...)
+			name, _ := source.subject.Below(subject)
+			labels = append(labels, strings.TrimPrefix(strings.TrimPrefix(name.String(), "/topics"), "/"))
+		}
+		found = append(found, f)
+	}
+
+	if len(members) > 0 {
+		slices.Sort(labels)
+		many.Text = "the limits on " + enumerate(labels) + " cannot be judged; they lost their values at the same time"
+		many.describe(members)
+		many.Named = []model.Path{access.NameAllBelow(source.subject)}
+	}
+	if many.Text != "" || many.Recovered {
+		found = slices.Insert(found, 0, many) // a root cause is raised before what it explains
+	}
+	return found
+}
+
+// findingOf also returns the values that are blind for a reason of their own.
+func (m *Monitor) findingOf(parts []*review) (f Finding, blind []*tracker) {
+	first := parts[0]
+	f = Finding{Scope: first.scope, Subject: first.subject, Behind: first.condition.outage}
+	var cutOff []*tracker
+	var outage string
+	for _, r := range parts {
+		blind = append(blind, r.told()...)
+		f.Worse = f.Worse || r.isFresh
+		f.Recovered = f.Recovered || r.back
+		if r.outage.Told != "" {
+			outage = r.outage.Told
+			cutOff = append(cutOff, r.watchedThroughOutage()...)
+		}
+	}
+
+	switch {
+	case len(blind) > 0:
+		f.Text = m.textOf(first.subject, blind)
+		f.describe(blind)
+	case len(cutOff) > 0:
+		f.Text = outage + ", so its limits cannot raise an alert"
+		f.Behind = cmp.Or(f.Behind, first.source) // while it starts
+		f.describe(cutOff)
+	}
+	return f, blind
+}
+
+func (m *Monitor) textOf(subject model.Path, blind []*tracker) string {
+	var texts []string
+	for _, t := range blind {
+		texts = append(texts, m.nameOf(subject, t.at)+" "+t.Told)
+	}
+	slices.Sort(texts)
+	texts = slices.Compact(texts)
+
+	if len(texts) == 1 {
+		return texts[0] + ", so its limit cannot raise an alert"
+	}
+	return enumerate(texts) + ", so their limits cannot raise an alert"
+}
+
+// nameOf names a value within its equipment.
+func (m *Monitor) nameOf(subject model.Path, at model.Address) string {
+	part, _ := m.Tree.Lookup(at.Path)
+	label := cmp.Or(part.Label, at.Path.Base())
+	if at.Path == subject || label == "values" { // where devices without a profile put their fields
+		return at.Name
+	}
+	return at.Name + " of " + label
+}
+
+func enumerate(texts []string) string {
+	if len(texts) > maxNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(texts[:maxNamed], ", "), len(texts)-maxNamed)
+	}
+	if last := len(texts) - 1; last > 0 {
+		return strings.Join(texts[:last], ", ") + " and " + texts[last]
+	}
+	return texts[0]
+}
+
+// describe sets whom a finding concerns. With too many paths, the limits are listed for the subject
+// instead, and a reader must see all of it.
+func (f *Finding) describe(values []*tracker) {
+	f.Local = true
+	limits, paths := map[lifecycle.Blinded]bool{}, map[model.Path]bool{}
+	for _, t := range values {
+		paths[t.at.Path] = true
+		f.Local = f.Local && t.group.Local
+	}
+
+	tooMany := len(paths) > lifecycle.MaxBlindedPaths
+	for _, t := range values {
+		limit := t.group.Blinded
+		limit.Path = t.at.Path
+		if tooMany {
+			limit.Path = f.Subject
+		}
+		if !limits[limit] {
+			limits[limit] = true
+			f.Limits = append(f.Limits, limit)
+		}
+		if limit.Path != f.Subject && !slices.Contains(f.Named, limit.Path) {
+			f.Named = append(f.Named, limit.Path)
+		}
+	}
+	if tooMany {
+		f.Named = []model.Path{access.NameAllBelow(f.Subject)}
+	}
+
+	slices.SortFunc(f.Named, model.Path.Compare)
+	slices.SortFunc(f.Limits, func(a, b lifecycle.Blinded) int {
+		return cmp.Or(a.Definition.Compare(b.Definition), a.Path.Compare(b.Path), strings.Compare(a.Check, b.Check))
+	})
+}
+
+// Unnoticed is a value whose death would reach nobody for now.
+type Unnoticed struct {
+	Definition model.Path
+	At         model.Address // without a name if it stands for values beyond the limit of the monitor
+}
+
+// Unnoticed lists the pushed values that have neither a known rhythm, nor an expiry, nor missing_for.
+func (m *Monitor) Unnoticed() (all []Unnoticed) {
+	for _, q := range m.equipment {
+		for _, g := range q.groups {
+			if g.overflow == m.look {
+				all = append(all, Unnoticed{g.definition, model.Address{Path: q.subject}})
+			}
+			if !q.pushes || q.condition.expiry > 0 {
+				continue
+			}
+			for _, t := range g.trackers {
+				if !t.KnowsRhythm() && t.Told == "" && !t.missingFor {
+					all = append(all, Unnoticed{g.definition, t.at})
+				}
+			}
+		}
+	}
+	return all
+}
+
+// Broken lists the values of a device that were good and are not now, however briefly.
+func (m *Monitor) Broken(device model.Path) (all []model.Address) {
+	for _, q := range m.equipment {
+		if q.source != device {
+			continue
+		}
+		for _, g := range q.groups {
+			for _, t := range g.trackers {
+				if t.Told != "" || t.WasGood && t.state == liveness.Broken {
+					all = append(all, t.at)
+				}
+			}
+		}
+	}
+	return all
+}

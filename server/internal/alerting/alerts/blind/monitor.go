@@ -1,0 +1,193 @@
+package blind
+
+import (
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/liveness"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history"
+)
+
+const (
+	// LookEvery is how often the watched values are to be shown to the monitor.
+	LookEvery = 10 * time.Second
+	// maxStep is the most time that one look counts. More means that the node stood still, or its clock jumped.
+	maxStep = 3 * LookEvery
+	// Grace is how long a value is bad before its limit is blind.
+	Grace = 5 * time.Minute
+	// maxValues limits the values that are followed one by one. Each takes up to 1 KB.
+	maxValues = 200_000
+)
+
+// Config is what a Monitor needs of the alert engine.
+type Config struct {
+	*controller.Env
+	History *history.History
+	// Lock is held by whoever calls the monitor or a Handle. Its own tasks take it themselves.
+	Lock sync.Locker
+	// Selects reports whether a definition still asks for a variable, whether or not that exists.
+	Selects func(definition model.Path, at model.Address) bool
+	// Outage returns the site or the device whose outage cuts a path off, or the root.
+	Outage func(model.Path) model.Path
+	// AwaitsReport reports whether a value is stale only by a restart, and its next report is not overdue.
+	AwaitsReport func(model.Address, model.Time) bool
+}
+
+// Monitor follows the values that limits watch. One look is Begin, See for each value, and Conclude.
+type Monitor struct {
+	Config
+	now       model.Time
+	started   model.Time
+	look      uint64 // counts the looks
+	equipment map[equipmentKey]*equipment
+	values    int
+
+	unsaved  map[string]*tracker // by the keys of their records; nil deletes one
+	unseeded []*tracker
+	save     chan struct{} // capacity 1
+	seed     chan struct{} // capacity 1
+}
+
+// New makes a Monitor that knows no value.
+func New(cfg Config) *Monitor {
+	return &Monitor{
+		Config: cfg, equipment: map[equipmentKey]*equipment{}, unsaved: map[string]*tracker{},
+		save: make(chan struct{}, 1), seed: make(chan struct{}, 1),
+	}
+}
+
+// Limit is a definition, or one check of the definition of all checks.
+type Limit struct {
+	lifecycle.Blinded
+	Local  bool
+	Author *access.Principal // reads the history of its values; nil for none
+}
+
+// Input is a watched value, as its limit sees it now.
+type Input struct {
+	Limit
+	At      model.Address
+	Kind    string // of its context
+	Quality model.Quality
+	// Fault says why a value of good quality cannot be judged, like "is not a number".
+	Fault    string
+	Wildcard bool // the limit does not name it in full
+	// MissingFor means that a definition raises an alert of its own when no good sample arrives.
+	MissingFor bool
+	// WasGood means that the caller knows of an earlier good value.
+	WasGood bool
+}
+
+// Handle connects a watched value with what the monitor knows of it. The zero value is ready for See.
+type Handle struct {
+	group   *group
+	tracker *tracker // nil for most of the polled values that are in order
+	wasGood bool
+	ignored bool // it is no part of any equipment
+}
+
+// Tracked reports whether the monitor follows the value by itself, and so needs to see it in each look.
+func (h *Handle) Tracked() bool { return h.tracker != nil && !h.tracker.dropped }
+
+// Sample applies a sample of a Tracked value as it arrives.
+func (h *Handle) Sample(now model.Time, s model.Sample) { h.tracker.sample(now, s) }
+
+// Begin starts a look.
+func (m *Monitor) Begin(now model.Time) {
+	m.now = now
+	m.look++
+	if m.started == 0 {
+		m.started = now
+	}
+	m.followDevices()
+}
+
+// See shows the monitor a watched value.
+func (m *Monitor) See(h *Handle, in *Input) {
+	if h.ignored {
+		return
+	}
+	if h.group == nil || h.group.dropped || h.group.wildcard != in.Wildcard {
+		h.group = m.groupOf(in)
+		h.tracker = nil
+		h.ignored = h.group == nil
+	}
+	g := h.group
+	if g == nil {
+		return
+	}
+
+	g.Limit = in.Limit
+	alive := in.Quality.Level == model.Good && in.Fault == ""
+	if alive {
+		g.alive = m.look
+		h.wasGood = true
+	}
+
+	if !h.Tracked() {
+		h.tracker = m.trackerFor(g, in, alive, h.wasGood || in.WasGood)
+	}
+	if t := h.tracker; t != nil {
+		t.seen = m.look
+		t.quality = in.Quality
+		t.fault = in.Fault
+		t.missingFor = in.MissingFor
+		t.present = true
+	}
+}
+
+// trackerFor returns the tracker of a value, and makes one if it needs one. Of the values below a
+// wildcard that are in order, one stands for its group, so that the loss of all of them shows.
+func (m *Monitor) trackerFor(g *group, in *Input, alive, wasGood bool) *tracker {
+	t := g.trackers[in.At]
+	if t == nil {
+		needed := !in.Wildcard || alive && g.check == "" && len(g.trackers) == 0
+		switch {
+		case g.comesAndGoes():
+			needed = needed || in.Quality.Level == model.Good && !alive
+		case g.of.pushes:
+			needed = true
+		case !alive && !needed:
+			needed = m.conditionOf(g.of).answers
+		}
+		if !needed {
+			return nil
+		}
+		if m.values >= maxValues {
+			g.overflow = m.look
+			return nil
+		}
+		t = m.newTracker(g, in.At)
+		t.WasGood = wasGood && !(alive && g.of.pushes) // the sample below is the first report
+	}
+
+	if r, there := m.Tree.Read(in.At); there && t.Rhythm != nil {
+		t.sample(m.now, r.Sample)
+	}
+	return t
+}
+
+func (m *Monitor) newTracker(g *group, at model.Address) *tracker {
+	t := &tracker{group: g, at: at, advanced: m.now}
+	if g.of.pushes {
+		t.Rhythm = &liveness.Rhythm{}
+	}
+	g.trackers[at] = t
+	m.values++
+	return t
+}
+
+func (m *Monitor) drop(t *tracker) {
+	t.dropped = true
+	if t.key != "" {
+		m.unsaved[t.key] = nil
+	}
+	if !t.isOutage() {
+		delete(t.group.trackers, t.at)
+		m.values--
+	}
+}

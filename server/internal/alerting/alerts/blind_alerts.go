@@ -1,0 +1,143 @@
+package alerts
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/blind"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/checks"
+)
+
+// ofMany ends the identity of the root cause for MQTT devices that became blind at once.
+const ofMany = " many"
+
+const blindDescription = "A value that a limit or a check watches was good, and can no longer be judged. " +
+	"Repair its sensor. If the value is gone for good, clear this alert: it returns only after the value has been good again."
+
+// blindAlerts returns the instances of the definitions for blind limits that have a record.
+func (e *engine) blindAlerts() (all []*instance) {
+	for _, d := range e.definitions {
+		if d.builtin != builtin.BlindLimit {
+			continue
+		}
+		for _, in := range d.instances {
+			if in.Record != nil {
+				all = append(all, in)
+			}
+		}
+	}
+	return all
+}
+
+// acceptCleared accepts the loss of the values whose alert a user has cleared. It goes by the records,
+// which are committed before the user gets an answer.
+func (e *engine) acceptCleared() {
+	for _, in := range e.blindAlerts() {
+		if r := in.Record; in.accepted != r.ID && !r.Active && r.Latest(lifecycle.Cleared).By != "" {
+			in.accepted = r.ID
+			e.blind.Accept(checks.Scope(in.def.path), in.path, strings.HasSuffix(in.identity, ofMany))
+		}
+	}
+}
+
+// applyFindings raises, updates and ends the alerts about blind limits.
+func (e *engine) applyFindings(findings []blind.Finding) {
+	blinded := map[*instance]bool{}
+	for i := range findings {
+		f := &findings[i]
+		d := e.blindDefinition(f.Scope)
+		if d == nil {
+			continue
+		}
+		identity := f.Subject.String()
+		if f.OfMany {
+			identity += ofMany
+		}
+
+		switch in := d.group(identity, f.Subject, f.Text != ""); {
+		case f.Text != "":
+			blinded[in] = true
+			e.raiseBlind(in, f)
+		case in != nil && f.Recovered:
+			in.Resolve(e.step(in, nil), "")
+			e.settle(in)
+		}
+	}
+
+	for _, in := range e.blindAlerts() {
+		if in.Active() && !blinded[in] {
+			why := "its values are no longer watched"
+			if !in.Record.Behind.IsRoot() {
+				why = "the outage is over, or its values are no longer watched"
+			}
+			in.Retire(e.step(in, nil), why)
+			e.settle(in)
+		}
+	}
+}
+
+func (e *engine) raiseBlind(in *instance, f *blind.Finding) {
+	var severity model.Severity
+	for _, limit := range f.Limits {
+		severity = max(severity, min(limit.Severity, in.def.severity))
+	}
+	describe := func(r *lifecycle.Record) {
+		r.Message = lifecycle.Shorten(e.labelOf(in.path)+": "+f.Text, lifecycle.MaxMessageBytes)
+		r.Blinded = f.Limits
+		r.Named = f.Named
+		r.Local = in.def.local || f.Local
+		if in.key == overflowKey {
+			r.Message = overflowMessage(in.def)
+			r.Named = nil
+			r.Blinded = nil
+		}
+	}
+	step := e.step(in, func(r *lifecycle.Record) {
+		describe(r)
+		r.Severity = severity
+		r.Clearable = true
+		r.Behind = f.Behind
+		if r.Description == "" {
+			r.Description = blindDescription
+		}
+		if f.OfMany {
+			r.Covers = []model.Path{f.Subject}
+		}
+		if mark := e.externalMark(builtin.BlindLimit, ""); mark != "" {
+			r.Labels = map[string]string{LabelAfterUpgrade: mark}
+		}
+	})
+
+	if in.Occur(step) || in.key == overflowKey {
+		e.settle(in)
+		return
+	}
+
+	r, before := in.Record, *in.Record
+	describe(r)
+	e.regrade(in, severity)
+	e.setBehind(in, f.Behind)
+	if f.Worse && r.Worsened == before.Worsened {
+		in.Worsen(step, r.Message)
+	}
+	if r.Message != before.Message || !slices.Equal(r.Blinded, before.Blinded) {
+		e.touch(in)
+	}
+	e.schedule(in)
+}
+
+// hasBlindLimit reports whether a limit or a check on a visible value of a device cannot be judged now.
+func (e *engine) hasBlindLimit(device model.Path, viewer *author) bool {
+	e.lock()
+	defer e.mu.Unlock()
+	return slices.ContainsFunc(e.blind.Broken(device), func(at model.Address) bool {
+		kind := ""
+		if c, there := e.Tree.Lookup(at.Path); there {
+			kind = c.Schema.Kind
+		}
+		return viewer.sees(e.decider, at.Path, kind, model.EntryVariable, at.Name)
+	})
+}

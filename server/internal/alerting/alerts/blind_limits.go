@@ -1,0 +1,208 @@
+package alerts
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/blind"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/timeseries/query"
+)
+
+// listInputsEvery is how often the variables that a query selects are listed, unless their number changes.
+const listInputsEvery = 5 * time.Minute
+
+// queryInput is a variable that a definition's query selects.
+type queryInput struct {
+	kind string
+	life blind.Handle
+}
+
+// blindDefinition returns the definition for the blind limits of the node or a tenant, if that runs.
+func (e *engine) blindDefinition(within model.Path) *definition {
+	d := e.definitions[checks.Beside(within, builtin.BlindLimitPath)]
+	if d == nil || d.builtin != builtin.BlindLimit || !d.running() {
+		return nil
+	}
+	return d
+}
+
+// mayGoBlind reports whether the values of a definition are followed. Of the built-in ones, those are
+// only the ones that checks decide. A Prometheus rule, and a query with absent(), expect series to end.
+func (e *engine) mayGoBlind(d *definition) bool {
+	switch {
+	case !d.running(), !d.reportBlind, d.onEvents, e.blindDefinition(d.path) == nil:
+		return false
+	case d.rule != nil:
+		return d.rule.Alerting == nil && !strings.Contains(d.rule.Query, "absent")
+	}
+	return true
+}
+
+// lookForBlindLimits shows the monitor every watched value, and applies its findings.
+func (e *engine) lookForBlindLimits() {
+	e.lookedForBlind = e.now
+	e.acceptCleared()
+	e.blind.Begin(e.now)
+	for _, d := range e.definitions {
+		switch {
+		case !e.mayGoBlind(d):
+		case d.rule != nil:
+			e.showQuery(d)
+		default:
+			e.showVariables(d)
+		}
+	}
+	e.applyFindings(e.blind.Conclude())
+}
+
+func (d *definition) limitOf() blind.Limit {
+	l := blind.Limit{Blinded: lifecycle.Blinded{Definition: d.path, Severity: d.severity}, Local: d.local}
+	if d.author != nil {
+		l.Author = &d.author.Principal
+	}
+	if d.levels != nil {
+		l.Severity = highestSeverity(!math.IsNaN(d.levels.Critical))
+	}
+	return l
+}
+
+func highestSeverity(hasCritical bool) model.Severity {
+	if hasCritical {
+		return model.SeverityCritical
+	}
+	return model.SeverityWarning
+}
+
+func (e *engine) showVariables(d *definition) {
+	limit := d.limitOf()
+	for _, in := range d.instances {
+		ofUser := in.check == nil && d.builtin == "" && !(in.device && slices.Contains(reachability, in.variable))
+		if !in.bound || !ofUser && !e.checkMayBeBlind(in) {
+			continue
+		}
+
+		input := blind.Input{
+			Limit: limit, At: model.Address{Path: in.path, Name: in.variable}, Kind: in.kind, Quality: in.quality,
+			Fault: in.fault(), Wildcard: in.check != nil || !d.namesExactly(in),
+		}
+		for other := e.bySlot[in.slot]; other != nil; other = other.sibling {
+			input.MissingFor = input.MissingFor || other.def.missingFor > 0
+		}
+		if c := in.check; c != nil {
+			limits, _, _ := c.Limits(&c.reading)
+			input.Check = c.Name
+			input.Severity = cmp.Or(c.Severity, highestSeverity(c.Critical.When != "" || !math.IsNaN(limits.Critical)))
+			input.WasGood = true
+		}
+		e.blind.See(&in.life, &input)
+	}
+}
+
+// checkMayBeBlind reports whether a check that has applied to its part needs to be followed now. The
+// alert of a lost part tells of those that are gone or unreadable.
+func (e *engine) checkMayBeBlind(in *instance) bool {
+	c := in.check
+	if c == nil || !c.Enabled || !c.memo.Expected || c.presence == lost || c.yields != nil {
+		return false
+	}
+	pushed := strings.HasPrefix(in.kind, "mqtt.") || slices.Contains(blind.PushingKinds, in.kind)
+	needsLook := pushed || in.life.Tracked() || c.state == checks.StateUnknown
+	return needsLook && e.Checks.QuietFor(in.path, c.Added).IsRoot()
+}
+
+func (d *definition) namesExactly(in *instance) bool {
+	return slices.ContainsFunc(d.watches, func(w watch) bool { return w.exact == model.Address{Path: in.path, Name: in.variable} })
+}
+
+// fault says why the latest sample cannot be judged although its quality is good, or is empty.
+func (in *instance) fault() string {
+	switch {
+	case in.quality.Level != model.Good, in.Verdict() != lifecycle.Unknown:
+		return ""
+	case in.value.IsNone():
+		return "has no value"
+	case in.typ == model.TypeFloat64 && math.IsNaN(in.value.Float64()):
+		return "is not a number"
+	case in.unfit:
+		return "has changed its type"
+	case in.lacking:
+		return "is judged with another value that is not good"
+	}
+	return ""
+}
+
+func (e *engine) showQuery(d *definition) {
+	if d.poll == nil {
+		return
+	}
+	limit := d.limitOf()
+	for at, in := range d.poll.inputs {
+		r, there := e.Tree.Read(at)
+		if !there {
+			continue
+		}
+
+		e.blind.See(&in.life, &blind.Input{Limit: limit, At: at, Kind: in.kind, Quality: r.Sample.Quality, Wildcard: true})
+		if in.life.Tracked() {
+			in.life.Sample(e.now, r.Sample)
+		}
+	}
+}
+
+// listInputs returns the variables that a definition's query selects. It is called without the lock.
+func (e *engine) listInputs(p *poll) []query.Input {
+	selectors, err := e.Query.Selectors(p.spec.rule.Query)
+	if err != nil {
+		return nil
+	}
+	inputs, _ := e.Query.AllInputs(p.Who, selectors) // the query fails too, which has an alert of its own
+	return inputs
+}
+
+func (p *poll) setInputs(inputs []query.Input) {
+	known := p.inputs
+	p.inputs = make(map[model.Address]*queryInput, len(inputs))
+	for i := range inputs {
+		in := &inputs[i]
+		isReachability := slices.Contains(reachability, in.Address.Name)
+		if !isReachability {
+			p.inputs[in.Address] = cmp.Or(known[in.Address], &queryInput{kind: in.Kind})
+		}
+	}
+}
+
+// selectsForBlind is blind.Config.Selects.
+func (e *engine) selectsForBlind(definition model.Path, at model.Address) bool {
+	d := e.definitions[definition]
+	if d == nil || !e.mayGoBlind(d) {
+		return false
+	}
+
+	kind := ""
+	if c, there := e.Tree.Lookup(at.Path); there {
+		kind = c.Schema.Kind
+	}
+	selected := d.rule != nil || d.builtin != "" || d.watchesVariable(at.Path, at.Name)
+	return selected && d.author.sees(e.decider, at.Path, kind, model.EntryVariable, at.Name)
+}
+
+// outageAt is blind.Config.Outage.
+func (e *engine) outageAt(path model.Path) model.Path {
+	if overlay, stale := e.Tree.Staleness(path); stale && overlay.Before == 0 {
+		return path
+	}
+	if device, down := e.downDevice(path); down {
+		return device
+	}
+	if status := e.offlinePart(path); status != path {
+		return status
+	}
+	return model.Root
+}
