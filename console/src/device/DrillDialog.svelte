@@ -18,9 +18,12 @@
   const ARRIVAL_TRIES = 20;
   let length = $state<keyof typeof LENGTHS>('2m');
   let id = $state('');
+  let warning = $state('');
 
   async function start() {
-    const started = String(byName((await call(`${checks}:drill`, { texts: { path, for: length } })).results).id);
+    const results = byName((await call(`${checks}:drill`, { texts: { path, for: length } })).results);
+    const started = String(results.id);
+    warning = String(results.warning ?? '');
     // It takes a moment to get here from another node.
     for (let i = 0; i < ARRIVAL_TRIES; i++) {
       await new Promise((resolve) => setTimeout(resolve, 500));
@@ -33,6 +36,7 @@
 <Dialog help="form/drill" title="Drill for {name}" submit="Start drill" onsubmit={id ? undefined : start} {close}>
   {#if id}
     <p role="status">The drill has started. It ends by itself after {LENGTHS[length]}.</p>
+    {#if warning}<p role="alert"><strong>Note:</strong> {warning}.</p>{/if}
     <Notified {id} every={2000} />
   {:else}
     <p class="soft">

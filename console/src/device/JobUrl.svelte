@@ -3,6 +3,7 @@
   import { Action, Resource } from '../api/resource.svelte';
   import { readExisting, write } from '../api/tree';
   import type { Context } from '../api/types';
+  import { title } from '../format/paths';
   import { duration, parseDuration } from '../format/time';
   import { relativeTo } from '../forms/paths';
   import { openDialog } from '../state/overlays.svelte';
@@ -12,6 +13,7 @@
   import Copy from '../ui/Copy.svelte';
   import Failure from '../ui/Failure.svelte';
   import Time from '../ui/Time.svelte';
+  import { defineJobAlert } from '../views/admin/sections';
 
   let { device }: { device: Context } = $props();
 
@@ -43,6 +45,11 @@
     await store(hash);
   }
 
+  function alertOnFailure() {
+    const node = sites.of(device.path)?.path ?? '/';
+    defineJobAlert(session.tenant?.home ?? node, relativeTo(node, device.path), title(device));
+  }
+
   function confirm(submit: string, run: () => Promise<unknown>) {
     const text = 'A job that uses the current URL can no longer report.';
     openDialog(Confirm, { title: `${submit} the job URL?`, text, submit, run });
@@ -54,6 +61,7 @@
     <header>
       <h3 class="grow">Cron job</h3>
       {#if stored.value}
+        <button class="button compact" onclick={alertOnFailure}>Alert on failure…</button>
         <button class="button compact" onclick={() => confirm('Replace', generate)}>Replace URL</button>
         <button class="button compact" onclick={() => confirm('Revoke', () => store(''))}>Revoke URL</button>
       {:else}

@@ -3,7 +3,7 @@
   import { untrack } from 'svelte';
   import { Problem } from '../api/http';
   import { Resource } from '../api/resource.svelte';
-  import { change, create, describe } from '../api/tree';
+  import { change, create, describe, remove } from '../api/tree';
   import { join, slug, title } from '../format/paths';
   import { caption } from '../format/words';
   import { splitAddress } from '../history/series';
@@ -37,7 +37,17 @@
   const variable = $derived(context.value?.variables.find((v) => v.name === name));
   const subject = $derived(`${caption(name)} of ${title(context.value ?? { path })}`);
   const node = $derived(sites.title(sites.of(path)) || session.nodeName);
-  const limit = $state<Limit>({ warning: '', critical: '', hysteresis: '', delay: untrack(() => delay), below: false });
+  const limit = $state<Limit>({
+    warning: '',
+    critical: '',
+    hysteresis: '',
+    delay: untrack(() => delay),
+    below: false,
+    missing: '',
+  });
+  const hasThreshold = $derived(Boolean(`${limit.warning}${limit.critical}`.trim()));
+  /** How long the value may stay the same. It is a definition of its own, so that both can be raised. */
+  let unchanged = $state('');
   const unit = $derived(variable?.type === 'duration' ? 's' : (variable?.unit ?? ''));
   const plain = $derived(inUnit(limit, unit));
 
@@ -47,7 +57,11 @@
   const stem = $derived(slug(`${own.replace(/^.*?\/devices\//, '')}-${name}`).slice(0, 80));
   const earlier = new Resource((signal) => savedLimits(site, stem, watch, signal));
   /** A limit that this dialog has made before is changed, since a second one would page twice. */
-  const saved = $derived(earlier.value?.find((one) => one.limit.below === limit.below));
+  const saved = $derived(earlier.value?.find((one) => !one.unchanged && one.limit.below === limit.below));
+  const frozen = $derived(earlier.value?.find((one) => one.unchanged));
+  $effect(() => {
+    if (frozen) unchanged = frozen.unchanged;
+  });
   const editing = $derived(variable && saved?.path);
   $effect(() => {
     if (editing) untrack(showSaved);
@@ -71,24 +85,38 @@
 
   async function save() {
     if (bare) throw new Problem({ kind: 'invalid', detail: `Give ${bare} a unit, such as ${bare} ms or ${bare} s` });
-    if (!saved) return add();
-
-    const texts = settingsOf(plain);
-    const emptied = ['warning_at', 'critical_at', 'delay'].filter((setting) => !texts[setting]);
-    await change(saved.path, saved.revision, {
-      texts,
-      settings: Object.fromEntries(emptied.map((name) => [name, null])),
-    });
-    toast(`Changed the alert definition at ${node}`);
+    await saveFrozen();
+    if (saved) {
+      const texts = settingsOf(plain);
+      const emptied = ['warning_at', 'critical_at', 'delay', 'missing_for'].filter((setting) => !texts[setting]);
+      await change(saved.path, saved.revision, {
+        texts,
+        settings: Object.fromEntries(emptied.map((name) => [name, null])),
+      });
+    } else if (hasThreshold) {
+      await add(`is ${limit.below ? 'low' : 'high'}`, settingsOf(plain));
+    } else if (limit.missing?.trim()) {
+      await add('is silent', { missing_for: limit.missing.trim() });
+    }
+    toast(`${saved ? 'Changed' : 'Added'} the alert definition at ${node}`);
     close();
   }
 
-  async function add() {
+  async function saveFrozen() {
+    const length = unchanged.trim();
+    if (length === (frozen?.unchanged ?? '')) return;
+
+    const texts = { unchanged_for: length };
+    if (!frozen) await add('is frozen', texts);
+    else if (length) await change(frozen.path, frozen.revision, { texts });
+    else await remove(frozen.path);
+    void earlier.refresh(); // a retry after a refused limit must not add it twice
+  }
+
+  async function add(fault: string, texts: Record<string, string>) {
     const definition = join(site, 'alerts', `${stem}-${crypto.randomUUID().slice(0, 4)}`);
-    const label = [...`${subject} is ${limit.below ? 'low' : 'high'}`].slice(0, 60).join('');
-    await create(definition, 'alert', label, { values: { watch }, texts: settingsOf(plain) });
-    toast(`Added the alert definition at ${node}`);
-    close();
+    const label = [...`${subject} ${fault}`].slice(0, 60).join('');
+    await create(definition, 'alert', label, { values: { watch }, texts });
   }
 </script>
 
@@ -97,7 +125,7 @@
   title="Alert on {subject}"
   submit={saved ? 'Change limit' : 'Add limit'}
   onsubmit={save}
-  disabled={!variable || !`${limit.warning}${limit.critical}`.trim()}
+  disabled={!variable || !(hasThreshold || limit.missing?.trim() || unchanged.trim())}
   wide
   {close}
 >
@@ -112,6 +140,16 @@
     placeholder={(field) => (field === 'delay' ? 'At once' : 'None')}
     onchange={(field, text) => (limit[field] = text)}
   />
+  <div class="columns">
+    <label class="field">
+      <span>No data for</span>
+      <input class="input" autocomplete="off" placeholder="Automatic" bind:value={limit.missing} />
+    </label>
+    <label class="field">
+      <span>Has not changed for</span>
+      <input class="input" autocomplete="off" placeholder="Off" bind:value={unchanged} />
+    </label>
+  </div>
   <Loaded from={context}><LimitPreview {site} address="{path}:{name}" limit={plain} /></Loaded>
   <p class="hint">It is evaluated at <bdi>{node}</bdi>, and listed under Admin › Alert definitions.</p>
   {#snippet footer()}<button type="button" class="button quiet" onclick={showAll}>Advanced…</button>{/snippet}

@@ -11,6 +11,8 @@ import { relativeTo, treeOf } from './paths';
 export type Limit = Record<'warning' | 'critical' | 'hysteresis' | 'delay', string> & {
   below: boolean; /** A condition that selects the samples to judge. */
   when?: string;
+  /** How long the value may fail to arrive. */
+  missing?: string;
 };
 
 const scaled = (unit: string, factor: number, prefixes: string[]) =>
@@ -46,8 +48,10 @@ export const inUnit = (limit: Limit, unit: string): Limit => ({
 });
 
 /** The settings of an alert definition that has this limit. */
-export function settingsOf({ warning, critical, hysteresis, delay, below }: Limit): Record<string, string> {
-  const all = { warning_at: warning, critical_at: critical, hysteresis, delay, direction: below ? 'below' : '' };
+export function settingsOf(limit: Limit): Record<string, string> {
+  const { warning, critical, hysteresis, delay, below, missing = '' } = limit;
+  const direction = below ? 'below' : '';
+  const all = { warning_at: warning, critical_at: critical, hysteresis, delay, direction, missing_for: missing };
   return Object.fromEntries(Object.entries(all).flatMap(([name, text]) => (text.trim() ? [[name, text.trim()]] : [])));
 }
 
@@ -97,7 +101,9 @@ export async function replay(site: string, address: string, limit: Limit, range:
   return { alerts, critical, notes: [...notes] } satisfies Replay;
 }
 
-/** The plain limits on `watch` among the definitions that have `stem` in their names. */
+const chosen = (duration: string) => (duration === '0s' ? '' : duration);
+
+/** The plain limits on `watch`, and its alerts for a frozen value, among the definitions that have `stem` in their names. */
 export async function savedLimits(site: string, stem: string, watch: string, signal: AbortSignal) {
   const { children } = await find({ path: join(site, 'alerts'), kind: 'alert', text: stem, limit: 20 }, signal);
   const definitions = await Promise.all(children.map(({ path }) => describe(path, signal)));
@@ -109,8 +115,9 @@ export async function savedLimits(site: string, stem: string, watch: string, sig
       hysteresis: text('hysteresis'),
       delay: text('delay'),
       below: text('direction') === 'below',
+      missing: chosen(text('missing_for')),
     };
     const isPlain = text('watch') === watch && !text('when') && text('enabled') !== 'false';
-    return isPlain ? [{ path, revision, limit }] : [];
+    return isPlain ? [{ path, revision, limit, unchanged: chosen(text('unchanged_for')) }] : [];
   });
 }

@@ -346,6 +346,14 @@ export function addMail(done?: (path: string) => void): void {
   });
 }
 
+/** Opens the form of a definition that reports each failed run of a job, whose device is a path of `site`. */
+export function defineJobAlert(site: string, device: string, name: string): void {
+  const spec = SECTIONS.find((section) => section.id === 'alerts')?.collection;
+  const message = `${name.replaceAll(/[{}]/g, '')} failed with exit code {value}`;
+  const watch = `${device}/values:exit_code`;
+  if (spec) add(spec, site, { watch, when: 'value != 0', severity: 'error', message, notify_again_after: '20h' });
+}
+
 export function defineAlert(site = '/', watch?: string, delay = ''): void {
   const spec = SECTIONS.find((section) => section.id === 'alerts')?.collection;
   if (!spec) return;
