@@ -276,7 +276,7 @@ func TestBlindLimitReachesThePeopleOfItsLimit(t *testing.T) {
 		room.read("a", noReading)
 		expectMails(6*time.Minute, "cold raised "+blindA, "all raised "+blindA)
 		everything.expect(n, 0, "raised "+blindA)
-		n.same("the runs of the two tasks", fmt.Sprint(n.get("hq", "/tasks/any:runs"), n.get("hq", "/tasks/named:runs")), "0 1")
+		n.same("the runs of the tasks", fmt.Sprint([]any{runs("hq", "any"), runs("berlin", "events"), runs("hq", "named")}), "[0 0 1]")
 		room.read("a", degrees(-20))
 		expectMails(time.Minute, "cold resolved "+blindA, "all resolved "+blindA)
 
