@@ -16,9 +16,9 @@ const (
 	maxStall = 2 * time.Minute
 	// progressEvery is how often progress is measured.
 	progressEvery = 5 * time.Second
-	// minProgress is the work in that time that counts as progress, in bytes. The timers of a
-	// process that hangs cause far less.
-	minProgress = 256 << 10
+	// minProgress is the work within maxStall that counts as progress, in bytes. A process that hangs
+	// does about a quarter of that, in bursts, because it goes on reading its memory limit.
+	minProgress = 24 << 20
 )
 
 // WhileStarting extends the manager's timeouts until ctx ends, for as long as the process makes
@@ -35,17 +35,20 @@ func (m Manager) WhileStarting(ctx context.Context) {
 }
 
 func reportProgress(ctx context.Context, every time.Duration, work func() uint64, notify func(...string) error) {
-	var done uint64
-	progressed := time.Now()
+	var done uint64 // when it last progressed
+	var progressed time.Time
 	for {
-		before := done
-		done = work()
+		now := work()
 
 		// If a notification is lost, the next one may arrive.
-		if done >= before+minProgress {
+		switch {
+		case !progressed.IsZero() && time.Since(progressed) >= maxStall:
+			return
+		case progressed.IsZero(), now >= done+minProgress:
+			done = now
 			progressed = time.Now()
 			_ = notify("WATCHDOG=1", fmt.Sprint("EXTEND_TIMEOUT_USEC=", maxStall.Microseconds()))
-		} else if time.Since(progressed) < maxStall {
+		default:
 			_ = notify("WATCHDOG=1")
 		}
 

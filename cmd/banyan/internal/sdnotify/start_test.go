@@ -15,7 +15,8 @@ func TestOnlyAStartThatProgressesGetsMoreTime(t *testing.T) {
 		began := time.Now()
 		work := func() uint64 {
 			busy, all := min(time.Since(began), hangsAfter), time.Since(began)
-			return uint64(busy.Seconds()*100e3 + all.Seconds()*20e3)
+			bursts := all / (20 * time.Second) // as measured, a process that hangs does 50 KB a second
+			return uint64(busy.Seconds()*300e3) + uint64(bursts)*1e6
 		}
 		var extended, fed time.Duration
 		notify := func(state ...string) error {
@@ -31,7 +32,7 @@ func TestOnlyAStartThatProgressesGetsMoreTime(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), time.Hour)
 		defer stop()
 		reportProgress(ctx, progressEvery, work, notify)
-		if extended != hangsAfter || fed != hangsAfter+maxStall-progressEvery {
+		if (extended-hangsAfter).Abs() > maxStall || fed != extended+maxStall-progressEvery {
 			t.Errorf("the timeout was last extended after %s, and the watchdog last fed after %s", extended, fed)
 		}
 	})
