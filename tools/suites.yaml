@@ -58,6 +58,14 @@ suites:
     command: make --keep-going package-check chart-check clone-check
 
   # The packaged service under a booted systemd, and nodes under a real memory limit.
+  - name: machine-sandbox
+    tests:
+      - .* TestHeavyMachineSandbox.*
+
+  - name: machine-upgrades
+    tests:
+      - .* TestHeavyMachine.*RollsBack.*
+
   - name: machine
     tests:
       - .* TestHeavyMachine.*
