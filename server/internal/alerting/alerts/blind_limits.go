@@ -90,7 +90,7 @@ func (e *engine) showVariables(d *definition) {
 
 		input := blind.Input{
 			Limit: limit, At: model.Address{Path: in.path, Name: in.variable}, Kind: in.kind, Quality: in.quality,
-			Fault: in.fault(), Wildcard: in.check != nil || !d.namesExactly(in),
+			Fault: in.fault(), Unfit: in.unfit, Wildcard: in.check != nil || !d.namesExactly(in),
 		}
 		for other := e.bySlot[in.slot]; other != nil; other = other.sibling {
 			input.MissingFor = input.MissingFor || other.def.missingFor > 0

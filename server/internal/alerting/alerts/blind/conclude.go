@@ -130,8 +130,7 @@ func (t *tracker) isSpare() bool {
 	if t.isOutage() || t.state != liveness.Alive || t.Rhythm != nil && !g.comesAndGoes() {
 		return false
 	}
-	standsForGroup := g.check == "" && len(g.trackers) == 1
-	return g.wildcard && !standsForGroup && !t.HasPauses()
+	return g.wildcard && t != g.standIn && !t.HasPauses()
 }
 
 // followOutage counts the time in which the equipment is down. That blinds its limits too, and their

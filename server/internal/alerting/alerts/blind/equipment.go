@@ -65,6 +65,7 @@ type group struct {
 	groupKey
 	of       *equipment
 	trackers map[model.Address]*tracker
+	standIn  *tracker // a value that was good, so that the loss of all those below a wildcard shows
 
 	alive, overflow uint64 // the last look in which a value was alive, or was beyond maxValues
 	dropped         bool
@@ -80,6 +81,12 @@ type groupKey struct {
 
 // comesAndGoes reports whether single values of the group may end without notice.
 func (g *group) comesAndGoes() bool { return g.series && g.wildcard }
+
+// needsStandIn reports whether the group has no stand-in. The trackers of values that were never good,
+// or whose loss was accepted, cannot tell of a loss.
+func (g *group) needsStandIn() bool {
+	return g.check == "" && (g.standIn == nil || g.standIn.dropped || !g.standIn.WasGood)
+}
 
 // sourceOf returns the device, receiver or model that a path is, or is a part of.
 func sourceOf(t *tree.Tree, path model.Path) (tree.Context, bool) {

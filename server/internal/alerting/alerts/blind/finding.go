@@ -116,8 +116,13 @@ func (m *Monitor) textOf(subject model.Path, blind []*tracker) string {
 func (m *Monitor) nameOf(subject model.Path, at model.Address) string {
 	part, _ := m.Tree.Lookup(at.Path)
 	label := cmp.Or(part.Label, at.Path.Base())
-	if at.Path == subject || label == "values" { // where devices without a profile put their fields
+	switch metric := at.Path.Parent().Base(); {
+	case at.Path == subject, label == "values": // where devices without a profile put their fields
 		return at.Name
+	case part.Label == "" && metric == at.Name: // a received series without labels
+		return at.Name
+	case label == at.Name: // a scraped one
+		label = metric
 	}
 	return at.Name + " of " + label
 }

@@ -75,6 +75,7 @@ type Input struct {
 	Quality model.Quality
 	// Fault says why a value of good quality cannot be judged, like "is not a number".
 	Fault    string
+	Unfit    bool // its type does not fit the limit, whatever its quality is
 	Wildcard bool // the limit does not name it in full
 	// MissingFor means that a definition raises an alert of its own when no good sample arrives.
 	MissingFor bool
@@ -135,8 +136,12 @@ func (m *Monitor) See(h *Handle, in *Input) {
 		t.seen = m.look
 		t.quality = in.Quality
 		t.fault = in.Fault
+		t.unfit = in.Unfit
 		t.missingFor = in.MissingFor
 		t.present = true
+		if alive && g.needsStandIn() {
+			g.standIn = t
+		}
 	}
 }
 
@@ -145,8 +150,10 @@ func (m *Monitor) See(h *Handle, in *Input) {
 func (m *Monitor) trackerFor(g *group, in *Input, alive, wasGood bool) *tracker {
 	t := g.trackers[in.At]
 	if t == nil {
-		needed := !in.Wildcard || alive && g.check == "" && len(g.trackers) == 0
+		needed := !in.Wildcard || alive && g.needsStandIn()
 		switch {
+		case in.Unfit && !wasGood: // like a text below a wildcard, whose good samples the limit never judged
+			needed = false
 		case g.comesAndGoes():
 			needed = needed || in.Quality.Level == model.Good && !alive
 		case g.of.pushes:

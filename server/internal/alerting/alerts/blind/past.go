@@ -40,7 +40,7 @@ func (p *past) passUntil(at int64) {
 	p.at = at
 }
 
-func (p *past) add(point archive.Point) {
+func (p *past) add(point archive.Point, of model.Type) {
 	if point.Time <= p.at { // each slice begins with the point before it
 		return
 	}
@@ -51,6 +51,8 @@ func (p *past) add(point archive.Point) {
 	p.state = liveness.Unobserved
 	p.outageState = liveness.Alive
 	switch {
+	case point.Good() && isNaN(of, point.Bits):
+		p.state = liveness.Broken
 	case point.Good():
 		p.state = liveness.Alive
 		if p.pushes {
@@ -99,7 +101,7 @@ func (m *Monitor) readPast(ctx context.Context, who access.Principal, at model.A
 			if p.at == 0 && point.Time < from.UnixMilli() { // what held then is no reading of this time
 				point.Time = from.UnixMilli()
 			}
-			p.add(point)
+			p.add(point, slice.Type)
 		}
 	}
 	p.passUntil(max(now.UnixMilli(), p.at))

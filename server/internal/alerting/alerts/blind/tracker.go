@@ -2,6 +2,7 @@ package blind
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"banyan/devices"
@@ -24,7 +25,7 @@ var causeOfReason = map[model.Reason]string{
 	model.ReasonNoReply:     "gets no response",
 	model.ReasonRange:       "is out of range",
 	model.ReasonNotSet:      "is not configured",
-	model.ReasonNotRead:     "has not been read since its device started",
+	model.ReasonNotRead:     "has no value",
 	model.ReasonDisabled:    "is out of service",
 	model.ReasonFailed:      "cannot be read",
 	model.ReasonUnsupported: "has no reading",
@@ -39,6 +40,7 @@ type tracker struct {
 	seen       uint64 // the last look that showed it
 	quality    model.Quality
 	fault      string
+	unfit      bool
 	missingFor bool
 	last       model.Value // its latest report
 
@@ -77,6 +79,9 @@ func (t *tracker) sample(now model.Time, s model.Sample) {
 	if t.Rhythm == nil || s.Quality.Level != model.Good || s.Source == t.Source {
 		return
 	}
+	if !t.WasGood && (t.unfit || isNaN(s.Value.Type(), s.Value.Bits())) {
+		return
+	}
 
 	t.advance(now)
 	t.Rhythm.Numeric = isNumber(s.Value.Type())
@@ -86,6 +91,10 @@ func (t *tracker) sample(now model.Time, s model.Sample) {
 }
 
 func isNumber(t model.Type) bool { return t == model.TypeFloat64 || t == model.TypeInt64 }
+
+func isNaN(t model.Type, bits uint64) bool {
+	return t == model.TypeFloat64 && math.IsNaN(math.Float64frombits(bits))
+}
 
 // sighting is what one look finds of a value.
 type sighting struct {
@@ -127,14 +136,15 @@ func (m *Monitor) sight(t *tracker, c *condition) sighting {
 	case t.missingFor, c.expiry > 0 && m.AwaitsReport(t.at, m.now):
 		return sighting{}
 	}
-	return m.sightOfQuality(g.of, t.quality)
+	return m.sightOfQuality(t)
 }
 
 // sightOfQuality classifies a value that is not good.
-func (m *Monitor) sightOfQuality(q *equipment, quality model.Quality) sighting {
+func (m *Monitor) sightOfQuality(t *tracker) sighting {
+	q, quality := t.group.of, t.quality
 	source, _ := m.Tree.Lookup(q.source)
 	ofModel := source.Schema != nil && source.Schema.Kind == kindModel
-	awaitsReport := quality == model.QualityStale || quality == model.QualityNotRead
+	awaitsReport := quality == model.QualityStale || quality == model.QualityNotRead && !m.wasReported(t.at)
 
 	switch {
 	case q.pushes && awaitsReport:
@@ -147,6 +157,13 @@ func (m *Monitor) sightOfQuality(q *equipment, quality model.Quality) sighting {
 		return sighting{}
 	}
 	return broken(cmp.Or(causeOfReason[quality.Reason], "is "+quality.String()))
+}
+
+// wasReported reports whether a variable has had a sample since it was made. A report without a value,
+// like Sparkplug's null or a text in place of a number, has the same quality as none.
+func (m *Monitor) wasReported(at model.Address) bool {
+	r, _ := m.Tree.Read(at)
+	return r.Sample.Source != 0
 }
 
 // wasEnded reports whether a received series turned stale before its last sample could expire, which
