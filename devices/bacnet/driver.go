@@ -4,6 +4,7 @@
 package bacnet
 
 import (
+	"net"
 	"net/netip"
 	"sync"
 	"time"
@@ -28,6 +29,12 @@ type Driver struct {
 
 	once    sync.Once
 	placing client.Lock
+}
+
+// NewOn returns a Driver that opens its sockets with listen, such as those of a network in memory.
+// An open socket of the machine would stop the virtual time of a test.
+func NewOn(listen func(netip.AddrPort) (net.PacketConn, error)) *Driver {
+	return &Driver{pool: client.Pool{Listen: listen}}
 }
 
 // claim says that a device of this node is configured for an instance at an address.

@@ -42,10 +42,17 @@ type Building struct {
 // Start serves the air handler at 127.3.0.1, the router at 127.3.0.2 and the doors at 127.3.0.3. With
 // port 0, each takes a free one. The caller must call Close.
 func Start(port uint16) (*Building, error) {
+	return StartOn(port, func(at netip.AddrPort) (net.PacketConn, error) {
+		return net.ListenUDP("udp4", net.UDPAddrFromAddrPort(at))
+	})
+}
+
+// StartOn is Start with another network, such as one in memory.
+func StartOn(port uint16, listen func(netip.AddrPort) (net.PacketConn, error)) (*Building, error) {
 	b := &Building{closed: make(chan struct{})}
 	for host := range byte(3) {
 		at := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 3, 0, host + 1}), port)
-		conn, err := net.ListenUDP("udp4", net.UDPAddrFromAddrPort(at))
+		conn, err := listen(at)
 		if err != nil {
 			b.Close()
 			return nil, fmt.Errorf("starting the simulated building: %w", err)
