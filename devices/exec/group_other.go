@@ -9,3 +9,5 @@ const supported = false
 func attributes() *syscall.SysProcAttr { return nil }
 
 func awaitEnd(int) {}
+
+func preferForOOMKill(int) (stop func()) { return func() {} }

@@ -86,6 +86,7 @@ func run(ctx context.Context, o *options) (result, error) {
 	if err := cmd.Start(); err != nil {
 		return result{}, startError(err)
 	}
+	defer preferForOOMKill(cmd.Process.Pid)()
 	out.started()
 	complaints.started()
 	ended := make(chan struct{})
