@@ -3,6 +3,7 @@ package prometheus
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"hash/maphash"
 	"math"
 	"slices"
@@ -28,7 +29,7 @@ type measurement struct {
 // split separates the body into its layout, which it returns, and b.values. It gives up on anything
 // unusual, which is left to the parser to accept or refuse.
 func (b *buffers) split() layout {
-	b.text, b.values = b.text[:0], b.values[:0]
+	b.text, b.values = slices.Grow(b.text[:0], b.body.Len()+1), b.values[:0]
 	for line := range bytes.Lines(bytes.TrimPrefix(b.body.Bytes(), []byte(byteOrderMark))) {
 		if line = trimLine(line); len(line) > 0 && line[0] != '#' {
 			end := endOfSeries(line)
@@ -145,10 +146,16 @@ func (d *device) remember(all *scraped) {
 }
 
 // decode turns the body into a scrape, which is valid until the buffers are used again.
-func (d *device) decode(b *buffers, contentType string) (*scraped, error) {
+func (d *device) decode(ctx context.Context, b *buffers, contentType string) (*scraped, error) {
 	var current layout
 	if isText(contentType) {
-		current = b.split()
+		err := largeScrapes.use(ctx, int64(b.body.Len()), func() error {
+			current = b.split()
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
 	}
 	if d.last != nil && d.last.layout == current {
 		all := *d.last
@@ -156,6 +163,16 @@ func (d *device) decode(b *buffers, contentType string) (*scraped, error) {
 		return &all, nil
 	}
 
+	var all *scraped
+	err := largeScrapes.use(ctx, memoryToParse(b.body.Bytes(), contentType), func() (err error) {
+		all, err = d.decodeChanged(b, contentType, current)
+		return err
+	})
+	return all, err
+}
+
+// decodeChanged is decode for a body whose layout is not that of the last one.
+func (d *device) decodeChanged(b *buffers, contentType string, current layout) (*scraped, error) {
 	e, err := parse(b.body.Bytes(), contentType)
 	if err != nil {
 		return nil, err

@@ -203,7 +203,7 @@ func TestAKnownLayoutIsNotParsed(t *testing.T) {
 	for _, value := range usualValues {
 		var b buffers
 		b.body.WriteString(body(value))
-		if all, err := r.decode(&b, textFormat); err != nil || !all.repeated {
+		if all, err := r.decode(t.Context(), &b, textFormat); err != nil || !all.repeated {
 			t.Errorf("a scrape with the value %q was parsed: %v", value, err)
 		}
 	}

@@ -64,8 +64,13 @@ type exposition struct {
 
 // isText reports whether a content type is read as the text format.
 func isText(contentType string) bool {
-	format, _, _ := mime.ParseMediaType(contentType)
+	format := mediaType(contentType)
 	return format != openMetricsFormat && format != protobufFormat
+}
+
+func mediaType(contentType string) string {
+	format, _, _ := mime.ParseMediaType(contentType)
+	return format
 }
 
 // parse reads a scrape with Prometheus's parser for its content type. An unknown type is read as text.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/memguard"
 	"banyan/model"
 
 	"github.com/klauspost/compress/gzip"
@@ -50,7 +51,7 @@ func (b *buffers) release() {
 }
 
 // read takes the body of a response, up to one byte more than maxBody once it is decompressed.
-func (b *buffers) read(response *http.Response) error {
+func (b *buffers) read(ctx context.Context, response *http.Response) error {
 	from := io.Reader(response.Body)
 	if strings.EqualFold(response.Header.Get("Content-Encoding"), "gzip") {
 		if err := b.unzip.Reset(from); errors.Is(err, io.EOF) { // the body is empty
@@ -61,8 +62,34 @@ func (b *buffers) read(response *http.Response) error {
 		from = &b.unzip
 	}
 
-	_, err := b.body.ReadFrom(io.LimitReader(from, maxBody+1))
-	return err
+	for b.body.Len() <= maxBody {
+		if b.body.Available() == 0 {
+			if err := b.grow(ctx); err != nil {
+				return err
+			}
+		}
+		free := b.body.AvailableBuffer()
+		n, err := from.Read(free[:cap(free)])
+		b.body.Write(free[:n])
+		if err == io.EOF { //nolint:errorlint // a wrapped one is a connection that broke
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// grow doubles the capacity of the body, if that fits into memory.
+func (b *buffers) grow(ctx context.Context) error {
+	size := max(2*b.body.Cap(), 4<<10)
+	if size >= maxBody {
+		size = maxBody + 1 // the byte that shows a body to be too long must not cost another copy
+	}
+	return largeScrapes.use(ctx, int64(size), func() error {
+		b.body = *bytes.NewBuffer(append(make([]byte, 0, size), b.body.Bytes()...))
+		return nil
+	})
 }
 
 // scrape fetches and parses the metrics, and returns their size in bytes.
@@ -82,9 +109,11 @@ func (d *device) scrape(ctx context.Context, b *buffers) (*scraped, int64, error
 	case response.StatusCode != http.StatusOK:
 		return nil, 0, model.Errorf(model.KindInvalid, "the server answers %s", response.Status)
 	}
-	err = b.read(response)
+	err = b.read(ctx, response)
 	body := b.body.Bytes()
 	switch {
+	case errors.Is(err, memguard.ErrNoMemory):
+		return nil, 0, err
 	case err != nil:
 		return nil, 0, devices.NetworkError("reading the metrics", err)
 	case len(body) > maxBody:
@@ -92,7 +121,7 @@ func (d *device) scrape(ctx context.Context, b *buffers) (*scraped, int64, error
 	case bytes.Count(body, []byte{'\n'})+bytes.Count(body, []byte{'='}) > maxParts:
 		return nil, 0, model.Errorf(model.KindExhausted, "the metrics have more than %d lines and labels; have the server send fewer", maxParts)
 	}
-	all, err := d.decode(b, response.Header.Get("Content-Type"))
+	all, err := d.decode(ctx, b, response.Header.Get("Content-Type"))
 	if err != nil {
 		return nil, 0, err
 	}

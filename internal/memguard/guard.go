@@ -1,5 +1,5 @@
-// Package memguard keeps users' requests within the memory limit of the process. A Room makes large
-// ones take turns, by an estimate. A Guard refuses those that do not fit, by what is really used.
+// Package memguard keeps requests and scrapes within the memory limit of the process. A Room makes
+// large ones take turns, by an estimate. A Guard refuses those that do not fit, by what is really used.
 //
 // It does not find the limit, which memlimit does, and must not be used for alerts and rules.
 package memguard
