@@ -27,9 +27,11 @@ func (c *ceiling) next(now time.Time, s Status, u usage, hard int64) int64 {
 	}
 	c.current = lowest(c.current, need)
 
-	idle := lowest(c.current, c.previous)
-	return max(hard-s.margin()/4, idle+s.margin()/2) - s.programPages()
+	return max(hard-s.margin()/4, c.idle()+s.margin()/2) - s.programPages()
 }
+
+// idle returns the lowest need that is remembered.
+func (c *ceiling) idle() int64 { return lowest(c.current, c.previous) }
 
 // Headroom returns how many more bytes the process can take at this moment, or math.MaxInt64 if no
 // limit is known. Garbage counts as used. Below 0, work that can be refused must stop.

@@ -24,7 +24,7 @@ type Settings struct {
 // keeper holds the limits of the process.
 type keeper struct {
 	size, declared atomic.Int64
-	maxOwn         atomic.Int64 // from ceiling; 0 without a limit
+	maxOwn, idle   atomic.Int64 // from ceiling; 0 without a limit
 
 	mu       sync.Mutex // guards the rest
 	detector *detector  // nil until Keep
@@ -86,6 +86,7 @@ func (k *keeper) update(read func(own int64) usage) (Status, []*func(Status)) {
 		maxOwn = k.ceiling.next(time.Now(), k.status, u, hard)
 	}
 	k.maxOwn.Store(maxOwn)
+	k.idle.Store(k.ceiling.idle())
 
 	soft = cmp.Or(lowest(soft, k.settings.Runtime), math.MaxInt64)
 	if differs := max(soft-k.soft, k.soft-soft) > soft/256; differs && k.setSoft != nil {
@@ -118,6 +119,10 @@ func Spare() int64 {
 	}
 	return max(s.Allowed-s.margin()-s.Needed, 0)
 }
+
+// SteadySpare is Size less the lowest need of the last minute. Unlike Spare it does not fall for a
+// query or a plugin, so stored data may be given up by it.
+func SteadySpare() int64 { return Size() - process.idle.Load() }
 
 // Watch has a function called by each Update. One call may still arrive after stop.
 func Watch(watch func(Status)) (stop func()) {

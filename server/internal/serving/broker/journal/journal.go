@@ -25,6 +25,7 @@ const (
 	deletesPerCommit = 256
 	chunkOverhead    = 256     // what a record counts beside its bytes
 	slack            = 4 << 20 // how far a small journal grows before a snapshot replaces it
+	maxPreallocated  = 1 << 30 // whatever size a damaged head has
 )
 
 // Store is where a journal is.
@@ -65,6 +66,8 @@ func Open(ctx context.Context, s Store, name string) (_ *Journal, content []byte
 		return nil, nil, fmt.Errorf("reading the broker's journal: %w", err)
 	}
 
+	// Growing the content by appends would take more than twice its size.
+	content = slices.Grow(content, min(max(j.head.Size, 0), maxPreallocated))
 	next := j.head.First
 	err = s.Records(ctx, Space, name+"/", func(key string, value []byte) error {
 		if next < j.head.Next && key == j.chunkKey(next) {

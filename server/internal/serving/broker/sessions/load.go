@@ -28,6 +28,12 @@ func Load(cfg Config, changes []byte, rights func(owner string) (Rights, error))
 		}
 	}
 
+	for _, m := range l.messages { // most have been delivered, and need no copy
+		if m.queued > 0 || st.retained.get(m.Topic) == m {
+			m.detach()
+		}
+	}
+
 	st.log.position = 0
 	now := time.Now()
 	for _, s := range st.sessions {
@@ -111,11 +117,16 @@ func (l *loader) time() time.Time {
 	return time.Time{}
 }
 
+// content returns a message that refers to the changes, until it is detached.
 func (l *loader) content() Message {
 	return Message{
 		QoS: byte(l.number()), Retain: l.flag(), Transient: l.flag(), Expires: l.time(),
-		Topic: l.text(), Bridge: l.text(), Payload: bytes.Clone(l.bytes()), Properties: bytes.Clone(l.bytes()),
+		Topic: l.text(), Bridge: l.text(), Payload: l.bytes(), Properties: l.bytes(),
 	}
+}
+
+func (m *Message) detach() {
+	m.Payload, m.Properties = bytes.Clone(m.Payload), bytes.Clone(m.Properties)
 }
 
 func (l *loader) apply(o op) {
@@ -155,6 +166,7 @@ func (l *loader) applySession() {
 	s.expiry, s.left, s.will = expiry, left, nil
 	if hasWill {
 		s.will = &Will{Delay: time.Duration(l.number()), Lifetime: time.Duration(l.number()), Message: l.content()}
+		s.will.Message.detach()
 	}
 }
 

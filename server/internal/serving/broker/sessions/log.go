@@ -168,6 +168,8 @@ func (st *State) Changes(snapshot bool) (changes []byte, whole bool) {
 	st.ending = [2]trie[struct{}]{1: st.ending[0]}
 	if whole = snapshot || st.log.incomplete; whole {
 		st.log = changeLog{position: st.log.position, messages: st.log.messages, forgotten: st.log.messages}
+		// Growing it by appends would take more than twice its size.
+		st.log.pending = make([]byte, 0, st.counts.QueuedBytes+st.retainedBytes+st.counts.Retained*messageOverhead)
 		for _, m := range st.retainedBy("#") {
 			st.logRetained(m)
 		}

@@ -149,6 +149,12 @@ func (st *State) limitBytes() {
 	for st.counts.QueuedBytes > st.cfg.MaxQueuedBytes {
 		st.largest().overflow(fmt.Sprintf("it had the largest queue when the broker's max_queued_bytes of %d was reached", st.cfg.MaxQueuedBytes))
 	}
+
+	memory := st.memory()
+	allowed := max(memory-st.retainedBytes, memory/4) // retained messages must not stop all delivery
+	for st.counts.QueuedBytes > allowed {
+		st.largest().overflow(fmt.Sprintf("it had the largest queue when the %d MiB that the node's memory limit leaves for queues were used up", allowed>>20))
+	}
 }
 
 // overflow disconnects a client with too long a queue. Its session goes on if dropping the messages at

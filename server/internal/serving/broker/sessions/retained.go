@@ -27,6 +27,9 @@ func (st *State) checkRetain(m *Message) error {
 	if !exempt && (count > max(maxRetained, st.counts.Retained) || size > maxRetainedBytes) {
 		return model.Errorf(model.KindExhausted, "the broker retains at most %d messages and %d MiB", maxRetained, maxRetainedBytes>>20)
 	}
+	if memory := st.memory(); !exempt && size > max(memory, st.retainedBytes) {
+		return model.Errorf(model.KindExhausted, "the node's memory limit leaves %d MiB for retained messages", memory>>20)
+	}
 	return nil
 }
 

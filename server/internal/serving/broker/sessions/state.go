@@ -4,6 +4,7 @@
 package sessions
 
 import (
+	"math"
 	"time"
 
 	"banyan/server/internal/serving/broker/packet"
@@ -28,6 +29,9 @@ type Config struct {
 	MaxQueued      int           // messages that wait for one client; then its session ends
 	MaxQueuedBytes int64         // of all queues; then the session with the largest ends
 	MaxExpiry      time.Duration // how long a session outlives its connection
+	// Memory returns how many bytes queued and retained messages may take together, whatever the
+	// other limits allow. If it is nil, only those apply.
+	Memory func() int64
 	// Lost reports that a session has ended with undelivered messages, or misses one.
 	Lost func(key Key, messages int, why string)
 }
@@ -107,6 +111,13 @@ type State struct {
 func (st *State) Counts() Counts {
 	st.counts.Sessions = int64(len(st.sessions))
 	return st.counts
+}
+
+func (st *State) memory() int64 {
+	if st.cfg.Memory == nil {
+		return math.MaxInt64
+	}
+	return st.cfg.Memory()
 }
 
 func (st *State) next() uint64 {
