@@ -181,6 +181,10 @@ func (l *EventLog) openActive(ctx context.Context, ordinals []uint64, x *extent)
 		}
 		w, err := l.resume(ctx, newest)
 		switch {
+		case l.canSetAside(newest, x, err):
+			if err := l.setAsideNewest(newest, err); err != nil {
+				return nil, err
+			}
 		case err != nil:
 			return nil, err
 		case w == nil: // this segment was never initialised, so the previous one is the newest

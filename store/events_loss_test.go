@@ -103,6 +103,30 @@ func TestLostFileIsAGapUntilItIsBack(t *testing.T) {
 	}
 }
 
+func TestDamagedNewestFileIsAGap(t *testing.T) {
+	t.Parallel()
+	for _, offset := range []int64{0, 100} { // the header and the schema
+		l := threeFiles(t, true)
+		file := l.file(3)
+		if err := l.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if err := overwrite(file, offset); err != nil {
+			t.Fatal(err)
+		}
+
+		l = l.reopen()
+		l.hasLost(30, 30)
+		if at := l.mustWrite(model.Event{Name: "message", Severity: model.SeverityInfo}); at.Number != 61 {
+			t.Errorf("the next event is %v", at)
+		}
+		l.reopen().hasLost(30, 31)
+		if isGone(file + ".damaged") {
+			t.Error("the damaged file was not kept")
+		}
+	}
+}
+
 func TestFileLostWhileTheLogIsOpen(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

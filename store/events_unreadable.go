@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io/fs"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -39,6 +41,31 @@ func (l *EventLog) placeholder(ordinal uint64, reason error) *segment {
 	l.log.Error("an old segment of the event log is damaged: its events cannot be read, and count as dropped", "file", s.file, "error", reason,
 		"remedy", "check the disk; if a backup has the file intact, put it back while the node is stopped")
 	return s
+}
+
+// canSetAside reports whether the newest segment is damaged, and the log can go on as if it had
+// been deleted. That takes an extent, without which the loss would not be reported and its positions
+// would be used again. A disk that cannot be read may work again at the next start.
+func (l *EventLog) canSetAside(ordinal uint64, x *extent, err error) bool {
+	recorded := x != nil && x.current && x.ordinal == ordinal
+	return recorded && isDamaged(err) && readAll(l.dir) == nil
+}
+
+// setAsideNewest renames a damaged segment. Its WAL stays with it, since that has the latest events.
+func (l *EventLog) setAsideNewest(ordinal uint64, reason error) error {
+	file := l.file(ordinal)
+	aside := file + ".damaged"
+	l.log.Error("the newest segment of the event log is damaged: its events cannot be read, and count as lost", "file", aside, "error", reason,
+		"remedy", "check the disk, and delete the file unless you want to salvage its events")
+
+	// The WAL goes last: without it, the file could pass for an intact older one.
+	if err := os.Rename(file, aside); err != nil {
+		return err
+	}
+	if err := os.Rename(file+"-wal", aside+"-wal"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return l.removeFile(ordinal)
 }
 
 // Unreadable returns the files of old segments that were damaged when the log was opened. Their
