@@ -43,6 +43,8 @@ type Log struct {
 	retention    atomic.Pointer[store.Retention]
 	refusedSince atomic.Int64 // model.Time since when events are refused for lack of disk space; 0 if they are not
 
+	spaceUnreported bool // the failure to record the disk space alert has been logged; only Run uses it
+
 	Came controller.Bell  // rings when events are stored in this log
 	any  *controller.Bell // rings when events are stored in any log
 

@@ -42,6 +42,7 @@ func (e *Log) CheckRoom() error {
 func (e *Log) reportDiskSpace(ctx context.Context, told bool) (refused bool) {
 	problem := e.CheckRoom()
 	if problem != nil == told {
+		e.spaceUnreported = false
 		return told
 	}
 	alert := model.Event{Time: model.TimeOf(e.Now()), Name: EventState, Severity: model.SeverityNotice, Message: "events are accepted again: the disk has free space"}
@@ -50,9 +51,13 @@ func (e *Log) reportDiskSpace(ctx context.Context, told bool) (refused bool) {
 	}
 	c, _ := e.tree.Lookup(e.Path())
 	if _, err := e.alerts.Add(ctx, c.ID, []model.Event{alert}, nil); err != nil {
-		e.Log.Warn("the disk space alert could not be recorded", "that", alert.Message, "error", err)
+		if !e.spaceUnreported { // a line each second would go to the same full disk
+			e.Log.Warn("the disk space alert could not be recorded", "that", alert.Message, "error", err)
+		}
+		e.spaceUnreported = true
 		return told // retried on the next tick
 	}
+	e.spaceUnreported = false
 	e.Log.Warn(alert.Message)
 	return !told
 }
