@@ -12,6 +12,7 @@ import (
 	"banyan/cmd/banyan/internal/launch"
 	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/console"
+	"banyan/internal/diskspace"
 	"banyan/internal/help"
 	"banyan/internal/release"
 	"banyan/server"
@@ -100,6 +101,9 @@ func runNode(ctx context.Context, l *launch.Launcher, file server.File, host *re
 			log.Warn("cannot notify the service manager", "error", err)
 		}
 	}
+	if diskspace.ReleaseBallast(file.Data) {
+		log.Warn("the disk is full: a part of the ballast file was freed so that the node can start", "hint", "free some disk space")
+	}
 	serving := make(chan struct{})
 	node, err := server.NewServer(server.Config{File: file, Version: l.Version, Logger: log, Host: host, Console: help.Beside(console.Handler()), Serving: func() {
 		started()
@@ -128,6 +132,7 @@ func runNode(ctx context.Context, l *launch.Launcher, file server.File, host *re
 	}
 	work.Go(func() { server.KeepThrift(living) })
 	onceServing(func() { service.Watchdog(living, node.Alive) })
+	onceServing(func() { diskspace.KeepBallast(living, file.Data) })
 	var failed error
 	if then != nil {
 		onceServing(func() {
