@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // insideVariable is set in the process that runs a test in a network namespace, to the test's name.
@@ -19,6 +20,12 @@ const insideVariable = "BANYAN_TEST_NAMESPACE"
 // one test. Outside it returns false, and the test should return. Inside it returns true, with the
 // loopback interface up. The namespace ends with the process. It needs root.
 func InNamespace(t *testing.T) bool {
+	t.Helper()
+	return InNamespaceFor(t, 2*time.Minute)
+}
+
+// InNamespaceFor is InNamespace for a test that may take longer than two minutes.
+func InNamespaceFor(t *testing.T, timeout time.Duration) bool {
 	t.Helper()
 	if os.Getenv(insideVariable) == t.Name() {
 		Command(t, "ip", "link", "set", "lo", "up")
@@ -31,7 +38,7 @@ func InNamespace(t *testing.T) bool {
 	for part := range strings.SplitSeq(t.Name(), "/") {
 		pattern = append(pattern, "^"+regexp.QuoteMeta(part)+"$")
 	}
-	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run="+strings.Join(pattern, "/"), "-test.v", "-test.timeout=2m")
+	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run="+strings.Join(pattern, "/"), "-test.v", "-test.timeout="+timeout.String())
 	cmd.Env = append(os.Environ(), insideVariable+"="+t.Name())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	runtime.LockOSThread() // Pdeathsig comes when this thread ends, so no other goroutine may take and end it

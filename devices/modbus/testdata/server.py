@@ -1,4 +1,5 @@
-# A Modbus TCP server with known registers, for the tests: server.py ADDRESS PORT
+# A Modbus TCP server with known registers, for the tests: server.py ADDRESS PORT [HOLDING...]
+# If numbers follow the port, they are its only holding registers.
 import struct
 import sys
 
@@ -34,6 +35,7 @@ for n in range(3):
     put(inputs, 100 + 10 * n, "f", 10.5 + n)
     put(inputs, 102 + 10 * n, "8s", b"feed %d\0\0" % (n + 1))
 
+holding = [int(word, 0) for word in sys.argv[3:]] or holding
 unit = ModbusSlaveContext(
     di=ModbusSequentialDataBlock(0, [0, 1] * 20),
     co=ModbusSequentialDataBlock(0, [1, 0] * 20),

@@ -1,5 +1,6 @@
 // An OPC UA server for the tests: node server.js DIR PORT. It prints its certificate's fingerprint
 // when it listens, runs each line of its input as "NAME VALUE STATUS", and ends with its input.
+// The status Deleted removes the node, and Text replaces it with one of the type String.
 const { createHash } = require('node:crypto');
 const { createInterface } = require('node:readline');
 const ua = require('node-opcua');
@@ -51,6 +52,12 @@ async function main() {
   console.log('fingerprint', createHash('sha256').update(server.getCertificate()).digest('hex'));
   for await (const line of createInterface({ input: process.stdin })) {
     const [name, value, status, time] = line.split(' ');
+    if (status === 'Deleted' || status === 'Text') {
+      const { parent } = nodes[name];
+      space.deleteNode(nodes[name]);
+      if (status === 'Text') add(name, 'String', value, {}, parent);
+      continue;
+    }
     nodes[name].setValueFromSource({ dataType: nodes[name].readValue().value.dataType, value: Number(value) }, ua.StatusCodes[status],
       time && new Date(Number(time)));
   }
