@@ -65,6 +65,11 @@ test('give a cron job its URL, and revoke it', async ({ own, alice: page }) => {
 
   await expect(page.getByRole('region', { name: 'Cron job' })).toContainText('with exit code 0');
 
+  await button(page, 'Alert on failure…').click();
+  await submit(page, 'Add alert definition');
+  await expect.poll(() => own.at('hq', 'export')).toMatch(/notify_again_after: 20h/);
+  await go(page, 'tree?path=/devices/backup');
+
   await button(page, 'Revoke URL').click();
   await submit(page, 'Revoke');
   await expect(button(page, 'Create job URL')).toBeVisible();

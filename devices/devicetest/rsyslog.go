@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"banyan/internal/needs"
 )
 
 // Rsyslog starts rsyslogd with the given configuration, and returns the socket that logger can write
@@ -15,7 +17,7 @@ import (
 func Rsyslog(t testing.TB, global, actions string) string {
 	t.Helper()
 	dir := t.TempDir()
-	socket, config := filepath.Join(dir, "log"), filepath.Join(dir, "rsyslog.conf")
+	socket, config := filepath.Join(needs.SocketDir(t), "log"), filepath.Join(dir, "rsyslog.conf")
 	text := fmt.Sprintf(`global(workDirectory="%s" %s)
 module(load="imuxsock" SysSock.Use="off")
 input(type="imuxsock" Socket="%s")
