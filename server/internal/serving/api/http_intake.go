@@ -69,9 +69,15 @@ func (i *intake) admit(q *http.Request) (done func()) {
 	body, err := io.ReadAll(io.LimitReader(q.Body, MaxBodyBytes+1))
 	if err == nil && len(body) > MaxBodyBytes {
 		// Only a request that has sent this much may reserve more. It does not wait for the
-		// capacity, because requests that each hold a part would deadlock.
-		large = i.large.TryAcquire(1)
-		if err = ingest.ErrBusy; large && i.room.TryAcquire(ingest.MaxRequest-size) {
+		// capacity, because requests that each hold a part would deadlock. It can wait for its turn
+		// among the large ones, which need nothing further to end.
+		err = i.large.Acquire(q.Context(), 1)
+		large = err == nil
+		switch {
+		case !large:
+		case !i.room.TryAcquire(ingest.MaxRequest - size):
+			err = ingest.ErrBusy
+		default:
 			size = ingest.MaxRequest
 			body, err = io.ReadAll(io.MultiReader(bytes.NewReader(body), q.Body))
 		}

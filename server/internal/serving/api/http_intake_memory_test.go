@@ -11,8 +11,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"banyan/events/ingest"
 )
 
 // admitBody returns the error that a handler gets for a body, after waiting for a second at most.
@@ -36,7 +34,7 @@ func TestLargeIngestsTakeTurnsWhileMemoryIsShort(t *testing.T) {
 		"both fit":              {256 << 20, 100 << 20, large, nil},
 		"a small one":           {256 << 20, 0, 100_000, nil},
 		"only one fits":         {256 << 20, 40 << 20, large, context.DeadlineExceeded},
-		"too many large bodies": {128 << 20, 100 << 20, large, ingest.ErrBusy},
+		"too many large bodies": {128 << 20, 100 << 20, large, context.DeadlineExceeded},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			i := newIntakeFor(c.limit, func() int64 { return c.spare })

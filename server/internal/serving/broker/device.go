@@ -171,7 +171,7 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 	b.server, err = engine.New(ctx, engine.Config{
 		Disk: b.disk, Absent: b.absent,
 		Sessions: sessions.Config{
-			MaxQueued: o.maxQueued, MaxQueuedBytes: int64(o.maxQueuedBytes), Memory: messageMemory,
+			MaxQueued: o.maxQueued, MaxQueuedBytes: int64(o.maxQueuedBytes), Memory: o.memoryForMessages(),
 			MaxExpiry: o.sessionExpiry, Lost: b.losses.add, Cutoff: b.Cutoff,
 		},
 		SignIn: b.signIn, MaxClients: o.maxClients, MaxPacket: o.maxPacket, ReplyTopic: replyTopic, Log: b.Log.Named("broker"),

@@ -100,6 +100,7 @@ var schema = &model.Schema{
 		setting("max_packet", model.Int64(8<<20), "Maximum size of a packet in bytes, 1024 to 16777216."),
 		setting(settingMaxQueued, model.Int64(100_000), "Maximum number of messages that wait for one client, 1 to 1000000. Beyond it, its session ends."),
 		setting("max_queued_bytes", model.Int64(128<<20), "Maximum size of the messages that wait for all clients together, 1 MiB to 1 GiB. Beyond it, the session with the largest queue ends."),
+		setting("fit_memory", model.Bool(false), "Lower max_queued_bytes and the limit of retained messages to what the node's memory limit allows, so that a queue cannot get the node killed."),
 		setting("session_expiry", model.Duration(24*time.Hour), "How long a persistent session waits for its client, 1 second to 365 days. MQTT 5 clients can ask for less."),
 	},
 	Variables: []model.Variable{ // in the order of device.report
@@ -142,7 +143,7 @@ type options struct {
 	maxQueued, maxQueuedBytes         int
 	sessionExpiry                     time.Duration
 	strict, operateOutputs            bool
-	protectCommands                   bool
+	protectCommands, fitMemory        bool
 }
 
 // Open checks the settings. Nothing listens before Stream.
@@ -151,6 +152,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	o.strict = s[command.SettingStrict].Bool()
 	o.operateOutputs = s[mqtt.SettingOperateOutputs].Bool()
 	o.protectCommands = s[mqtt.SettingProtectCommands].Bool()
+	o.fitMemory = s["fit_memory"].Bool()
 	o.maxClients = int(s["max_clients"].Int64())
 	o.maxDevices = int(s["max_devices"].Int64())
 	o.maxPacket = int(s["max_packet"].Int64())

@@ -9,6 +9,15 @@ const (
 	minMessageBytes = 9 << 20
 )
 
+// memoryForMessages returns sessions.Config.Memory. The bound is a choice, since it can end a session
+// that would have fitted, as on a machine with swap.
+func (o *options) memoryForMessages() func() int64 {
+	if !o.fitMemory {
+		return nil
+	}
+	return messageMemory
+}
+
 // messageMemory returns how many bytes of queued and retained messages the memory limit allows.
 func messageMemory() int64 { return messageMemoryOf(memlimit.Size(), memlimit.SteadySpare()) }
 

@@ -13,7 +13,10 @@ func TestMessageMemoryFollowsTheLimit(t *testing.T) {
 			t.Errorf("with %d of %d MiB to spare, messages may take %d MiB, want %d", c.spare, c.limit, got, c.want)
 		}
 	}
-	if got := messageMemory(); got < math.MaxInt64/4 {
+	if (&options{}).memoryForMessages() != nil {
+		t.Error("messages are bounded without fit_memory")
+	}
+	if got := (&options{fitMemory: true}).memoryForMessages()(); got < math.MaxInt64/4 {
 		t.Errorf("without a limit, messages may take %d bytes", got)
 	}
 }
