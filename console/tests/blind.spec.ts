@@ -6,6 +6,7 @@ test('be warned that a sensor could fall silent, and watch it for that and for a
   own,
   alice: page,
 }) => {
+  await own.at('hq', 'set', '/alerts/blind-limit:enabled', 'true');
   await own.at('hq', 'create', '/devices/freezer', 'push');
   await own.at('hq', 'call', '/devices/freezer:push', 'payload={"temperature": -20.5}');
   await go(page, 'tree?path=/devices/freezer/values');

@@ -61,7 +61,6 @@
     <header>
       <h3 class="grow">Cron job</h3>
       {#if stored.value}
-        <button class="button compact" onclick={alertOnFailure}>Alert on failure…</button>
         <button class="button compact" onclick={() => confirm('Replace', generate)}>Replace URL</button>
         <button class="button compact" onclick={() => confirm('Revoke', () => store(''))}>Revoke URL</button>
       {:else}
@@ -90,6 +89,9 @@
         {:else}A missing report raises no alert until Offline after is set.{/if}
         {#if silence && hours}Only its working hours count: {hours} ({setting('timezone')?.value}).{/if}
       </p>
+      {#if stored.value}
+        <div class="row"><button class="button compact" onclick={alertOnFailure}>Alert on failure…</button></div>
+      {/if}
     </div>
   </section>
 {/if}

@@ -85,7 +85,8 @@ export async function replay(site: string, address: string, limit: Limit, range:
     const changes = Object.entries(settings).map((pair) => pair.join('='));
     const texts = { from: iso(range.from), changes: changes.join('\n') };
     const results = await ask(`${join(site, 'alerts/checks')}:test`, texts, signal);
-    for (const note of String(results.notes ?? '').split('\n')) if (note) notes.add(note);
+    for (const note of String(results.notes ?? '').split('\n'))
+      if (note) notes.add(note.replace('set missing_for', 'fill in “No data for”'));
     const severity = limit.warning.trim() ? 'warning' : 'critical';
     return records(results.alerts).map(({ raised = '', cleared, value }) => ({
       id: `${severity} ${raised}`,
