@@ -71,7 +71,7 @@ func (b *buffers) read(ctx context.Context, response *http.Response) error {
 		free := b.body.AvailableBuffer()
 		n, err := from.Read(free[:cap(free)])
 		b.body.Write(free[:n])
-		if err == io.EOF { //nolint:errorlint // a wrapped one is a connection that broke
+		if err == io.EOF { // a wrapped one is a connection that broke
 			return nil
 		} else if err != nil {
 			return err
