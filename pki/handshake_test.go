@@ -460,12 +460,13 @@ func TestStrangersFillNoLog(t *testing.T) {
 	var log logged
 	s.accept.Logger, s.accept.Notes = log.logger(), &Notes{}
 	s.bare(&tls.Config{NextProtos: s.connect.Protocols})
+	began := time.Now()
 	for range 2 * notesBurst {
 		if _, d := s.meet(); !incidentPattern.MatchString(fmt.Sprint(d.err)) {
 			t.Fatalf("a stranger hears %v", d.err)
 		}
 	}
-	most := notesBurst + notesBurst/2 // it takes a while
+	most := notesBurst + int(notesRate*time.Since(began).Seconds())
 	if lines := strings.Count(log.String(), "a connection was refused"); lines < notesBurst || lines > most {
 		t.Errorf("%d strangers are %d lines", 2*notesBurst, lines)
 	}
