@@ -130,7 +130,8 @@ func newNetwork(t *testing.T, v version) *network {
 	net.hq.cli("create", "/history/copy", "history-copy", "paths=/sites/*/devices/**", "variables=setpoint,weight", "every=1s")
 	eventually(t, func() error {
 		if !net.storesCopyOfGone() {
-			return errors.New("hq has not copied the history of gone")
+			state, _ := v.run(net.hq.home, "", "get", "/history/copy")
+			return errors.New("hq has not copied the history of gone:\n" + state)
 		}
 		return nil
 	})
