@@ -29,10 +29,11 @@ trials:
 gate:
   - topologies TestIncidentIsOneStoryAfterACut # in virtual time
   - topologies TestNeverSilentSample # a fault reaches a person
+  - topologies TestBlindLimitReachesThePeopleOfItsLimit
   - cmd/banyan TestGettingStarted
   # Rules, in a package that otherwise belongs to the suites.
   - topologies Fuzz.*|TestWire.*|TestBroken|TestMerge|TestClip|TestThreeTier|TestDrawnPortsDoNotRepeat
-  - topologies TestSmallWindowShowsDevices|TestOutageKeepsItsBeginningOverARestart
+  - topologies TestSmallWindowShowsDevices|TestOutageKeepsItsBeginningOverARestart|TestEveryDriverIsInTheBlindMatrix
 
 suites:
   - name: compat

@@ -8,8 +8,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"banyan/internal/needs"
 )
 
 // Rsyslog starts rsyslogd with the given configuration, and returns the socket that logger can write
@@ -17,7 +15,12 @@ import (
 func Rsyslog(t testing.TB, global, actions string) string {
 	t.Helper()
 	dir := t.TempDir()
-	socket, config := filepath.Join(needs.SocketDir(t), "log"), filepath.Join(dir, "rsyslog.conf")
+	sockets, err := os.MkdirTemp("/tmp", "banyan-") // the path of a socket has at most 107 bytes
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(sockets) })
+	socket, config := filepath.Join(sockets, "log"), filepath.Join(dir, "rsyslog.conf")
 	text := fmt.Sprintf(`global(workDirectory="%s" %s)
 module(load="imuxsock" SysSock.Use="off")
 input(type="imuxsock" Socket="%s")

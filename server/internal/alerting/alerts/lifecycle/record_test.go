@@ -32,6 +32,7 @@ func fullRecord() *Record {
 	r.Affected = 4
 	r.Covers = []model.Path{model.MustPath("/devices/covered")}
 	r.Behind = model.MustPath("/devices/behind")
+	r.Blinded = []Blinded{{Definition: model.MustPath("/alerts/warm"), Check: "check", Path: model.MustPath("/devices/blind"), Severity: model.SeverityCritical}}
 	r.Local = true
 	r.Clearable = true
 	r.SharedDrill = true
