@@ -113,7 +113,7 @@ func channelSchema(kind, description string, form model.Form, own ...model.Setti
 		}),
 		Variables: []model.Variable{
 			{Name: "state", Type: model.TypeString, Description: "idle (nothing sent since the start), ok, failing or disabled."},
-			{Name: "detail", Type: model.TypeString, Description: "Why it is failing, and whether it still reaches some recipients."},
+			{Name: "detail", Type: model.TypeString, Description: "Why it is failing."},
 			{Name: "queued", Type: model.TypeInt64, Description: "Notifications that are waiting."},
 			{Name: "delivered", Type: model.TypeInt64, Description: "Notifications delivered since the node started."},
 			{Name: "failed", Type: model.TypeInt64, Description: "Notifications given up since the node started."},

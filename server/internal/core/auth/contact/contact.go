@@ -83,7 +83,7 @@ func Settings() (all []model.Setting) {
 		Description: "When notifications wait unless the user is on call, like 22:00-07:00; sat,sun. Empty is never.",
 	}, model.Setting{
 		Name: SettingTimezone, Type: model.TypeString, Default: model.String("UTC"), Right: model.RightAdminister,
-		Description: "The time zone of quiet_hours and of the times in the user's messages, like Europe/Berlin. With UTC, messages have the channel's.",
+		Description: "The time zone of quiet_hours, like Europe/Berlin.",
 	})
 }
 
