@@ -1,7 +1,7 @@
 // Package diskspace defines the part of a disk that is reserved for alerts, settings and the audit
 // log, and keeps large files out of it. Events are refused while less than the reserve is free.
 //
-// It deletes nothing but its own ballast: whoever writes a file removes it after an error.
+// It deletes nothing but its own ballast: the caller removes its file after an error.
 package diskspace
 
 import (

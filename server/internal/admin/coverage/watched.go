@@ -97,7 +97,8 @@ func (v *survey) addWatch(e *entry, w *alerts.Watch) {
 	e.Definitions += v.countVisible(w.Definitions)
 	checksContent := e.Schema.Kind == "http" && e.SettingNamed("body_contains").Text()+e.SettingNamed("body_pattern").Text() != ""
 	reportsAlarms := e.Schema.Kind == "bacnet" && slices.Contains([]string{"read", "register"}, e.SettingNamed("alarms").Text())
-	e.Watched.Covered = e.Watched.Covered || e.Checks+e.Definitions > 0 || reportsAlarms || checksContent
+	watchesItself := reportsAlarms || checksContent
+	e.Watched.Covered = e.Watched.Covered || e.Checks+e.Definitions > 0 || watchesItself
 	if e.Watched.Covered {
 		return
 	}

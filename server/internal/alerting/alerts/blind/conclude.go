@@ -72,7 +72,8 @@ func (m *Monitor) review(q *equipment) *review {
 	}
 
 	m.followOutage(r, c)
-	if !isBlind && q.outage.Told == "" && !r.back && len(r.due)+len(r.nearly) == 0 {
+	hasNews := r.back || len(r.due)+len(r.nearly) > 0
+	if !isBlind && q.outage.Told == "" && !hasNews {
 		q.together = false
 		return nil
 	}
@@ -127,7 +128,8 @@ func (m *Monitor) follow(r *review, t *tracker, s sighting) {
 // isSpare reports whether a value needs no tracker any more.
 func (t *tracker) isSpare() bool {
 	g := t.group
-	if t.isOutage() || t.state != liveness.Alive || t.Rhythm != nil && !g.comesAndGoes() {
+	needsItsRhythm := t.Rhythm != nil && !g.comesAndGoes()
+	if t.isOutage() || t.state != liveness.Alive || needsItsRhythm {
 		return false
 	}
 	return g.wildcard && t != g.standIn && !t.HasPauses()

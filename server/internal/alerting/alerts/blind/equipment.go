@@ -85,14 +85,19 @@ func (g *group) comesAndGoes() bool { return g.series && g.wildcard }
 // needsStandIn reports whether the group has no stand-in. The trackers of values that were never good,
 // or whose loss was accepted, cannot tell of a loss.
 func (g *group) needsStandIn() bool {
-	return g.check == "" && (g.standIn == nil || g.standIn.dropped || !g.standIn.WasGood)
+	hasOne := g.standIn != nil && !g.standIn.dropped && g.standIn.WasGood
+	return g.check == "" && !hasOne
+}
+
+func isSource(s *model.Schema) bool {
+	return subjects.IsDevice(s) || s.Kind == kindReceiver || s.Kind == kindModel
 }
 
 // sourceOf returns the device, receiver or model that a path is, or is a part of.
 func sourceOf(t *tree.Tree, path model.Path) (tree.Context, bool) {
 	for ; !path.IsRoot(); path = path.Parent() {
 		c, there := t.Lookup(path)
-		if there && (subjects.IsDevice(c.Schema) || c.Schema.Kind == kindReceiver || c.Schema.Kind == kindModel) {
+		if there && isSource(c.Schema) {
 			return c, true
 		}
 	}

@@ -27,7 +27,7 @@ const (
 type Config struct {
 	*controller.Env
 	History *history.History
-	// Lock is held by whoever calls the monitor or a Handle. Its own tasks take it themselves.
+	// Lock must be held to call the monitor or a Handle. Its own tasks take it themselves.
 	Lock sync.Locker
 	// Selects reports whether a definition still asks for a variable, whether or not that exists.
 	Selects func(definition model.Path, at model.Address) bool

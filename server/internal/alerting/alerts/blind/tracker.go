@@ -112,6 +112,7 @@ func broken(cause string) sighting { return sighting{state: liveness.Broken, cau
 func (m *Monitor) sight(t *tracker, c *condition) sighting {
 	g, seen := t.group, t.seen == m.look
 	isAbsent := g.series && t.quality == devices.QualityAbsent
+	isReceived := g.series && g.of.pushes
 	switch {
 	case !seen && !m.Selects(g.definition, t.at):
 		return forget
@@ -128,7 +129,7 @@ func (m *Monitor) sight(t *tracker, c *condition) sighting {
 	// The other series of a wildcard go on.
 	case g.comesAndGoes() && g.alive == m.look:
 		return forget
-	case g.series && g.of.pushes && (isAbsent || m.wasEnded(t, c)):
+	case isReceived && (isAbsent || m.wasEnded(t, c)):
 		return sighting{ended: true}
 	case isAbsent:
 		return broken(causeGone)
