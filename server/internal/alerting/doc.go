@@ -7,7 +7,7 @@
 //   - alerts: Evaluates definitions and checks, and lists the open alerts of all tiers. An alert is
 //     a context, so mirrors and the request queue carry it. The state machine is alerts/lifecycle,
 //     the list alerts/index and the API alerts/endpoint; alerts/series judges query results,
-//     alerts/replay runs a definition over the past, and alerts/drill holds test alerts.
+//     alerts/replay runs definitions and checks over the past, and alerts/drill holds test alerts.
 //   - status: The worst status at or below a path, computed from the live tree and the open alerts.
 //   - oncall: Rotas, their calendar feeds, and users' access to their own addresses. Tells notify
 //     whom a rota stands for. The arithmetic is oncall/rota; auth/contact validates addresses.

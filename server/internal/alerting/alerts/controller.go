@@ -8,10 +8,8 @@ import (
 	"banyan/access"
 	"banyan/internal/invalid"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/blind"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
-	"banyan/server/internal/alerting/alerts/replay"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
@@ -23,7 +21,7 @@ import (
 type definitions struct {
 	controller.Passive
 	*Config
-	blind *blind.Monitor
+	engine *engine
 }
 
 // Check refuses a definition that cannot be evaluated, and records its author.
@@ -60,25 +58,6 @@ func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 		return runas.Sign(p)
 	}
 	return nil
-}
-
-// Call replays the definition with the caller's rights, so that it reveals nothing of the author's.
-func (d definitions) Call(ctx context.Context, at *tree.Context, _ string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	given := controller.ArgumentsOf(arguments)
-	get, err := replay.Settings(at, given)
-	if err != nil {
-		return nil, err
-	}
-	s, err := parseSpec(get)
-	if err != nil {
-		return nil, err
-	}
-	source := replay.Source{Tree: d.Tree, History: d.History, Decider: d.Router.Decider(), Who: by}
-	return source.Run(ctx, &replay.Definition{
-		Policy: s.policy, Rule: s.rule, Query: d.rangeOf(by, get(series.SettingQuery).Text()),
-		Watch: get(settingWatch).Text(), Mounted: s.mounted, When: s.when, Clear: s.clear, MissingFor: s.missingFor, IsDevice: isDevice,
-		SilenceIsUnnoticed: func(at model.Address) bool { return d.blind.SilenceIsUnnoticed(ctx, by, at) },
-	}, given, d.Now())
 }
 
 // checkPlace refuses the folders that other modules interpret, and paths with no room below them.

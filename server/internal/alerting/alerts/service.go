@@ -105,7 +105,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "alerts", Roots: []controller.Root{{Path: Root, Label: "Alert definitions"}},
 		Kinds: []controller.Declaration{
-			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{Config: &s.Config, blind: e.blind}, Whole: true, Implied: implied, Folder: Root}},
+			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{Config: &s.Config, engine: e}, Whole: true, Implied: implied, Folder: Root}},
 			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
 			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied, Folder: Root}},
 		},

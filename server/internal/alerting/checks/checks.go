@@ -44,6 +44,8 @@ type Engine interface {
 	AcceptChecks(ctx context.Context, below model.Path, by access.Principal, dryRun bool) (accepted []model.Path, unknown int, err error)
 	// ChecksProblem says why no check can run in the scope of a path, or is empty.
 	ChecksProblem(path model.Path) string
+	// Replay answers FunctionReplay.
+	Replay(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error)
 	// StartDrill raises a test alert about a device, and returns its ID.
 	StartDrill(ctx context.Context, device model.Path, length time.Duration, cutOff bool, by access.Principal) (id, warning string, err error)
 }

@@ -30,6 +30,9 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	if function == FunctionCoverage {
 		return f.Coverage(ctx, by, at.Path.Parent(), given[parameterPath])
 	}
+	if function == FunctionReplay {
+		return f.cfg.Engine().Replay(ctx, by, given)
+	}
 
 	path, err := targetOf(at.Path, given[parameterPath])
 	if err != nil {
@@ -69,7 +72,7 @@ func (s *Service) shown(who access.Principal, path model.Path) (found bool) {
 // Relay applies this node's rules to a call that it forwards. The owner knows only its export, and
 // would list or change devices that the caller has no right to here.
 func (f functions) Relay(who access.Principal, q *router.Request, forward func() (router.Response, error)) (router.Response, error) {
-	if q.Name == FunctionCoverage { // every release that has it applies the caller's restriction
+	if q.Name == FunctionCoverage || q.Name == FunctionReplay { // every release that has them applies the caller's restriction
 		return forward()
 	}
 

@@ -158,5 +158,6 @@ var Schema = model.Schema{
 		},
 		exportFunction,
 		importFunction,
+		replayFunction,
 	},
 }

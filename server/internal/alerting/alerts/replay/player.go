@@ -1,5 +1,5 @@
-// Package replay runs an alert definition over recorded history, and lists the alerts that it would
-// have raised. It uses the real state machine, and changes nothing.
+// Package replay runs alert definitions and checks over recorded history, and lists or counts the
+// alerts that they would have raised. It uses the real state machine, and changes nothing.
 package replay
 
 import (
@@ -22,7 +22,7 @@ type occurrence struct {
 
 // player drives one state machine for each subject. The times of one subject must not decrease.
 type player struct {
-	policy lifecycle.Policy
+	policy lifecycle.Policy // of the subjects that are observed next
 	tracks map[string]*track
 	found  []occurrence
 	serial uint64
@@ -31,6 +31,7 @@ type player struct {
 type track struct {
 	lifecycle.Machine
 	player  *player
+	policy  lifecycle.Policy
 	subject string
 	value   model.Value
 	open    int // index in found
@@ -45,7 +46,7 @@ func (t *track) Transition(_ *lifecycle.Record, e lifecycle.Entry) (serial, logg
 	case e.Kind == lifecycle.Raised:
 		t.open = len(p.found)
 		p.found = append(p.found, occurrence{subject: t.subject, raised: e.Time, value: t.value})
-	case e.Kind == lifecycle.Cleared:
+	case e.Kind == lifecycle.Cleared, e.Kind == lifecycle.Withdrawn:
 		p.found[t.open].cleared = e.Time
 	}
 	p.serial++
@@ -53,12 +54,12 @@ func (t *track) Transition(_ *lifecycle.Record, e lifecycle.Entry) (serial, logg
 }
 
 func (t *track) step(at model.Time) lifecycle.Step {
-	return lifecycle.Step{Now: at, Policy: &t.player.policy, Host: t}
+	return lifecycle.Step{Now: at, Policy: &t.policy, Host: t}
 }
 
 // advance runs the timers that end before a time, each at its own time.
 func (t *track) advance(to model.Time) {
-	for at := t.Deadline(&t.player.policy); at != 0 && at < to; at = t.Deadline(&t.player.policy) {
+	for at := t.Deadline(&t.policy); at != 0 && at < to; at = t.Deadline(&t.policy) {
 		t.Tick(t.step(at))
 	}
 }
@@ -66,33 +67,39 @@ func (t *track) advance(to model.Time) {
 func (p *player) observe(subject string, at model.Time, v lifecycle.Verdict, value model.Value) {
 	t := p.tracks[subject]
 	if t == nil {
-		t = &track{player: p, subject: subject}
+		t = &track{player: p, policy: p.policy, subject: subject}
 		p.tracks[subject] = t
 	}
 	t.advance(at)
 	t.value = value
+	if v == inapplicable {
+		t.Retire(t.step(at), "its check no longer applies")
+		return
+	}
 	t.Observe(t.step(at), v, "there is no good data")
 }
 
-// pending reports whether the delay of a subject is running at a time.
-func (p *player) pending(subject string, at model.Time) bool {
+// machine returns the state of a subject at a time.
+func (p *player) machine(subject string, at model.Time) *lifecycle.Machine {
 	t := p.tracks[subject]
-	if t != nil {
-		t.advance(at)
+	if t == nil {
+		return &lifecycle.Machine{}
 	}
-	return t != nil && t.Pending()
+	t.advance(at)
+	return &t.Machine
 }
 
-// finish returns the alerts in the order in which they were raised.
+// finish returns the alerts in the order in which they were raised. With an error, it returns only
+// as many as the limit allows.
 func (p *player) finish(until model.Time) ([]occurrence, error) {
 	for _, t := range p.tracks {
 		t.advance(until)
 	}
-	if len(p.found) > maxAlerts {
-		return nil, model.Errorf(model.KindExhausted, "the definition would have raised more than %d alerts: test a shorter period", maxAlerts)
-	}
 	slices.SortFunc(p.found, func(a, b occurrence) int {
 		return cmp.Or(cmp.Compare(a.raised, b.raised), strings.Compare(a.subject, b.subject))
 	})
+	if len(p.found) > maxAlerts {
+		return p.found[:maxAlerts], model.Errorf(model.KindExhausted, "the definition would have raised more than %d alerts: test a shorter period", maxAlerts)
+	}
 	return p.found, nil
 }

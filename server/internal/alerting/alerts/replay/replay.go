@@ -29,27 +29,35 @@ var Function = model.Function{
 		{Name: "from", Type: model.TypeTime, Optional: true, Description: "The default is a day before until."},
 		{Name: "until", Type: model.TypeTime, Optional: true, Description: "The default is now."},
 		{Name: "changes", Type: model.TypeString, Optional: true, Description: "Settings to try instead of the stored ones, one NAME=VALUE a line."},
+		{Name: "check", Type: model.TypeString, Optional: true, Description: "For /alerts/checks: only this check. changes are then settings of an override, such as warning=70."},
 	},
 	Results: []model.Field{
 		{Name: "alerts", Type: model.TypeTable, Description: "subject, raised, cleared and the value that raised it, oldest first."},
 		{Name: "series", Type: model.TypeInt64, Description: "How many variables or series had data."},
 		{Name: "notes", Type: model.TypeString, Description: "What limits the result, one note a line."},
 		{Name: "missing", Type: model.TypeString, Description: "The nodes that did not answer, separated by commas."},
+		{Name: "state", Type: model.TypeString, Description: "complete; partial if a limit was reached or some history is missing; unknown if there is none."},
 	},
 }
 
-// Definition is what a replay needs of an alert definition: either Rule and Query, or the rest.
+// Definition is what a replay needs of an alert definition: Rule with Query and Inputs, or Checks,
+// or Watch and what follows it.
 type Definition struct {
 	Policy lifecycle.Policy
 	Rule   *series.Rule
 	Query  series.Range
+	Inputs func() ([]model.Address, error) // the variables that the query selects
+
+	OfChecks bool
+	Checks   []Check
+	Caveats  []string // why the result may differ from what the node would have done
 
 	Watch       string
 	Mounted     bool
 	When, Clear *condition.OnValue
 	MissingFor  time.Duration
 	IsDevice    func(*model.Schema) bool
-	// SilenceIsUnnoticed reports whether a variable could stop without raising blind-limit.
+	// SilenceIsUnnoticed reports whether a variable could stop without raising blind-limit. It may be nil.
 	SilenceIsUnnoticed func(model.Address) bool
 }
 
@@ -61,8 +69,8 @@ type Source struct {
 	Who     access.Principal
 }
 
-// Settings returns the settings of a definition with the changes of a call applied.
-func Settings(at *tree.Context, given controller.Arguments) (func(string) model.Value, error) {
+// Changed returns a copy of a context with the changes of a call applied.
+func Changed(at *tree.Context, given controller.Arguments) (*tree.Context, error) {
 	changed := *at
 	changed.Settings = make([]model.Value, len(at.Schema.Settings))
 	copy(changed.Settings, at.Settings)
@@ -70,14 +78,21 @@ func Settings(at *tree.Context, given controller.Arguments) (func(string) model.
 		name, text, found := strings.Cut(strings.TrimSpace(line), "=")
 		i := at.Schema.SettingIndex(name)
 		if !found || i < 0 {
-			return nil, model.Errorf(model.KindInvalid, "%.80q is not NAME=VALUE for a setting of the definition", strings.TrimSpace(line))
+			return nil, model.Errorf(model.KindInvalid, "%.80q is not NAME=VALUE for a setting of the %s", strings.TrimSpace(line), nounOf(at))
 		}
 		var err error
 		if changed.Settings[i], err = model.ParseText(at.Schema.Settings[i].Type, text); err != nil {
 			return nil, model.Errorf(model.KindInvalid, "%s: %w", name, err)
 		}
 	}
-	return changed.SettingNamed, nil
+	return &changed, nil
+}
+
+func nounOf(c *tree.Context) string {
+	if c.Schema.Kind == access.KindOverride {
+		return "check"
+	}
+	return "definition"
 }
 
 // run is one replay.
@@ -85,37 +100,93 @@ type run struct {
 	player
 	*Definition
 	from, until time.Time
-	notes       map[string]bool
+	notes       map[string]bool // each makes the result partial
+	advice      string
 	absent      map[string]bool // names of nodes
+	hasHistory  bool
+	samples     int
+	tolerant    bool // a limit makes the result partial, instead of failing the call
 }
 
 func newRun(d *Definition, from, until time.Time) *run {
-	return &run{player{policy: d.Policy, tracks: map[string]*track{}}, d, from, until, map[string]bool{}, map[string]bool{}}
+	return &run{
+		player: player{policy: d.Policy, tracks: map[string]*track{}}, Definition: d, from: from, until: until,
+		notes: map[string]bool{}, absent: map[string]bool{}, tolerant: d.OfChecks,
+	}
 }
 
-// Run answers a call of Function.
-func (s *Source) Run(ctx context.Context, d *Definition, given controller.Arguments, now time.Time) ([]model.Argument, error) {
-	until := min(cmp.Or(given["until"].Time(), model.TimeOf(now)), model.TimeOf(now))
-	from := cmp.Or(given["from"].Time(), until-model.Time(24*time.Hour))
-	if from >= until || from <= 0 {
-		return nil, model.Errorf(model.KindInvalid, "the period must begin after 1970, before it ends, and before now")
+// periodOf reads the parameters from and until.
+func periodOf(given controller.Arguments, now time.Time) (from, until time.Time, err error) {
+	end := min(cmp.Or(given["until"].Time(), model.TimeOf(now)), model.TimeOf(now))
+	start := cmp.Or(given["from"].Time(), end-model.Time(24*time.Hour))
+	if start >= end || start <= 0 {
+		err = model.Errorf(model.KindInvalid, "the period must begin after 1970, before it ends, and before now")
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	r := newRun(d, from.Std(), until.Std())
+	return start.Std(), end.Std(), err
+}
+
+// replay returns the alerts of the period.
+func (r *run) replay(ctx context.Context, s *Source) ([]occurrence, error) {
+	for _, caveat := range r.Caveats {
+		r.notes[caveat] = true
+	}
+
 	var err error
 	switch {
-	case d.Rule != nil:
+	case r.OfChecks:
+		err = r.checks(ctx, s)
+	case r.Rule != nil:
 		err = r.query(ctx)
-	case d.Watch != "":
+		r.hasHistory = len(r.tracks) > 0
+		if err == nil {
+			r.coverInputs(ctx, s)
+		}
+	case r.Watch != "":
 		err = r.variables(ctx, s)
 	default:
 		err = &model.Error{Kind: model.KindUnsupported, Detail: "only definitions with watch or query can be replayed", Remedy: "for events, use banyan events search"}
 	}
+	if err = r.tolerate(ctx, err); err != nil {
+		return nil, err
+	}
+
+	found, err := r.finish(model.TimeOf(r.until))
+	return found, r.tolerate(ctx, err)
+}
+
+// tolerate turns the error of a limit into a note, if the run is tolerant.
+func (r *run) tolerate(ctx context.Context, err error) error {
+	switch {
+	case err == nil, !r.tolerant:
+		return err
+	case ctx.Err() != nil:
+		r.notes["the replay ran out of time: try a shorter period"] = true
+	case model.KindOf(err) == model.KindExhausted:
+		r.notes[err.Error()] = true
+	default:
+		return err
+	}
+	return nil
+}
+
+// Run answers a call of Function.
+func (s *Source) Run(ctx context.Context, d *Definition, given controller.Arguments, now time.Time) ([]model.Argument, error) {
+	from, until, err := periodOf(given, now)
 	if err != nil {
 		return nil, err
 	}
-	found, err := r.finish(until)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	r := newRun(d, from, until)
+	found, err := r.replay(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+
+	notes := slices.Sorted(maps.Keys(r.notes))
+	if r.advice != "" {
+		notes = append(notes, r.advice)
+	}
 	table := &model.Table{Columns: []model.Column{
 		{Name: "subject", Type: model.TypeString}, {Name: "raised", Type: model.TypeTime}, {Name: "cleared", Type: model.TypeTime}, {Name: "value", Type: model.TypeString},
 	}}
@@ -126,9 +197,10 @@ func (s *Source) Run(ctx context.Context, d *Definition, given controller.Argume
 	}
 	return []model.Argument{
 		{Name: "alerts", Value: model.TableValue(table)}, {Name: "series", Value: model.Int64(int64(len(r.tracks)))},
-		{Name: "notes", Value: model.String(strings.Join(slices.Sorted(maps.Keys(r.notes)), "\n"))},
+		{Name: "notes", Value: model.String(strings.Join(notes, "\n"))},
 		{Name: "missing", Value: model.String(strings.Join(slices.Sorted(maps.Keys(r.absent)), ", "))},
-	}, err
+		{Name: "state", Value: model.String(r.state())},
+	}, nil
 }
 
 func valueText(v model.Value) string {

@@ -111,3 +111,24 @@ func TestVariablesAreReplayedWithTimersAndQuality(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitFailsATestAndMakesAComparisonPartial(t *testing.T) {
+	past := &history.Past{Type: model.TypeFloat64, Points: []archive.Point{{Time: origin.UnixMilli(), Bits: math.Float64bits(90)}}}
+	for _, tolerant := range []bool{false, true} {
+		r := newRun(&Definition{When: mustCondition(t, "value > 80"), IsDevice: func(*model.Schema) bool { return true }}, origin, origin.Add(time.Hour))
+		r.tolerant = tolerant
+		var all []*watched
+		for i := range maxVariables + 1 {
+			all = append(all, &watched{at: model.Address{Name: fmt.Sprint("v", i)}, past: past, context: tree.Context{Schema: &model.Schema{}}})
+		}
+		r.hasHistory = r.cover(past)
+
+		err := r.playAll(t.Context(), all, func(*watched) error { return nil })
+		if !tolerant && model.KindOf(err) != model.KindExhausted {
+			t.Errorf("a test gave %v", err)
+		}
+		if tolerant && (err != nil || r.state() != partial || len(r.found) != maxVariables) {
+			t.Errorf("a comparison is %s with %d alerts: %v", r.state(), len(r.found), err)
+		}
+	}
+}

@@ -23,6 +23,8 @@ const (
 	maxSamples   = 5_000_000
 	// maxRhythms is for how many variables weeks of history are read, to see whether they have a rhythm.
 	maxRhythms = 10
+
+	clockNote = "the condition reads the time, but is evaluated only where there are samples"
 )
 
 // watched is one variable with everything that its conditions read.
@@ -32,6 +34,7 @@ type watched struct {
 	past     *history.Past
 	vars     map[string]*history.Past
 	settings map[string]model.Value
+	check    *checked // nil for a definition
 }
 
 func (r *run) variables(ctx context.Context, s *Source) error {
@@ -51,24 +54,47 @@ func (r *run) variables(ctx context.Context, s *Source) error {
 			}
 		})
 	}
-	if len(all) > maxVariables {
-		return model.Errorf(model.KindExhausted, "a test covers at most %d variables: try a narrower watch", maxVariables)
-	}
 	if len(all) == 0 {
 		r.notes["watch matches no variable that you may see and that can be recorded"] = true
 	}
-	isUnnoticed := func(w *watched) bool { return r.SilenceIsUnnoticed(w.at) }
+	isUnnoticed := func(w *watched) bool { return r.SilenceIsUnnoticed != nil && r.SilenceIsUnnoticed(w.at) }
 	if r.MissingFor == 0 && slices.ContainsFunc(all[:min(len(all), maxRhythms)], isUnnoticed) {
-		r.notes["silence would go unnoticed: the value is sent by its device, and no steady rhythm is known yet; set missing_for to be told"] = true
+		r.advice = "silence would go unnoticed: the value is sent by its device, and no steady rhythm is known yet; set missing_for to be told"
 	}
 
-	samples := 0
-	for _, w := range all {
-		if err := r.load(ctx, s, w); err != nil {
+	var vars, settings []string
+	for _, c := range []*condition.OnValue{r.When, r.Clear} {
+		if c == nil {
+			continue
+		}
+		vars = append(vars, c.Vars...)
+		settings = append(settings, c.Settings...)
+		if c.Clock {
+			r.notes[clockNote] = true
+		}
+	}
+	return r.playAll(ctx, all, func(w *watched) error { return r.load(ctx, s, w, vars, settings) })
+}
+
+// playAll loads and plays one variable at a time, within the limits.
+func (r *run) playAll(ctx context.Context, all []*watched, load func(*watched) error) error {
+	if len(all) > maxVariables {
+		tooMany := model.Errorf(model.KindExhausted, "a test covers at most %d variables: try a narrower watch", maxVariables)
+		if err := r.tolerate(ctx, tooMany); err != nil {
 			return err
 		}
-		samples += len(w.past.Points)
-		if samples > maxSamples {
+		all = all[:maxVariables]
+	}
+
+	for _, w := range all {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := load(w); err != nil {
+			return err
+		}
+		r.samples += len(w.past.Points)
+		if r.samples > maxSamples {
 			return model.Errorf(model.KindExhausted, "a test covers at most %d samples: try a shorter period or a narrower watch", maxSamples)
 		}
 		r.play(w)
@@ -77,36 +103,33 @@ func (r *run) variables(ctx context.Context, s *Source) error {
 	return nil
 }
 
-func (r *run) load(ctx context.Context, s *Source, w *watched) (err error) {
+// load reads the history of a variable, and the other variables and settings that are named.
+func (r *run) load(ctx context.Context, s *Source, w *watched, vars, settings []string) (err error) {
 	if w.past, err = s.History.Read(ctx, s.Who, w.at, r.from, r.until, 0); err != nil {
 		return err
 	}
 	if w.past.Missing != nil {
 		r.missing(w.past.Missing.GetName())
 	}
-	if len(w.past.Warnings) > 0 {
-		r.notes["some variables lack samples for a part of the period: `banyan history` says why"] = true
-	}
+	r.hasHistory = r.cover(w.past) || r.hasHistory
+
 	w.vars = map[string]*history.Past{}
+	for _, name := range vars {
+		past, err := s.History.Read(ctx, s.Who, model.Address{Path: w.at.Path, Name: name}, r.from, r.until, 0)
+		if err == nil {
+			w.vars[name] = past
+			r.cover(past)
+		} else if model.KindOf(err) != model.KindNotFound {
+			return err
+		}
+	}
+
 	w.settings = map[string]model.Value{}
-	for _, c := range []*condition.OnValue{r.When, r.Clear} {
-		if c == nil {
-			continue
-		}
-		for _, name := range c.Vars {
-			past, err := s.History.Read(ctx, s.Who, model.Address{Path: w.at.Path, Name: name}, r.from, r.until, 0)
-			if err == nil {
-				w.vars[name] = past
-			} else if model.KindOf(err) != model.KindNotFound {
-				return err
-			}
-		}
-		for _, name := range c.Settings {
-			entity := access.Entity{Path: w.at.Path, Kind: w.context.Schema.Kind, Sort: model.EntrySetting, Name: name}
-			v := w.context.SettingNamed(name)
-			if archive.Recordable(v.Type()) && s.Decider.Decide(access.Question{Principal: s.Who, Entity: entity, Need: model.RightView}).Allowed {
-				w.settings[name] = v
-			}
+	for _, name := range settings {
+		entity := access.Entity{Path: w.at.Path, Kind: w.context.Schema.Kind, Sort: model.EntrySetting, Name: name}
+		v := w.context.SettingNamed(name)
+		if archive.Recordable(v.Type()) && s.Decider.Decide(access.Question{Principal: s.Who, Entity: entity, Need: model.RightView}).Allowed {
+			w.settings[name] = v
 		}
 	}
 	return nil
@@ -134,6 +157,10 @@ func (r *run) play(w *watched) {
 	}
 	slices.Sort(times)
 	subject := w.at.String()
+	if w.check != nil {
+		subject = w.check.Rule.Key(w.at.Path)
+		r.policy = w.check.Policy
+	}
 	in := condition.Input{Path: w.at.Path, Kind: w.context.Schema.Kind, Device: r.IsDevice(w.context.Schema), Settings: w.settings}
 	var current int64
 	heard := model.TimeOf(time.UnixMilli(times[0]))
@@ -150,7 +177,7 @@ func (r *run) play(w *watched) {
 		p, good := heldAt(w.past, at)
 		in.Now = now
 		if good && p.Time != current {
-			if !r.pending(subject, now) { // as in the engine, previous stays while a delay runs
+			if !r.machine(subject, now).Pending() { // as in the engine, previous stays while a delay runs
 				in.Previous = in.Value
 			}
 			current = p.Time
@@ -163,8 +190,12 @@ func (r *run) play(w *watched) {
 		}
 		switch {
 		case missing:
+		case good && w.check != nil:
+			in.Vars = w.varsAt(at)
+			r.observe(subject, now, r.checkVerdict(w.check, &in, heard, r.machine(subject, now).Active()), in.Value)
 		case good:
-			r.observe(subject, now, r.verdict(w, &in, at), in.Value)
+			in.Vars = w.varsAt(at)
+			r.observe(subject, now, r.verdict(&in), in.Value)
 		default:
 			r.observe(subject, now, lifecycle.Unknown, model.Value{})
 		}
@@ -172,13 +203,34 @@ func (r *run) play(w *watched) {
 	silent(model.TimeOf(r.until))
 }
 
-func (r *run) verdict(w *watched, in *condition.Input, at int64) lifecycle.Verdict {
-	in.Vars = make(map[string]model.Value, len(w.vars))
+// varsAt returns the other variables that are good at a time. For a check, what the device does
+// not have is null.
+func (w *watched) varsAt(at int64) map[string]model.Value {
+	vars := make(map[string]model.Value, len(w.vars))
 	for name, past := range w.vars {
 		if p, good := heldAt(past, at); good {
-			in.Vars[name] = p.Value(past.Type)
+			vars[name] = p.Value(past.Type)
 		}
 	}
+	if w.check == nil {
+		return vars
+	}
+
+	for _, name := range w.check.Rule.Vars {
+		if past := w.vars[name]; past == nil || isUnsupported(past, at) {
+			vars[name] = model.Value{}
+		}
+	}
+	return vars
+}
+
+func (r *run) failed(err error) {
+	if len(r.notes) < 10 {
+		r.notes["the condition could not be evaluated on some samples: "+controller.Clip(err.Error(), 200)] = true
+	}
+}
+
+func (r *run) verdict(in *condition.Input) lifecycle.Verdict {
 	holds := func(c *condition.OnValue) (bool, error) {
 		if holds, decided := c.Quick(in.Value); decided {
 			return holds, nil
@@ -192,9 +244,7 @@ func (r *run) verdict(w *watched, in *condition.Input, at int64) lifecycle.Verdi
 	}
 	switch {
 	case err != nil:
-		if len(r.notes) < 10 {
-			r.notes["the condition could not be evaluated on some samples: "+controller.Clip(err.Error(), 200)] = true
-		}
+		r.failed(err)
 		return lifecycle.Unknown
 	case raise:
 		return lifecycle.Raise
