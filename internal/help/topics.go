@@ -98,6 +98,7 @@ var topics = map[string]string{
 	"form/support":             "reference/support",
 	"form/fleet-upgrade":       "reference/fleet-upgrades#roll-it-out",
 	"form/fleet-prune":         "reference/fleet#removing-what-is-no-longer-assigned",
+	"form/fleet-try":           "reference/trying-changes#try-an-assignment",
 	"form/handover":            "reference/when-things-change#hand-a-device-to-another-probe",
 	"form/import":              "reference/devices#adding-many-devices",
 	"form/limit":               "reference/forms#limits",

@@ -66,6 +66,7 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetPrune(c), newFleetUpgrade(c), newFleetStandby(c))
 	cmd.AddCommand(newFleetLogs(c), newFleetLogLevel(c), newFleetBundle(c), newFleetRestart(c))
 	cmd.AddCommand(newFleetNetworkTests(c)...)
+	cmd.AddCommand(newFleetTry(c))
 	return cmd
 }
 

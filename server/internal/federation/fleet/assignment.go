@@ -85,6 +85,7 @@ var schema = model.Schema{
 			Parameters: []model.Field{{Name: "digest", Type: model.TypeString, Description: "From leftovers. If the list has changed, nothing is removed."}, siteField},
 			Results:    leftoverFields,
 		},
+		tryFunction,
 	},
 }
 

@@ -6,6 +6,7 @@ package fleet
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"banyan/access"
 	"banyan/model"
@@ -29,6 +30,7 @@ type Fleet struct {
 	cfg         Config
 	wake        chan struct{} // the reconciler
 	describeNow chan struct{} // /system has changed
+	replays     atomic.Int32  // running calls of the function try
 
 	mu      sync.Mutex                     // guards the fields below
 	reports map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
@@ -50,7 +52,7 @@ func New(cfg Config) *Fleet {
 
 // Module registers the fleet with a node.
 func (f *Fleet) Module() controller.Module {
-	kind := controller.Kind{Controller: assignments{fleet: f}, Implied: implied, Folder: folder, Shows: map[string]bool{functionStatus: true, functionLeftovers: true}}
+	kind := controller.Kind{Controller: assignments{fleet: f}, Implied: implied, Folder: folder, Shows: map[string]bool{functionStatus: true, functionLeftovers: true, functionTry: true}}
 	return controller.Module{
 		Name: "fleet", Kinds: []controller.Declaration{{Schema: schema, Kind: kind}},
 		Observe: func(changed []tree.Context, _ []tree.Tombstone) {

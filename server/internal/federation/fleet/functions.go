@@ -19,6 +19,9 @@ const freshWait = 2 * time.Second
 // Call answers the functions of an assignment, for the sites that the caller may see.
 func (c assignments) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	f, given := c.fleet, controller.ArgumentsOf(arguments)
+	if function == functionTry {
+		return f.try(ctx, at, given, by)
+	}
 	outcomes, err := f.outcomesOf(ctx, at, given.Text("site", ""), by)
 	if err != nil {
 		return nil, err

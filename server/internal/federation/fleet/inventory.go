@@ -44,12 +44,12 @@ var (
 		Name: functionInventory, Right: model.RightView, Local: true, Idempotent: true, Description: "Lists this node and all nodes below it.",
 		Parameters: []model.Field{OffsetField},
 		Results:    []model.Field{{Name: "nodes", Type: model.TypeTable, Description: "One row for each node, in path order. What an export or a right hides is empty."}, NextField},
-	}}
+	}, tryNewFunction}
 )
 
 // Calls implements SystemFunctions.
 func (f *Fleet) Calls() map[string]controller.SystemCall {
-	return map[string]controller.SystemCall{functionInventory: f.inventory}
+	return map[string]controller.SystemCall{functionInventory: f.inventory, functionTryNew: f.tryNew}
 }
 
 // describeSelf publishes SystemVariables until ctx ends.

@@ -1,0 +1,161 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/settings"
+	"banyan/tree"
+)
+
+// functionReplay is the function of a site's /checks that replays changes.
+const functionReplay = "replay"
+
+// The states of a replay at a site, besides stateUnmanaged.
+const (
+	replayComplete  = "complete"
+	replayPartial   = "partial"
+	replayUnknown   = "unknown"
+	replayUnchanged = "unchanged" // the file changes no definition and no check there
+)
+
+// replayed is the result of one site.
+type replayed struct {
+	state, detail  string
+	alerts, before int64
+}
+
+func (r *replayed) counts() bool { return r.state == replayComplete || r.state == replayPartial }
+
+func unknownBecause(detail string) replayed { return replayed{state: replayUnknown, detail: detail} }
+
+// atSite asks one site to replay what the file would change there.
+func (r *replay) atSite(ctx context.Context, s *site) replayed {
+	who := r.assignment.author.Principal
+	managed := r.variable(who, &s.system, variableManaged)
+	switch {
+	case r.offlineSince(s.system.Path) != 0:
+		return unknownBecause("the site is offline")
+	case managed.Value.IsNone():
+		return unknownBecause("it is not known whether the site accepts assignments")
+	case !managed.Value.Bool():
+		return replayed{state: stateUnmanaged, detail: "the site has not opted in to assignments"}
+	case ctx.Err() != nil:
+		return unknownBecause("the replay ran out of time before the site was asked: select fewer sites")
+	}
+
+	changes, err := r.changesAt(s)
+	if err != nil {
+		return unknownBecause(err.Error())
+	}
+	if len(changes.Rows) == 0 {
+		return replayed{state: replayUnchanged, detail: "the file changes no alert definition and no check"}
+	}
+
+	checks := r.checksOf(s)
+	switch {
+	case checks == nil:
+		return unknownBecause("the site's release is too old to have /checks, or its export or your rights do not include it")
+	case checks.Schema.FunctionIndex(functionReplay) < 0:
+		return unknownBecause("the site's release is too old to replay changes, or its export shows no functions")
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, siteWithin)
+	defer cancel()
+	answer, err := r.cfg.Router.Execute(ctx, who, router.Request{Op: controller.OpCall, Path: checks.Path, Name: functionReplay, Arguments: []model.Argument{
+		{Name: "changes", Value: model.TableValue(changes)}, {Name: "from", Value: model.Instant(r.from)}, {Name: "until", Value: model.Instant(r.until)},
+	}})
+	if err != nil {
+		return unknownBecause(err.Error())
+	}
+	return sumCounts(controller.ArgumentsOf(answer.Results)["counts"])
+}
+
+// checksOf returns a site's context of the kind checks, or nil if the caller sees none.
+func (r *replay) checksOf(s *site) *tree.Context {
+	for _, name := range []string{"checks", "device-checks"} { // an upgraded node may have the second
+		path, _ := s.root.Child(name)
+		c, there := r.cfg.Tree.Lookup(path)
+		isChecks := there && c.Schema.Kind == access.KindChecks && len(c.Route) == s.hops
+		if isChecks && controller.Sees(r.cfg.Router.Decider(), r.assignment.author.Principal, &c) {
+			return &c
+		}
+	}
+	return nil
+}
+
+// changesAt lists the settings of definitions and overrides in which the file differs from the
+// mirror of a site, with the site's own paths.
+func (r *replay) changesAt(s *site) (*model.Table, error) {
+	contexts, err := r.mirrored(r.assignment, s)
+	if err != nil {
+		return nil, err
+	}
+	state := r.newState(notLocal)
+	for path, c := range contexts {
+		state.Contexts[path] = r.describe(r.assignment, s, path, &c)
+	}
+	file, err := settings.Read(settingFile, r.assignment.files[0].text, noFiles) // a file is planned only once
+	if err != nil {
+		return nil, err
+	}
+	planned, err := file.Plan(state, settings.Options{Secret: func(string) (string, bool) { return "unused", true }}) // neither kind has secrets
+	if err != nil {
+		return nil, r.explainPlan(err)
+	}
+
+	changes := &model.Table{Columns: columns(model.TypeString, "path", "kind", "setting", "value")}
+	for _, batch := range planned.Batches {
+		for _, e := range batch.Edits {
+			kind := e.Kind
+			if stored, there := contexts[e.Path]; there {
+				kind = stored.Schema.Kind
+			}
+			if kind != access.KindAlert && kind != access.KindOverride {
+				continue
+			}
+			for _, setting := range e.Settings {
+				value := setting.Value
+				if !value.IsNone() {
+					value = model.String(value.String())
+				}
+				changes.Rows = append(changes.Rows, []model.Value{model.String(e.Path.String()), model.String(kind), model.String(setting.Name), value})
+			}
+		}
+	}
+	return changes, nil
+}
+
+// sumCounts adds up a site's answer, which has a row for each definition or check. The reasons for
+// an incomplete result come first in the detail, which may be shortened.
+func sumCounts(counts model.Value) replayed {
+	if counts.Type() != model.TypeTable || len(counts.Table().Columns) < 5 {
+		return unknownBecause("the site's answer cannot be read")
+	}
+
+	sum := replayed{state: replayUnknown}
+	var reasons, numbers []string
+	for _, row := range counts.Table().Rows {
+		subject, notes := row[0].Text(), row[4].Text()
+		one := replayed{state: row[1].Text(), alerts: row[2].Int64(), before: row[3].Int64()}
+		if one.state != replayComplete {
+			reasons = append(reasons, subject+": "+notes)
+		}
+		if one.counts() {
+			sum.state = replayComplete
+			sum.alerts += one.alerts
+			sum.before += one.before
+			numbers = append(numbers, fmt.Sprintf("%s: %d instead of %d", subject, one.alerts, one.before))
+		}
+	}
+	if sum.state == replayComplete && len(reasons) > 0 {
+		sum.state = replayPartial
+	}
+	sum.detail = strings.Join(append(reasons, numbers...), "; ")
+	return sum
+}
