@@ -35,6 +35,8 @@ type Config struct {
 	Overview Overview
 	// Coverage answers /coverage.
 	Coverage CoverageReporter
+	// Changes answers /changes and /undos.
+	Changes ChangeLog
 	// Logger receives internal errors. If nil, nothing is logged.
 	Logger hclog.Logger
 	// History answers the operations on past values.
@@ -106,6 +108,7 @@ func New(cfg Config) *Handler {
 	h.addNode()
 	h.addStatus()
 	h.addCoverage()
+	h.addChangeLog()
 	h.serveDocument()
 	return h
 }

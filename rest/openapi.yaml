@@ -709,6 +709,161 @@ components:
           description: Arguments by name as text, as on the command line. An alternative to arguments.
           type: object
       type: object
+    Change:
+      properties:
+        batch:
+          description: The ID of the whole apply, import, bulk edit or removal that it is part of.
+          type: string
+        by:
+          description: assignment or handover, if one of those made it for that user.
+          examples:
+            - assignment
+          type: string
+        cannot_undo:
+          description: Why an undo would skip it.
+          type: string
+        id:
+          description: The same on every tier. A command has none.
+          examples:
+            - 3f9a1c02b7de
+          type: string
+        kind:
+          description: The context's kind.
+          examples:
+            - snmp
+          type: string
+        node:
+          description: Its owner.
+          examples:
+            - berlin
+          type: string
+        operation:
+          description: create, set, remove, move or command.
+          examples:
+            - set
+          type: string
+        outcome:
+          description: "Of a command: done or unknown."
+          type: string
+        path:
+          description: Where the context is, or last was.
+          examples:
+            - /sites/berlin/devices/core
+          type: string
+        secrets_until:
+          description: Until when the secrets that it replaced can be put back.
+          format: date-time
+          type: string
+        time:
+          description: By its owner's clock.
+          format: date-time
+          type: string
+        undoes:
+          description: The changes that it has taken back.
+          items:
+            type: string
+          type: array
+        undone_by:
+          description: The change that has taken it back.
+          type: string
+        values:
+          description: What has changed, as far as the caller may see it.
+          items:
+            $ref: "#/components/schemas/ChangedValue"
+          type: array
+        who:
+          description: The user, as its owner's audit log names them.
+          examples:
+            - alice@hq, as told by north
+          type: string
+      required:
+        - time
+        - who
+        - node
+        - operation
+        - path
+        - kind
+      type: object
+    ChangeGap:
+      properties:
+        cause:
+          description: unreachable, too-old, not-shared, before-export, paused, not-recorded or trimmed.
+          examples:
+            - unreachable
+          type: string
+        detail:
+          description: The same as a sentence.
+          type: string
+        node:
+          description: Its name.
+          examples:
+            - berlin
+          type: string
+        path:
+          description: Where that node's tree is.
+          examples:
+            - /sites/berlin
+          type: string
+        until:
+          description: If only earlier changes are missing, the end of that time.
+          format: date-time
+          type: string
+      required:
+        - path
+        - node
+        - cause
+        - detail
+      type: object
+    ChangeList:
+      properties:
+        changes:
+          description: Newest first.
+          items:
+            $ref: "#/components/schemas/Change"
+          type: array
+        gaps:
+          description: What the list may lack.
+          items:
+            $ref: "#/components/schemas/ChangeGap"
+          type: array
+        next:
+          description: If there may be more, the until of the next page.
+          format: date-time
+          type: string
+      required:
+        - changes
+      type: object
+    ChangedValue:
+      properties:
+        default:
+          description: What applies while it is not set.
+          type: string
+        name:
+          description: Of the setting, tag, variable or function. Otherwise it repeats the sort.
+          examples:
+            - poll_interval
+          type: string
+        new:
+          description: Absent if it is not set.
+          type: string
+        old:
+          description: Absent if it was not set.
+          type: string
+        secret:
+          description: Then old and new only say that it is set.
+          type: boolean
+        sort:
+          description: setting, tag, label, position or path, and for a command variable or function.
+          examples:
+            - setting
+          type: string
+        truncated:
+          description: A value is not shown whole. Its owner has all of it.
+          type: boolean
+      required:
+        - sort
+        - name
+      type: object
     Child:
       properties:
         alerts:
@@ -1403,6 +1558,20 @@ components:
           type: array
       required:
         - edits
+      type: object
+    Erased:
+      properties:
+        changes:
+          description: How many changes were erased, or have lost their secrets.
+          format: int64
+          type: integer
+        gaps:
+          description: The nodes that could not be asked.
+          items:
+            $ref: "#/components/schemas/ChangeGap"
+          type: array
+      required:
+        - changes
       type: object
     Event:
       properties:
@@ -4167,6 +4336,101 @@ components:
         - ref
         - table
       type: string
+    Undo:
+      properties:
+        dry_run:
+          description: Only say what would be done.
+          type: boolean
+        id:
+          description: Of a change, or of a batch.
+          examples:
+            - 3f9a1c02b7de
+          type: string
+        path:
+          description: Only its changes at or below this path. No other node is then asked.
+          type: string
+        with_secrets:
+          description: Also put back the secrets that it replaced.
+          type: boolean
+      required:
+        - id
+      type: object
+    UndoStep:
+      properties:
+        detail:
+          description: Why it is unchanged or skipped.
+          type: string
+        kind:
+          description: The context's kind.
+          examples:
+            - snmp
+          type: string
+        lifts:
+          description: The protections that it lifts.
+          items:
+            type: string
+          type: array
+        node:
+          description: Its owner.
+          examples:
+            - berlin
+          type: string
+        notes:
+          description: How the result differs from what was there before the change.
+          items:
+            type: string
+          type: array
+        operation:
+          description: create, set or remove. If it is unchanged or skipped, what the change did.
+          examples:
+            - set
+          type: string
+        outcome:
+          description: undone, ready (in a dry run), unchanged or skipped.
+          examples:
+            - undone
+          type: string
+        path:
+          description: Of the context.
+          examples:
+            - /sites/berlin/devices/core
+          type: string
+        undoes:
+          description: The changes that it takes back.
+          items:
+            type: string
+          type: array
+        values:
+          description: old is the value before the undo.
+          items:
+            $ref: "#/components/schemas/ChangedValue"
+          type: array
+      required:
+        - outcome
+        - operation
+        - path
+        - kind
+        - node
+        - undoes
+      type: object
+    Undone:
+      properties:
+        gaps:
+          description: The nodes that could not be asked for their part of a batch.
+          items:
+            $ref: "#/components/schemas/ChangeGap"
+          type: array
+        id:
+          description: Of the new change, which can be undone too. Absent if nothing was changed.
+          type: string
+        steps:
+          description: One for each context.
+          items:
+            $ref: "#/components/schemas/UndoStep"
+          type: array
+      required:
+        - steps
+      type: object
     Value:
       anyOf:
         - type: boolean
@@ -4845,6 +5109,201 @@ paths:
       summary: Explain who was notified of an alert, or why not
       tags:
         - alerts
+  /changes:
+    delete:
+      description: Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.
+      operationId: eraseChanges
+      parameters:
+        - description: The changes at or below it.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: The changes at or below it.
+            examples:
+              - /devices/core
+            type: string
+        - description: This change, or the changes of this batch.
+          explode: false
+          in: query
+          name: id
+          schema:
+            description: This change, or the changes of this batch.
+            type: string
+        - description: Only delete the secrets that they replaced. That works at any tier, with the right to set those.
+          explode: false
+          in: query
+          name: secrets_only
+          schema:
+            description: Only delete the secrets that they replaced. That works at any tier, with the right to set those.
+            type: boolean
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Erased"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+      summary: Erase changes
+      tags:
+        - contexts
+    get:
+      description: Says who has changed what, with the old and the new values. Each owner is asked, and the gaps name those that could not answer.
+      operationId: listChanges
+      parameters:
+        - description: Only the changes at or below it, at any tier.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: Only the changes at or below it, at any tier.
+            examples:
+              - /devices
+            type: string
+        - description: Only this change, or the changes of this batch.
+          explode: false
+          in: query
+          name: id
+          schema:
+            description: Only this change, or the changes of this batch.
+            type: string
+        - description: "Instead of path: the changes and commands in the day before this alert, of its device, that device's parents and its definition."
+          explode: false
+          in: query
+          name: alert
+          schema:
+            description: "Instead of path: the changes and commands in the day before this alert, of its device, that device's parents and its definition."
+            type: string
+        - description: The same for the alerts of this incident.
+          explode: false
+          in: query
+          name: incident
+          schema:
+            description: The same for the alerts of this incident.
+            type: string
+        - description: Only the removals of what has not been restored.
+          explode: false
+          in: query
+          name: removed
+          schema:
+            description: Only the removals of what has not been restored.
+            type: boolean
+        - description: Only changes at or after this time.
+          explode: false
+          in: query
+          name: since
+          schema:
+            description: Only changes at or after this time.
+            format: date-time
+            type: string
+        - description: Only changes before this time. For the next page, give next.
+          explode: false
+          in: query
+          name: until
+          schema:
+            description: Only changes before this time. For the next page, give next.
+            format: date-time
+            type: string
+        - description: How many at most, up to 1000. The default is 100.
+          explode: false
+          in: query
+          name: limit
+          schema:
+            description: How many at most, up to 1000. The default is 100.
+            format: int64
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ChangeList"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner is unreachable. A later retry may succeed.
+      summary: List changes of settings
+      tags:
+        - contexts
   /children/{path}:
     get:
       description: Paged, in name order. The root can always be listed. Any other path must be visible to the caller, or be an ancestor of one that is.
@@ -9133,6 +9592,109 @@ paths:
       summary: Stream new events
       tags:
         - events
+  /undos:
+    post:
+      description: Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+      operationId: undoChange
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Undo"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Undone"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The name is already taken, or the change conflicts with the current state.
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is too large.
+        "415":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is not JSON, or is compressed.
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: This kind of context, or the owner's version, does not support the operation.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+        "502":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key.
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner is unreachable. A later retry may succeed.
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner did not answer in time.
+      summary: Undo a change
+      tags:
+        - contexts
   /values/{address}:
     get:
       description: Returns the current value with its type, unit, quality and timestamps.

@@ -13,6 +13,7 @@ import (
 	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/peering"
+	"banyan/server/internal/admin/changes"
 	"banyan/server/internal/admin/coverage"
 	"banyan/server/internal/admin/sites"
 	"banyan/server/internal/admin/support"
@@ -107,6 +108,13 @@ func (n *Node) list() []controller.Module {
 	})
 	n.api.Coverage = coverageService
 	n.checks.Coverage = coverageService.Answer
+	changeLog := changes.New(changes.Config{
+		Env: n.env(), Router: n.router, Links: n.peers.Links, Sealer: n.sealer, Devices: n.devices, Checks: n.checks,
+		Enforced: n.fleet.Enforced, Alert: n.alertsAPI().GetAlert, Incident: incidentService.GetIncident,
+	})
+	n.router.Changes = changeLog
+	n.audit.Replaced = changeLog.Replaced
+	n.api.Changes = changeLog
 	deviceAlarms := devicealarms.New(devicealarms.Config{Env: n.env(), Alerts: n.alerts, Devices: n.devices, Logs: n.logs})
 	n.devices.Alarms = deviceAlarms
 	return []controller.Module{
@@ -117,6 +125,7 @@ func (n *Node) list() []controller.Module {
 		n.authors.Module(),
 		n.audit.Module(),
 		n.router.Module(),
+		changeLog.Module(), // before those that make requests when they start
 		n.history.Module(), // before devices, so that it is ready for their first samples
 		n.replica.Module(n.history.Archive()),
 		n.withdrawal.Module(n.history.FollowWithdrawals, reporter.FollowWithdrawals),

@@ -64,8 +64,17 @@ func (s *Store) Record(ctx context.Context, space, key string) (value []byte, fo
 // until visit returns an error. The value is valid only during the call, and visit must not read
 // from the store.
 func (s *Store) Records(ctx context.Context, space, prefix string, visit func(key string, value []byte) error) error {
+	return s.records(ctx, space, prefix, "ASC", visit)
+}
+
+// RecordsBackward is Records from the last key to the first.
+func (s *Store) RecordsBackward(ctx context.Context, space, prefix string, visit func(key string, value []byte) error) error {
+	return s.records(ctx, space, prefix, "DESC", visit)
+}
+
+func (s *Store) records(ctx context.Context, space, prefix, order string, visit func(key string, value []byte) error) error {
 	// The byte 0xff never occurs in UTF-8, so it is an upper bound for every key with the prefix.
-	rows, err := s.reader.QueryContext(ctx, "SELECT key, value FROM records WHERE space = ?1 AND key >= ?2 AND key < ?3 ORDER BY key",
+	rows, err := s.reader.QueryContext(ctx, "SELECT key, value FROM records WHERE space = ?1 AND key >= ?2 AND key < ?3 ORDER BY key "+order,
 		space, prefix, prefix+"\xff")
 	if err != nil {
 		return err

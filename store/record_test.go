@@ -1,6 +1,9 @@
 package store
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -26,6 +29,14 @@ func TestRecords(t *testing.T) {
 	if want := []string{"q/1=a", "q/2=b", "q/ä="}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
+	got = nil
+	err = n.RecordsBackward(t.Context(), "one", "q/", func(key string, _ []byte) error {
+		got = append(got, key)
+		return nil
+	})
+	if want := []string{"q/ä", "q/2", "q/1"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("backward: got %q, %v; want %q", got, err, want)
+	}
 	if value, found, err := n.Record(t.Context(), "two", "q/1"); string(value) != "other space" || !found || err != nil {
 		t.Errorf("got %q, %v, %v", value, found, err)
 	}
@@ -35,5 +46,28 @@ func TestRecords(t *testing.T) {
 	large := Commit{Class: ClassPeople, Changes: []Change{PutRecord{"one", "k", make([]byte, MaxRecordBytes+1)}}}
 	if _, err := large.Validate(); model.KindOf(err) != model.KindExhausted {
 		t.Errorf("a record over the limit: %v", err)
+	}
+}
+
+func TestBackupsLackReplacedSecrets(t *testing.T) {
+	n := openNode(t, Config{Dir: t.TempDir()})
+	n.do(PutRecord{ReplacedSpacePrefix + "x", "k", bytes.Repeat([]byte("former secret"), 1000)}, PutRecord{"other", "k", []byte("ordinary record")})
+
+	file := filepath.Join(t.TempDir(), "node.db")
+	if err := n.CopyForBackup(t.Context(), file); err != nil {
+		t.Fatal(err)
+	}
+	content, _ := os.ReadFile(file)
+	if bytes.Contains(content, []byte("former secret")) || !bytes.Contains(content, []byte("ordinary record")) {
+		t.Error("the copy must have the ordinary record alone")
+	}
+	if _, err := Inspect(t.Context(), file); err != nil {
+		t.Error(err)
+	}
+	if left, _ := os.ReadDir(filepath.Dir(file)); len(left) != 1 {
+		t.Errorf("the folder has %v", left)
+	}
+	if _, found, _ := n.Record(t.Context(), ReplacedSpacePrefix+"x", "k"); !found {
+		t.Error("the node has lost the record")
 	}
 }

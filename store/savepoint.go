@@ -21,8 +21,8 @@ func (t *Transaction) save(c *Commit) (savepoint, error) {
 }
 
 // checksBeforeWriting reports whether every refusal of a commit comes before its first write to the
-// file. That holds for the usual write of a setting, with its audit row and request record, and
-// spares SQLite a copy of each page that it changes.
+// file. That holds for the usual write of a setting, with its audit row, its request record and
+// the record of what it replaces, and spares SQLite a copy of each page that it changes.
 func (c *Commit) checksBeforeWriting() bool {
 	sets := 0
 	for _, change := range c.Changes {
@@ -30,6 +30,10 @@ func (c *Commit) checksBeforeWriting() bool {
 		case Audit:
 		case Set:
 			sets++
+		case PutRecord: // it is never refused, but a later Set could be
+			if sets == 0 {
+				return false
+			}
 		default:
 			return false
 		}

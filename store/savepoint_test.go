@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,6 +34,9 @@ func randomRequest(n *node, r *rand.Rand, schema *model.Schema) Commit {
 			set.Expected = current.Version
 		}
 		c.Changes = append(c.Changes, set)
+	}
+	if r.IntN(2) == 0 {
+		c.Changes = slices.Insert(c.Changes, 1+r.IntN(len(c.Changes)), Change(PutRecord{"space", fmt.Sprint(r.Int()), nil}))
 	}
 
 	id := RequestID{byte(r.Int()), byte(r.IntN(4))}

@@ -65,6 +65,8 @@ var folders = []folder{
 		above: "injecting a bug serves no files"},
 	{name: "internal/backoff", layer: 1, shared: true,
 		above: "injecting a bug is never retried"},
+	{name: "internal/batchid", layer: 1, shared: true,
+		above: "injecting a bug sends no requests"},
 	{name: "internal/bacnet/wire", layer: 1, shared: true,
 		above: "injecting a bug needs no protocol"},
 

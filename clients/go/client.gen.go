@@ -1138,6 +1138,132 @@ type Arguments struct {
 	Texts *map[string]string `json:"texts,omitempty"`
 }
 
+// Change defines model for Change.
+type Change struct {
+	// Batch The ID of the whole apply, import, bulk edit or removal that it is part of.
+	Batch *string `json:"batch,omitempty"`
+
+	// By assignment or handover, if one of those made it for that user.
+	//
+	// Examples: assignment
+	By *string `json:"by,omitempty"`
+
+	// CannotUndo Why an undo would skip it.
+	CannotUndo *string `json:"cannot_undo,omitempty"`
+
+	// Id The same on every tier. A command has none.
+	//
+	// Examples: 3f9a1c02b7de
+	Id *string `json:"id,omitempty"`
+
+	// Kind The context's kind.
+	//
+	// Examples: snmp
+	Kind string `json:"kind"`
+
+	// Node Its owner.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Operation create, set, remove, move or command.
+	//
+	// Examples: set
+	Operation string `json:"operation"`
+
+	// Outcome Of a command: done or unknown.
+	Outcome *string `json:"outcome,omitempty"`
+
+	// Path Where the context is, or last was.
+	//
+	// Examples: /sites/berlin/devices/core
+	Path string `json:"path"`
+
+	// SecretsUntil Until when the secrets that it replaced can be put back.
+	SecretsUntil *time.Time `json:"secrets_until,omitempty"`
+
+	// Time By its owner's clock.
+	Time time.Time `json:"time"`
+
+	// Undoes The changes that it has taken back.
+	Undoes *[]string `json:"undoes,omitempty"`
+
+	// UndoneBy The change that has taken it back.
+	UndoneBy *string `json:"undone_by,omitempty"`
+
+	// Values What has changed, as far as the caller may see it.
+	Values *[]ChangedValue `json:"values,omitempty"`
+
+	// Who The user, as its owner's audit log names them.
+	//
+	// Examples: alice@hq, as told by north
+	Who string `json:"who"`
+}
+
+// ChangeGap defines model for ChangeGap.
+type ChangeGap struct {
+	// Cause unreachable, too-old, not-shared, before-export, paused, not-recorded or trimmed.
+	//
+	// Examples: unreachable
+	Cause string `json:"cause"`
+
+	// Detail The same as a sentence.
+	Detail string `json:"detail"`
+
+	// Node Its name.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Path Where that node's tree is.
+	//
+	// Examples: /sites/berlin
+	Path string `json:"path"`
+
+	// Until If only earlier changes are missing, the end of that time.
+	Until *time.Time `json:"until,omitempty"`
+}
+
+// ChangeList defines model for ChangeList.
+type ChangeList struct {
+	// Changes Newest first.
+	Changes []Change `json:"changes"`
+
+	// Gaps What the list may lack.
+	Gaps *[]ChangeGap `json:"gaps,omitempty"`
+
+	// Next If there may be more, the until of the next page.
+	Next *time.Time `json:"next,omitempty"`
+}
+
+// ChangedValue defines model for ChangedValue.
+type ChangedValue struct {
+	// Default What applies while it is not set.
+	Default *string `json:"default,omitempty"`
+
+	// Name Of the setting, tag, variable or function. Otherwise it repeats the sort.
+	//
+	// Examples: poll_interval
+	Name string `json:"name"`
+
+	// New Absent if it is not set.
+	New *string `json:"new,omitempty"`
+
+	// Old Absent if it was not set.
+	Old *string `json:"old,omitempty"`
+
+	// Secret Then old and new only say that it is set.
+	Secret *bool `json:"secret,omitempty"`
+
+	// Sort setting, tag, label, position or path, and for a command variable or function.
+	//
+	// Examples: setting
+	Sort string `json:"sort"`
+
+	// Truncated A value is not shown whole. Its owner has all of it.
+	Truncated *bool `json:"truncated,omitempty"`
+}
+
 // Child defines model for Child.
 type Child struct {
 	// Alerts Active alerts at or below the path.
@@ -1649,6 +1775,15 @@ type Edits struct {
 
 	// Edits Checked and applied in order. All must have the same owner. A context may appear only once, except that a removed one may be created again.
 	Edits []Edit `json:"edits"`
+}
+
+// Erased defines model for Erased.
+type Erased struct {
+	// Changes How many changes were erased, or have lost their secrets.
+	Changes int64 `json:"changes"`
+
+	// Gaps The nodes that could not be asked.
+	Gaps *[]ChangeGap `json:"gaps,omitempty"`
 }
 
 // Event defines model for Event.
@@ -3774,6 +3909,78 @@ type StatusProblem struct {
 // Type The type of a value; none if there is no value.
 type Type string
 
+// Undo defines model for Undo.
+type Undo struct {
+	// DryRun Only say what would be done.
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// Id Of a change, or of a batch.
+	//
+	// Examples: 3f9a1c02b7de
+	Id string `json:"id"`
+
+	// Path Only its changes at or below this path. No other node is then asked.
+	Path *string `json:"path,omitempty"`
+
+	// WithSecrets Also put back the secrets that it replaced.
+	WithSecrets *bool `json:"with_secrets,omitempty"`
+}
+
+// UndoStep defines model for UndoStep.
+type UndoStep struct {
+	// Detail Why it is unchanged or skipped.
+	Detail *string `json:"detail,omitempty"`
+
+	// Kind The context's kind.
+	//
+	// Examples: snmp
+	Kind string `json:"kind"`
+
+	// Lifts The protections that it lifts.
+	Lifts *[]string `json:"lifts,omitempty"`
+
+	// Node Its owner.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Notes How the result differs from what was there before the change.
+	Notes *[]string `json:"notes,omitempty"`
+
+	// Operation create, set or remove. If it is unchanged or skipped, what the change did.
+	//
+	// Examples: set
+	Operation string `json:"operation"`
+
+	// Outcome undone, ready (in a dry run), unchanged or skipped.
+	//
+	// Examples: undone
+	Outcome string `json:"outcome"`
+
+	// Path Of the context.
+	//
+	// Examples: /sites/berlin/devices/core
+	Path string `json:"path"`
+
+	// Undoes The changes that it takes back.
+	Undoes []string `json:"undoes"`
+
+	// Values old is the value before the undo.
+	Values *[]ChangedValue `json:"values,omitempty"`
+}
+
+// Undone defines model for Undone.
+type Undone struct {
+	// Gaps The nodes that could not be asked for their part of a batch.
+	Gaps *[]ChangeGap `json:"gaps,omitempty"`
+
+	// Id Of the new change, which can be undone too. Absent if nothing was changed.
+	Id *string `json:"id,omitempty"`
+
+	// Steps One for each context.
+	Steps []UndoStep `json:"steps"`
+}
+
 // Value A value in the JSON form of its type, which is given next to it as "type" or in the description of the context:
 //
 // | type | JSON | example |
@@ -3970,6 +4177,45 @@ type ListAlertsParams struct {
 
 // ListAlertsParamsSeverity defines parameters for ListAlerts.
 type ListAlertsParamsSeverity string
+
+// EraseChangesParams defines parameters for EraseChanges.
+type EraseChangesParams struct {
+	// Path The changes at or below it.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Id This change, or the changes of this batch.
+	Id *string `form:"id,omitempty" json:"id,omitempty"`
+
+	// SecretsOnly Only delete the secrets that they replaced. That works at any tier, with the right to set those.
+	SecretsOnly *bool `form:"secrets_only,omitempty" json:"secrets_only,omitempty"`
+}
+
+// ListChangesParams defines parameters for ListChanges.
+type ListChangesParams struct {
+	// Path Only the changes at or below it, at any tier.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Id Only this change, or the changes of this batch.
+	Id *string `form:"id,omitempty" json:"id,omitempty"`
+
+	// Alert Instead of path: the changes and commands in the day before this alert, of its device, that device's parents and its definition.
+	Alert *string `form:"alert,omitempty" json:"alert,omitempty"`
+
+	// Incident The same for the alerts of this incident.
+	Incident *string `form:"incident,omitempty" json:"incident,omitempty"`
+
+	// Removed Only the removals of what has not been restored.
+	Removed *bool `form:"removed,omitempty" json:"removed,omitempty"`
+
+	// Since Only changes at or after this time.
+	Since *time.Time `form:"since,omitempty" json:"since,omitempty"`
+
+	// Until Only changes before this time. For the next page, give next.
+	Until *time.Time `form:"until,omitempty" json:"until,omitempty"`
+
+	// Limit How many at most, up to 1000. The default is 100.
+	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+}
 
 // ListChildrenParams defines parameters for ListChildren.
 type ListChildrenParams struct {
@@ -4571,6 +4817,9 @@ type ReplaceSettingsJSONRequestBody = SettingsDocument
 // ConvertSpreadsheetJSONRequestBody defines body for ConvertSpreadsheet for application/json ContentType.
 type ConvertSpreadsheetJSONRequestBody = SpreadsheetFile
 
+// UndoChangeJSONRequestBody defines body for UndoChange for application/json ContentType.
+type UndoChangeJSONRequestBody = Undo
+
 // SetValueJSONRequestBody defines body for SetValue for application/json ContentType.
 type SetValueJSONRequestBody = NewValue
 
@@ -4708,6 +4957,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /alerts/{id}/explanation (the `ExplainAlert` operationId).
 	ExplainAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// EraseChanges Erase changes
+	//
+	// Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.
+	//
+	// Corresponds with DELETE /changes (the `EraseChanges` operationId).
+	EraseChanges(ctx context.Context, params *EraseChangesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListChanges List changes of settings
+	//
+	// Says who has changed what, with the old and the new values. Each owner is asked, and the gaps name those that could not answer.
+	//
+	// Corresponds with GET /changes (the `ListChanges` operationId).
+	ListChanges(ctx context.Context, params *ListChangesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListChildren List the children of a path
 	//
@@ -5146,6 +5409,24 @@ type ClientInterface interface {
 	// Corresponds with GET /tail (the `TailEvents` operationId).
 	TailEvents(ctx context.Context, params *TailEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// UndoChangeWithBody Undo a change
+	//
+	// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /undos (the `UndoChange` operationId).
+	UndoChangeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UndoChange Undo a change
+	//
+	// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /undos (the `UndoChange` operationId).
+	UndoChange(ctx context.Context, body UndoChangeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetValue Read a setting or a variable
 	//
 	// Returns the current value with its type, unit, quality and timestamps.
@@ -5310,6 +5591,40 @@ func (c *Client) ActOnAlert(ctx context.Context, id string, body ActOnAlertJSONR
 // Corresponds with GET /alerts/{id}/explanation (the `ExplainAlert` operationId).
 func (c *Client) ExplainAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewExplainAlertRequest(c.Server, id)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// EraseChanges Erase changes
+//
+// Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.
+//
+// Corresponds with DELETE /changes (the `EraseChanges` operationId).
+func (c *Client) EraseChanges(ctx context.Context, params *EraseChangesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEraseChangesRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListChanges List changes of settings
+//
+// Says who has changed what, with the old and the new values. Each owner is asked, and the gaps name those that could not answer.
+//
+// Corresponds with GET /changes (the `ListChanges` operationId).
+func (c *Client) ListChanges(ctx context.Context, params *ListChangesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListChangesRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -6287,6 +6602,44 @@ func (c *Client) TailEvents(ctx context.Context, params *TailEventsParams, reqEd
 	return c.Client.Do(req)
 }
 
+// UndoChangeWithBody Undo a change
+//
+// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /undos (the `UndoChange` operationId).
+func (c *Client) UndoChangeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndoChangeRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndoChange Undo a change
+//
+// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /undos (the `UndoChange` operationId).
+func (c *Client) UndoChange(ctx context.Context, body UndoChangeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndoChangeRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetValue Read a setting or a variable
 //
 // Returns the current value with its type, unit, quality and timestamps.
@@ -6744,6 +7097,222 @@ func NewExplainAlertRequest(server string, id string) (*http.Request, error) {
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewEraseChangesRequest constructs an http.Request for the EraseChanges method
+func NewEraseChangesRequest(server string, params *EraseChangesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/changes")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Id != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "id", *params.Id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.SecretsOnly != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "secrets_only", *params.SecretsOnly, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListChangesRequest constructs an http.Request for the ListChanges method
+func NewListChangesRequest(server string, params *ListChangesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/changes")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Id != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "id", *params.Id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Alert != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "alert", *params.Alert, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Incident != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "incident", *params.Incident, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Removed != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "removed", *params.Removed, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Since != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "since", *params.Since, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Until != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "until", *params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
@@ -10147,6 +10716,46 @@ func NewTailEventsRequest(server string, params *TailEventsParams) (*http.Reques
 	return req, nil
 }
 
+// NewUndoChangeRequest calls the generic UndoChange builder with application/json body
+func NewUndoChangeRequest(server string, body UndoChangeJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewUndoChangeRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewUndoChangeRequestWithBody constructs an http.Request for the UndoChange method, with any body, and a specified content type
+func NewUndoChangeRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/undos")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewGetValueRequest constructs an http.Request for the GetValue method
 func NewGetValueRequest(server string, address string) (*http.Request, error) {
 	var err error
@@ -10472,6 +11081,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /alerts/{id}/explanation (the `ExplainAlert` operationId).
 	ExplainAlertWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*ExplainAlertResponse, error)
+
+	// EraseChangesWithResponse Erase changes
+	//
+	// Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /changes (the `EraseChanges` operationId).
+	EraseChangesWithResponse(ctx context.Context, params *EraseChangesParams, reqEditors ...RequestEditorFn) (*EraseChangesResponse, error)
+
+	// ListChangesWithResponse List changes of settings
+	//
+	// Says who has changed what, with the old and the new values. Each owner is asked, and the gaps name those that could not answer.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /changes (the `ListChanges` operationId).
+	ListChangesWithResponse(ctx context.Context, params *ListChangesParams, reqEditors ...RequestEditorFn) (*ListChangesResponse, error)
 
 	// ListChildrenWithResponse List the children of a path
 	//
@@ -10960,6 +11587,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /tail (the `TailEvents` operationId).
 	TailEventsWithResponse(ctx context.Context, params *TailEventsParams, reqEditors ...RequestEditorFn) (*TailEventsResponse, error)
 
+	// UndoChangeWithBodyWithResponse Undo a change
+	//
+	// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /undos (the `UndoChange` operationId).
+	UndoChangeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndoChangeResponse, error)
+
+	// UndoChangeWithResponse Undo a change
+	//
+	// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /undos (the `UndoChange` operationId).
+	UndoChangeWithResponse(ctx context.Context, body UndoChangeJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoChangeResponse, error)
+
 	// GetValueWithResponse Read a setting or a variable
 	//
 	// Returns the current value with its type, unit, quality and timestamps.
@@ -11282,6 +11927,102 @@ func (r ExplainAlertResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ExplainAlertResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type EraseChangesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Erased
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r EraseChangesResponse) GetJSON200() *Erased {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r EraseChangesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r EraseChangesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r EraseChangesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r EraseChangesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r EraseChangesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListChangesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ChangeList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListChangesResponse) GetJSON200() *ChangeList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListChangesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListChangesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListChangesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListChangesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListChangesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -13290,6 +14031,54 @@ func (r TailEventsResponse) ContentType() string {
 	return ""
 }
 
+type UndoChangeResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Undone
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r UndoChangeResponse) GetJSON200() *Undone {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r UndoChangeResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r UndoChangeResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UndoChangeResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UndoChangeResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UndoChangeResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetValueResponse200Headers the declared response headers of an HTTP 200 response for GetValue
 type GetValueResponse200Headers struct {
 	ETag *string
@@ -13568,6 +14357,36 @@ func (c *ClientWithResponses) ExplainAlertWithResponse(ctx context.Context, id s
 		return nil, err
 	}
 	return ParseExplainAlertResponse(rsp)
+}
+
+// EraseChangesWithResponse Erase changes
+//
+// Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /changes (the `EraseChanges` operationId).
+func (c *ClientWithResponses) EraseChangesWithResponse(ctx context.Context, params *EraseChangesParams, reqEditors ...RequestEditorFn) (*EraseChangesResponse, error) {
+	rsp, err := c.EraseChanges(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEraseChangesResponse(rsp)
+}
+
+// ListChangesWithResponse List changes of settings
+//
+// Says who has changed what, with the old and the new values. Each owner is asked, and the gaps name those that could not answer.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /changes (the `ListChanges` operationId).
+func (c *ClientWithResponses) ListChangesWithResponse(ctx context.Context, params *ListChangesParams, reqEditors ...RequestEditorFn) (*ListChangesResponse, error) {
+	rsp, err := c.ListChanges(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListChangesResponse(rsp)
 }
 
 // ListChildrenWithResponse List the children of a path
@@ -14375,6 +15194,36 @@ func (c *ClientWithResponses) TailEventsWithResponse(ctx context.Context, params
 	return ParseTailEventsResponse(rsp)
 }
 
+// UndoChangeWithBodyWithResponse Undo a change
+//
+// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /undos (the `UndoChange` operationId).
+func (c *ClientWithResponses) UndoChangeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndoChangeResponse, error) {
+	rsp, err := c.UndoChangeWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndoChangeResponse(rsp)
+}
+
+// UndoChangeWithResponse Undo a change
+//
+// Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /undos (the `UndoChange` operationId).
+func (c *ClientWithResponses) UndoChangeWithResponse(ctx context.Context, body UndoChangeJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoChangeResponse, error) {
+	rsp, err := c.UndoChange(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndoChangeResponse(rsp)
+}
+
 // GetValueWithResponse Read a setting or a variable
 //
 // Returns the current value with its type, unit, quality and timestamps.
@@ -14619,6 +15468,72 @@ func ParseExplainAlertResponse(rsp *http.Response) (*ExplainAlertResponse, error
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest AlertExplanation
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseEraseChangesResponse parses an HTTP response from a EraseChangesWithResponse call
+func ParseEraseChangesResponse(rsp *http.Response) (*EraseChangesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &EraseChangesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Erased
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListChangesResponse parses an HTTP response from a ListChangesWithResponse call
+func ParseListChangesResponse(rsp *http.Response) (*ListChangesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListChangesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ChangeList
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -16191,6 +17106,39 @@ func ParseTailEventsResponse(rsp *http.Response) (*TailEventsResponse, error) {
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseUndoChangeResponse parses an HTTP response from a UndoChangeWithResponse call
+func ParseUndoChangeResponse(rsp *http.Response) (*UndoChangeResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UndoChangeResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Undone
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {

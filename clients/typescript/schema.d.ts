@@ -132,6 +132,30 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/changes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List changes of settings
+         * @description Says who has changed what, with the old and the new values. Each owner is asked, and the gaps name those that could not answer.
+         */
+        get: operations["listChanges"];
+        put?: never;
+        post?: never;
+        /**
+         * Erase changes
+         * @description Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.
+         */
+        delete: operations["eraseChanges"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/children/{path}": {
         parameters: {
             query?: never;
@@ -778,6 +802,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/undos": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Undo a change
+         * @description Makes a new change, with the caller's rights, that takes back one change or a whole batch. It is refused as a conflict if something has been changed since, or an assignment enforces it. A repeat changes nothing.
+         */
+        post: operations["undoChange"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/values/{address}": {
         parameters: {
             query?: never;
@@ -1296,6 +1340,122 @@ export interface components {
                 [key: string]: string;
             };
         };
+        Change: {
+            /** @description The ID of the whole apply, import, bulk edit or removal that it is part of. */
+            batch?: string;
+            /**
+             * @description assignment or handover, if one of those made it for that user.
+             * @example assignment
+             */
+            by?: string;
+            /** @description Why an undo would skip it. */
+            cannot_undo?: string;
+            /**
+             * @description The same on every tier. A command has none.
+             * @example 3f9a1c02b7de
+             */
+            id?: string;
+            /**
+             * @description The context's kind.
+             * @example snmp
+             */
+            kind: string;
+            /**
+             * @description Its owner.
+             * @example berlin
+             */
+            node: string;
+            /**
+             * @description create, set, remove, move or command.
+             * @example set
+             */
+            operation: string;
+            /** @description Of a command: done or unknown. */
+            outcome?: string;
+            /**
+             * @description Where the context is, or last was.
+             * @example /sites/berlin/devices/core
+             */
+            path: string;
+            /**
+             * Format: date-time
+             * @description Until when the secrets that it replaced can be put back.
+             */
+            secrets_until?: string;
+            /**
+             * Format: date-time
+             * @description By its owner's clock.
+             */
+            time: string;
+            /** @description The changes that it has taken back. */
+            undoes?: string[];
+            /** @description The change that has taken it back. */
+            undone_by?: string;
+            /** @description What has changed, as far as the caller may see it. */
+            values?: components["schemas"]["ChangedValue"][];
+            /**
+             * @description The user, as its owner's audit log names them.
+             * @example alice@hq, as told by north
+             */
+            who: string;
+        };
+        ChangeGap: {
+            /**
+             * @description unreachable, too-old, not-shared, before-export, paused, not-recorded or trimmed.
+             * @example unreachable
+             */
+            cause: string;
+            /** @description The same as a sentence. */
+            detail: string;
+            /**
+             * @description Its name.
+             * @example berlin
+             */
+            node: string;
+            /**
+             * @description Where that node's tree is.
+             * @example /sites/berlin
+             */
+            path: string;
+            /**
+             * Format: date-time
+             * @description If only earlier changes are missing, the end of that time.
+             */
+            until?: string;
+        };
+        ChangeList: {
+            /** @description Newest first. */
+            changes: components["schemas"]["Change"][];
+            /** @description What the list may lack. */
+            gaps?: components["schemas"]["ChangeGap"][];
+            /**
+             * Format: date-time
+             * @description If there may be more, the until of the next page.
+             */
+            next?: string;
+        };
+        ChangedValue: {
+            /** @description What applies while it is not set. */
+            default?: string;
+            /**
+             * @description Of the setting, tag, variable or function. Otherwise it repeats the sort.
+             * @example poll_interval
+             */
+            name: string;
+            /** @description Absent if it is not set. */
+            new?: string;
+            /** @description Absent if it was not set. */
+            old?: string;
+            /** @description Then old and new only say that it is set. */
+            secret?: boolean;
+            /**
+             * @description setting, tag, label, position or path, and for a command variable or function.
+             * @example setting
+             */
+            sort: string;
+            /** @description A value is not shown whole. Its owner has all of it. */
+            truncated?: boolean;
+        };
         Child: {
             /**
              * Format: int32
@@ -1784,6 +1944,15 @@ export interface components {
             dry_run?: boolean;
             /** @description Checked and applied in order. All must have the same owner. A context may appear only once, except that a removed one may be created again. */
             edits: components["schemas"]["Edit"][];
+        };
+        Erased: {
+            /**
+             * Format: int64
+             * @description How many changes were erased, or have lost their secrets.
+             */
+            changes: number;
+            /** @description The nodes that could not be asked. */
+            gaps?: components["schemas"]["ChangeGap"][];
         };
         Event: {
             /**
@@ -3751,6 +3920,64 @@ export interface components {
          * @enum {string}
          */
         Type: "none" | "bool" | "int64" | "float64" | "string" | "bytes" | "time" | "duration" | "ref" | "table";
+        Undo: {
+            /** @description Only say what would be done. */
+            dry_run?: boolean;
+            /**
+             * @description Of a change, or of a batch.
+             * @example 3f9a1c02b7de
+             */
+            id: string;
+            /** @description Only its changes at or below this path. No other node is then asked. */
+            path?: string;
+            /** @description Also put back the secrets that it replaced. */
+            with_secrets?: boolean;
+        };
+        UndoStep: {
+            /** @description Why it is unchanged or skipped. */
+            detail?: string;
+            /**
+             * @description The context's kind.
+             * @example snmp
+             */
+            kind: string;
+            /** @description The protections that it lifts. */
+            lifts?: string[];
+            /**
+             * @description Its owner.
+             * @example berlin
+             */
+            node: string;
+            /** @description How the result differs from what was there before the change. */
+            notes?: string[];
+            /**
+             * @description create, set or remove. If it is unchanged or skipped, what the change did.
+             * @example set
+             */
+            operation: string;
+            /**
+             * @description undone, ready (in a dry run), unchanged or skipped.
+             * @example undone
+             */
+            outcome: string;
+            /**
+             * @description Of the context.
+             * @example /sites/berlin/devices/core
+             */
+            path: string;
+            /** @description The changes that it takes back. */
+            undoes: string[];
+            /** @description old is the value before the undo. */
+            values?: components["schemas"]["ChangedValue"][];
+        };
+        Undone: {
+            /** @description The nodes that could not be asked for their part of a batch. */
+            gaps?: components["schemas"]["ChangeGap"][];
+            /** @description Of the new change, which can be undone too. Absent if nothing was changed. */
+            id?: string;
+            /** @description One for each context. */
+            steps: components["schemas"]["UndoStep"][];
+        };
         /**
          * @description A value in the JSON form of its type, which is given next to it as "type" or in the description of the context:
          *
@@ -4300,6 +4527,182 @@ export interface operations {
             };
             /** @description The token is missing, invalid or expired. */
             401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listChanges: {
+        parameters: {
+            query?: {
+                /** @description Only the changes at or below it, at any tier. */
+                path?: string;
+                /** @description Only this change, or the changes of this batch. */
+                id?: string;
+                /** @description Instead of path: the changes and commands in the day before this alert, of its device, that device's parents and its definition. */
+                alert?: string;
+                /** @description The same for the alerts of this incident. */
+                incident?: string;
+                /** @description Only the removals of what has not been restored. */
+                removed?: boolean;
+                /** @description Only changes at or after this time. */
+                since?: string;
+                /** @description Only changes before this time. For the next page, give next. */
+                until?: string;
+                /** @description How many at most, up to 1000. The default is 100. */
+                limit?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChangeList"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The owner is unreachable. A later retry may succeed. */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    eraseChanges: {
+        parameters: {
+            query?: {
+                /** @description The changes at or below it. */
+                path?: string;
+                /** @description This change, or the changes of this batch. */
+                id?: string;
+                /** @description Only delete the secrets that they replaced. That works at any tier, with the right to set those. */
+                secrets_only?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Erased"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule. */
+            403: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -8357,6 +8760,149 @@ export interface operations {
                 };
             };
             /** @description Reading the log timed out. Try a narrower query. */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    undoChange: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["Undo"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Undone"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule. */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The name is already taken, or the change conflicts with the current state. */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is too large. */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is not JSON, or is compressed. */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description This kind of context, or the owner's version, does not support the operation. */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key. */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The owner is unreachable. A later retry may succeed. */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The owner did not answer in time. */
             504: {
                 headers: {
                     [name: string]: unknown;

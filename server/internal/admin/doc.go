@@ -6,5 +6,6 @@
 //   - coverage: Where a failure would reach nobody, or lose settings or history.
 //   - tunnels: Connections from a user above to a port of a device.
 //   - support: The log, restarts, network tests and bundles, for administrators here or above.
+//   - changes: What each change of settings has replaced, and its undo.
 //   - system: /system, root CA rotation, health checks and /metrics.
 package admin

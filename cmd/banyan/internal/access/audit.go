@@ -27,7 +27,7 @@ type auditFlags struct {
 var (
 	auditOperations = []string{
 		"set", "call", "create", "remove", "apply", "login", "logout", "token", "totp", "reset", "join", "take", "recover", "restore", "fetch", "trim", "flood", "confirm",
-		"tunnel",
+		"tunnel", "erase",
 	}
 	auditOutcomes = []string{"done", "begun", "forwarded", "refused", "failed", "unknown", "queued", "expired", "confirmed", "sent", "not-followed"}
 )

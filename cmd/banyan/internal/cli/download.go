@@ -96,6 +96,9 @@ func (at *Client) sendHTTP(ctx context.Context, method, route string, body []byt
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+at.Bearer)
+	if body != nil {
+		request.Header.Set("Content-Type", "application/json")
+	}
 	return at.HTTP.Do(request)
 }
 
@@ -114,6 +117,9 @@ func refusedBy(op string, answer *http.Response) error {
 	}
 	if json.Unmarshal(raw, &p) == nil && p.Detail != "" {
 		e.Detail, e.Remedy = p.Detail, p.Remedy
+		if answer.Request.Method == http.MethodPost { // its URL does not say what the error is about
+			e.Path, _ = model.ParsePath(p.Path)
+		}
 		for kind := model.KindInternal; kind <= model.KindUnknownFate; kind++ {
 			if kind.String() == string(p.Kind) {
 				e.Kind = kind

@@ -2,10 +2,12 @@ package contexts
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/settings"
@@ -161,17 +163,21 @@ func Apply(forever, ctx context.Context, c *cli.Invocation, at *cli.Client, plan
 		if !dryRun && (len(plan.Batches) == 1 || f.keep.Until != "") {
 			break
 		}
-		if _, err := applyRenewing(ctx, at, plan.Scope, &plan.Batches[i], true, ""); err != nil {
+		if _, err := applyRenewing(ctx, at, plan.Scope, &plan.Batches[i], sending{dryRun: true}); err != nil {
 			return err
 		}
 	}
 	if dryRun || plan.Empty() {
 		return printPlan(c, plan)
 	}
+	how := sending{until: f.keep.Until}
+	if len(plan.Batches) > 1 {
+		how.batch = new(batchid.New(batchid.Bulk))
+	}
 	var kept error
 	for i := range plan.Batches {
 		b := &plan.Batches[i]
-		done, err := applyRenewing(ctx, at, plan.Scope, b, false, f.keep.Until)
+		done, err := applyRenewing(ctx, at, plan.Scope, b, how)
 		if err != nil {
 			if i > 0 {
 				c.Note("The changes for earlier nodes were applied. Fix this error, then apply the file again.")
@@ -205,10 +211,31 @@ func Apply(forever, ctx context.Context, c *cli.Invocation, at *cli.Client, plan
 	return kept
 }
 
+// sending says how the edits of one node are sent.
+type sending struct {
+	dryRun bool
+	until  string
+	batch  *batchid.Batch // of several requests that one undo takes back; nil for a single one
+}
+
+// request returns a request without edits.
+func (s sending) request() *apiv1.ApplyRequest {
+	request := &apiv1.ApplyRequest{DryRun: s.dryRun}
+	if s.dryRun {
+		return request
+	}
+	request.Until = s.until
+	if s.batch != nil {
+		id := s.batch.Next()
+		request.Id = hex.EncodeToString(id[:])
+	}
+	return request
+}
+
 // applyRenewing sends a batch again if it was refused only because drivers have changed revisions.
-func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
+func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
 	for attempt := 1; ; attempt++ {
-		done, err := applyBatch(ctx, at, b, dryRun, until)
+		done, err := applyBatch(ctx, at, b, how)
 		if model.KindOf(err) != model.KindConflict || attempt == maxApplyAttempts {
 			return done, err
 		}
@@ -229,8 +256,8 @@ func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *set
 }
 
 // applyBatch sends the edits of one node. Errors name their positions in the file.
-func applyBatch(ctx context.Context, at *cli.Client, b *settings.Batch, dryRun bool, until string) (*apiv1.ApplyResponse, error) {
-	request := &apiv1.ApplyRequest{DryRun: dryRun, Until: until}
+func applyBatch(ctx context.Context, at *cli.Client, b *settings.Batch, how sending) (*apiv1.ApplyResponse, error) {
+	request := how.request()
 	for _, e := range b.Edits {
 		wire, err := editOf(e)
 		if err != nil {

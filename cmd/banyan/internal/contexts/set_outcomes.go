@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/settings"
@@ -65,6 +66,7 @@ type bulkChange struct {
 	keep     *cli.QueueFlags
 	timeout  time.Duration // of each request
 	outcomes []*outcome
+	batch    *batchid.Batch // see sending
 }
 
 // settingOf returns a setting of a context's kind. If an export hides it, it is described as this
@@ -161,6 +163,9 @@ func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, at *cli.Client
 	}
 	change := &apiv1.ChangeEdit{Texts: b.given.Texts, Settings: b.given.Values}
 	fitting := max(1, min(editsPerRequest, maxApplyBytes/2/(protobuf.Size(change)+model.MaxPathBytes)))
+	if len(owned) > 1 || len(b.outcomes) > fitting {
+		b.batch = new(batchid.New(batchid.Bulk))
+	}
 
 	eachOwner(at, slices.Sorted(maps.Keys(owned)), func(at *cli.Client, owner string) {
 		for batch := range slices.Chunk(owned[owner], fitting) {
@@ -174,10 +179,7 @@ func (b *bulkChange) send(ctx context.Context, c *cli.Invocation, at *cli.Client
 
 // sendBatch gives at least one of the contexts its outcome.
 func (b *bulkChange) sendBatch(ctx context.Context, c *cli.Invocation, at *cli.Client, change *apiv1.ChangeEdit, batch []*outcome) {
-	request := &apiv1.ApplyRequest{DryRun: b.dryRun}
-	if !b.dryRun {
-		request.Until = b.keep.Until
-	}
+	request := sending{b.dryRun, b.keep.Until, b.batch}.request()
 	for _, o := range batch {
 		request.Edits = append(request.Edits, &apiv1.Edit{Path: o.Path, Operation: &apiv1.Edit_Change{Change: change}})
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/internal/backoff"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"
@@ -38,7 +39,7 @@ func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv
 		return nil, err
 	}
 
-	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to}}
+	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to}, batch: batchid.New(batchid.Handover)}
 	if err := h.plan(ctx); err != nil {
 		return nil, s.refused(ctx, opHandOver, from, err)
 	}
@@ -142,6 +143,7 @@ func (h *handover) cleanUp(ctx context.Context, carried []tree.Context) error {
 		if !controller.Own(&h.old[0]) {
 			q.Until, q.Async = model.TimeOf(h.cfg.Now().Add(router.MostUntil)), h.oldIsDown
 		}
+		q.ID = h.batch.Next()
 		done, err := h.cfg.Router.Execute(ctx, h.who, q)
 		if err != nil {
 			left, failure = append(left, model.Address{Path: q.Path, Name: q.Name}.String()), cmp.Or(failure, err)
@@ -168,7 +170,7 @@ func (h *handover) noteQueued() {
 
 // apply makes one edit as the caller, or only checks it.
 func (h *handover) apply(ctx context.Context, dryRun bool, e router.Edit) error {
-	_, err := h.cfg.Router.Execute(ctx, h.who, router.Request{Op: controller.OpApply, DryRun: dryRun, Edits: []router.Edit{e}})
+	_, err := h.cfg.Router.Execute(ctx, h.who, router.Request{ID: h.batch.Next(), Op: controller.OpApply, DryRun: dryRun, Edits: []router.Edit{e}})
 	if refusal := (*model.Error)(nil); errors.As(err, &refusal) {
 		refusal.Edit = 0 // the caller sent no batch
 	}

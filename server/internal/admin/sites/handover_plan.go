@@ -8,6 +8,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"
@@ -27,6 +28,8 @@ type handover struct {
 	who  access.Principal
 	q    *apiv1.HandOverRequest
 	move *references.Move
+	// batch marks its requests, so that no undo takes back a part of it.
+	batch batchid.Batch
 
 	old       []tree.Context // the device, then its parts
 	oldIsDown bool

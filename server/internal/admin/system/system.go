@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/admin/changes"
 	"banyan/server/internal/admin/support"
 	"banyan/server/internal/admin/tunnels"
 	"banyan/server/internal/collection/cabling"
@@ -33,7 +34,7 @@ var NodeSchema = model.Schema{
 		Name: controller.SettingHosts, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
 		Description: "Comma-separated DNS names and IP addresses at which users reach the API. They are included in its certificate from the next start.",
 	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
-		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings),
+		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings, changes.SystemSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
 		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions, upgrades.SystemFunctions, support.SystemFunctions,
 		tunnels.SystemFunctions),

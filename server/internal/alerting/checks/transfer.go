@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
+	"banyan/tree"
 )
 
 // The functions with which a handover takes what checks have learned from one node to another.
@@ -176,7 +177,29 @@ func (s *Service) importLearned(ctx context.Context, by access.Principal, device
 	if len(stored) > 2*model.MaxValueBytes {         // repeated calls must not fill the store
 		return errTooMany
 	}
+	return s.inheritAll(ctx, id, device, ms)
+}
 
+// LearnedOf encodes what is known of a device's parts, for Relearn. It is nil if that is nothing.
+func (s *Service) LearnedOf(device model.ContextID) []byte {
+	ms := s.Learned.memosOf(device)
+	if len(ms) == 0 {
+		return nil
+	}
+	data, _ := json.Marshal(ms) // its numbers are finite
+	return data
+}
+
+// Relearn gives a restored device what LearnedOf returned before its removal.
+func (s *Service) Relearn(ctx context.Context, device *tree.Context, data []byte) error {
+	ms, err := ParseMemos(data)
+	if err != nil {
+		return err
+	}
+	return s.inheritAll(ctx, device.ID, device.Path, ms)
+}
+
+func (s *Service) inheritAll(ctx context.Context, id model.ContextID, device model.Path, ms Memos) error {
 	for _, from := range ms {
 		p := Part{Device: id, Row: from.Row, Check: from.Check}
 		m := s.Learned.Change(p, func(m *Memo) { m.inherit(from.Memo) })

@@ -42,12 +42,18 @@ func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settin
 // moved returns a setting that the proposal changes and that determines where secrets are sent, or
 // "".
 func (h *Hub) moved(p *controller.Proposal) string {
-	if confidant, is := h.driver(p.Schema.Kind).(devices.Confidant); is {
-		for _, name := range confidant.SecretsGoBy() {
-			if changes(p, name) {
-				return name
-			}
+	for _, name := range h.SecretsGoBy(p.Schema.Kind) {
+		if changes(p, name) {
+			return name
 		}
 	}
 	return ""
+}
+
+// SecretsGoBy names the settings that determine where a kind of device sends its secrets.
+func (h *Hub) SecretsGoBy(kind string) []string {
+	if confidant, is := h.driver(kind).(devices.Confidant); is {
+		return confidant.SecretsGoBy()
+	}
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
@@ -19,6 +20,9 @@ import (
 // Other actions, such as calls, writes to devices and forwarded requests, get one row before and
 // one after. Refusals are recorded up to a rate limit. The node's own actions are not recorded.
 type Log struct {
+	// Replaced returns what the change of each row has replaced. It must be set before Read is called.
+	Replaced func(ctx context.Context, by access.Principal, rows []store.AuditRow) ([]string, error)
+
 	commits *controller.Commits
 	store   *store.Store
 	Now     func() time.Time

@@ -54,7 +54,7 @@ var AuditFunctions = []model.Function{
 			{Name: "until", Type: model.TypeTime, Optional: true, Description: "Only rows before this time."},
 		},
 		Results: []model.Field{
-			{Name: "rows", Type: model.TypeTable, Description: "The matching rows."},
+			{Name: "rows", Type: model.TypeTable, Description: "The matching rows. Their column old is looked up in the stored changes, and is not part of the log."},
 			{Name: "more", Type: model.TypeBool, Description: "Whether more rows match than were returned."},
 			{Name: "head", Type: model.TypeString, Description: "The last row of the log, NUMBER:HASH."},
 		},
@@ -100,6 +100,7 @@ var auditTable = []model.Column{
 	{Name: "operation", Type: model.TypeString}, {Name: "path", Type: model.TypeString}, {Name: "name", Type: model.TypeString},
 	{Name: "what", Type: model.TypeString}, {Name: "decision", Type: model.TypeString}, {Name: "outcome", Type: model.TypeString},
 	{Name: "request", Type: model.TypeString}, {Name: "revision", Type: model.TypeString}, {Name: "hash", Type: model.TypeString},
+	{Name: "old", Type: model.TypeString},
 }
 
 // maxResponseBytes is the maximum size in bytes of the rows in a response, so that their table fits
@@ -107,7 +108,7 @@ var auditTable = []model.Column{
 const maxResponseBytes = 500_000
 
 // Read implements the function audit.
-func (a *Log) Read(ctx context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
+func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Arguments) ([]model.Argument, error) {
 	q := store.AuditQuery{
 		After: uint64(max(0, g["after"].Int64())), Before: uint64(max(0, g["before"].Int64())), Since: g["since"].Time(), Until: g["until"].Time(),
 		Who: g.Text("who", ""), Operation: g.Text("operation", ""), Outcome: g.Text("outcome", ""), Limit: 100, Oldest: !g["after"].IsNone(),
@@ -125,6 +126,10 @@ func (a *Log) Read(ctx context.Context, _ access.Principal, g controller.Argumen
 	if err != nil {
 		return nil, err
 	}
+	old, err := a.Replaced(ctx, by, rows)
+	if err != nil {
+		return nil, err
+	}
 	table := &model.Table{Columns: auditTable}
 	size := 0
 	for i := range rows {
@@ -132,7 +137,7 @@ func (a *Log) Read(ctx context.Context, _ access.Principal, g controller.Argumen
 		if !q.Oldest {
 			at = len(rows) - 1 - i // if the response is too large, keep the newest
 		}
-		row := auditCells(&rows[at])
+		row := append(auditCells(&rows[at]), model.String(old[at]))
 		for _, cell := range row {
 			size += cell.Size()
 		}

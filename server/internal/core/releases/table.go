@@ -39,6 +39,8 @@ const (
 	LocalTimesInMessages
 	BlindLimits
 	RemoteChannels
+	ChangeLog
+	ExportedChanges
 )
 
 var (
@@ -180,5 +182,13 @@ var table = []Row{
 	RemoteChannels: {
 		Release: v060, Effect: NeedsAllMembers,
 		Sentence: "A node above can [create channels](reference/standby.md#channels-from-above), if an export allows that.",
+	},
+	ChangeLog: {
+		Release: v060, Effect: NeedsAllMembers,
+		Sentence: "The node keeps what [changes of settings](reference/changes.md) replace, and can undo them.",
+	},
+	ExportedChanges: {
+		Release: v060, Effect: KeptByContext, Kinds: []string{"export"}, Settings: []string{"allow_changes"}, Old: off,
+		Sentence: "An export [shares no changes of settings](reference/changes.md#who-sees-a-change) until you agree.",
 	},
 }

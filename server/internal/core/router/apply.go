@@ -22,6 +22,11 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 	if done, before, err := r.appliedBefore(ctx, who, q); before || err != nil {
 		return done, err
 	}
+	if !mounted {
+		if err := r.Changes.Prepare(ctx, who, q); err != nil {
+			return Response{}, err
+		}
+	}
 	b := newBatch(r, who, q, mounted)
 	for i := range q.Edits {
 		if err := ctx.Err(); err != nil {

@@ -151,8 +151,8 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 	b.changes = append(b.changes, store.Create{
 		ID: r.Commits.NewID(), Path: e.Path, Label: label, Schema: p.Schema.Hash, Settings: toSettings(p.Settings),
 	})
-	if len(e.Tags) > 0 {
-		b.changes = append(b.changes, store.Move{Target: store.At(e.Path), Tags: &e.Tags})
+	if len(e.Tags) > 0 || e.Location != nil {
+		b.changes = append(b.changes, store.Move{Target: store.At(e.Path), Tags: &e.Tags, Location: e.Location})
 	}
 	b.finish(p)
 	b.staged.create(p, label)

@@ -43,6 +43,12 @@ func (r *Router) screen(who access.Principal, c *tree.Context, q *Request) error
 
 // call runs a function of the controller.
 func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Response, error) {
+	if r.asksAboutChanges(who, q) {
+		q.unaudited = true
+		results, err := r.Changes.Serve(ctx, who, q.Path, q.Arguments)
+		return Response{Results: results, Mirrored: true}, err
+	}
+
 	c, err := r.Look(who, q.Op.String(), q.address())
 	if err != nil {
 		return Response{}, err

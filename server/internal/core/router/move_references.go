@@ -80,13 +80,24 @@ func (b *batch) followAfter(ctx context.Context) []references.Note {
 		return f.notes
 	}
 
-	if err := b.base.keep(ctx, store.Commit{Changes: f.changes, Conditions: b.q.Relied}); err != nil {
+	if err := f.commit(ctx); err != nil {
 		f.failed(err)
 	} else {
 		b.runDone()
 	}
 	f.announceLosses(ctx)
 	return f.notes
+}
+
+// commit stores the rewritten settings, even if the caller has disconnected.
+func (f *follower) commit(ctx context.Context) error {
+	if len(f.changes) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), audit.RecordWait)
+	defer cancel()
+	_, err := f.base.commitRecorded(ctx, f.who, f.q, store.Commit{Time: model.TimeOf(f.base.Now()), Changes: f.changes, Conditions: f.q.Relied})
+	return err
 }
 
 // follower collects the changes to the node's own settings that a move calls for, and the report.

@@ -101,6 +101,8 @@ type Edit struct {
 	To model.Path
 	// Rights also rewrites the access rules and exports that name what moves (OpMove).
 	Rights bool
+	// Undo is what Changes.Prepare has noted for Changes.Record.
+	Undo any
 }
 
 // MaxEdits is the maximum number of edits in a batch.

@@ -66,6 +66,8 @@ type Router struct {
 	gate      func(*controller.Proposal) error // see Config
 	trial     bool                             // a dry run: no proposal will be committed
 
+	// Changes must be set before the router is used.
+	Changes Changes
 	// Tunnels is optional.
 	Tunnels Tunnels
 	// Warners add their warnings to a dry run.

@@ -117,7 +117,7 @@ func (r *Router) confirm(ctx context.Context, who access.Principal, q *Request, 
 	kept := r.Ledger.with(q, model.FateDone, nil)
 	commit.Changes = slices.Concat(r.auditRows(ctx, who, q, audit.OutcomeDone), changes, kept)
 	r.stopAt(q, "started")
-	result, err := r.Commits.Do(ctx, commit)
+	result, err := r.commitRecorded(ctx, who, q, commit)
 	if err == nil && !result.Replayed {
 		r.Ledger.Wrote(kept)
 	}

@@ -76,6 +76,14 @@ func (x *Index) Of(path model.Path) *access.Subject {
 	return nil
 }
 
+// Read returns the subject that an own context would have in the tree.
+func (x *Index) Read(c *tree.Context) *access.Subject {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	subject := x.read(c, model.Root)
+	return &subject
+}
+
 // LacksParts reports whether there is a device at path that can have no contexts below it.
 func (x *Index) LacksParts(path model.Path) bool {
 	if x == nil {

@@ -147,7 +147,7 @@ func (b *Backups) source(recipient string, why purpose) backup.Source {
 	n := b.Config
 	s := backup.Source{
 		Node: n.ID, Name: n.Name, Dir: n.Dir, Config: n.File, Program: n.Version, Recipient: recipient,
-		Copy: n.Store.CopyTo, Now: func() model.Time { return model.TimeOf(n.Now()) },
+		Copy: n.Store.CopyForBackup, Now: func() model.Time { return model.TimeOf(n.Now()) },
 		LeftOut: func(name string, why error) { b.Log.Warn("a profile is not in the backup", "file", name, "error", why) },
 	}
 	if why&withHistory != 0 || why == forDirectory && n.HistoryScheduled() {

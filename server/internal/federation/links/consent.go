@@ -12,6 +12,9 @@ import (
 	"banyan/tree"
 )
 
+// SettingChanges is the setting with which an export shares the changes of what it covers.
+const SettingChanges = "allow_changes"
+
 // consent is something that exports have granted only since releases.ExportConsent.
 type consent struct {
 	to          access.Withheld

@@ -46,6 +46,7 @@ type API struct {
 	Follows   follows
 	Catalog   rest.Catalog          // set before the API runs
 	Coverage  rest.CoverageReporter // likewise
+	Changes   rest.ChangeLog        // likewise
 	Sites     rest.Sites            // likewise
 	Incidents rest.Incidents        // likewise
 	Reviews   rest.Reviewer         // likewise

@@ -21,7 +21,7 @@ func (a *API) newREST() http.Handler {
 	return rest.New(rest.Config{
 		Core: RestCore{a}, Alerts: a.node.Alerts, Logger: a.node.Log.Named("rest"), MaxBody: MaxBodyBytes,
 		Catalog: a.Catalog, Sites: a.Sites, Account: a.node.Auth.Account, Overview: a.node.Status,
-		History: a.node.History, Reports: a.Reports, Incidents: a.Incidents, Reviews: a.Reviews, Coverage: a.Coverage,
+		History: a.node.History, Reports: a.Reports, Incidents: a.Incidents, Reviews: a.Reviews, Coverage: a.Coverage, Changes: a.Changes,
 		Enter: func(r *http.Request, requirement access.Requirement) (context.Context, error) {
 			return a.enter(r.Context(), requirement, r.Header, r.RemoteAddr)
 		},

@@ -1,0 +1,161 @@
+package contexts
+
+import (
+	"strings"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/rest"
+	"banyan/settings"
+)
+
+// maxValueWidth is the width of a value in the list of changes.
+const maxValueWidth = 40
+
+func printChanges(c *cli.Invocation, list *rest.ChangeList, inFull bool) (err error) {
+	switch {
+	case c.JSON:
+		for i := 0; i < len(list.Changes) && err == nil; i++ {
+			err = c.PrintJSON(list.Changes[i])
+		}
+	case len(list.Changes) == 0:
+		c.Note("No changes were found.")
+	case inFull:
+		for i := 0; i < len(list.Changes) && err == nil; i++ {
+			err = printLines(c, linesOfChange(&list.Changes[i]))
+		}
+	default:
+		err = tableOfChanges(list.Changes).Write(c.Out)
+	}
+	if list.Next != "" {
+		c.Note("There may be more changes: use --limit, or --until %s.", cli.Clean(list.Next))
+	}
+	return err
+}
+
+func authorOf(change *rest.Change) string {
+	who, _, _ := strings.Cut(change.Who, ",")
+	if change.By != "" {
+		return who + " (" + change.By + ")"
+	}
+	return who
+}
+
+// tableOfChanges has a row for each value of a set, and one row for anything else.
+func tableOfChanges(changes []rest.Change) *cli.Table {
+	t := &cli.Table{}
+	t.Add("ID", "TIME", "WHO", "DID", "TO", "WHAT")
+	for i := range changes {
+		change := &changes[i]
+		var whats []string
+		for _, v := range change.Values {
+			whats = append(whats, summaryOf(change.Operation, &v))
+		}
+		if change.Operation == "create" || change.Operation == "remove" || len(whats) == 0 {
+			whats = []string{cli.Cut(strings.Join(append([]string{change.Kind}, whats...), " "), 2*maxValueWidth)}
+		}
+
+		did := change.Operation
+		switch {
+		case change.UndoneBy != "":
+			did += " (undone)"
+		case len(change.Undoes) > 0:
+			did += " (undo)"
+		}
+		t.Add(cli.OrDash(change.ID), cli.WholeSeconds(change.Time), authorOf(change), did, change.Path, whats[0])
+		for _, what := range whats[1:] {
+			t.Add("", "", "", "", "", what)
+		}
+	}
+	return t
+}
+
+func nameOf(v *rest.ChangedValue) string {
+	if v.Sort == "tag" {
+		return "tag " + v.Name
+	}
+	return v.Name
+}
+
+func summaryOf(operation string, v *rest.ChangedValue) string {
+	before, after := differingParts(v)
+	short := func(lines []string) string { return cli.Cut(cli.OrDash(strings.Join(lines, " ")), maxValueWidth) }
+	switch {
+	case v.Sort == "function":
+		return v.Name + "()"
+	case operation == "remove":
+		return nameOf(v) + "=" + short(before)
+	case operation == "create", operation == "command":
+		return nameOf(v) + "=" + short(after)
+	}
+	return nameOf(v) + ": " + short(before) + " -> " + short(after)
+}
+
+// differingParts returns the lines of the old and the new value, without those that both begin and end with.
+func differingParts(v *rest.ChangedValue) (before, after []string) {
+	lines := func(text *string) []string {
+		switch {
+		case text != nil:
+			return strings.Split(strings.TrimSuffix(*text, "\n"), "\n")
+		case v.Default != nil && *v.Default != "":
+			return []string{*v.Default + " (default)"}
+		}
+		return nil
+	}
+	before, after = lines(v.Old), lines(v.New)
+	if len(before) <= 1 && len(after) <= 1 {
+		return before, after
+	}
+
+	for len(before) > 0 && len(after) > 0 && before[0] == after[0] {
+		before, after = before[1:], after[1:]
+	}
+	for len(before) > 0 && len(after) > 0 && before[len(before)-1] == after[len(after)-1] {
+		before, after = before[:len(before)-1], after[:len(after)-1]
+	}
+	return before, after
+}
+
+// linesOfValues shows values as "banyan diff" does.
+func linesOfValues(operation string, values []rest.ChangedValue) (lines []settings.Line) {
+	for _, v := range values {
+		before, after := differingParts(&v)
+		add := func(sign rune, texts []string) {
+			for _, text := range texts {
+				lines = append(lines, settings.Line{Sign: sign, Text: nameOf(&v) + ": " + text})
+			}
+		}
+		if operation != "create" {
+			add('-', before)
+		}
+		if operation != "remove" {
+			add('+', after)
+		}
+		if v.Truncated {
+			lines = append(lines, remark(nameOf(&v)+" is not shown whole"))
+		}
+	}
+	return lines
+}
+
+func remark(text string) settings.Line { return settings.Line{Sign: ' ', Text: text} }
+
+func heading(operation, path, kind string) settings.Line {
+	return settings.Line{Sign: '@', Text: "@@ " + operation + " " + path + " (" + kind + ") @@"}
+}
+
+func linesOfChange(change *rest.Change) []settings.Line {
+	lines := []settings.Line{
+		heading(change.Operation, change.Path, change.Kind),
+		remark("change " + change.ID + ", by " + authorOf(change) + " at " + cli.WholeSeconds(change.Time)),
+	}
+	lines = append(lines, linesOfValues(change.Operation, change.Values)...)
+	for _, fact := range [][2]string{
+		{"it has undone ", strings.Join(change.Undoes, ", ")}, {"it was undone by ", change.UndoneBy}, {"", change.CannotUndo},
+		{"its replaced secrets are kept until ", change.SecretsUntil},
+	} {
+		if fact[1] != "" {
+			lines = append(lines, remark(fact[0]+fact[1]))
+		}
+	}
+	return lines
+}

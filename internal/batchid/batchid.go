@@ -1,0 +1,53 @@
+// Package batchid makes request IDs that say which requests belong together, such as those of one
+// settings file for several nodes. A request keeps its ID on every node of every release, so the
+// owners can group its changes without a new field. An ID is a label, and gives no right.
+package batchid
+
+import "crypto/rand"
+
+// Source says what has sent a batch.
+type Source byte
+
+// The sources. Their numbers are part of the IDs.
+const (
+	Single             Source = iota // an ordinary ID, of a request that stands alone
+	Bulk                             // an apply, an import or a bulk edit, which may have parts at several nodes
+	Handover                         // the handover of a device
+	Assignment                       // a fleet assignment
+	EnforcedAssignment               // one that reverts changes
+	Undo                             // an undo at one node
+)
+
+// An ID has six random bytes that its batch shares, the mark, the source, and six of its own.
+const (
+	sharedBytes = 6
+	mark        = "\xba\x7c\x4e"
+	sourceAt    = sharedBytes + len(mark)
+)
+
+// Batch is the part that the IDs of a batch share.
+type Batch [sourceAt + 1]byte
+
+// New starts a batch.
+func New(source Source) (b Batch) {
+	_, _ = rand.Read(b[:sharedBytes]) // it never fails
+	copy(b[sharedBytes:], mark)
+	b[sourceAt] = byte(source)
+	return b
+}
+
+// Next generates the ID for another request of the batch.
+func (b Batch) Next() (id [16]byte) {
+	copy(id[:], b[:])
+	_, _ = rand.Read(id[len(b):])
+	return id
+}
+
+// Of returns the batch of a request and its source, or Single if it has none.
+func Of(id [16]byte) (Batch, Source) {
+	source := Source(id[sourceAt])
+	if string(id[sharedBytes:sourceAt]) != mark || source > Undo {
+		return Batch{}, Single
+	}
+	return Batch(id[:len(Batch{})]), source
+}

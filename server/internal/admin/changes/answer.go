@@ -1,0 +1,131 @@
+package changes
+
+import (
+	"cmp"
+	"slices"
+
+	"banyan/internal/batchid"
+	"banyan/model"
+	"banyan/server/internal/core/router"
+)
+
+// The types of this file cross links as JSON, so their fields are only added to. Their paths are
+// those of the node that holds them.
+
+// What a query asks for.
+const (
+	doList = "list"
+	doPlan = "plan" // the steps of an undo
+	doDrop = "drop" // the replaced secrets of what a list would have
+)
+
+// query goes from a node to each mount that it concerns.
+type query struct {
+	Do    string       `json:"do"`
+	Paths []model.Path `json:"paths"` // each with what is below it
+	ID    string       `json:"id,omitempty"`
+	Since model.Time   `json:"since,omitempty"`
+	Until model.Time   `json:"until,omitempty"` // exclusive
+	Limit int          `json:"limit,omitempty"`
+
+	Removed     bool `json:"removed,omitempty"` // only the removals of what is still gone
+	Related     bool `json:"related,omitempty"` // also the commands to Paths, and the overrides of their checks
+	WithSecrets bool `json:"with_secrets,omitempty"`
+
+	// Via lists the nodes that it has passed, because nodes can mount each other.
+	Via []model.NodeID `json:"via,omitempty"`
+}
+
+// row is a change as one reader may see it, or a step of an undo.
+type row struct {
+	ID     string         `json:"id,omitempty"`
+	Time   model.Time     `json:"time"`
+	Who    string         `json:"who,omitempty"`
+	Source batchid.Source `json:"source,omitempty"`
+	Node   string         `json:"node"`
+	Root   model.Path     `json:"root"` // of its node
+
+	Op    string     `json:"op"`
+	Path  model.Path `json:"path"` // now, or last
+	Then  model.Path `json:"then"` // at the time; Path if that is outside this tree
+	Kind  string     `json:"kind"`
+	Items []item     `json:"items,omitempty"`
+
+	Undoes       []string   `json:"undoes,omitempty"`
+	UndoneBy     string     `json:"undone_by,omitempty"`
+	Obstacle     string     `json:"obstacle,omitempty"` // why it can never be undone
+	SecretsUntil model.Time `json:"secrets_until,omitempty"`
+
+	Outcome string   `json:"outcome,omitempty"`
+	Detail  string   `json:"detail,omitempty"`
+	Lifts   []string `json:"lifts,omitempty"` // protections
+	Notes   []string `json:"notes,omitempty"`
+}
+
+// Why an answer may lack changes.
+const (
+	causeUnreachable = "unreachable"
+	causeTooOld      = "too-old"
+	causeNotShared   = "not-shared"
+	causeBeforeShare = "before-export"
+	causePaused      = "paused"
+	causeNotRecorded = "not-recorded"
+	causeTrimmed     = "trimmed"
+)
+
+// gap says that an answer may lack the changes of a node, or those before Until.
+type gap struct {
+	Path   model.Path `json:"path"`
+	Node   string     `json:"node"`
+	Cause  string     `json:"cause"`
+	Until  model.Time `json:"until,omitempty"`
+	Detail string     `json:"detail,omitempty"` // an error's text, or the name of an export
+}
+
+// answer is what a node and those below it say to a query.
+type answer struct {
+	Rows []row `json:"rows,omitempty"`
+	Gaps []gap `json:"gaps,omitempty"`
+	// Next is the time before which there may be more changes, or zero.
+	Next model.Time `json:"next,omitempty"`
+}
+
+// cut sorts a list, newest first, and keeps the rows for which it is complete, up to a limit.
+func (a *answer) cut(limit int) {
+	slices.SortStableFunc(a.Rows, func(x, y row) int { return cmp.Compare(y.Time, x.Time) })
+	if len(a.Rows) > limit {
+		a.Next = max(a.Next, a.Rows[limit-1].Time)
+		a.Rows = a.Rows[:limit]
+	}
+	a.Rows = slices.DeleteFunc(a.Rows, func(r row) bool { return r.Time < a.Next })
+}
+
+// relocate translates an answer to another node's tree, and drops the rows that have no path there.
+func (a *answer) relocate(move func(model.Path) (model.Path, bool), root model.Path) {
+	orElse := func(path, other model.Path) model.Path {
+		if moved, known := move(path); known {
+			return moved
+		}
+		return other
+	}
+
+	var kept []row
+	for _, r := range a.Rows {
+		path, known := move(r.Path)
+		if !known {
+			continue
+		}
+		r.Path, r.Then, r.Root = path, orElse(r.Then, path), orElse(r.Root, root)
+		r.Items = slices.Clone(r.Items)
+		for i := range r.Items {
+			it := &r.Items[i]
+			it.Old.Value, it.New.Value = router.Relocate(it.Old.Value, move), router.Relocate(it.New.Value, move)
+		}
+		kept = append(kept, r)
+	}
+	a.Rows = kept
+
+	for i := range a.Gaps {
+		a.Gaps[i].Path = orElse(a.Gaps[i].Path, root)
+	}
+}

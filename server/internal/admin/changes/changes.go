@@ -1,0 +1,112 @@
+// Package changes keeps what each change of settings has replaced, lists it at any tier, and takes
+// changes back. An undo is an ordinary batch of edits, so this package decides no right to change
+// anything. DESIGN.md gives the reasons for the design.
+package changes
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/model"
+	"banyan/pki"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/links"
+	"banyan/tree"
+)
+
+// The settings of /system that limit the log.
+const (
+	settingKeep      = "changes_keep"
+	settingKeepBytes = "changes_keep_bytes"
+)
+
+// SystemSettings are the settings that the module adds to /system. Its form has their ranges.
+var SystemSettings = []model.Setting{
+	{
+		Name: settingKeep, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(90 * 24 * time.Hour),
+		Description: "How long the node keeps what a change of settings has replaced.",
+	},
+	{
+		Name: settingKeepBytes, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(16 << 20),
+		Description: "How much the stored changes may take. Beyond it, the oldest are deleted. A change of one setting takes about 300 bytes.",
+	},
+}
+
+// Devices is what the module needs to know of devices.
+type Devices interface {
+	IsDevice(kind string) bool
+	// Part reports whether a device has discovered a context.
+	Part(*tree.Context) (controller.Kind, bool)
+	// SecretsGoBy names the settings that decide where a device sends its secrets.
+	SecretsGoBy(kind string) []string
+}
+
+// Checks keeps what the checks have learned of a device's parts.
+type Checks interface {
+	LearnedOf(device model.ContextID) []byte
+	Relearn(ctx context.Context, device *tree.Context, learned []byte) error
+}
+
+// Config holds the module's dependencies.
+type Config struct {
+	controller.Env
+	Router  *router.Router
+	Links   *links.Links
+	Sealer  *pki.Sealer
+	Devices Devices
+	Checks  Checks
+	// Enforced returns the paths that this node's fleet assignments enforce, each with its assignment.
+	Enforced func() map[model.Path]model.Path
+	Alert    func(context.Context, *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error)
+	Incident func(context.Context, *apiv1.GetIncidentRequest) (*apiv1.GetIncidentResponse, error)
+}
+
+// Service is the module.
+type Service struct {
+	cfg     Config
+	log     shelf // the changes
+	secrets shelf // the secrets that they have replaced
+	locks   locks
+	exports *exportHistory
+	wake    chan struct{}
+
+	number atomic.Uint64 // of the newest entry; zero until the module has started
+	size   atomic.Int64  // of the log, in bytes
+
+	rewriting sync.Mutex // held while stored records are deleted or rewritten
+
+	mu      sync.Mutex // guards the fields below
+	extent  extent
+	unsaved bool // extent differs from its record
+}
+
+var _ router.Changes = (*Service)(nil)
+
+// New makes the module.
+func New(cfg Config) *Service {
+	cfg.Log = cfg.Log.Named("changes")
+	s := &Service{cfg: cfg, log: shelf{cfg.Store, logSpace}, secrets: shelf{cfg.Store, secretSpace}, wake: make(chan struct{}, 1)}
+	s.exports = &exportHistory{env: cfg.Env, wake: s.wake}
+	return s
+}
+
+// Module registers the log with a node.
+func (s *Service) Module() controller.Module {
+	return controller.Module{
+		Name: "changes", Start: s.start, Tasks: []controller.Task{{Name: "changes", Run: s.maintain}},
+		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
+			s.exports.observe(changed, removed)
+			for i := range changed {
+				if changed[i].Schema.Kind == controller.KindNode {
+					controller.Signal(s.wake) // a limit may be lower
+				}
+			}
+		},
+	}
+}
+
+func (s *Service) now() model.Time { return model.TimeOf(s.cfg.Now()) }

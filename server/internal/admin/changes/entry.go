@@ -1,0 +1,181 @@
+package changes
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"banyan/access"
+	"banyan/internal/batchid"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/tree"
+)
+
+// The types of this file are stored and sent as JSON, so their fields are only added to.
+
+// What was done to a context.
+const (
+	opCreate  = "create"
+	opSet     = "set"
+	opRemove  = "remove"
+	opMove    = "move"
+	opCommand = "command" // never stored: it comes from the audit log
+)
+
+// The sorts of what a context has besides its settings, which have the empty sort.
+const (
+	sortLabel    = "label"
+	sortPosition = "position"
+	sortTag      = "tag"
+	sortPath     = "path"
+	sortVariable = "variable"
+	sortFunction = "function"
+)
+
+// field names one thing that a context has.
+type field struct {
+	Sort string `json:"sort,omitempty"`
+	Name string `json:"name,omitempty"`
+}
+
+// item is the change of one field. No value means that it is not set. Of a secret, Old and New are
+// true if it is set.
+type item struct {
+	field
+	Old    model.Typed `json:"old,omitzero"`
+	New    model.Typed `json:"new,omitzero"`
+	Secret bool        `json:"secret,omitempty"`
+
+	// These are not stored.
+	Default   model.Typed `json:"default,omitzero"`
+	Truncated bool        `json:"truncated,omitempty"`
+}
+
+func itemOf(f field, before, after model.Value) item {
+	return item{field: f, Old: model.Typed{Value: before}, New: model.Typed{Value: after}}
+}
+
+// entity returns what a reader must be able to see for an item of a context.
+func (i *item) entity(context access.Entity) access.Entity {
+	sorts := map[string]model.EntrySort{"": model.EntrySetting, sortVariable: model.EntryVariable, sortFunction: model.EntryFunction}
+	if sort, isEntry := sorts[i.Sort]; isEntry {
+		context.Sort, context.Name, context.Secret = sort, i.Name, i.Secret
+	}
+	return context
+}
+
+// entry is what one commit has done to one context. An erased entry is zero.
+type entry struct {
+	Op      string     `json:"op,omitempty"`
+	Path    model.Path `json:"path,omitzero"` // after the change
+	Kind    string     `json:"kind,omitempty"`
+	Context string     `json:"context,omitempty"` // see keyOf
+	Tenant  string     `json:"tenant,omitempty"`  // likewise, if the context lies in one
+	Items   []item     `json:"items,omitempty"`
+	// About has the unchanged settings that say which other contexts this one is about.
+	About []item `json:"about,omitempty"`
+	// TooLarge means that the values did not fit, so that Items has only the names.
+	TooLarge bool `json:"too_large,omitempty"`
+
+	Undoes   []string `json:"undoes,omitempty"`   // the IDs of the entries that it takes back
+	Restores string   `json:"restores,omitempty"` // the removed context that this new one continues
+
+	Learned     []byte `json:"learned,omitempty"`      // by the checks of a removed device
+	TaggedParts int    `json:"tagged_parts,omitempty"` // of a removed device
+}
+
+// record holds the entries of one commit, in the order of its changes.
+type record struct {
+	Batch   string         `json:"batch"`
+	Who     string         `json:"who"`
+	Source  batchid.Source `json:"source,omitempty"`
+	Moved   bool           `json:"moved,omitempty"` // it is a move, or follows one
+	Entries []entry        `json:"entries"`
+}
+
+// keyOf shortens the ID of an own context by this node's ID.
+func keyOf(id model.ContextID) string {
+	_, key, _ := strings.Cut(id.String(), "/")
+	return key
+}
+
+// batchOf returns the ID of a request's changes. Every node derives the same one for the requests
+// that one user has sent as a batch, and nobody else can add to it.
+func batchOf(person access.Person, request [16]byte, at model.Time) string {
+	text := fmt.Appendf(nil, "%x %d", request, at)
+	if batch, source := batchid.Of(request); source != batchid.Single {
+		text = fmt.Appendf(nil, "%x %s", batch, person)
+	}
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:6])
+}
+
+// idOf returns the ID of the entry with a number. It is that of its batch if that can have no other.
+func (r *record) idOf(node model.NodeID, number uint64) string {
+	hasOneRequest := r.Source == batchid.Single || r.Source == batchid.Undo
+	if hasOneRequest && len(r.Entries) == 1 {
+		return r.Batch
+	}
+	return r.Batch + "." + hex.EncodeToString(node[:3]) + strconv.FormatUint(number, 36)
+}
+
+var idForm = regexp.MustCompile(`^[0-9a-f]{12}(\.[0-9a-z]{7,19})?$`)
+
+func checkID(id string) error {
+	if idForm.MatchString(id) {
+		return nil
+	}
+	return &model.Error{Kind: model.KindInvalid, Detail: fmt.Sprintf("%.40q is not the ID of a change", id), Remedy: "`banyan changes` lists them"}
+}
+
+func batchIn(id string) string {
+	batch, _, _ := strings.Cut(id, ".")
+	return batch
+}
+
+// textOrNone returns no value for an empty text.
+func textOrNone(text string) model.Value {
+	if text == "" {
+		return model.Value{}
+	}
+	return model.String(text)
+}
+
+// valueOf returns a field of a context as it is stored, which is no value where a default applies.
+func valueOf(c *tree.Context, f field) model.Value {
+	switch f.Sort {
+	case sortLabel:
+		return textOrNone(c.Label)
+	case sortPosition:
+		return textOrNone(proto.LocationOf(c.Extra).String())
+	case sortTag:
+		return textOrNone(proto.TagsOf(c.Extra)[f.Name])
+	}
+	if at := c.Schema.SettingIndex(f.Name); at >= 0 && at < len(c.Settings) {
+		return c.Settings[at]
+	}
+	return model.Value{}
+}
+
+// defaultOf returns what applies to a field that is not set.
+func defaultOf(schema *model.Schema, f field) model.Value {
+	if schema == nil || f.Sort != "" {
+		return model.Value{}
+	}
+	if at := schema.SettingIndex(f.Name); at >= 0 {
+		return schema.Settings[at].Default
+	}
+	return model.Value{}
+}
+
+// effective returns a field's value with its default applied.
+func effective(schema *model.Schema, f field, v model.Value) model.Value {
+	if v.IsNone() {
+		return defaultOf(schema, f)
+	}
+	return v
+}

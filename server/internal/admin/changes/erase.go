@@ -1,0 +1,174 @@
+package changes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/store"
+)
+
+const operationErase = "erase"
+
+// chosen are entries, by their commit and their index.
+type chosen map[slot][]int
+
+// choose returns the entries that a query selects and that pass a test, and their rows.
+func (s *Service) choose(ctx context.Context, q *query, passes func(*change) bool) (chosen, []row, error) {
+	wanted, err := s.wantedBy(ctx, q)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	all := chosen{}
+	var rows []row
+	err = s.scan(ctx, wanted, func(c *change) {
+		isSelected := s.selects(q, c) || c.line.superseded && q.ID == "" && containsAny(q.Paths, c.line.path)
+		if isSelected && passes(c) {
+			all[c.at] = append(all[c.at], c.index)
+			rows = append(rows, row{ID: c.id, Time: c.time, Node: s.cfg.Name, Op: c.Op, Path: c.line.path, Then: c.Path, Kind: c.Kind})
+		}
+	})
+	return all, rows, err
+}
+
+// erase deletes changes of this node, for its administrator.
+func (s *Service) erase(ctx context.Context, who access.Principal, q *query) (*answer, error) {
+	if s.cfg.Links.Mounted(q.Paths[0]) {
+		return nil, &model.Error{Kind: model.KindDenied, Detail: "only an administrator of the node that owns them can erase changes", Remedy: "sign in there"}
+	}
+	system := access.Entity{Path: controller.SystemPath, Kind: controller.KindNode}
+	if err := s.cfg.Router.Decide(who, system, model.RightAdminister, true).Err(operationErase, model.Address{Path: system.Path}); err != nil {
+		return nil, err
+	}
+
+	s.rewriting.Lock()
+	defer s.rewriting.Unlock()
+	v := s.sightOf(who)
+	entries, rows, err := s.choose(ctx, q, func(c *change) bool {
+		return v.has(access.Entity{Path: c.line.path, Kind: c.Kind}, model.RightAdminister)
+	})
+	if err != nil || len(rows) == 0 {
+		return &answer{}, err
+	}
+
+	if err := s.withoutSecrets(ctx, entries, s.auditRow(ctx, who, q, fmt.Sprintf("%d changes", len(rows)))); err != nil {
+		return nil, err
+	}
+	return &answer{Rows: rows}, s.rewrite(ctx, s.log, entries, func(document []byte, indexes []int) ([]byte, error) {
+		var r record
+		if err := decode(document, &r); err != nil {
+			return nil, err
+		}
+		for _, i := range indexes {
+			r.Entries[i] = entry{} // the others keep their index, and with it their ID
+		}
+		if !slices.ContainsFunc(r.Entries, func(e entry) bool { return e.Op != "" }) {
+			return nil, nil
+		}
+		return encode(r), nil
+	})
+}
+
+// dropSecrets deletes the replaced secrets that the caller could put back.
+func (s *Service) dropSecrets(ctx context.Context, v *sight, q *query) (*answer, error) {
+	s.rewriting.Lock()
+	defer s.rewriting.Unlock()
+	secrets, err := s.readSecrets(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	entries, rows, err := s.choose(ctx, q, func(c *change) bool {
+		kept := secrets.of(c)
+		if kept == nil {
+			return false
+		}
+		for name := range kept.Sealed {
+			if !v.has(access.Entity{Path: c.line.path, Kind: c.Kind, Sort: model.EntrySetting, Name: name, Secret: true}, model.RightConfigure) {
+				return false
+			}
+		}
+		_, visible := v.rowOf(c)
+		return visible
+	})
+	if err != nil || len(rows) == 0 {
+		return &answer{}, err
+	}
+	return &answer{Rows: rows}, s.withoutSecrets(ctx, entries, s.auditRow(ctx, v.who, q, fmt.Sprintf("the replaced secrets of %d changes", len(rows))))
+}
+
+func (s *Service) auditRow(ctx context.Context, who access.Principal, q *query, what string) store.Audit {
+	return store.Audit{
+		Who: audit.Text(auth.Actor(ctx, who)), From: audit.Text(router.WhereFrom(ctx, who)), Operation: operationErase,
+		Path: q.Paths[0].String(), Name: q.ID, What: what, Outcome: audit.OutcomeDone,
+	}
+}
+
+// withoutSecrets audits an erasure, and deletes the secrets of its entries.
+func (s *Service) withoutSecrets(ctx context.Context, entries chosen, audited store.Audit) error {
+	if err := s.commit(ctx, audited); err != nil {
+		return err
+	}
+	return s.rewrite(ctx, s.secrets, entries, func(document []byte, indexes []int) ([]byte, error) {
+		var kept map[int]*replaced
+		if err := decode(document, &kept); err != nil {
+			return nil, err
+		}
+		for _, i := range indexes {
+			delete(kept, i)
+		}
+		if len(kept) == 0 {
+			return nil, nil
+		}
+		return encode(kept), nil
+	})
+}
+
+// rewrite replaces the documents that have chosen entries with shorter ones, or with none.
+func (s *Service) rewrite(ctx context.Context, on shelf, entries chosen, shorter func(document []byte, indexes []int) ([]byte, error)) error {
+	type commit struct {
+		changes      []store.Change
+		bytes, freed int64
+	}
+	commits := []*commit{{}}
+	err := on.newestFirst(ctx, func(at slot, document []byte) error {
+		if entries[at] == nil {
+			return nil
+		}
+		rest, err := shorter(document, entries[at])
+		if err != nil {
+			return err
+		}
+
+		last := commits[len(commits)-1]
+		if len(last.changes) >= deletesPerCommit || last.bytes+int64(len(rest)) > partBytes {
+			last = &commit{}
+			commits = append(commits, last)
+		}
+		deletions, records := on.delete(at, len(document)), on.put(at, rest)
+		last.changes = slices.Concat(last.changes, deletions, records)
+		last.bytes += int64(len(rest))
+		last.freed += sizeOf(len(deletions), len(document)) - sizeOf(len(records), len(rest))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, c := range commits {
+		if err := s.commit(ctx, c.changes...); err != nil {
+			return err
+		}
+		if on == s.log {
+			s.size.Add(-c.freed)
+		}
+	}
+	return nil
+}

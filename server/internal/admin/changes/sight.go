@@ -1,0 +1,212 @@
+package changes
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/internal/clip"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/isolation"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Longer values are shown in part: in a list, and for one change that is asked for by its ID.
+const maxListedValue, maxSingleValue = 8 << 10, 256 << 10
+
+// sight is what one caller may know of changes at this node. It belongs to one goroutine.
+type sight struct {
+	*Service
+	who      access.Principal
+	decider  *access.Decider
+	sharing  *sharing   // nil for a user of this node
+	withheld model.Time // the newest change that an export has not shared because of its age
+}
+
+func (s *Service) sightOf(who access.Principal) *sight {
+	v := &sight{Service: s, who: who, decider: s.cfg.Router.Decider()}
+	if who.Link != "" {
+		v.sharing = s.exports.sharingOf(who.Link)
+	}
+	return v
+}
+
+func (v *sight) has(e access.Entity, need model.Right) bool {
+	return v.decider.Decide(access.Question{Principal: v.who, Entity: e, Need: need}).Allowed
+}
+
+// sees reports whether the caller may see what happened to an entity in a row.
+func (v *sight) sees(e access.Entity, r *row) bool {
+	if !v.has(e, model.RightView) {
+		return false
+	}
+	if v.sharing != nil && !v.sharing.shares(e, r.Time, r.Then) {
+		v.withheld = max(v.withheld, r.Time)
+		return false
+	}
+	return true
+}
+
+// gaps says that the exports have withheld earlier changes of what the caller sees.
+func (v *sight) gaps() []gap {
+	if v.withheld == 0 {
+		return nil
+	}
+	return []gap{{Node: v.cfg.Name, Cause: causeBeforeShare}}
+}
+
+// filter removes from a row what the caller may not see, and reports whether anything is left. subject
+// is nil for what is in the tree.
+func (v *sight) filter(r *row, subject *access.Subject) bool {
+	context := access.Entity{Path: r.Path, Kind: r.Kind, Subject: subject}
+	if !v.sees(context, r) {
+		return false
+	}
+
+	all := r.Items
+	r.Items = nil
+	for _, it := range all {
+		if v.sees(it.entity(context), r) {
+			it.Old.Value, it.New.Value = v.cfg.Router.Shown(v.who, it.Old.Value), v.cfg.Router.Shown(v.who, it.New.Value)
+			r.Items = append(r.Items, it)
+		}
+	}
+	needsItems := r.Op == opSet || r.Op == opCommand
+	return !needsItems || len(r.Items) > 0 || len(all) == 0
+}
+
+// passOn applies this node's rules to what the nodes below have said.
+func (v *sight) passOn(a *answer, q *query) {
+	var kept []row
+	for _, r := range a.Rows {
+		isAskedFor := q.Related || containsAny(q.Paths, r.Path)
+		if isAskedFor && v.filter(&r, nil) {
+			kept = append(kept, r)
+		}
+	}
+	a.Rows = kept
+	a.Gaps = slices.DeleteFunc(a.Gaps, func(g gap) bool { return !v.seesAny(g.Path) })
+}
+
+// containsAny reports whether a path is at or below one of some roots.
+func containsAny(roots []model.Path, path model.Path) bool {
+	return slices.ContainsFunc(roots, func(root model.Path) bool { return root.Contains(path) })
+}
+
+// seesAny reports whether the caller knows of the node at a path.
+func (v *sight) seesAny(path model.Path) (found bool) {
+	mayMatch := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
+	v.cfg.Tree.Walk(path, mayMatch, func(c *tree.Context) bool {
+		found = v.has(access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView)
+		return !found
+	})
+	return found || v.has(access.Entity{Path: path}, model.RightView)
+}
+
+// rowOf returns a change of this node as the caller may see it, with whole values.
+func (v *sight) rowOf(c *change) (row, bool) {
+	r := row{
+		ID: c.id, Time: c.time, Who: c.record.Who, Source: c.record.Source, Node: v.cfg.Name,
+		Op: c.Op, Path: c.line.path, Then: c.Path, Kind: c.Kind, Items: c.Items,
+		Undoes: c.Undoes, UndoneBy: c.undoneBy, Obstacle: v.obstacleOf(c),
+	}
+	if !v.isOfPresentTenant(c) || c.line.superseded && !v.has(access.EverythingBelow(r.Path.Parent()), model.RightView) {
+		return r, false
+	}
+
+	// The old and the new settings may be about other contexts than the present ones.
+	subject, former := v.subjectsOf(c)
+	if former != nil && !v.sees(access.Entity{Path: r.Path, Kind: r.Kind, Subject: former}, &r) {
+		return r, false
+	}
+	if subject != nil && c.line.exists() && !v.has(access.Entity{Path: r.Path, Kind: r.Kind}, model.RightView) {
+		return r, false
+	}
+	if !v.filter(&r, subject) {
+		return r, false
+	}
+
+	for i := range r.Items {
+		if it := &r.Items[i]; !it.Secret && !c.TooLarge {
+			it.Default.Value = defaultOf(v.schemaOf(c), it.field)
+		}
+	}
+	return r, true
+}
+
+// isOfPresentTenant is false for a change in a tenant that has been deleted, whose name another may have.
+func (s *Service) isOfPresentTenant(c *change) bool {
+	if c.Tenant == "" || c.Kind == isolation.Kind && !c.line.superseded {
+		return true
+	}
+	_, there := s.own(s.idOf(c.Tenant))
+	return there
+}
+
+// schemaOf returns the schema that a change's context has or would get, or nil.
+func (s *Service) schemaOf(c *change) *model.Schema {
+	if c.line.exists() {
+		return c.line.context.Schema
+	}
+	return s.cfg.Kinds[c.Kind].Schema
+}
+
+// subjectsOf returns what a context is about by a change, and what it was about before a set. They are
+// nil for other kinds.
+func (s *Service) subjectsOf(c *change) (subject, former *access.Subject) {
+	schema := s.schemaOf(c)
+	if schema == nil || !access.HasSubject(c.Kind) {
+		return nil, nil
+	}
+
+	var before, after []store.Setting
+	for _, it := range c.About {
+		before = append(before, store.Setting{Name: it.Name, Value: it.Old.Value})
+	}
+	after = slices.Clone(before)
+	for _, it := range c.Items {
+		if it.Sort == "" {
+			before = append(before, store.Setting{Name: it.Name, Value: it.Old.Value})
+			after = append(after, store.Setting{Name: it.Name, Value: it.New.Value})
+		}
+	}
+	read := func(settings []store.Setting) *access.Subject {
+		return s.cfg.Subjects.Read(with(&tree.Context{Path: c.line.path, Schema: schema}, settings))
+	}
+
+	switch c.Op {
+	case opCreate:
+		return read(after), nil
+	case opRemove:
+		return read(before), nil
+	}
+	return read(after), read(before)
+}
+
+// shorten cuts a row's long values, and hides any that looks like a token, whichever setting it is in.
+func shorten(r row, limit int) row {
+	r.Items = slices.Clone(r.Items)
+	for i := range r.Items {
+		it := &r.Items[i]
+		for _, value := range []*model.Value{&it.Old.Value, &it.New.Value} {
+			isText := value.Type() == model.TypeString
+			switch {
+			case isText && looksLikeToken(value.Text()):
+				*value, it.Truncated = model.String("(it contains a token)"), true
+			case value.Size() <= limit:
+			case isText:
+				*value, it.Truncated = model.String(clip.Marked(value.Text(), limit, "…")), true
+			default:
+				*value, it.Truncated = model.Value{}, true
+			}
+		}
+	}
+	return r
+}
+
+func looksLikeToken(text string) bool {
+	text = strings.ToLower(text)
+	return slices.ContainsFunc(auth.SecretPrefixes, func(prefix string) bool { return strings.Contains(text, prefix) })
+}

@@ -1,0 +1,200 @@
+package changes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/internal/batchid"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+)
+
+// An undo is sent as an ordinary batch, so that every node on the way checks and audits it as one. Its
+// field Document names the change. The owner then plans it again, and takes the values from its own
+// plan, because secrets and long values never leave it.
+const undoPrefix, withSecretsSuffix = "undo ", " with secrets"
+
+func documentOf(q *query) []byte {
+	if q.WithSecrets {
+		return []byte(undoPrefix + q.ID + withSecretsSuffix)
+	}
+	return []byte(undoPrefix + q.ID)
+}
+
+// Prepare replaces the edits of an undo with this node's own. It leaves any other batch as it is.
+func (s *Service) Prepare(ctx context.Context, who access.Principal, request *router.Request) error {
+	id, isUndo := strings.CutPrefix(string(request.Document), undoPrefix)
+	id, withSecrets := strings.CutSuffix(id, withSecretsSuffix)
+	if !isUndo || checkID(id) != nil {
+		return nil
+	}
+
+	q := &query{Do: doPlan, ID: id, WithSecrets: withSecrets, Paths: []model.Path{model.Root}}
+	asked := map[model.Path]bool{}
+	for i := range request.Edits {
+		asked[request.Edits[i].Path] = true
+	}
+	steps, err := s.plan(ctx, s.sightOf(who), q)
+	if err != nil {
+		return err
+	}
+
+	var edits []router.Edit
+	for _, st := range steps {
+		if st.Outcome == outcomeReady && asked[st.Path] {
+			edits = append(edits, st.edit())
+		}
+	}
+	if !slices.EqualFunc(edits, request.Edits, haveSameTargets) {
+		return &model.Error{Kind: model.KindConflict, Detail: "something was changed while the undo was prepared", Remedy: "try it again"}
+	}
+	request.Edits = edits
+	return nil
+}
+
+// haveSameTargets compares what the nodes on the way have authorized.
+func haveSameTargets(a, b router.Edit) bool {
+	sameName := func(x, y model.Argument) bool { return x.Name == y.Name }
+	return a.Op == b.Op && a.Path == b.Path && a.Kind == b.Kind && slices.EqualFunc(a.Settings, b.Settings, sameName)
+}
+
+// refuseEnforced refuses the steps that an assignment of this node would revert.
+func (s *Service) refuseEnforced(v *sight, steps []row) {
+	if !slices.ContainsFunc(steps, func(r row) bool { return r.Outcome == outcomeReady }) {
+		return
+	}
+	enforced := s.cfg.Enforced()
+	for i := range steps {
+		r := &steps[i]
+		assignment, is := enforced[r.Path]
+		if !is || r.Outcome != outcomeReady {
+			continue
+		}
+		name := "a fleet assignment"
+		if v.has(access.Entity{Path: assignment, Kind: kindAssignment}, model.RightView) {
+			name = "the fleet assignment " + assignment.Base()
+		}
+		r.Outcome, r.Detail = outcomeRefused, fmt.Sprintf("%s of %s enforces it: change that assignment, or undo its last change", name, s.cfg.Name)
+	}
+}
+
+// undo plans an undo at all its owners, and unless dryRun has them make it. It returns the steps, and the
+// ID of the new change.
+func (s *Service) undo(ctx context.Context, who access.Principal, q *query, dryRun bool) (a *answer, id string, err error) {
+	if a, err = s.gather(ctx, who, q); err != nil {
+		return nil, "", err
+	}
+	a.Rows = withoutRepeats(a.Rows)
+	if err := refusalOf(a, q.ID); err != nil {
+		return nil, "", err
+	}
+	mayHaveOtherParts := a.Rows[0].Source == batchid.Bulk && q.ID == batchIn(q.ID)
+	if !mayHaveOtherParts {
+		a.Gaps = nil
+	}
+
+	owners := byOwner(a.Rows)
+	for _, steps := range owners { // if one owner would refuse, none is changed
+		if err := s.send(ctx, who, q, steps, router.Request{DryRun: true}); err != nil {
+			return nil, "", err
+		}
+	}
+	if dryRun || len(owners) == 0 {
+		return a, "", nil
+	}
+
+	batch := batchid.New(batchid.Undo)
+	if len(owners) > 1 {
+		batch = batchid.New(batchid.Bulk)
+	}
+	for i, steps := range owners {
+		if err := s.send(ctx, who, q, steps, router.Request{ID: batch.Next()}); err != nil {
+			if refusal, is := errors.AsType[*model.Error](err); is && i > 0 {
+				refusal.Remedy = fmt.Sprintf("it is undone at %d of %d nodes; repeat the undo for the others", i, len(owners))
+			}
+			return nil, "", err
+		}
+		for _, r := range steps {
+			r.Outcome = outcomeUndone
+		}
+	}
+	return a, batchOf(s.personOf(who), batch.Next(), 0), nil
+}
+
+// withoutRepeats keeps the first of the rows that a node has sent through several mounts.
+func withoutRepeats(rows []row) []row {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(rows, func(r row) bool {
+		isRepeat := r.ID != "" && seen[r.ID]
+		seen[r.ID] = true
+		return isRepeat
+	})
+}
+
+// refusalOf returns the error for a plan that has no step, or that must not be carried out.
+func refusalOf(plan *answer, id string) error {
+	if len(plan.Rows) == 0 {
+		return notFound(id, plan.Gaps)
+	}
+	refused := slices.DeleteFunc(slices.Clone(plan.Rows), func(r row) bool { return r.Outcome != outcomeRefused })
+	if len(refused) == 0 {
+		return nil
+	}
+
+	e := &model.Error{Kind: model.KindConflict, Op: "undo", Path: refused[0].Path, Detail: refused[0].Detail}
+	if len(refused) > 1 {
+		e.Detail += fmt.Sprintf("; %d more of its changes are refused too", len(refused)-1)
+	}
+	if len(plan.Rows) > len(refused) {
+		e.Remedy = "nothing was undone; its other changes can be undone by their own IDs, or for a path"
+	}
+	return e
+}
+
+func notFound(id string, gaps []gap) error {
+	e := &model.Error{Kind: model.KindNotFound, Detail: "there is no change " + id, Remedy: "it may have expired; `banyan changes` lists the others"}
+	if at := slices.IndexFunc(gaps, func(g gap) bool { return g.Cause == causeUnreachable }); at >= 0 {
+		e.Kind, e.Detail, e.Remedy = model.KindUnavailable, "no node that has answered has the change "+id, gaps[at].text()
+	}
+	return e
+}
+
+// byOwner groups the steps that are ready by their node, and keeps their order.
+func byOwner(rows []row) (owners [][]*row) {
+	index := map[model.Path]int{}
+	for i := range rows {
+		r := &rows[i]
+		if r.Outcome != outcomeReady {
+			continue
+		}
+		if _, known := index[r.Root]; !known {
+			index[r.Root], owners = len(owners), append(owners, nil)
+		}
+		owners[index[r.Root]] = append(owners[index[r.Root]], r)
+	}
+	return owners
+}
+
+// send has one owner check or make its steps.
+func (s *Service) send(ctx context.Context, who access.Principal, q *query, steps []*row, request router.Request) error {
+	request.Op, request.Document, request.Direct = controller.OpApply, documentOf(q), true
+	for _, r := range steps {
+		request.Edits = append(request.Edits, editOf(r, func(it *item) model.Value {
+			if it.Secret {
+				return model.Value{} // its name is enough to check the right to set it
+			}
+			return it.New.Value
+		}))
+	}
+
+	_, err := s.cfg.Router.Execute(ctx, who, request)
+	if refusal, is := errors.AsType[*model.Error](err); is {
+		refusal.Edit, refusal.Also = 0, nil // the caller sent no batch
+	}
+	return err
+}

@@ -1,0 +1,43 @@
+package router
+
+import (
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/store"
+)
+
+// FunctionChanges is how a node asks a provider about changes. No context declares it, so a node of an
+// older release refuses it, and does not pass it on unchecked.
+const FunctionChanges = "ask_about_changes"
+
+// Changes keeps what requests replace, and takes them back.
+type Changes interface {
+	// Record adds what a commit replaces to that commit. finish must be called after it.
+	Record(ctx context.Context, who access.Principal, q *Request, commit *store.Commit) (finish func(committed bool), err error)
+	// Prepare completes the edits of a batch that this node owns, if that is an undo.
+	Prepare(ctx context.Context, who access.Principal, q *Request) error
+	// Serve answers a consumer's call of FunctionChanges at the root of its export.
+	Serve(ctx context.Context, who access.Principal, root model.Path, arguments []model.Argument) ([]model.Argument, error)
+}
+
+// asksAboutChanges reports whether a call is for Changes.Serve. A declared function takes precedence.
+func (r *Router) asksAboutChanges(who access.Principal, q *Request) bool {
+	if q.Name != FunctionChanges || who.Link == "" || q.Until != 0 || !q.Direct {
+		return false
+	}
+	c, there := r.tree.Lookup(q.Path)
+	return !there || c.Schema.FunctionIndex(q.Name) < 0
+}
+
+// commitRecorded makes a request's commit together with the record of what it replaces.
+func (r *Router) commitRecorded(ctx context.Context, who access.Principal, q *Request, commit store.Commit) (store.Result, error) {
+	finish, err := r.Changes.Record(ctx, who, q, &commit)
+	if err != nil {
+		return store.Result{}, err
+	}
+	result, err := r.Commits.Do(ctx, commit)
+	finish(err == nil && !result.Replayed)
+	return result, err
+}
