@@ -2,6 +2,7 @@
   import { Resource } from '../../api/resource.svelte';
   import { ask, records } from '../../api/tree';
   import { timeKey } from '../../format/order';
+  import { fromLocalInput } from '../../format/time';
   import { toneOf } from '../../format/tones';
   import { toast, toastFailure } from '../../state/overlays.svelte';
   import Empty from '../../ui/Empty.svelte';
@@ -16,13 +17,24 @@
 
   let who = $state('');
   let outcome = $state('');
+  let filters = $state({ path: '', operation: '', since: '', until: '' });
   const sort = new Sort();
   let pages = $state(['']);
 
+  function filter(name: keyof typeof filters, text: string) {
+    filters[name] = text.trim();
+    pages = [''];
+  }
+
+  function instant(input: string): string {
+    const time = fromLocalInput(input);
+    return Number.isNaN(time) ? '' : new Date(time).toISOString();
+  }
+
   const log = new Resource(async (signal) => {
-    const texts = Object.entries({ path, who, outcome, before: pages.at(-1), limit: '200' }).filter(
-      ([, value]) => value,
-    );
+    const period = { since: instant(filters.since), until: instant(filters.until) };
+    const chosen = { who, outcome, path: path ?? filters.path, operation: filters.operation, ...period };
+    const texts = Object.entries({ ...chosen, before: pages.at(-1), limit: '200' }).filter(([, value]) => value);
     const { rows, more } = await ask('/system:audit', Object.fromEntries(texts) as Record<string, string>, signal);
     return { rows: records(rows).sort((a, b) => Number(b.seq) - Number(a.seq)), more };
   });
@@ -51,6 +63,26 @@
           {one}
         </option>{/each}
     </select>
+    <input
+      class="input fit"
+      type="search"
+      aria-label="Path"
+      placeholder="Path, like /devices"
+      onchange={(e) => filter('path', e.currentTarget.value)}
+    />
+    <input
+      class="input fit"
+      type="search"
+      aria-label="Operation"
+      placeholder="Operation, like set"
+      onchange={(e) => filter('operation', e.currentTarget.value)}
+    />
+    <label class="row">
+      From <input class="input fit" type="datetime-local" onchange={(e) => filter('since', e.currentTarget.value)} />
+    </label>
+    <label class="row">
+      Until <input class="input fit" type="datetime-local" onchange={(e) => filter('until', e.currentTarget.value)} />
+    </label>
     <span class="grow"></span>
     <button class="button" onclick={() => verify().catch(toastFailure)}>Verify integrity</button>
   </div>
