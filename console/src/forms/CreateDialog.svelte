@@ -22,6 +22,7 @@
   import { existing, freeName, mayRoute, routeTo } from './routing';
   import SitePicker from './SitePicker.svelte';
   import { trialOf } from './trial';
+  import TryOnPast from './TryOnPast.svelte';
 
   interface Props {
     noun: string;
@@ -195,6 +196,7 @@
     </p>
   {/if}
   {#snippet footer()}
+    {#if kindName === 'fleet-assignment' && join(site, 'fleet') === '/fleet'}<TryOnPast {drafts} />{/if}
     {#if trial}
       <button type="button" class="button" disabled={action.busy} onclick={() => action.run(test)}>
         {testing ? 'Testing…' : 'Test'}

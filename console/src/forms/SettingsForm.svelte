@@ -17,6 +17,7 @@
   import { same, toDraft, toInput, type Draft } from './draft';
   import Field from './Field.svelte';
   import Folded from './Folded.svelte';
+  import TryOnPast from './TryOnPast.svelte';
 
   type Setting = Context['settings'][number];
 
@@ -122,8 +123,9 @@
       {:else}
         <Failure problem={action.problem} />
       {/if}
-      <div class="row">
+      <div class="row wrapping">
         <span class="grow soft">{plural(edited.length, 'unsaved change')}</span>
+        {#if context.kind === 'fleet-assignment'}<TryOnPast path={context.path} {drafts} />{/if}
         <button type="button" class="button" onclick={discard}>{conflicts.length ? 'Keep theirs' : 'Discard'}</button>
         <button class="button primary" disabled={action.busy}>
           {conflicts.length ? 'Overwrite' : context.stale ? 'Queue change' : 'Save'}

@@ -5,6 +5,7 @@
   import { call } from '../../api/tree';
   import { stateKey } from '../../format/order';
   import type { Tone } from '../../format/tones';
+  import TryOnPast from '../../forms/TryOnPast.svelte';
   import { labelOf } from '../../state/labels.svelte';
   import { openDialog, toast, toastFailure } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
@@ -64,6 +65,7 @@
     {#if leftovers}
       <button class="button" onclick={() => openDialog(PruneDialog, { path })}>{leftovers} no longer assigned…</button>
     {/if}
+    <TryOnPast {path} />
     <a class="button" href={route.panel({ context: path })}>Open</a>
   </header>
   <Loaded from={sites}>
