@@ -31,7 +31,7 @@ func makePastFleet(t *testing.T) *pastFleet {
 	createFromText(t, f.berlin.Node, "/alerts/hot", "alert", "watch=/devices/*:setpoint", "when=value > 90")
 	createFromText(t, f.hq.Node, "/fleet/base", "fleet-assignment", "sites=/regions/*, /regions/*/sites/*", "enabled=false", "secrets=web: "+secretWord,
 		`file=contexts: {/alerts/hot: {kind: alert, settings: {watch: "/devices/*:setpoint", when: value > 80}},
-  /devices/web: {kind: simulator}}`)
+  /devices/web: {kind: http, settings: {url: "http://web.invalid/", username: u, password: {secret: web}}}}`)
 	f.hq.waits(farSite+"/system:fleet_managed", is("true good"))
 	f.hq.waits("/regions/north/system:fleet_managed", is("false good"))
 	f.hq.waits(farSite+"/checks:notify", is("true good"))
@@ -93,7 +93,6 @@ func TestHeavyFleetReplaysDefinitionsThroughARelay(t *testing.T) {
 	f.expect(stored(), "No site has replayed anything. The result is unknown at 1 site", "berlin unknown - - ", "complete false")
 
 	f.record("/devices/sim:setpoint", 85, 20, 95, 20, 85, 20)
-	before := f.berlin.router.Commits.Tree.ChangeHead()
 	f.expect(stored(), "would have raised 3 alerts in 6 hours at 1 site, instead of 1.", "berlin complete 3 1 ", "north not-managed - - ", "complete true")
 
 	const hot = `/alerts/hot: {kind: alert, settings: {watch: "/devices/*:setpoint", `
@@ -112,7 +111,7 @@ func TestHeavyFleetReplaysDefinitionsThroughARelay(t *testing.T) {
 	} {
 		f.expect(f.try(contexts), want)
 	}
-	if got := f.berlin.read("/alerts/hot:when"); got != "value > 90 good" || f.berlin.router.Commits.Tree.ChangeHead() != before {
+	if got := f.berlin.read("/alerts/hot:when"); got != "value > 90 good" || f.berlin.has("/alerts/new") {
 		t.Errorf("the replay has changed the site; when is %s", got)
 	}
 
@@ -168,6 +167,8 @@ func TestHeavyFleetReplaysShippedChecks(t *testing.T) {
 	f.expect(f.try(lower+", delay: 2h}}"), "berlin complete 0 2 ")
 	f.expect(f.try(lower+", enabled: false}}"), "berlin complete 0 2 ")
 	f.expect(f.try(lower+", tags: role=none}}"), "berlin unknown - - ")
+	f.expect(f.try(lower+", name: eth*}}"), "berlin unknown - - ")
+	f.expect(f.try("/alerts/checks: {settings: {enabled: false}}"), "berlin partial 0 2 ")
 	f.expect(f.try(lower+", critical: 40}}"), "berlin unknown - - ", "is beyond the critical threshold")
 
 	eva := f.hq.confinedUser("eva", rule(farSite+hiddenDevice+"/**", model.RightNone), rule("/**", model.RightConfigure))
@@ -179,4 +180,16 @@ func TestHeavyFleetReplaysShippedChecks(t *testing.T) {
 	f.expect(f.call(eva, farSite+"/alerts/checks", "test", textArgument("check", "cpv")), "alerts 0 ", "state unknown")
 	f.expect(f.call(eva, farSite+"/alerts/checks", "test"), "alerts 1 ", "state partial")
 	f.expect(f.call(eva, farSite+"/alerts/hot", "test", cpu), "this definition has no checks")
+}
+
+// tryReplay is the step of the matrix of rights that looks at counts. Both devices are above the
+// stored limit, and only the hidden one is above the new limit.
+func (p *placement) tryReplay() {
+	counts := func() string {
+		return p.ok(p.user, p.fill("call {root}/checks:replay"), p.fillAll(matrixArguments["checks:replay"])...)["counts"]
+	}
+	p.untilText(counts, "partial")
+	if got := counts(); !strings.Contains(got, "/alerts/hot partial 0 1 ") {
+		p.t.Errorf("the replay has counted %s", got)
+	}
 }

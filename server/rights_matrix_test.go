@@ -60,6 +60,7 @@ func TestHeavyRestrictionHoldsWhereverItStands(t *testing.T) {
 				if p.tryKinds(); t.Failed() {
 					return // it would wait minutes for effects that cannot come
 				}
+				p.tryReplay()
 				p.trySupport()
 				p.tryEffects()
 				p.breakThings()

@@ -59,7 +59,7 @@ func summarize(results []replayed, period time.Duration, untilNow bool) (summary
 		{replayPartial, "The result is partial at %s, so the true numbers may differ."},
 		{replayUnknown, "The result is unknown at %s, which the numbers leave out."},
 		{replayUnchanged, "The file changes no alert definition and no check at %s."},
-		{stateUnmanaged, "The assignment would not apply at %s without opt-in."},
+		{stateUnmanaged, "Assignments are not accepted at %s."},
 	} {
 		if n := sites[about[0]]; n > 0 {
 			sentences = append(sentences, fmt.Sprintf(about[1], countOf(n, "site")))

@@ -10,9 +10,11 @@ import (
 
 	"banyan/condition"
 	"banyan/model"
+	"banyan/profiles"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/tree"
@@ -30,11 +32,11 @@ func mustCondition(t *testing.T, text string) *condition.OnValue {
 
 func baselineRule(t *testing.T, season time.Duration, tolerance float64) *series.Rule {
 	settings := map[string]model.Value{"query": model.String("x"), "every": model.Duration(5 * time.Minute), "baseline": model.Duration(season), "tolerance": model.Float64(tolerance)}
-	rule, err := series.NewRule(func(name string) model.Value { return settings[name] }, nil, nil)
+	made, err := series.NewRule(func(name string) model.Value { return settings[name] }, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return rule
+	return made
 }
 
 // rangeOver answers queries from a function, and refuses long ones as the engine does for many samples.
@@ -129,6 +131,26 @@ func TestLimitFailsATestAndMakesAComparisonPartial(t *testing.T) {
 		}
 		if tolerant && (err != nil || r.state() != partial || len(r.found) != maxVariables) {
 			t.Errorf("a comparison is %s with %d alerts: %v", r.state(), len(r.found), err)
+		}
+	}
+}
+
+func TestChecksLearnAndAreWithdrawn(t *testing.T) {
+	past := &history.Past{Type: model.TypeFloat64}
+	for i, v := range []float64{0, 100, 0, 1000, 100, 1000} {
+		past.Points = append(past.Points, archive.Point{Time: origin.UnixMilli() + int64(i)*1000, Bits: math.Float64bits(v)})
+	}
+	for want, declared := range map[string]*profiles.DeviceCheck{
+		"2s-3s":         {Learn: "value > 0", Warning: profiles.Level{When: "value == 0"}},
+		"2s-3s 4s-5s":   {Peak: true, Below: true, Strict: true},
+		"1s-2s 4s-5s":   {Where: "value == 100", Warning: profiles.At(50)},
+		"3s-4s 5s-open": {Where: "vars.absent == null", Warning: profiles.At(500)},
+	} {
+		r := newRun(&Definition{IsDevice: func(*model.Schema) bool { return true }}, origin, origin.Add(time.Minute))
+		check := Check{Rule: rule.New(new(rule.Compiler).Compile(declared), model.Root, nil)}
+		r.play(&watched{past: past, context: tree.Context{Schema: &model.Schema{}}, check: &checked{Check: check}})
+		if got := outcome(t, r); got != want {
+			t.Errorf("got %q, want %q; notes: %v", got, want, r.notes)
 		}
 	}
 }
