@@ -1,0 +1,248 @@
+// Package trial has the rules by which a site judges one version of a staged assignment, and decides
+// which devices get their earlier connection settings back. It has no clock, storage or network.
+package trial
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	// MinLength is how long a trial lasts at least, on top of the longest changed delay. It outlasts
+	// the minute for which the alert definition-failing waits.
+	MinLength = 90 * time.Second
+	// DownFor is how long a device must stay down before it counts as having stopped answering.
+	DownFor = 30 * time.Second
+	// FloodAlerts is how many new alerts at one site are a flood, whatever their cause.
+	FloodAlerts = 10
+
+	// A device has three poll intervals for its good polls, within these bounds. After that, nothing
+	// is taken back.
+	minWindow = 10 * time.Minute
+	maxWindow = 3 * time.Hour
+
+	goodPolls = 2
+	slowPolls = time.Hour // a device with a longer interval needs only one good poll
+)
+
+// Health is what a device's state says about its settings.
+type Health int
+
+// The healths of a device.
+const (
+	Unknown Health = iota // it is starting, or waits for its parent
+	Up
+	Down
+	Off // it is disabled
+)
+
+// Undo is how far the take-back of a device has come. Its numbers are stored.
+type Undo int
+
+// The steps of a take-back.
+const (
+	Impossible Undo = iota // the version has changed no connection setting, or they cannot be restored
+	Possible
+	Due // the caller is to restore the settings, and then to set Done or Impossible
+	Done
+)
+
+// Subject is a context that the version has changed.
+type Subject struct {
+	Name     string        `json:"name"`               // for reports
+	Interval time.Duration `json:"interval,omitempty"` // between polls; zero unless it is a device
+	Delay    time.Duration `json:"delay,omitempty"`    // before it can raise an alert
+	Answered bool          `json:"answered,omitempty"` // before the change
+	Watched  int           `json:"watched,omitempty"`  // how many variables, before the change
+	Undo     Undo          `json:"undo,omitempty"`
+
+	// These are not stored, so a restart gives a device its whole time again.
+	since, downSince time.Time
+	polls            int64
+	good             int
+}
+
+// Reading is the present state of a subject.
+type Reading struct {
+	Health  Health
+	Polls   int64      // its counter of polls
+	Edited  bool       // someone has removed it, or changed its connection settings, since the version did
+	Watched func() int // it is called only at the end of a trial
+}
+
+// Alerts counts the alerts that a site has raised since the change.
+type Alerts struct{ All, Related int }
+
+// Trial is one version on trial at one site.
+type Trial struct {
+	Subjects []*Subject `json:"subjects,omitempty"`
+	Report   Report     `json:"report"`
+
+	since   time.Time
+	settled bool
+}
+
+// AtStake reports whether the trial may still have to take something back. Another version must wait
+// until then, or its trial would note the harmful settings as the good ones.
+func (t *Trial) AtStake() bool { return t.Report.Verdict.Watching() && !t.settled }
+
+// finding is what is known about one device.
+type finding int
+
+const (
+	open finding = iota
+	fine
+	unproven
+	lost
+	restoring
+	recovered
+	stillDown
+)
+
+// Step takes one reading for each subject, marks the take-backs that are due, and updates the report.
+func (t *Trial) Step(now time.Time, readings []Reading, alerts Alerts) {
+	if t.since.IsZero() {
+		t.since = now
+	}
+
+	found := map[finding][]string{}
+	length := MinLength
+	t.settled = true
+	for i, s := range t.Subjects {
+		length = max(length, MinLength+s.Delay)
+		if s.Interval == 0 {
+			continue
+		}
+		s.observe(now, &readings[i])
+		f := s.judge(now, &readings[i])
+		found[f] = append(found[f], s.Name)
+		if s.Undo == Due || s.Undo == Possible && f == open {
+			t.settled = false
+		}
+	}
+
+	verdict, detail := t.decide(found, length-now.Sub(t.since), readings, alerts)
+	t.Report = Report{Verdict: verdict, Detail: detail, Alerts: alerts.Related}
+}
+
+func (t *Trial) decide(found map[finding][]string, left time.Duration, readings []Reading, alerts Alerts) (Verdict, string) {
+	taken := append(append(found[restoring], found[recovered]...), found[stillDown]...)
+	tookBack := "it took back the connection settings of " + list(taken) + ", which had stopped answering"
+	undecided := len(found[open])+len(found[restoring]) > 0
+	switch {
+	case len(t.Subjects) == 0:
+		return Unchanged, "this version has changed nothing there"
+	case len(taken) > 0 && undecided:
+		return TakenBack, tookBack
+	case len(found[recovered]) > 0:
+		return Recovered, fmt.Sprintf("%s; answering again: %d of %d", tookBack, len(found[recovered]), len(taken))
+	case len(taken) > 0:
+		return StillDown, tookBack + "; that did not help, so the change was probably not the cause"
+
+	// Nothing below may end the trial first: devices that were blinded raise a flood too.
+	case undecided:
+		return Running, "waiting for good polls of " + list(found[open])
+	case len(found[lost]) > 0:
+		return Lost, list(found[lost]) + " stopped answering, and no connection setting could be taken back"
+	case alerts.All >= FloodAlerts:
+		return Flood, fmt.Sprintf("%d new alerts were raised", alerts.All)
+	case left > 0:
+		return Running, fmt.Sprintf("watching for new alerts for up to %d min", (left+time.Minute-1)/time.Minute)
+	}
+
+	less := t.watchingLess(readings)
+	switch {
+	case len(less) > 0:
+		return Less, "less is watched than before at " + list(less)
+	case len(found[unproven]) > 0:
+		return Unproven, "there were no good polls of " + list(found[unproven]) + " with the assigned settings"
+	}
+	return Passed, ""
+}
+
+// watchingLess names the subjects that have lost more than a tenth of their variables. Smaller
+// losses happen by themselves, as when a port is removed.
+func (t *Trial) watchingLess(readings []Reading) (names []string) {
+	for i, s := range t.Subjects {
+		if !readings[i].Edited && 10*readings[i].Watched() < 9*s.Watched {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// observe counts a device's good polls in a row, and notes since when it is down.
+func (s *Subject) observe(now time.Time, r *Reading) {
+	if s.since.IsZero() { // the counter may still be that of the earlier settings
+		s.since, s.polls = now, r.Polls
+	}
+
+	switch {
+	case r.Health == Down && s.downSince.IsZero():
+		s.good, s.downSince = 0, now
+	case r.Health == Up:
+		s.downSince = time.Time{}
+		if r.Polls != s.polls {
+			s.good++
+		}
+	}
+	s.polls = r.Polls
+}
+
+func (s *Subject) judge(now time.Time, r *Reading) finding {
+	stopped := r.Health == Down && now.Sub(s.downSince) >= DownFor
+	overdue := now.Sub(s.since) > min(max(3*s.Interval, minWindow), maxWindow)
+	// A slow device polls as soon as it restarts, which may be before its first reading here.
+	slowAndUp := s.Interval > slowPolls && r.Health == Up && now.Sub(s.since) >= MinLength
+
+	switch {
+	case s.Undo == Due:
+		return restoring
+	case s.Undo == Done && r.Health == Up:
+		return recovered
+	case s.Undo == Done && (stopped || overdue):
+		return stillDown
+	case s.Undo == Done:
+		return restoring
+
+	// Its polls say nothing about the version, and the later change must stay.
+	case r.Edited:
+		return unproven
+	case r.Health == Off || s.good >= goodPolls || slowAndUp:
+		return fine
+	case stopped && !s.Answered:
+		return unproven
+	case stopped && (s.Undo == Impossible || overdue):
+		return lost
+	case stopped:
+		s.Undo = Due
+		return restoring
+
+	// A device that fails only now and then has had its time.
+	case overdue && r.Health != Down:
+		return unproven
+	}
+	return open
+}
+
+// Restored records that a device has its earlier settings again, and starts to watch it anew.
+func (s *Subject) Restored() {
+	s.Undo = Done
+	s.since, s.downSince = time.Time{}, time.Time{}
+}
+
+// list names up to three subjects.
+func list(names []string) string {
+	text := ""
+	for i, name := range names {
+		switch {
+		case i == 0:
+			text = name
+		case i < 3:
+			text += ", " + name
+		default:
+			return fmt.Sprintf("%s and %d more", text, len(names)-i)
+		}
+	}
+	return text
+}
