@@ -46,6 +46,7 @@ import (
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/fleet"
+	"banyan/server/internal/federation/fleet/sitetrial"
 	"banyan/server/internal/federation/linkadmin"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/storedprofiles"
@@ -117,6 +118,10 @@ func (n *Node) list() []controller.Module {
 	n.api.Changes = changeLog
 	deviceAlarms := devicealarms.New(devicealarms.Config{Env: n.env(), Alerts: n.alerts, Devices: n.devices, Logs: n.logs})
 	n.devices.Alarms = deviceAlarms
+	trials := sitetrial.New(sitetrial.Config{
+		Env: n.env(), Router: n.router, Authors: n.authors, Sealer: n.sealer, Drivers: n.cfg.Drivers, Alerts: n.alerts.OwnForTrials,
+	})
+	n.devices.FolderCalls = trials.Calls()
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
@@ -174,6 +179,7 @@ func (n *Node) list() []controller.Module {
 		n.status.Module(),
 		n.tasks.Module(),
 		n.fleet.Module(),
+		trials.Module(),
 		n.upgrades.Module(),
 		n.tunnels.Module(),
 		n.support.Module(),
@@ -280,7 +286,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Options: &n.cfg, Doors: n.doors, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
 		Announce: func() { n.peers.Hub.AnnounceMembers() }, HistoryBehind: n.replica.Behind,
 	})
-	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill})
+	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill, Sealer: n.sealer, CheckApproved: n.peers.Links.CheckApproved})
 	n.upgrades = upgrades.New(upgrades.Config{
 		Env: env, Router: n.router, Links: n.peers.Links, Fleet: n.fleet, Keys: n.cfg.Upgrades.Keys, TrialLength: n.cfg.Upgrades.TrialLength(), Host: n.cfg.Host,
 	})

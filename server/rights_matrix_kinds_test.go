@@ -123,6 +123,9 @@ var matrixArguments = map[string][]string{
 	"check_release": {"manifest=m", "signature=s", "rollout=r"}, "install_release": {"manifest=m", "signature=s", "rollout=r"},
 	"receive_release": {"sha256=0", "size=1"}, "forward_release": {"sha256=0", "size=1", "to=/system"}, "upgrade_fleet": {"manifest=m", "signature=s"},
 
+	"begin_trial":  {"request=00000000000000000000000000000000", "assignment=a", "version=1"},
+	"trial_report": {"request=00000000000000000000000000000000"},
+
 	"raise_log_level": {"level=debug"}, "check_network": {"test=lookup", "device={root}/devices/pump"},
 
 	"incident:run": {"command=call /devices/pump:poll_now"},

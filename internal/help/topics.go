@@ -253,6 +253,7 @@ var topics = map[string]string{
 	"alert/pagerduty-failing":       "reference/service-desks#acknowledging-in-pagerduty",
 	"alert/report-failing":          "reference/reports#retries-and-expiry",
 	"alert/route-failing":           "reference/notifications#routes",
+	"alert/rollout-held":            "reference/staged-assignments#when-it-stops-or-pauses",
 	"alert/upgrade-failed":          "reference/fleet-upgrades#when-it-stops",
 	"alert/sender-problem":          "reference/senders#the-alert",
 	"alert/sink-set-aside":          "reference/sinks#refused-records",

@@ -14,6 +14,7 @@
 //     hide it, or delete it after a purge.
 //   - storedprofiles: Device profiles that are contexts rather than files.
 //   - fleet: The inventory of nodes, and a reconciler that compares assignments with the mirrors of
-//     sites and sends the difference as a batch.
+//     sites and sends the difference as a batch. fleet/rollout and fleet/trial have the rules of staged
+//     assignments, and fleet/sitetrial runs their trials at a site.
 //   - upgrades: Rolls out signed releases to the sites in rings, and installs those that this node is offered.
 package federation

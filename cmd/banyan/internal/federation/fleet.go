@@ -2,6 +2,7 @@ package federation
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -63,7 +64,7 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 		},
 	}
 	c.Sortable(cmd)
-	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetPrune(c), newFleetUpgrade(c), newFleetStandby(c))
+	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetResume(c), newFleetPrune(c), newFleetUpgrade(c), newFleetStandby(c))
 	cmd.AddCommand(newFleetLogs(c), newFleetLogLevel(c), newFleetBundle(c), newFleetRestart(c))
 	cmd.AddCommand(newFleetNetworkTests(c)...)
 	cmd.AddCommand(newFleetTry(c))
@@ -110,7 +111,10 @@ func newFleetStatus(c *cli.Invocation) *cobra.Command {
   drifted      it was changed after it got the current version
   failed       it refused the assignment, or the file does not fit it
   offline      it was in sync when it was last seen
-  not-managed  it has not opted in`,
+  not-managed  it has not opted in
+  taken-back   devices stopped answering, and it restored their connection settings
+
+A staged assignment also shows each site's ring, and how its roll-out stands.`,
 		Example: "  banyan fleet status\n  banyan fleet status base --diff",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -160,8 +164,8 @@ func noteNoSites(ctx context.Context, c *cli.Invocation, at *cli.Client, path mo
 
 func printFleetStatus(ctx context.Context, c *cli.Invocation, at *cli.Client, assignments []model.Path, diff bool) error {
 	t := &cli.Table{}
-	t.Add("ASSIGNMENT", "SITE", "STATE", "DETAIL")
-	var differences []string
+	t.Add("ASSIGNMENT", "SITE", "RING", "STATE", "DETAIL")
+	var rollouts, differences []string
 	for _, path := range assignments {
 		rows, err := allPages(ctx, at, model.Address{Path: path, Name: "status"}, "sites")
 		if err != nil {
@@ -170,8 +174,19 @@ func printFleetStatus(ctx context.Context, c *cli.Invocation, at *cli.Client, as
 		if len(rows.Rows) == 0 {
 			noteNoSites(ctx, c, at, path)
 		}
+		phase, reason, err := rolloutOf(ctx, at, path)
+		if err != nil {
+			return err
+		}
+		if phase != "" {
+			rollouts = append(rollouts, "", describeRollout(path, phase, reason))
+		}
+
 		for _, row := range rows.Rows {
 			form := map[string]string{"assignment": path.Base()}
+			if phase != "" {
+				form["rollout"], form["rollout_detail"] = phase, reason
+			}
 			for i, cell := range row.GetListValue().GetValues()[:min(len(rows.Names), len(row.GetListValue().GetValues()))] {
 				form[rows.Names[i]] = cell.GetStringValue()
 			}
@@ -185,7 +200,7 @@ func printFleetStatus(ctx context.Context, c *cli.Invocation, at *cli.Client, as
 			if n, _ := strconv.Atoi(form["leftovers"]); n > 0 {
 				detail = strings.TrimPrefix(detail+"; ", "; ") + form["leftovers"] + " no longer assigned: see banyan fleet prune " + path.Base()
 			}
-			t.Add(path.Base(), form["site"], form["state"], cli.OrDash(detail))
+			t.Add(path.Base(), form["site"], cli.OrDash(form["ring"]), form["state"], cli.OrDash(detail))
 			if diff && form["differences"] != "" {
 				differences = append(differences, "", "--- "+form["site"], "+++ "+path.String())
 				differences = append(differences, strings.Split(strings.TrimSuffix(form["differences"], "\n"), "\n")...)
@@ -195,9 +210,16 @@ func printFleetStatus(ctx context.Context, c *cli.Invocation, at *cli.Client, as
 	if len(t.Rows) == 1 {
 		return nil
 	}
+	if len(rollouts) == 0 { // only staged assignments have rings
+		for i, row := range t.Rows {
+			t.Rows[i] = slices.Delete(row, 2, 3)
+		}
+	}
+
 	err := t.Write(c.Out)
-	for i := 0; i < len(differences) && err == nil; i++ {
-		err = c.Printf("%s\n", cli.Clean(differences[i]))
+	lines := slices.Concat(rollouts, differences)
+	for i := 0; i < len(lines) && err == nil; i++ {
+		err = c.Printf("%s\n", cli.Clean(lines[i]))
 	}
 	return err
 }

@@ -19,6 +19,7 @@ type assignFlags struct {
 	sites, profiles     []string
 	tags, file, secrets string
 	enforce, paused     bool
+	staged              bool
 }
 
 func newFleetAssign(c *cli.Invocation) *cobra.Command {
@@ -32,6 +33,7 @@ later. Paths in the file are as each site has them. When changing an assignment,
 leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the sites as they are.`,
 		Example: `  banyan fleet assign base --sites '/sites/*' --file base.yaml --paused
   banyan fleet assign base --paused=false
+  banyan fleet assign base --file base.yaml --staged
   banyan fleet assign ups --sites '/regions/*/sites/*' --tags env=prod --device-profile acme-ups.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -63,6 +65,7 @@ leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the
 	flags.StringVar(&f.secrets, "secrets", "", "YAML `FILE` with the values of the settings file's secrets")
 	flags.BoolVar(&f.enforce, "enforce", false, "revert changes made at a site, instead of showing them as drift")
 	flags.BoolVar(&f.paused, "paused", false, "only show what would change")
+	flags.BoolVar(&f.staged, "staged", false, "try each change at three sites first, then give it to the rest in rings")
 	return cmd
 }
 
@@ -93,6 +96,7 @@ func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, at *cli.Cli
 	for _, s := range [][3]string{
 		{"sites", "sites", strings.Join(f.sites, ", ")}, {"tags", "site_tags", f.tags}, {"device-profile", "profiles", strings.Join(names, ", ")},
 		{"enforce", "enforce", strconv.FormatBool(f.enforce)}, {"paused", "enabled", strconv.FormatBool(!f.paused)}, {"file", "file", f.file}, {"secrets", "secrets", f.secrets},
+		{"staged", "staged", strconv.FormatBool(f.staged)},
 	} {
 		flag, setting, value := s[0], s[1], s[2]
 		if (flag == "file" || flag == "secrets") && value != "" {

@@ -22,6 +22,7 @@ import (
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/events/eventlog"
 	recorder "banyan/server/internal/timeseries/history"
+	"banyan/server/internal/federation/fleet/sitetrial"
 	"banyan/server/internal/timeseries/query"
 	"banyan/tree"
 
@@ -148,6 +149,16 @@ func (s *Service) Module() controller.Module {
 
 // Open returns the open alerts of all tiers, most severe first.
 func (s *Service) Open() []*Alert { return slices.Clone(s.index.List(context.Background())) }
+
+// OwnForTrials returns this node's own open alerts, as the trial of a staged assignment counts them.
+func (s *Service) OwnForTrials() (own []sitetrial.Alert) {
+	for _, a := range s.index.List(context.Background()) {
+		if len(a.Via) == 0 {
+			own = append(own, sitetrial.Alert{ID: a.ID, Context: a.Context, Definition: a.Definition, Subject: a.Path, Since: a.Since})
+		}
+	}
+	return own
+}
 
 // Lookup returns the open alert with exactly this ID.
 func (s *Service) Lookup(id string) (*Alert, bool) { return s.index.Lookup(context.Background(), id) }

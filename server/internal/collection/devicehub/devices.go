@@ -48,6 +48,9 @@ type Hub struct {
 	profilesIn  func(controller.View) *profiles.Registry
 	driversWith func(*profiles.Registry) []devices.Driver
 
+	// FolderCalls are the functions of /devices that other modules implement. It is set before the hub runs.
+	FolderCalls map[string]controller.SystemCall
+
 	discovery discovery
 	tests     atomic.Int32 // calls of test that are running
 

@@ -2,11 +2,13 @@ package devicehub
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/fleet/sitetrial"
 	"banyan/tree"
 )
 
@@ -49,7 +51,7 @@ var DevicesSchema = model.Schema{
 		variableLateMax:        {Name: "poll_late_max", Type: model.TypeDuration, Description: "Longest delay with which a scheduled poll of a healthy device started."},
 		variableLateShare:      {Name: "poll_late_share", Type: model.TypeFloat64, Description: "Largest delay of a scheduled poll of a healthy device, as a fraction of its interval."},
 	},
-	Functions: []model.Function{
+	Functions: slices.Concat([]model.Function{
 		{Name: FunctionDiscover, Right: model.RightConfigure,
 			Description: "Scans addresses for devices. Only one discovery runs at a time. If the caller's deadline is near, it returns what it has found so far.",
 			Parameters: []model.Field{
@@ -75,7 +77,7 @@ var DevicesSchema = model.Schema{
 			}},
 		testFunction,
 		proposeFunction,
-	},
+	}, sitetrial.Functions),
 }
 
 // folderController is the controller of /devices.
@@ -87,7 +89,7 @@ type folderController struct {
 
 // Call runs the functions for discovery, tests and profiles.
 func (k *folderController) Call(
-	ctx context.Context, _ *tree.Context, function string, arguments []model.Argument, by access.Principal,
+	ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal,
 ) ([]model.Argument, error) {
 	switch function {
 	case FunctionDiscover:
@@ -101,6 +103,9 @@ func (k *folderController) Call(
 		return k.hub.propose(ctx, arguments, by)
 	case FunctionProfiles:
 		return []model.Argument{{Name: "profiles", Value: k.profiles()}}, nil
+	}
+	if run, known := k.hub.FolderCalls[function]; known && at.Path == controller.DevicesPath {
+		return run(ctx, by, controller.ArgumentsOf(arguments))
 	}
 	return nil, model.Errorf(model.KindUnsupported, "there is no function %s", function)
 }

@@ -41,6 +41,7 @@ const (
 	RemoteChannels
 	ChangeLog
 	ExportedChanges
+	StagedAssignments
 )
 
 var (
@@ -190,5 +191,9 @@ var table = []Row{
 	ExportedChanges: {
 		Release: v060, Effect: KeptByContext, Kinds: []string{"export"}, Settings: []string{"allow_changes"}, Old: off,
 		Sentence: "An export [shares no changes of settings](reference/changes.md#who-sees-a-change) until you agree.",
+	},
+	StagedAssignments: {
+		Release: v060, Effect: NeedsAllMembers,
+		Sentence: "A site runs the trial of a [staged assignment](reference/staged-assignments.md).",
 	},
 }

@@ -28,11 +28,13 @@ const (
 	settingEnforce  = "enforce"
 	settingEnabled  = "enabled"
 	settingRenewed  = "renewed"
+	settingStaged   = "staged"
 
 	functionStatus    = "status"
 	functionSync      = "sync"
 	functionLeftovers = "leftovers"
 	functionPrune     = "prune"
+	functionResume    = "resume"
 
 	maxAssignments = 200
 )
@@ -55,7 +57,9 @@ var schema = model.Schema{
 		setting(settingEnforce, model.TypeBool, model.Bool(false), "Whether changes made at a site are reverted. Otherwise they are shown as drift."),
 		setting(settingEnabled, model.TypeBool, model.Bool(true), "False only shows what would change."),
 		setting(settingRenewed, model.TypeTime, model.Value{}, "Written by the node: when secrets was last set."),
-	}, runas.Settings),
+	}, runas.Settings, []model.Setting{
+		setting(settingStaged, model.TypeBool, model.Bool(false), "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial."),
+	}),
 	Variables: []model.Variable{
 		{Name: "matched", Type: model.TypeInt64, Description: "How many sites it is assigned to."},
 		{Name: "in_sync", Type: model.TypeInt64, Description: "Sites that are reachable and as assigned."},
@@ -63,12 +67,14 @@ var schema = model.Schema{
 		{Name: "drifted", Type: model.TypeInt64, Description: "Sites that were changed after they got it."},
 		{Name: "failed", Type: model.TypeInt64, Description: "Sites that refused it, or that it does not fit."},
 		{Name: "problem", Type: model.TypeString, Description: "Why it cannot be applied anywhere; empty if it can."},
+		{Name: "rollout", Type: model.TypeString, Description: "Of a staged assignment: running, waiting, paused, stopped or complete."},
+		{Name: "rollout_detail", Type: model.TypeString, Description: "The ring that is running, or why the roll-out waits, has paused or has stopped."},
 	},
 	Functions: []model.Function{
 		{
 			Name: functionStatus, Right: model.RightConfigure, Idempotent: true, Description: "Lists its sites with their state and differences.",
 			Parameters: []model.Field{OffsetField},
-			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail, differences and the number of leftovers."}, NextField},
+			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail, differences, the number of leftovers, and ring."}, NextField},
 		},
 		{
 			Name: functionSync, Right: model.RightConfigure, Idempotent: true, Description: "Applies it again at sites that have drifted or failed.",
@@ -86,6 +92,7 @@ var schema = model.Schema{
 			Results:    leftoverFields,
 		},
 		tryFunction,
+		{Name: functionResume, Right: model.RightConfigure, Description: "Goes on with a roll-out that has paused or stopped. Sites that took the version back get it again."},
 	},
 }
 
@@ -95,6 +102,8 @@ type assignment struct {
 	id               model.ContextID
 	path             model.Path
 	enforce, enabled bool
+	staged           bool
+	renewed          string // when its secrets were set; empty without any
 	author           *runas.Author
 	secrets          map[string]string
 	// files are applied in this order: devices can be created only once their profiles exist.
@@ -117,6 +126,7 @@ func noFiles(string) ([]byte, error) {
 // newAssignment reads the settings, with secrets in the clear, and the profiles that they name.
 func newAssignment(t controller.View, d *access.Decider, path model.Path, get func(string) model.Value, secrets string) (*assignment, error) {
 	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
+	a.staged, a.renewed = get(settingStaged).Bool(), renewedIn(get)
 	var err error
 	if a.Selection, err = NewSelection(get(settingSites).Text(), get(settingTags).Text()); err != nil {
 		return nil, err
@@ -152,6 +162,18 @@ func newAssignment(t controller.View, d *access.Decider, path model.Path, get fu
 	return a, nil
 }
 
+func renewedIn(get func(string) model.Value) string {
+	if get(settingRenewed).IsNone() {
+		return ""
+	}
+	return get(settingRenewed).String()
+}
+
+func seesProfile(d *access.Decider, who access.Principal, path model.Path) bool {
+	entity := access.Entity{Path: path, Kind: storedprofiles.Kind, Sort: model.EntrySetting, Name: storedprofiles.SettingSource}
+	return d.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
+}
+
 // addProfiles makes a settings file of the profiles.
 func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []string) error {
 	if len(names) == 0 {
@@ -162,8 +184,7 @@ func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []s
 	for _, name := range names {
 		path, err := storedprofiles.Folder.Child(name)
 		c, there := t.Lookup(path)
-		entity := access.Entity{Path: path, Kind: kind.Name, Sort: model.EntrySetting, Name: storedprofiles.SettingSource}
-		if err != nil || !there || c.Schema.Kind != kind.Name || !d.Decide(access.Question{Principal: a.author.Principal, Entity: entity, Need: model.RightView}).Allowed {
+		if err != nil || !there || c.Schema.Kind != kind.Name || !seesProfile(d, a.author.Principal, path) {
 			return invalid.Setting(settingProfiles, "store it with banyan fleet assign --device-profile FILE", "there is no profile %.80q below %s", name, storedprofiles.Folder)
 		}
 		values := map[string]model.Value{storedprofiles.SettingSource: c.SettingNamed(storedprofiles.SettingSource)}

@@ -102,6 +102,9 @@ func (r *reconciler) findLeftovers(current map[model.ContextID]loaded, reports m
 		}
 		for _, o := range reports[id] {
 			assigned[o.site.Node] = append(assigned[o.site.Node], a.assignment)
+			if o.kept != nil {
+				assigned[o.site.Node] = append(assigned[o.site.Node], o.kept)
+			}
 		}
 	}
 

@@ -1,6 +1,7 @@
 // Package fleet lists the nodes below this one, and keeps settings files and device profiles applied
 // at the sites they are assigned to. It has no protocol of its own: it compares with the mirrors of
 // the sites, and sends ordinary batches of edits, which each site authorizes by its export.
+// A staged assignment goes to the sites in rings, as DESIGN.md describes.
 package fleet
 
 import (
@@ -10,6 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/pki"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -21,6 +23,9 @@ import (
 type Config struct {
 	controller.Env
 	Router *router.Router
+	Sealer *pki.Sealer
+	// CheckApproved fails for a path of a probe that no person has approved.
+	CheckApproved func(model.Path) error
 	// Status fills in the worst status at and below each entry.
 	Status func(who access.Principal, entries []*apiv1.Entry)
 }
@@ -31,6 +36,7 @@ type Fleet struct {
 	wake        chan struct{} // the reconciler
 	describeNow chan struct{} // /system has changed
 	replays     atomic.Int32  // running calls of the function try
+	resumptions chan resumption
 
 	mu      sync.Mutex                     // guards the fields below
 	reports map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
@@ -47,7 +53,9 @@ type target struct {
 // New makes the module.
 func New(cfg Config) *Fleet {
 	cfg.Log = cfg.Log.Named("fleet")
-	return &Fleet{cfg: cfg, wake: make(chan struct{}, 1), describeNow: make(chan struct{}, 1), forced: map[target]bool{}}
+	return &Fleet{
+		cfg: cfg, wake: make(chan struct{}, 1), describeNow: make(chan struct{}, 1), resumptions: make(chan resumption), forced: map[target]bool{},
+	}
 }
 
 // Module registers the fleet with a node.

@@ -27,7 +27,7 @@ func (c assignments) Call(ctx context.Context, at *tree.Context, function string
 		return nil, err
 	}
 
-	changesSites := function == functionSync || function == functionPrune
+	changesSites := function == functionSync || function == functionPrune || function == functionResume
 	outdated := slices.ContainsFunc(outcomes, func(o *outcome) bool { return o.change != at.Change })
 	problem := f.variable(by, at, "problem")
 	switch {
@@ -41,6 +41,8 @@ func (c assignments) Call(ctx context.Context, at *tree.Context, function string
 		return nil, model.Errorf(model.KindConflict, "the assignment has stopped: %s", problem.Value.Text())
 	case outdated: // the assignment may contain a leftover again
 		return nil, &model.Error{Kind: model.KindUnavailable, Detail: "the sites have not been compared with this version yet", Remedy: "try again"}
+	case function == functionResume:
+		return nil, f.requestResume(ctx, at, len(outcomes))
 	}
 
 	p := f.planPruning(outcomes, by)
@@ -84,14 +86,37 @@ func (f *Fleet) outcomesOf(ctx context.Context, at *tree.Context, only string, w
 }
 
 func (f *Fleet) statusTable(outcomes []*outcome, who access.Principal) *model.Table {
-	table := &model.Table{Columns: columns(model.TypeString, "site", "node", "state", "detail", "differences", "leftovers")}
+	table := &model.Table{Columns: columns(model.TypeString, "site", "node", "state", "detail", "differences", "leftovers", "ring")}
 	for _, o := range outcomes {
+		ring := ""
+		if o.ring > 0 {
+			ring = strconv.Itoa(o.ring)
+		}
 		table.Rows = append(table.Rows, []model.Value{
 			model.String(o.site.root.String()), model.String(o.site.Name), model.String(o.state), model.String(o.detail),
 			model.String(o.plan.differences(f.cfg.Router.Decider(), who)), model.String(strconv.Itoa(len(f.visibleLeftovers(o, who)))),
+			model.String(ring),
 		})
 	}
 	return table
+}
+
+// requestResume has the reconciler resume a roll-out, for a caller who sees that many of its sites.
+func (f *Fleet) requestResume(ctx context.Context, at *tree.Context, visible int) error {
+	f.mu.Lock()
+	all := len(f.reports[at.ID])
+	f.mu.Unlock()
+	if visible < all {
+		return model.Errorf(model.KindDenied, "only a user who may view all sites of a roll-out can resume it")
+	}
+
+	request := resumption{at.ID, make(chan error, 1)}
+	select {
+	case f.resumptions <- request:
+		return <-request.done
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // sync has the assignment applied again where it has drifted or failed.

@@ -23,6 +23,7 @@ type plan struct {
 	batches [][]router.Edit // one for each file that differs
 	changes []change
 
+	hasTakeovers  bool // they are the last batch
 	onlyTakeovers bool // no setting differs, so applying it undoes no change made at the site
 }
 

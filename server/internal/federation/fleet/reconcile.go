@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/router"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -25,6 +23,7 @@ const (
 	stateFailed    = "failed"
 	stateOffline   = "offline" // in sync when it was last seen
 	stateUnmanaged = "not-managed"
+	stateTakenBack = "taken-back" // only of a staged assignment
 )
 
 const (
@@ -47,6 +46,8 @@ type outcome struct {
 	plan          *plan
 	change        uint64 // of the assignment's context
 	leftovers     []leftover
+	ring          int         // of a staged assignment; 0 before the site's turn
+	kept          *assignment // the last good version, which the site keeps until then
 }
 
 // progress is what the reconciler remembers of a target.
@@ -63,14 +64,16 @@ type progress struct {
 	refused   error
 	tries     int // since the site was last in sync; a site that never gets there is not flooded
 	notBefore time.Time
+
+	// Of a staged assignment:
+	next   *progress // only the plan of the current version, since the one above may be of the last good one
+	tried  *attempt  // it has ended, and its report is yet to be taken
+	asking *attempt  // for a report
+	asked  time.Time
 }
 
-// attempt is a plan on its way to a site. The other fields are valid once done is closed.
-type attempt struct {
-	done    chan struct{}
-	created creations
-	err     error
-}
+// retryNow ends the backoff.
+func (p *progress) retryNow() { p.tries, p.notBefore, p.refused = 0, time.Time{}, nil }
 
 // reconciler belongs to one goroutine.
 type reconciler struct {
@@ -83,6 +86,10 @@ type reconciler struct {
 	created   map[string]creations // by the key of the target
 	unsaved   []store.Change       // of created
 	published map[model.ContextID]string
+	stagings  map[string]*staging // by the ID of the assignment
+	// unstaged is the last enabled state of each assignment that is not staged. It becomes the last good
+	// version if the next change is.
+	unstaged map[model.ContextID]*assignment
 }
 
 func (t target) key() string { return t.assignment.String() + " " + t.node.String() }
@@ -97,10 +104,13 @@ func (r *reconciler) run(ctx context.Context) error {
 	if err == nil {
 		err = r.loadCreations(ctx)
 	}
+	if err == nil {
+		err = r.loadStagings(ctx)
+	}
 	// A site whose last values are not loaded would look unmanaged.
 	for err == nil && r.cfg.Tree.AwaitLoaded(ctx) == nil && ctx.Err() == nil {
 		var again <-chan time.Time
-		if all := assignmentsIn(r.cfg.Tree); len(all)+len(r.loaded)+len(r.applied)+len(r.created) > 0 {
+		if all := assignmentsIn(r.cfg.Tree); len(all)+len(r.loaded)+len(r.applied)+len(r.created)+len(r.stagings) > 0 {
 			began := time.Now()
 			r.pass(ctx, all)
 			again = time.After(max(passEvery, 10*time.Since(began)))
@@ -109,6 +119,8 @@ func (r *reconciler) run(ctx context.Context) error {
 		select {
 		case <-again:
 		case <-r.wake:
+		case request := <-r.resumptions:
+			request.done <- r.resume(ctx, request.assignment)
 		case <-ctx.Done():
 		}
 	}
@@ -130,25 +142,30 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 	current, reports := map[model.ContextID]loaded{}, map[model.ContextID][]*outcome{}
 	claims, seen, records := map[claim]model.Path{}, map[target]bool{}, map[string]string{}
 	r.collect(records)
+	r.expireStagings(ctx, all)
 	for i := range all {
 		c := &all[i]
 		a := r.load(ctx, c)
 		if current[c.ID] = a; a.err != nil {
 			continue
 		}
-		for _, s := range r.sitesOf(a.assignment) {
+		sites := r.sitesOf(a.assignment)
+		for _, s := range sites {
 			t := target{c.ID, s.Node}
 			if seen[t] = true; r.progress[t] == nil {
 				r.progress[t] = &progress{}
 			}
 			if forced[t] { // it is pending again, also if the site is offline now
-				records[t.key()], r.progress[t].tries, r.progress[t].notBefore, r.progress[t].refused = "", 0, time.Time{}, nil
+				records[t.key()] = ""
+				r.progress[t].retryNow()
 			}
-			o := r.step(ctx, a.assignment, s, claims, records)
+		}
+		reports[c.ID] = r.stepAll(ctx, a.assignment, sites, claims, records)
+		for _, o := range reports[c.ID] {
 			o.change = c.Change
-			reports[c.ID] = append(reports[c.ID], o)
 		}
 	}
+	maps.DeleteFunc(r.unstaged, func(id model.ContextID, _ *assignment) bool { return current[id].changes == nil })
 	maps.DeleteFunc(r.progress, func(t target, p *progress) bool { return !seen[t] && p.running == nil })
 	alive := map[string]bool{}
 	for id := range current {
@@ -172,16 +189,14 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 // collect takes note of the attempts that have ended.
 func (r *reconciler) collect(records map[string]string) {
 	for t, p := range r.progress {
-		if p.running == nil {
-			continue
-		}
-		select {
-		case <-p.running.done:
-		default:
+		if p.running == nil || !p.running.ended() {
 			continue
 		}
 		r.noteCreations(t, p.running.created)
-		if p.refused = p.running.err; p.refused == nil {
+		p.refused = p.running.err
+		if p.running.request != [16]byte{} {
+			p.tried = p.running
+		} else if p.refused == nil {
 			records[t.key()] = p.version
 		}
 		p.running, p.notBefore = nil, r.cfg.Now().Add(backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(p.tries))
@@ -189,8 +204,21 @@ func (r *reconciler) collect(records map[string]string) {
 	}
 }
 
-// step compares one site, and starts to apply the assignment if that is due.
-func (r *reconciler) step(ctx context.Context, a *assignment, s *site, claims map[claim]model.Path, records map[string]string) *outcome {
+func (r *reconciler) stepAll(ctx context.Context, a *assignment, sites []*site, claims map[claim]model.Path, records map[string]string) (all []*outcome) {
+	if a.staged {
+		return r.stage(ctx, a, sites, claims, records)
+	}
+	if a.enabled {
+		r.unstaged[a.id] = a
+	}
+	for _, s := range sites {
+		all = append(all, r.step(ctx, a, s, false, claims, records))
+	}
+	return all
+}
+
+// step compares one site, and starts to apply the assignment if that is due and it is not held.
+func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool, claims map[claim]model.Path, records map[string]string) *outcome {
 	t := target{a.id, s.Node}
 	p, o := r.progress[t], &outcome{site: s, plan: &plan{}}
 	say := func(state, detail string) *outcome {
@@ -207,8 +235,9 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, claims ma
 	}
 	offline := r.offlineSince(s.system.Path) != 0 || managed.Quality.Level != model.Good
 	if o.plan = p.plan; p.running == nil && (offline || p.version != a.version) {
-		p.tries, p.notBefore, p.refused = 0, time.Time{}, nil
+		p.retryNow()
 	}
+	paused := held || !a.enabled
 	switch {
 	case p.running != nil:
 		return say(statePending, "it is being applied")
@@ -217,16 +246,17 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, claims ma
 	case len(p.plan.batches) == 0:
 		p.tries, p.refused, records[t.key()] = 0, nil, a.version
 		return say(stateInSync, "")
-	case !fresh && !p.plan.onlyTakeovers && (!a.enforce || !a.enabled || offline):
+	case !fresh && !p.plan.onlyTakeovers && (!a.enforce || paused || offline):
 		return say(stateDrifted, "it was changed after it was applied")
-	case !a.enabled:
+	case paused:
 		return say(statePending, "the assignment is paused")
 	case offline:
 		return say(statePending, "the site is offline")
 	case !r.cfg.Now().Before(p.notBefore) && r.applying < maxApplying:
-		r.start(ctx, a, s, p)
+		batches := p.plan.batches
+		r.start(ctx, a, p, [16]byte{}, func(ctx context.Context, running *attempt) error { return r.apply(ctx, a, s, batches, running) })
 	}
-	if kind := model.KindOf(p.refused); p.refused != nil && kind != model.KindConflict && kind != model.KindUnavailable && !controller.Unknown(p.refused) {
+	if p.refused != nil && !passing(p.refused) {
 		return say(stateFailed, p.refused.Error())
 	} else if p.refused != nil {
 		return say(statePending, "it will be tried again: "+p.refused.Error())
@@ -239,7 +269,7 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, claims ma
 func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, claims map[claim]model.Path) error {
 	if own := &a.files[len(a.files)-1]; !own.shared && a.enabled {
 		for _, path := range own.paths {
-			if other, taken := claims[claim{s.Node, path}]; taken {
+			if other, taken := claims[claim{s.Node, path}]; taken && other != a.path {
 				return fmt.Errorf("%s is also set by %s", path, other)
 			}
 		}
@@ -256,25 +286,4 @@ func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, cla
 		p.plan, p.unfit = r.planSite(a, s, contexts, fresh)
 	}
 	return p.unfit
-}
-
-func (r *reconciler) start(ctx context.Context, a *assignment, s *site, p *progress) {
-	running, batches := &attempt{done: make(chan struct{}), created: creations{}}, p.plan.batches
-	p.running, p.version = running, a.version
-	p.tries++
-	r.applying++
-	r.wait.Go(func() {
-		defer controller.Signal(r.wake)
-		defer close(running.done)
-		ctx, cancel := context.WithTimeout(ctx, applyTimeout)
-		defer cancel()
-		for _, edits := range batches {
-			done, err := r.cfg.Router.Execute(ctx, a.author.Principal, router.Request{Op: controller.OpApply, Edits: slices.Clone(edits)})
-			if err != nil {
-				running.err = r.explainRefusal(err)
-				return
-			}
-			r.identify(ctx, s, edits, done.Revision, running.created)
-		}
-	})
 }

@@ -51,9 +51,13 @@ func (r *reconciler) publish(all []tree.Context, reports map[model.ContextID][]*
 		if err := r.loaded[c.ID].err; err != nil {
 			problem = controller.Clip(err.Error(), maxDetail)
 		}
+		var phase, reason string
+		if st := r.stagings[c.ID.String()]; st != nil {
+			phase, reason = st.Rollout.Phase()
+		}
 		values := []model.Value{
-			model.Int64(int64(len(reports[c.ID]))), model.Int64(counts[stateInSync]), model.Int64(counts[statePending]),
-			model.Int64(counts[stateDrifted]), model.Int64(counts[stateFailed]), model.String(problem),
+			model.Int64(int64(len(reports[c.ID]))), model.Int64(counts[stateInSync]), model.Int64(counts[statePending] + counts[stateTakenBack]),
+			model.Int64(counts[stateDrifted]), model.Int64(counts[stateFailed]), model.String(problem), model.String(phase), model.String(reason),
 		}
 		if published[c.ID] = fmt.Sprint(c.Slots, values); published[c.ID] == r.published[c.ID] {
 			continue

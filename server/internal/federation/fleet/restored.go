@@ -15,15 +15,19 @@ const (
 	clockMargin = 5 * time.Minute
 )
 
+// versionAt returns the version that a site has last got, or "".
+func (r *reconciler) versionAt(t target, records map[string]string) string {
+	if version, changed := records[t.key()]; changed {
+		return version
+	}
+	return r.applied[t.key()]
+}
+
 // hasVersion reports whether a site has got an assignment's current version, and has not lost it since
 // by being restored from an earlier backup. Such a loss is no drift: nobody at the site has chosen it.
 func (r *reconciler) hasVersion(a *assignment, s *site, records map[string]string) bool {
 	key := target{a.id, s.Node}.key()
-	version, changed := records[key]
-	if !changed {
-		version = r.applied[key]
-	}
-	if version != a.version {
+	if r.versionAt(target{a.id, s.Node}, records) != a.version {
 		records[key+arrivalSuffix] = ""
 		return false
 	}

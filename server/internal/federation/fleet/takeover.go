@@ -41,7 +41,7 @@ func (f *Fleet) planTakeovers(a *assignment, contexts map[model.Path]tree.Contex
 	}
 
 	if batch != nil {
-		p.onlyTakeovers = len(p.batches) == 0
+		p.hasTakeovers, p.onlyTakeovers = true, len(p.batches) == 0
 		p.batches = append(p.batches, batch)
 	}
 }

@@ -37,6 +37,9 @@ const NodeCloned = "node-cloned"
 // failed, or else the node.
 const UpgradeFailed = "upgrade-failed"
 
+// rolloutHeld is the definition for a staged assignment that waits for a person.
+const rolloutHeld = "rollout-held"
+
 // Definitions for a node that is short of memory, and for one that was killed for it.
 const (
 	memoryLow   = "node-memory-low"
@@ -145,6 +148,10 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/system:upgrade_problem"), "when": model.String(`value != ""`),
 		"severity": model.String("error"), "message": model.String("the upgrade at {label} has failed: {value}"),
 	},
+	rolloutHeld: {
+		"watch": model.String("/fleet/*:rollout_detail"), "when": model.String(`kind == "fleet-assignment" && vars.rollout in ["paused", "stopped"]`),
+		"severity": model.String("error"), "message": model.String("the roll-out of {path} has {vars.rollout}: {value}"), "close_after": model.Duration(0),
+	},
 	"sink-set-aside": {
 		"watch": model.String("/sinks/*:set_aside"), "when": model.String("value > 0"),
 		"message": model.String("{path} has set aside records that its destination refuses"),
@@ -239,7 +246,7 @@ func CauseLead(name string) string {
 // QuotesProblem reports whether a built-in definition watches a text that changes only
 // when the problem does. The message of its alert follows that text.
 func QuotesProblem(name string) bool {
-	return slices.Contains([]string{"cluster-degraded", "cluster-diverged", NodeCloned, memoryLow, outOfMemory}, name)
+	return slices.Contains([]string{"cluster-degraded", "cluster-diverged", NodeCloned, memoryLow, outOfMemory, rolloutHeld}, name)
 }
 
 // Setting names the built-in definition that a definition is. Only the node writes it.

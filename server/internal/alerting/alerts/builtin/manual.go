@@ -27,6 +27,7 @@ var RaisedWhen = map[string]string{
 	"broker-blocked":      "An MQTT client [keeps sending a refused message](broker.md#bridge-another-broker), or `max_devices` keeps a device out.",
 	SenderProblem:         "A known sender [keeps losing data](senders.md#the-alert), or its token is about to expire.",
 	"upgrade-failed":      "A [roll-out](fleet-upgrades.md#when-it-stops) has stopped, or a node cannot use its downloaded version.",
+	rolloutHeld:           "The roll-out of a [staged assignment](staged-assignments.md#when-it-stops-or-pauses) has stopped or paused.",
 	"sink-set-aside":      "A sink holds [records that its destination refuses](sinks.md#refused-records).",
 	"clock-skew":          "A provider's [clock](clocks.md) differs by more than 30 s.",
 	"events-lost":         "A provider dropped events before they were copied.",

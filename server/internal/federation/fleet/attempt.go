@@ -1,0 +1,65 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/fleet/trial"
+)
+
+// attempt is a plan on its way to a site. The other fields are valid once done is closed.
+type attempt struct {
+	done    chan struct{}
+	request [16]byte // the ID of its last batch, if that is on trial
+	created creations
+	report  trial.Report
+	err     error
+}
+
+func (a *attempt) ended() bool {
+	select {
+	case <-a.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// passing reports whether a site's refusal is likely to end by itself.
+func passing(err error) bool {
+	kind := model.KindOf(err)
+	return kind == model.KindConflict || kind == model.KindUnavailable || controller.Unknown(err)
+}
+
+// start runs an attempt in the background.
+func (r *reconciler) start(ctx context.Context, a *assignment, p *progress, request [16]byte, run func(context.Context, *attempt) error) {
+	running := &attempt{done: make(chan struct{}), request: request, created: creations{}}
+	p.running, p.version = running, a.version
+	p.tries++
+	r.applying++
+	r.wait.Go(func() {
+		defer controller.Signal(r.wake)
+		defer close(running.done)
+		ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+		defer cancel()
+		running.err = run(ctx, running)
+	})
+}
+
+func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, batches [][]router.Edit, running *attempt) error {
+	for i, edits := range batches {
+		q := router.Request{Op: controller.OpApply, Edits: slices.Clone(edits)}
+		if i == len(batches)-1 {
+			q.ID = running.request
+		}
+		done, err := r.cfg.Router.Execute(ctx, a.author.Principal, q)
+		if err != nil {
+			return r.explainRefusal(err)
+		}
+		r.identify(ctx, s, edits, done.Revision, running.created)
+	}
+	return nil
+}

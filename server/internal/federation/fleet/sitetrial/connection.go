@@ -1,0 +1,137 @@
+package sitetrial
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/fleet/trial"
+	"banyan/tree"
+)
+
+// connectionSettings say how a device is reached, in any driver that has them. Secrets count too, and
+// so does all that decides where they are sent: an old secret must never go to a new address.
+var connectionSettings = strings.Fields(`
+	address url host server socket proxy parent timeout request_timeout retries family transport
+	user username proxy_username psk_identity client_id context_name mechanism
+	version mqtt_version http2 auth_protocol priv_protocol security security_policy server_fingerprint
+	tls starttls ca server_name server_subject client_certificate insecure_skip_verify legacy_tls
+	unit framing serial_device serial_parameters instance network mac bbmd`)
+
+// settingsOf returns the settings that are set on a context, with its secrets in the clear.
+func (t *Trials) settingsOf(ctx context.Context, c *tree.Context) (map[string]model.Typed, error) {
+	all := map[string]model.Typed{}
+	for i := range c.Schema.Settings {
+		var v model.Value
+		var err error
+		declared := &c.Schema.Settings[i]
+		if declared.Secret {
+			v, err = t.cfg.Store.Secret(ctx, c.ID, declared.Name)
+		} else if i < len(c.Settings) {
+			v = c.Settings[i]
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !v.IsNone() {
+			all[declared.Name] = model.Typed{Value: v}
+		}
+	}
+	return all, nil
+}
+
+// connectionIn returns the connection settings among all those of a device. Other contexts have none.
+func (t *Trials) connectionIn(c *tree.Context, all map[string]model.Typed) map[string]model.Typed {
+	driver, names := t.drivers[c.Schema.Kind], connectionSettings
+	if confidant, is := driver.(devices.Confidant); is {
+		names = slices.Concat(names, confidant.SecretsGoBy())
+	}
+
+	var found map[string]model.Typed
+	for name, v := range all {
+		connects := slices.Contains(names, name) || c.Schema.Settings[c.Schema.SettingIndex(name)].Secret
+		if driver == nil || !connects {
+			continue
+		}
+		if found == nil {
+			found = map[string]model.Typed{}
+		}
+		found[name] = v
+	}
+	return found
+}
+
+func (t *Trials) digest(parts ...any) []byte {
+	encoded, _ := json.Marshal(parts) // texts and values always encode
+	return t.cfg.Sealer.Digest(encoded)[:16]
+}
+
+// edited reports whether a device's connection settings are no longer those that the version has set.
+// Revisions cannot tell, since they also change when a driver finds variables.
+func (t *Trials) edited(ctx context.Context, c *tree.Context, hidden *secrets) (bool, error) {
+	all, err := t.settingsOf(ctx, c)
+	if err != nil || hidden == nil {
+		return false, err
+	}
+	return !bytes.Equal(hidden.After, t.digest(t.connectionIn(c, all))), nil
+}
+
+// takeBack restores the connection settings of one device. After a passing error it stays due.
+func (t *Trials) takeBack(ctx context.Context, who access.Principal, r *record, i int) {
+	p, subject := &r.Places[i], r.Subjects[i]
+	c, there := t.cfg.Tree.Lookup(p.Path)
+	hidden := r.secrets[p.Path]
+	if !there || c.ID != p.ID || hidden == nil {
+		subject.Undo = trial.Impossible
+		return
+	}
+	all, err := t.settingsOf(ctx, &c)
+	if err != nil {
+		return
+	}
+
+	present := t.connectionIn(&c, all)
+	switch digest := t.digest(present); {
+	case bytes.Equal(digest, t.digest(hidden.Connection)): // it was done before a crash
+		subject.Restored()
+		return
+	case !bytes.Equal(digest, hidden.After): // someone has changed it since
+		subject.Undo = trial.Impossible
+		return
+	}
+
+	edit := router.Edit{Op: controller.OpSet, Path: p.Path, Expected: c.Version, Settings: t.restoring(who, &c, present, hidden.Connection)}
+	_, err = t.cfg.Router.Execute(ctx, who, router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}})
+	switch model.KindOf(err) {
+	case model.KindDenied, model.KindNotFound, model.KindInvalid, model.KindUnsupported:
+		t.cfg.Log.Warn("the settings of a device that stopped answering cannot be taken back", "path", p.Path, "error", err)
+		subject.Undo = trial.Impossible
+	}
+	if err == nil {
+		t.cfg.Log.Warn("a device stopped answering after a staged assignment, and has its earlier connection settings again", "path", p.Path)
+		subject.Restored()
+	}
+}
+
+// restoring returns the settings that turn present into earlier. It repeats unchanged secrets where
+// the author may, because a change of the address is refused without them.
+func (t *Trials) restoring(who access.Principal, c *tree.Context, present, earlier map[string]model.Typed) (settings []model.Argument) {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(present)), maps.Keys(earlier))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		entry, _ := router.Settable(c.Schema, name)
+		repeated := entry.Secret && t.cfg.Router.May(who, controller.OpSet, c, name, &entry) == nil
+		if repeated || !present[name].Equal(earlier[name].Value) {
+			settings = append(settings, model.Argument{Name: name, Value: earlier[name].Value})
+		}
+	}
+	return settings
+}

@@ -1,0 +1,229 @@
+package sitetrial
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/federation/fleet/trial"
+	"banyan/server/internal/federation/storedprofiles"
+	"banyan/tree"
+)
+
+// noteBefore fills in the subjects of a new trial: the contexts at paths, which need not exist yet, and
+// the devices that name a profile among them.
+func (t *Trials) noteBefore(ctx context.Context, who access.Principal, r *record, paths []model.Path) error {
+	r.secrets = map[model.Path]*secrets{}
+	for _, p := range t.placesOf(who, paths) {
+		subject, hidden := &trial.Subject{Name: p.Path.String()}, &secrets{}
+		if !p.OfProfile.IsRoot() { // the readers of the report may see the profile, and perhaps not the device
+			subject.Name = "a device with " + p.OfProfile.String()
+		}
+		if checksFolder.Contains(p.Path) { // a check is on until an override says otherwise
+			subject.Watched = 1
+		}
+
+		if c, there := t.look(who, p.Path); there {
+			all, err := t.settingsOf(ctx, &c)
+			if err != nil {
+				return err
+			}
+			state := t.cfg.Variable(c.Path, devices.VariableState).Text()
+			p.ID = c.ID
+			subject.Answered = state == devices.StateOK || state == devices.StateStarting
+			subject.Watched = t.watched(&c)
+			hidden.Before = t.digest(c.Label, []byte(c.Extra), all)
+			hidden.Connection = t.connectionIn(&c, all)
+		}
+		r.Places, r.Subjects, r.secrets[p.Path] = append(r.Places, p), append(r.Subjects, subject), hidden
+	}
+	return nil
+}
+
+func (t *Trials) placesOf(who access.Principal, paths []model.Path) (places []place) {
+	listed, profiles := map[model.Path]bool{}, map[string]model.Path{}
+	for _, path := range paths {
+		if path.Parent() == storedprofiles.Folder {
+			profiles[path.Base()] = path
+		}
+		if !listed[path] {
+			places = append(places, place{Path: path})
+		}
+		listed[path] = true
+	}
+	if len(profiles) == 0 {
+		return places
+	}
+
+	var users []place
+	t.cfg.Tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
+		for _, name := range controller.SplitList(c.SettingNamed(devices.SettingProfile).Text()) {
+			if profile, changes := profiles[name]; changes && !listed[c.Path] {
+				users, listed[c.Path] = append(users, place{Path: c.Path, OfProfile: profile}), true
+			}
+		}
+		return true
+	})
+	return append(places, slices.DeleteFunc(users, func(p place) bool {
+		_, visible := t.look(who, p.Path)
+		return !visible
+	})...)
+}
+
+// startIfApplied starts a trial whose batch has been committed, with the subjects that it has changed.
+// A version sets its secrets again wherever it has any, which alone is no change.
+func (t *Trials) startIfApplied(ctx context.Context, r *record) error {
+	if r.Report.Verdict != trial.Ready {
+		return nil
+	}
+	request, known, err := t.cfg.Store.Request(ctx, r.Request)
+	if err != nil || !known || !request.Done {
+		return err
+	}
+	author, err := runas.Parse(r.Author)
+	if err != nil {
+		return err
+	}
+	// The store shows a commit before the tree does. The tree has it once a later commit has returned.
+	shown := slices.ContainsFunc(r.Places, func(p place) bool {
+		c, there := t.cfg.Tree.Lookup(p.Path)
+		return there && c.Version == request.Revision
+	})
+	if !shown {
+		if err := t.save(ctx, r); err != nil {
+			return err
+		}
+	}
+
+	var places []place
+	var subjects []*trial.Subject
+	for i := range r.Places {
+		changed, err := t.noteAfter(ctx, author.Principal, r, i)
+		if err != nil {
+			return err
+		}
+		if changed {
+			places, subjects = append(places, r.Places[i]), append(subjects, r.Subjects[i])
+		}
+	}
+	r.Places, r.Subjects, r.unsaved = places, subjects, true
+	r.Report = trial.Report{Verdict: trial.Running}
+	return nil
+}
+
+// noteAfter completes a subject with what the batch has made of it, and reports whether that differs.
+func (t *Trials) noteAfter(ctx context.Context, who access.Principal, r *record, i int) (changed bool, err error) {
+	p, subject := &r.Places[i], r.Subjects[i]
+	c, there := t.look(who, p.Path)
+	if !there {
+		return false, nil
+	}
+	all, err := t.settingsOf(ctx, &c)
+	if err != nil {
+		return false, err
+	}
+
+	existed := p.ID == c.ID
+	p.ID = c.ID
+	subject.Delay = delayOf(&c)
+	if t.drivers[c.Schema.Kind] != nil {
+		subject.Interval = c.SettingNamed(devices.SettingPollInterval).Duration()
+	}
+	hidden := r.secrets[p.Path]
+	if hidden == nil {
+		return true, nil
+	}
+
+	connection := t.connectionIn(&c, all)
+	hidden.After = t.digest(connection)
+	if existed && !bytes.Equal(hidden.After, t.digest(hidden.Connection)) {
+		subject.Undo = trial.Possible
+		p.NewParent = !connection[devices.SettingParent].Equal(hidden.Connection[devices.SettingParent].Value)
+	}
+	return !p.OfProfile.IsRoot() || !bytes.Equal(hidden.Before, t.digest(c.Label, []byte(c.Extra), all)), nil
+}
+
+// delayOf returns how long an alert definition, or an override of a check, may take to raise an alert.
+func delayOf(c *tree.Context) time.Duration {
+	of := func(setting string) time.Duration { return c.SettingNamed(setting).Duration() }
+	longest := of("delay") + max(of("missing_for"), of("unchanged_for"))
+	if c.SettingNamed("query").Text() != "" {
+		longest += of("every")
+	}
+	return longest
+}
+
+// watched counts the variables that a device reads, or that a definition watches. Anything else
+// counts as one while it is enabled.
+func (t *Trials) watched(c *tree.Context) (count int) {
+	isDefinition := c.Schema.Kind == access.KindAlert
+	switch {
+	case c.SettingNamed(devices.SettingEnabled).Equal(model.Bool(false)):
+		return 0
+	case isDefinition && t.cfg.Variable(c.Path, "problem").Text() != "":
+		return 0
+	case isDefinition && c.SettingNamed("watch").Text() != "":
+		return int(t.cfg.Variable(c.Path, "watched").Int64())
+	case t.drivers[c.Schema.Kind] == nil:
+		return 1
+	case t.cfg.Variable(c.Path, devices.VariableState).Text() != devices.StateOK:
+		return 0
+	}
+
+	parts, _ := t.cfg.Tree.Snapshot(c.Path)
+	for i := range parts {
+		for _, v := range parts[i].Schema.Variables {
+			reading, _ := t.cfg.Tree.Read(model.Address{Path: parts[i].Path, Name: v.Name})
+			if reading.Sample.Quality.Level == model.Good {
+				count++
+			}
+		}
+	}
+	return count
+}
+
+// read returns the present state of a subject.
+func (t *Trials) read(ctx context.Context, r *record, i int) (trial.Reading, error) {
+	p, subject := &r.Places[i], r.Subjects[i]
+	c, there := t.cfg.Tree.Lookup(p.Path)
+	if !there || c.ID != p.ID {
+		return trial.Reading{Edited: true}, nil
+	}
+	reading := trial.Reading{Watched: func() int { return t.watched(&c) }}
+	if subject.Interval == 0 {
+		return reading, nil
+	}
+
+	reading.Polls = t.cfg.Variable(p.Path, devices.VariablePolls).Int64()
+	switch t.cfg.Variable(p.Path, devices.VariableState).Text() {
+	case devices.StateOK:
+		reading.Health = trial.Up
+	case devices.StateDisabled:
+		reading.Health = trial.Off
+	case devices.StateNoResponse, devices.StateFailed, devices.StateMisconfigured:
+		reading.Health = trial.Down
+	case devices.StateSuspended:
+		if p.NewParent {
+			reading.Health = trial.Down
+		}
+	}
+
+	var err error
+	if r.secrets[p.Path] == nil && subject.Undo == trial.Possible {
+		subject.Undo = trial.Impossible
+	}
+	if p.seen != c.Version { // reading secrets is too slow to repeat at each step
+		p.edited, err = t.edited(ctx, &c, r.secrets[p.Path])
+	}
+	if err == nil {
+		p.seen = c.Version
+	}
+	reading.Edited = p.edited
+	return reading, err
+}

@@ -1,0 +1,195 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/fleet/rollout"
+	"banyan/server/internal/federation/fleet/sitetrial"
+	"banyan/server/internal/federation/fleet/trial"
+	"banyan/tree"
+)
+
+// turn is a staged assignment at one site, during one pass.
+type turn struct {
+	rollout.Site
+	site     *site
+	progress *progress
+	managed  bool
+	fresh    bool  // it has not got the current version
+	unfit    error // why that version does not fit it
+}
+
+// stage is step for all sites of a staged assignment.
+func (r *reconciler) stage(ctx context.Context, a *assignment, sites []*site, claims map[claim]model.Path, records map[string]string) []*outcome {
+	st := r.stagingOf(ctx, a)
+	turns := make([]*turn, len(sites))
+	var tainted, others []rollout.Site // those with an unproven version go first, since this one may be its fix
+	for i, s := range sites {
+		t := r.survey(a, st, s, claims, records)
+		turns[i] = t
+		switch {
+		case !t.managed || t.unfit != nil:
+		case t.Tainted:
+			tainted = append(tainted, t.Site)
+		default:
+			others = append(others, t.Site)
+		}
+	}
+	if a.enabled {
+		st.Rollout.Advance(slices.Concat(tainted, others), r.cfg.Now())
+	}
+
+	// A turn is stored before it is taken, or a restart could give the version to further sites.
+	unsaved := r.saveStaging(ctx, a, st)
+	held := unsaved != nil || !a.enabled || st.Rollout.Held()
+	outcomes := make([]*outcome, len(turns))
+	for i, t := range turns {
+		if m := st.Rollout.Members[t.ID]; m != nil {
+			outcomes[i] = r.stepMember(ctx, a, st, t, held, claims, records)
+			outcomes[i].ring = m.Ring
+		} else {
+			outcomes[i] = r.stepWaiting(ctx, a, st, t, held, claims, records)
+		}
+	}
+	return outcomes
+}
+
+// survey takes a site's latest report, and compares the site with the current version.
+func (r *reconciler) survey(a *assignment, st *staging, s *site, claims map[claim]model.Path, records map[string]string) *turn {
+	at := target{a.id, s.Node}
+	t := &turn{site: s, progress: r.progress[at]}
+	managed := r.variable(a.author.Principal, &s.system, variableManaged)
+	t.managed = managed.Value.Bool()
+	t.Site = rollout.Site{
+		ID: s.Node.String(), Tainted: st.Tainted[s.Node.String()], Approved: r.cfg.CheckApproved(s.system.Path) == nil,
+		Online: r.offlineSince(s.system.Path) == 0 && managed.Quality.Level == model.Good,
+	}
+	if folder, there := r.devicesOf(a, s); there {
+		t.CanTry = folder.Schema.FunctionIndex(sitetrial.FunctionBegin) >= 0
+	}
+	r.takeReport(a, st, t, records)
+
+	m := st.Rollout.Members[t.ID]
+	hasIt := r.versionAt(at, records) == a.version && r.hasVersion(a, s, records)
+	t.fresh = !hasIt || m != nil && m.Due()
+	if t.progress.next == nil {
+		t.progress.next = &progress{plan: &plan{}}
+	}
+	if t.managed {
+		t.unfit = r.replan(a, s, t.progress.next, t.fresh, claims)
+		t.Affected = t.fresh && len(t.progress.next.plan.batches) > 0
+	}
+	return t
+}
+
+// devicesOf returns a site's /devices, which has the functions for trials.
+func (f *Fleet) devicesOf(a *assignment, s *site) (tree.Context, bool) {
+	path, _ := s.root.Join(controller.DevicesPath) // too long a path gives the root, which is no context
+	c, there := f.cfg.Tree.Lookup(path)
+	return c, there && c.ID.Node == s.Node && controller.Sees(f.cfg.Router.Decider(), a.author.Principal, &c)
+}
+
+// stepWaiting keeps the last good version at a site whose turn has not come.
+func (r *reconciler) stepWaiting(
+	ctx context.Context, a *assignment, st *staging, t *turn, held bool, claims map[claim]model.Path, records map[string]string,
+) *outcome {
+	if !t.managed || t.unfit == nil && !t.Affected {
+		return r.step(ctx, a, t.site, held || t.fresh, claims, records)
+	}
+
+	o := &outcome{site: t.site, plan: t.progress.next.plan, state: statePending, detail: "it waits for its turn"}
+	switch {
+	case t.unfit != nil:
+		o.plan, o.state, o.detail = &plan{}, stateFailed, t.unfit.Error()
+	case !t.Online:
+		o.detail = "the site is offline"
+	}
+
+	if good := r.lastGood(a, st); good != nil && good.version != a.version && !t.Tainted {
+		o.kept = good
+		kept := r.step(ctx, good, t.site, false, claims, records)
+		if kept.state == stateFailed || kept.state == stateDrifted {
+			o.detail += "; the last good version has " + kept.state + ": " + kept.detail
+		}
+	}
+	o.detail = controller.Clip(o.detail, maxDetail)
+	return o
+}
+
+// stepMember gives the version to a site whose turn has come, and follows its trial.
+func (r *reconciler) stepMember(
+	ctx context.Context, a *assignment, st *staging, t *turn, held bool, claims map[claim]model.Path, records map[string]string,
+) *outcome {
+	m, p := st.Rollout.Members[t.ID], t.progress
+	usable := t.managed && t.unfit == nil
+	switch {
+	case m.Verdict.Watching() || m.Due() && t.CanTry && held:
+		r.askForReport(ctx, a, m, t)
+	case m.Due() && t.CanTry && usable:
+		r.startTrial(ctx, a, st, t)
+	case m.Verdict.TookBack() || m.Verdict == trial.Missing:
+	default:
+		o := r.step(ctx, a, t.site, held || m.Due() && t.CanTry, claims, records)
+		if m.Due() && !t.CanTry && t.Online {
+			st.Rollout.Record(t.ID, untriedReport(o), r.cfg.Now())
+		}
+		o.detail = cmp.Or(o.detail, m.Detail)
+		return o
+	}
+
+	o := &outcome{site: t.site, plan: p.next.plan, state: statePending, detail: m.Detail}
+	switch {
+	case m.Verdict.TookBack():
+		o.state = stateTakenBack
+	case m.Verdict == rollout.Refused:
+		o.state = stateFailed
+	case m.Verdict == trial.Missing:
+	case !t.Online:
+		o.detail = "it is its turn, and the site is offline"
+	case m.Verdict == trial.Running:
+		o.detail = "on trial: " + cmp.Or(m.Detail, "it has begun")
+	case held:
+		o.detail = "the assignment is paused"
+	case p.refused != nil:
+		o.detail = controller.Clip("it will be tried again: "+p.refused.Error(), maxDetail)
+	default:
+		o.detail = cmp.Or(m.Detail, "it is being applied")
+	}
+	return o
+}
+
+// untriedReport stands in for the report of a site that cannot run a trial.
+func untriedReport(o *outcome) trial.Report {
+	switch o.state {
+	case stateInSync, stateDrifted:
+		return trial.Report{Verdict: rollout.Untried, Detail: "it got this version without a trial"}
+	case stateFailed:
+		return trial.Report{Verdict: rollout.Refused}
+	}
+	return trial.Report{Verdict: rollout.Admitted}
+}
+
+// resumption is a person's request to go on with a roll-out.
+type resumption struct {
+	assignment model.ContextID
+	done       chan error // capacity 1
+}
+
+func (r *reconciler) resume(ctx context.Context, id model.ContextID) error {
+	a, st := r.loaded[id].assignment, r.stagings[id.String()]
+	if a == nil || st == nil || !st.Rollout.Held() {
+		return model.Errorf(model.KindConflict, "there is no roll-out that has stopped or paused")
+	}
+
+	st.Rollout.Resume(r.cfg.Now())
+	for t, p := range r.progress {
+		if t.assignment == id {
+			p.retryNow()
+		}
+	}
+	return r.saveStaging(ctx, a, st)
+}

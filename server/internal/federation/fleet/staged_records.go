@@ -1,0 +1,258 @@
+package fleet
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"maps"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/federation/fleet/packed"
+	"banyan/server/internal/federation/fleet/rollout"
+	"banyan/server/internal/federation/fleet/trial"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const (
+	// These spaces have one record for each staged assignment: its roll-out, its last good version, and
+	// the secrets of that version, which are encrypted and stay out of backups.
+	stagingSpace     = "fleet-rollout"
+	goodSpace        = "fleet-good"
+	goodSecretsSpace = store.ReplacedSpacePrefix + "fleet-good"
+
+	keepReplacedSecrets = 7 * 24 * time.Hour
+)
+
+// staging is the stored state of a staged assignment.
+type staging struct {
+	Rollout *rollout.Rollout `json:"rollout"`
+	// Tainted are the sites, by node ID, that have an unproven version or have taken back the last good one.
+	// They are left alone until their turn.
+	Tainted map[string]bool `json:"tainted,omitempty"`
+	// Good names the last good version, so that the record of an older one is never used.
+	Good string `json:"good,omitempty"`
+	// Replaced is when the assignment was first seen with other secrets than that version.
+	Replaced time.Time `json:"replaced,omitzero"`
+
+	saved    []byte // as JSON
+	failing  bool   // to save it
+	good     *version
+	fallback struct{ of, is *assignment } // what lastGood has returned, so that plans stay valid
+}
+
+// version is what an assignment applies.
+type version struct {
+	Name    string         `json:"name"`
+	Files   []storedSource `json:"files"`
+	Author  string         `json:"author"`
+	Renewed string         `json:"renewed,omitempty"` // empty if it has no secrets
+
+	secrets map[string]string // nil once they have expired, and after a restore
+}
+
+// storedSource is the stored form of a source.
+type storedSource struct {
+	Name   string       `json:"name"`
+	Text   string       `json:"text"`
+	Paths  []model.Path `json:"paths"`
+	Shared bool         `json:"shared,omitempty"`
+}
+
+func (r *reconciler) loadStagings(ctx context.Context) error {
+	r.stagings, r.unstaged = map[string]*staging{}, map[model.ContextID]*assignment{}
+	err := r.cfg.Store.Records(ctx, stagingSpace, "", func(key string, value []byte) error {
+		st := &staging{}
+		if packed.Decode(value, st) == nil && st.Rollout != nil {
+			r.stagings[key] = st
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	err = r.cfg.Store.Records(ctx, goodSpace, "", func(key string, value []byte) error {
+		good := &version{}
+		if st := r.stagings[key]; st != nil && packed.Decode(value, good) == nil && good.Name == st.Good {
+			st.good = good
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	defer r.record(ctx, nil)
+	return r.cfg.Store.Records(ctx, goodSecretsSpace, "", func(key string, value []byte) error {
+		if st := r.stagings[key]; st != nil && st.good != nil {
+			plain, err := r.cfg.Sealer.Open(value, model.ContextID{}, goodSecretsSpace+key+st.Good)
+			if err == nil && packed.Decode(plain, &st.good.secrets) == nil {
+				return nil
+			}
+		}
+		r.unsaved = append(r.unsaved, store.DeleteRecord{Space: goodSecretsSpace, Key: key}) // nothing else would expire it
+		return nil
+	})
+}
+
+// stagingOf returns the state of an assignment, with a new roll-out if its version has changed.
+func (r *reconciler) stagingOf(ctx context.Context, a *assignment) *staging {
+	st := r.stagings[a.id.String()]
+	if st == nil {
+		st = &staging{Rollout: rollout.New("")}
+		r.stagings[a.id.String()] = st
+		if before := r.unstaged[a.id]; before != nil {
+			r.keepAsGood(ctx, before, st)
+		}
+		delete(r.unstaged, a.id)
+	}
+	last := st.Rollout
+	if last.Version == a.version {
+		return st
+	}
+
+	if last.Proven || st.Tainted == nil {
+		st.Tainted = map[string]bool{}
+	}
+	for id, m := range last.Members {
+		if !last.Proven || m.Verdict.TookBack() || m.Verdict == trial.Running {
+			st.Tainted[id] = true
+		}
+	}
+	st.Rollout = rollout.New(a.version)
+	st.Rollout.Proven = a.version == st.Good // the way back needs no rings
+	return st
+}
+
+// saveStaging stores an assignment's state if it has changed, and a version that has become the last good one.
+func (r *reconciler) saveStaging(ctx context.Context, a *assignment, st *staging) error {
+	kept := st.good != nil && st.good.Name == a.version && (st.good.secrets != nil || len(a.secrets) == 0)
+	if st.Rollout.Proven && !kept {
+		r.keepAsGood(ctx, a, st)
+	}
+	return r.storeStaging(ctx, a.id.String(), st)
+}
+
+func (r *reconciler) storeStaging(ctx context.Context, key string, st *staging) error {
+	// The details of running trials change often, and are asked for again after a restart.
+	stored, progress := *st, *st.Rollout
+	stored.Rollout, progress.Members = &progress, maps.Clone(progress.Members)
+	for id, m := range progress.Members {
+		if m.Verdict == trial.Running {
+			brief := *m
+			brief.Report = trial.Report{Verdict: m.Verdict}
+			progress.Members[id] = &brief
+		}
+	}
+	encoded, _ := json.Marshal(stored) // texts, numbers and times always encode
+	if bytes.Equal(encoded, st.saved) {
+		return nil
+	}
+
+	err := r.commit(ctx, store.PutRecord{Space: stagingSpace, Key: key, Value: packed.Encode(json.RawMessage(encoded))})
+	switch {
+	case err == nil:
+		st.saved = encoded
+	case !st.failing && ctx.Err() == nil:
+		r.cfg.Log.Warn("a roll-out waits, because its progress cannot be stored", "error", err)
+	}
+	st.failing = err != nil
+	return err
+}
+
+func (r *reconciler) commit(ctx context.Context, changes ...store.Change) error {
+	_, err := r.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes})
+	return err
+}
+
+// keepAsGood makes an assignment's version the last good one. If it cannot be stored, sites that wait
+// after a restart are left as they are.
+func (r *reconciler) keepAsGood(ctx context.Context, a *assignment, st *staging) {
+	key := a.id.String()
+	st.good = &version{Name: a.version, Author: a.author.Principal.Chain.String(), Renewed: a.renewed}
+	for _, file := range a.files {
+		st.good.Files = append(st.good.Files, storedSource{file.name, string(file.text), file.paths, file.shared})
+	}
+	st.Good, st.Replaced, st.fallback.of = a.version, time.Time{}, nil
+
+	var secrets store.Change = store.DeleteRecord{Space: goodSecretsSpace, Key: key}
+	if len(a.secrets) > 0 {
+		st.good.secrets = a.secrets
+		sealed := r.cfg.Sealer.Seal(packed.Encode(a.secrets), model.ContextID{}, goodSecretsSpace+key+st.Good)
+		secrets = store.PutRecord{Space: goodSecretsSpace, Key: key, Value: sealed}
+	}
+	err := r.commit(ctx, store.PutRecord{Space: goodSpace, Key: key, Value: packed.Encode(st.good)}, secrets)
+	if err != nil && ctx.Err() == nil {
+		r.cfg.Log.Warn("the last good version of an assignment cannot be stored", "path", a.path, "error", err)
+		r.unsaved = append(r.unsaved, store.DeleteRecord{Space: goodSecretsSpace, Key: key})
+	}
+}
+
+// lastGood returns an assignment with the content of its last good version, or nil if that cannot be used.
+func (r *reconciler) lastGood(a *assignment, st *staging) *assignment {
+	if st.fallback.of != a {
+		st.fallback.of, st.fallback.is = a, r.withVersion(a, st.good)
+	}
+	return st.fallback.is
+}
+
+func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
+	if v == nil {
+		return nil
+	}
+	with := *a
+	with.version, with.files, with.paths = v.Name, nil, map[model.Path]bool{}
+	switch {
+	case v.Renewed == "" || v.Renewed == a.renewed:
+	// Another author could have them sent to a site of their choice.
+	case v.secrets == nil || v.Author != a.author.Principal.Chain.String():
+		return nil
+	default:
+		with.secrets = v.secrets
+	}
+
+	for _, file := range v.Files {
+		with.files = append(with.files, source{name: file.Name, text: []byte(file.Text), paths: file.Paths, shared: file.Shared})
+		for _, path := range file.Paths {
+			if file.Shared && !seesProfile(r.cfg.Router.Decider(), a.author.Principal, path) {
+				return nil
+			}
+			with.paths[path] = true
+		}
+	}
+	return &with
+}
+
+// expireStagings deletes replaced secrets after their time, and the state of assignments that are no
+// longer staged. It does not depend on whether an assignment can be loaded.
+func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
+	renewed := map[string]string{}
+	for i := range all {
+		if all[i].SettingNamed(settingStaged).Bool() {
+			renewed[all[i].ID.String()] = renewedIn(all[i].SettingNamed)
+		}
+	}
+
+	for key, st := range r.stagings {
+		present, staged := renewed[key]
+		secrets := store.DeleteRecord{Space: goodSecretsSpace, Key: key}
+		switch {
+		case !staged:
+			err := r.commit(ctx, secrets, store.DeleteRecord{Space: goodSpace, Key: key}, store.DeleteRecord{Space: stagingSpace, Key: key})
+			if err == nil {
+				delete(r.stagings, key)
+			}
+		case st.good == nil || st.good.secrets == nil || st.good.Renewed == present:
+		case st.Replaced.IsZero():
+			st.Replaced = r.cfg.Now()
+			_ = r.storeStaging(ctx, key, st) // it logs a failure, and the next pass tries again
+		case r.cfg.Now().Sub(st.Replaced) >= keepReplacedSecrets-time.Minute:
+			err := r.commit(ctx, secrets)
+			if err == nil {
+				st.good.secrets, st.fallback.of, st.fallback.is = nil, nil, nil
+			}
+		}
+	}
+}
