@@ -19,6 +19,7 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
     File: 'contexts:\n  /assigned: {kind: folder, label: From headquarters, tags: {ring: one}}',
   });
   await page.screenshot({ path: join(outputDir, 'add.png') });
+  await page.getByRole('dialog').getByLabel('Staged', { exact: true }).uncheck();
   await submit(page, 'Add assignment');
   await go(page, 'fleet?section=assignments');
   const berlin = page.getByRole('row').filter({ hasText: BERLIN });
@@ -50,6 +51,34 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
   await expect(leftover).toContainText('Removed');
   expect(await net.at('berlin', 'ls', '/')).not.toContain('assigned');
   await net.at('hq', 'remove', '/fleet/folders');
+});
+
+test('a staged assignment pauses when a device stops answering, and is resumed', async ({ net, visit }, info) => {
+  test.slow();
+  await net.at('berlin', 'set', '/system:accept_fleet', 'true');
+  await net.at('berlin', 'create', '/devices/staged', 'simulator');
+  const page = await visit('fleet?section=assignments');
+  await button(page, 'Add assignment').click();
+  await fill(page, {
+    Name: 'staged',
+    Sites: BERLIN,
+    File: 'contexts:\n  /devices/staged: {kind: simulator, settings: {fail_ratio: 1}}',
+  });
+  await submit(page, 'Add assignment');
+  await go(page, 'fleet?section=assignments');
+  await expect(page.getByText('The staged roll-out is running: ring 1.')).toBeVisible({ timeout: 20_000 });
+
+  await expect(page.getByText('The roll-out has paused')).toBeVisible({ timeout: 60_000 });
+  await expect(page.getByRole('row').filter({ hasText: BERLIN })).toContainText('/devices/staged stopped answering');
+  await page.screenshot({ path: join(info.outputDir, 'paused.png') });
+  expect(await net.at('hq', 'fleet', 'status', 'staged')).toMatch(/RING.*run `banyan fleet resume staged`/s);
+
+  await button(page, 'Resume…').click();
+  await page.screenshot({ path: join(info.outputDir, 'resume.png') });
+  await submit(page, 'Resume');
+  await expect(page.getByText('The staged roll-out is complete.')).toBeVisible({ timeout: 20_000 });
+  await net.at('hq', 'remove', '/fleet/staged');
+  await net.at('berlin', 'remove', '/devices/staged');
 });
 
 test('upload a release, see why a site refuses it, and end the roll-out', async ({ visit }, { outputDir }) => {

@@ -15,12 +15,14 @@
   import Status from '../../ui/Status.svelte';
   import { allRows } from './pages';
   import PruneDialog from './PruneDialog.svelte';
+  import Rollout from './Rollout.svelte';
 
   let { path }: { path: string } = $props();
 
   const nodes = useSites();
   const STATES: [string, Tone, string][] = [
     ['failed', 'error', 'Failed'],
+    ['taken-back', 'error', 'Taken back'],
     ['drifted', 'warning', 'Drifted'],
     ['pending', 'notice', 'Pending'],
     ['offline', 'unknown', 'Offline'],
@@ -32,7 +34,7 @@
 
   const sites = new Resource((signal) => allRows(`${path}:status`, 'sites', signal), 3000);
   const readings = new Readings(() =>
-    ['sites', 'site_tags', 'enforce', 'enabled', 'problem'].map((n) => `${path}:${n}`),
+    ['sites', 'site_tags', 'enforce', 'enabled', 'problem', 'rollout'].map((n) => `${path}:${n}`),
   );
   const value = (name: string) => readings.get(path, name)?.value;
   const groups = $derived(
@@ -68,6 +70,7 @@
     <TryOnPast {path} />
     <a class="button" href={route.panel({ context: path })}>Open</a>
   </header>
+  {#if value('rollout')}<Rollout {path} />{/if}
   <Loaded from={sites}>
     {#if value('problem')}<p class="pad"><Status word="failed" /> {value('problem')}</p>
     {:else if rows.length === 0}<p class="pad muted">No site matches yet. A site must export its /system.</p>
@@ -78,6 +81,7 @@
         limit={all ? Infinity : FIRST}
         columns={[
           { title: 'Site', by: (r) => nodes.titleOf(r.site.node ?? '') || r.site.site },
+          ...(value('rollout') ? [{ title: 'Ring', by: (r: (typeof rows)[number]) => r.site.ring }] : []),
           { title: 'State', by: (r) => stateKey(r.state, r.tone) },
           { title: 'Detail', by: (r) => r.site.detail },
           { title: 'Actions' },
@@ -86,6 +90,7 @@
         {#snippet children({ site, state, tone, text })}
           <tr>
             <th scope="row"><bdi>{nodes.titleOf(site.node ?? '')}</bdi> <span class="muted">{site.site}</span></th>
+            {#if value('rollout')}<td>{site.ring}</td>{/if}
             <td><Status word={state} {tone} {text} /></td>
             <td class="detail">
               {#if site.differences}
