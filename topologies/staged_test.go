@@ -38,6 +38,7 @@ func newGuardedServer(t *testing.T) *guardedServer {
 		if !known || g.down.Load() || !strings.HasPrefix(r.URL.Path, "/ok") {
 			panic(http.ErrAbortHandler)
 		}
+		_, _ = w.Write([]byte(`{"n": 1}`))
 	}))
 	t.Cleanup(server.Close)
 	g.url = server.URL
@@ -182,6 +183,42 @@ func TestStagedVersionGoesOnWhenAPersonResumes(t *testing.T) {
 		f.call("resume")
 		f.expectRollout(3*time.Minute, "complete", "")
 		f.expectSites(4, "state", "disabled")
+	})
+}
+
+func TestStagedProfileIsJudgedByItsDevices(t *testing.T) {
+	needs.Time(t)
+	inStagedFleet(t, 1, func(f *stagedFleet) {
+		profile := func(path string) string {
+			return fmt.Sprintf("{kind: http, points: {a: {path: %s}, b: {path: %[1]s}, c: {path: %[1]s}, d: {path: %[1]s}}}", path)
+		}
+		f.create("hq", "/profiles/acme", "device-profile", "source="+profile("$.n"))
+		f.create("hq", "/fleet/acme", "fleet-assignment", "sites=/sites/*", "profiles=acme", "staged=true")
+		time.Sleep(2 * time.Minute)
+		f.create("s00", "/devices/own", "http", "url="+f.url+"/ok", "username=u", "password=old", "profile=acme", "poll_interval=10s")
+		time.Sleep(time.Minute)
+		f.mentions("hq", "/fleet/acme:rollout", "complete")
+
+		f.set("hq", "/profiles/acme:source", profile("$.misspelt"))
+		time.Sleep(2 * time.Minute)
+		f.mentions("hq", "/fleet/acme:rollout", "paused")
+		f.contains("the status", f.callText("hq", "/fleet/acme", "status", nil), "a device with /profiles/acme")
+	})
+}
+
+func TestSiteRefusesABadTrial(t *testing.T) {
+	needs.Time(t)
+	inStagedFleet(t, 1, func(f *stagedFleet) {
+		begin := func(request, assignment string) string {
+			return f.callText("hq", "/sites/s00/devices", "begin_trial", map[string]string{"request": request, "assignment": assignment, "version": "1"})
+		}
+		request := strings.Repeat("0", 32)
+		f.contains("a short ID", begin("00", "a"), "32 hexadecimal digits")
+		f.contains("a long name", begin(request, strings.Repeat("a", 201)), "at most 200 bytes")
+		f.contains("a good call", begin(request, "a"), `"ready"`)
+
+		f.set("s00", "/system:accept_fleet", "false")
+		f.contains("without the opt-in", begin(request, "a"), "accepts no assignments")
 	})
 }
 
