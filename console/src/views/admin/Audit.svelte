@@ -104,6 +104,7 @@
             { title: 'Who', by: (r) => r.who },
             { title: 'Outcome', by: (r) => r.outcome },
             { title: 'What', by: (r) => `${r.operation} ${r.path} ${r.name}` },
+            { title: 'Old value', by: (r) => r.old },
           ]}
         >
           {#snippet children(row)}
@@ -118,6 +119,7 @@
                 <span class="muted">{row.what}</span>
                 {#if row.operation === 'confirm'}<div class="soft">{row.outcome?.slice(word.length + 2)}</div>{/if}
               </td>
+              <td class="prose muted">{row.old}</td>
             </tr>
           {/snippet}
         </SortedTable>
