@@ -1,5 +1,6 @@
 // Operations on contexts. Each change makes every loaded resource refresh.
 import { rememberForms } from '../forms/controls';
+import type { Batch } from './batch';
 import { api, asProblem, at, type Query } from './http';
 import { changing } from './resource.svelte';
 import type {
@@ -73,8 +74,8 @@ export const move = (path: string, to: string, rights: boolean) =>
 export const previewMove = (path: string, to: string, rights: boolean, signal: AbortSignal) =>
   api<Done>('POST', 'moves', { body: { path, to, rights, dry_run: true }, signal });
 
-export const apply = (edits: Edit[], dryRun = false) =>
-  changing(api<Done>('POST', 'edits', { body: { edits, dry_run: dryRun } }));
+export const apply = (edits: Edit[], dryRun = false, batch?: Batch) =>
+  changing(api<Done>('POST', 'edits', { body: { edits, dry_run: dryRun }, headers: batch?.() }));
 
 /** Changes a context, provided that it still has the given revision. */
 export const change = (path: string, revision: string, body: object, until?: string) =>

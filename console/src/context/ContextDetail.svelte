@@ -3,6 +3,7 @@
   import { Problem } from '../api/http';
   import { Resource } from '../api/resource.svelte';
   import { children as list, describe, isListed, isTable } from '../api/tree';
+  import Changes from '../changes/Changes.svelte';
   import { Faults } from '../device/faults.svelte';
   import { areRows, hasProfile, isBacnet, isDevice, isPlain, PORT_KIND, PORTS } from '../device/layout';
   import { base, segments, within } from '../format/paths';
@@ -87,6 +88,7 @@
       { id: 'functions', label: 'Functions', shown: context?.functions.length },
       { id: 'alerts', label: 'Alerts', count: open.length, shown: true },
       { id: 'events', label: 'Events', shown: true },
+      { id: 'changes', label: 'Changes', shown: true },
       { id: 'audit', label: 'Audit', shown: session.can('/system', 'administer') },
       { id: 'origin', label: 'Route', shown: context },
     ].filter((tab) => tab.shown);
@@ -147,6 +149,8 @@
     {:else if tab === 'events'}
       <RecentEvents {path} />
       <a class="link more" href={route.to('events', { q: `path:${path}` })}>Search these events</a>
+    {:else if tab === 'changes'}
+      <div class="scroll pad"><Changes query={{ path }} /></div>
     {:else if tab === 'audit'}
       <Lazy load={() => import('../views/admin/Audit.svelte')}>
         {#snippet children(Audit)}<Audit {path} />{/snippet}

@@ -2,6 +2,7 @@
   import { describe, remove } from '../api/tree';
   import type { Context } from '../api/types';
   import { lossesOf, previewPurge, purge } from '../api/withdrawal';
+  import { toastRemoved, undoOutlook } from '../changes/removal';
   import DrillDialog from '../device/DrillDialog.svelte';
   import { isFailing, worst, type Faults } from '../device/faults.svelte';
   import Identity from '../device/Identity.svelte';
@@ -99,7 +100,7 @@
 
   async function removeIt() {
     await remove(path);
-    toast(`Removed ${name}`);
+    toastRemoved(name, [path]);
     route.replace(route.params.context ? route.panel() : link(parent(path)));
   }
 
@@ -194,7 +195,7 @@
       list.push({ label: 'Purge withdrawn history…', icon: 'remove', run: () => askToPurge().catch(toastFailure) });
     if (FIXED.includes(context.kind)) return list;
     const users = text('used_by') && `It is used by ${text('used_by')}, which will fail without it. `;
-    const warning = `${users}${path} and everything below it will be removed at ${site?.name ?? session.nodeName}. This cannot be undone.`;
+    const warning = `${users}${path} and everything below it will be removed at ${site?.name ?? session.nodeName}. ${undoOutlook(context.kind)}`;
     return [
       ...list,
       {

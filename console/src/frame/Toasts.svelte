@@ -9,6 +9,19 @@
     <div class="toast row" data-tone={toast.failed ? 'critical' : 'normal'}>
       <span class="toned row mark"><Icon name={toast.failed ? 'warning' : 'check'} /></span>
       <p class="grow wrap">{capital(toast.text)}</p>
+      {#await toast.action then action}
+        {#if action}
+          <button
+            class="button compact"
+            onclick={() => {
+              dismiss(toast);
+              action.run();
+            }}
+          >
+            {action.label}
+          </button>
+        {/if}
+      {/await}
       {#if toast.failed}<button class="button quiet compact" onclick={() => dismiss(toast)}>Dismiss</button>{/if}
     </div>
   {/each}
@@ -34,6 +47,9 @@
   }
   .toast[data-tone='critical'] {
     border-color: var(--tone-mark);
+    pointer-events: auto;
+  }
+  button {
     pointer-events: auto;
   }
   .mark {

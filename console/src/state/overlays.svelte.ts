@@ -11,9 +11,15 @@ interface OpenDialog {
   props: Closable;
 }
 
+export interface ToastAction {
+  label: string;
+  run: () => unknown;
+}
+
 interface Toast {
   text: string;
   failed: boolean;
+  action?: Promise<ToastAction | undefined>;
 }
 
 class Overlays {
@@ -33,11 +39,11 @@ export function dismiss(toast: Toast): void {
   overlays.toasts = overlays.toasts.filter((t) => t !== toast);
 }
 
-/** Confirms that something was done. */
-export function toast(text: string): void {
-  const shown = { text, failed: false };
+/** Confirms that something was done. With an action, whose button appears once it is known, it stays longer. */
+export function toast(text: string, action?: Toast['action']): void {
+  const shown = { text, failed: false, action };
   overlays.toasts = [...overlays.toasts.slice(-3), shown];
-  setTimeout(() => dismiss(shown), 4000);
+  setTimeout(() => dismiss(shown), action ? 12_000 : 4000);
 }
 
 /** Reports a failure. It stays until it is dismissed. */

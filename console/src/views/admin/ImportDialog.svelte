@@ -1,5 +1,6 @@
 <!-- Imports devices from a spreadsheet in one commit for each node. Those that exist are updated. -->
 <script lang="ts">
+  import { newBatch, type Batch } from '../../api/batch';
   import { asProblem } from '../../api/http';
   import { Action, Resource } from '../../api/resource.svelte';
   import { apply, kinds } from '../../api/tree';
@@ -59,9 +60,9 @@
   const unchanged = $derived(steps.length - added - updates.length);
 
   /** `outcome` says what a refusal leaves behind. */
-  async function send(batch: Step[], dryRun: boolean, outcome: string) {
+  async function send(batch: Step[], dryRun: boolean, outcome: string, headers?: Batch) {
     const edits = batch.flatMap((step) => step.edit ?? []);
-    await apply(edits, dryRun).catch((error) => {
+    await apply(edits, dryRun, headers).catch((error) => {
       const problem = asProblem(error);
       const refused = [...problem.refusals].map(([i, text]) => `Row ${batch[i]?.line}: ${text}`);
       const more = refused.length > REFUSALS ? ' More rows were refused.' : '';
@@ -77,8 +78,9 @@
     const batches = [...Map.groupBy(sent, (step) => sites.of(step.path)?.path).values()];
     const nothing = 'Nothing was imported.';
     if (batches.length > 1) for (const batch of batches) await send(batch, true, nothing);
+    const headers = newBatch(batches.length);
     for (const [i, batch] of batches.entries())
-      await send(batch, false, i ? `The rows of ${plural(i, 'other node')} were imported.` : nothing);
+      await send(batch, false, i ? `The rows of ${plural(i, 'other node')} were imported.` : nothing, headers);
     toast(summary);
     close();
   }

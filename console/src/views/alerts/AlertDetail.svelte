@@ -5,6 +5,7 @@
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
   import type { AlertDetail } from '../../api/types';
+  import WhatChanged from '../../changes/WhatChanged.svelte';
   import { toneOf } from '../../format/tones';
   import { capital, caption, plural } from '../../format/words';
   import HistoryLink from '../../history/HistoryLink.svelte';
@@ -159,6 +160,7 @@
         {#each Object.entries(alert.labels ?? {}) as [name, value] (name)}<dt>{name}</dt>
           <dd>{value}</dd>{/each}
       </dl>
+      {#if !display.active && !isDrill(id)}<WhatChanged alert={id} />{/if}
       {#if !display.active}<Notified id={alert.id} />{/if}
       <div class="row timeline">
         <h3 class="grow">Timeline</h3>

@@ -6,6 +6,7 @@
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
   import type { AlertDetail } from '../../api/types';
+  import Changes from '../../changes/Changes.svelte';
   import { toneOf } from '../../format/tones';
   import { capital } from '../../format/words';
   import { alerts } from '../../state/alerts.svelte';
@@ -48,6 +49,8 @@
   const readings = new Readings(() => (alert?.variable ? [`${alert.path}:${alert.variable}`] : []));
   const reading = $derived(alert?.variable ? readings.get(alert.path, alert.variable) : undefined);
   const action = new Action();
+  /** Folded at first, so that no Undo button competes with Acknowledge. */
+  let showsChanges = $state(false);
 
   $effect(() => {
     void listed;
@@ -92,6 +95,15 @@
             <dd>{value}</dd>{/each}
         </dl>
         {#if !display.active}<Notified id={alert.id} />{/if}
+        {#if !display.active && !isDrill(id)}
+          <details bind:open={showsChanges}>
+            <summary>What changed in the day before</summary>
+            {#if showsChanges}<Changes
+                query={{ alert: id, limit: 3 }}
+                empty="No related change or command is recorded."
+              />{/if}
+          </details>
+        {/if}
         <a class="link" href={route.to('alerts', { alert: id })}>Timeline and other actions</a>
       </div>
       <footer class="stack tight" aria-live="polite">

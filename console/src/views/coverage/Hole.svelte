@@ -1,6 +1,7 @@
 <!-- One hole, with what can be done about it. -->
 <script lang="ts">
   import { remove } from '../../api/tree';
+  import { toastRemoved } from '../../changes/removal';
   import type { CoverageHole } from '../../api/types';
   import { base } from '../../format/paths';
   import { openDialog } from '../../state/overlays.svelte';
@@ -35,7 +36,7 @@
       title: 'Reopen this hole?',
       text: `${path} is removed, and all the holes that it accepts count again.`,
       submit: 'Reopen',
-      run: () => remove(path),
+      run: () => remove(path).then(() => toastRemoved(path, [path])),
     });
 </script>
 

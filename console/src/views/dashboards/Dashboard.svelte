@@ -3,6 +3,7 @@
   import { untrack } from 'svelte';
   import { Action, Resource } from '../../api/resource.svelte';
   import { describe, remove } from '../../api/tree';
+  import { toastRemoved } from '../../changes/removal';
   import { title } from '../../format/paths';
   import { enterWall } from '../../frame/wall';
   import { paramsOf, periodOf } from '../../history/period';
@@ -68,7 +69,11 @@
 
   function actions(dashboard: Dashboard): MenuItem[] {
     const name = title(dashboard.context);
-    const run = () => remove(path).then(() => route.replace(route.to('dashboards')));
+    const run = async () => {
+      await remove(path);
+      toastRemoved(name, [path]);
+      route.replace(route.to('dashboards'));
+    };
     const text = 'The dashboard will be removed for everyone. The values that it shows are not affected.';
     const own: MenuItem[] = [
       { label: 'Name and range…', icon: 'edit', run: () => openDialog(DetailsDialog, { dashboard }) },
@@ -81,6 +86,7 @@
     ];
     return [
       { label: 'Wall mode', icon: 'wall', run: enterWall },
+      { label: 'Changes', icon: 'audit', run: () => route.go(route.panel({ context: path, tab: 'changes' })) },
       { label: 'Show as context', icon: 'tree', run: () => route.go(route.panel({ context: path })) },
       ...(editable ? own : []),
     ];

@@ -21,6 +21,7 @@
   import LeftOut from '../alerts/LeftOut.svelte';
   import DeviceList, { columnsOf } from './DeviceList.svelte';
   import { atSite, hasTags, isConfigured, loadDevices, sheet, STATUSES, tagsOf } from './devices';
+  import Removed from './Removed.svelte';
   import RemoveDialog from './RemoveDialog.svelte';
   import SettingsDialog from './SettingsDialog.svelte';
   import TagsDialog from './TagsDialog.svelte';
@@ -181,6 +182,7 @@
       <span class="soft" role="status">{plural(items.length, 'device')}</span>
     {/if}
     <span class="grow"></span>
+    {#if !selection.length}<a class="button quiet" href={route.panel({ tab: 'removed' })}>Recently removed</a>{/if}
     <button
       class={['button', { 'wide-only': selection.length }]}
       title="All devices that match, as CSV"
@@ -191,6 +193,7 @@
     </button>
   </footer>
 </div>
+{#if route.params.tab === 'removed'}<Removed site={site || '/'} />{/if}
 
 <style>
   h1,

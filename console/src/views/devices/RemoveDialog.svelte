@@ -1,11 +1,11 @@
 <!-- Removes several devices, after naming them. -->
 <script lang="ts">
   import type { Child } from '../../api/types';
+  import { RESTORABLE, toastRemoved } from '../../changes/removal';
   import { lineage, parent, title } from '../../format/paths';
   import { plural } from '../../format/words';
-  import { toast } from '../../state/overlays.svelte';
   import Dialog from '../../ui/Dialog.svelte';
-  import { editAll } from './bulk';
+  import { batchFor, editAll } from './bulk';
 
   interface Props {
     devices: Child[];
@@ -19,12 +19,14 @@
   const counted = $derived(plural(devices.length, 'device'));
   /** A second attempt leaves out what the first has removed. */
   const removed = new Set<string>();
+  /** All attempts are one batch. */
+  const batch = $derived(batchFor(devices));
 
   async function removeAll() {
     const paths = new Set(devices.map(({ path }) => path));
     const topmost = devices.filter(({ path }) => !lineage(parent(path)).some((above) => paths.has(above)));
-    await editAll(topmost, { remove: { below: true } }, siteOf, removed);
-    toast(`Removed ${counted}`);
+    await editAll(topmost, { remove: { below: true } }, siteOf, removed, batch);
+    toastRemoved(counted, [...removed]);
     close();
   }
 </script>
@@ -37,7 +39,7 @@
   onsubmit={removeAll}
   {close}
 >
-  <p class="soft">These devices and everything below them will be removed. This cannot be undone.</p>
+  <p class="soft">These devices and everything below them will be removed. {RESTORABLE}</p>
   {#each Map.groupBy(devices, siteOf) as [site, owned] (site)}
     <p class="wrap">
       <strong>{site}:</strong>

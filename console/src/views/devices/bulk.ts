@@ -1,4 +1,5 @@
 // Makes the same change to many devices, whichever nodes own them.
+import { newBatch, type Batch } from '../../api/batch';
 import { api, asProblem, type Problem } from '../../api/http';
 import { apply, type Input } from '../../api/tree';
 import type { Child, Edit, Kind } from '../../api/types';
@@ -16,6 +17,10 @@ export interface Outcome {
 
 /** Devices in one request, which keeps it small. */
 const BATCH = 500;
+
+/** Starts the batch for editing devices, which takes a request for each owner and each BATCH of them. */
+export const batchFor = (devices: Child[]) =>
+  newBatch(Math.max(new Set(devices.map((device) => device.via?.join())).size, Math.ceil(devices.length / BATCH)));
 
 const RESULTS = new Map<string, Result>([
   ['denied', 'denied'],
@@ -36,10 +41,10 @@ function planned(device: Child, kind: Kind | undefined, input: Input, stored: St
 }
 
 /** Gives at least one of the devices its result. */
-async function send(batch: Outcome[], { values, texts }: Input, dryRun: boolean): Promise<void> {
+async function send(batch: Outcome[], { values, texts }: Input, dryRun: boolean, headers: Batch): Promise<void> {
   const edits = batch.map(({ device }) => ({ path: device.path, change: { settings: values, texts } }));
   try {
-    await api('POST', 'edits', { body: { edits, dry_run: dryRun } });
+    await api('POST', 'edits', { body: { edits, dry_run: dryRun }, headers: dryRun ? {} : headers() });
     for (const one of batch) one.result = one.detail ? 'changed' : 'unchanged';
   } catch (error) {
     const problem = asProblem(error);
@@ -64,10 +69,11 @@ export async function changeAll(devices: Child[], kinds: Kind[], input: Input, d
   const stored = await readStored(devices.map((device) => device.path));
   const kindOf = (device: Child) => kinds.find((kind) => kind.name === device.kind);
   const outcomes = devices.map((device) => planned(device, kindOf(device), input, stored.get(device.path)));
+  const batch = batchFor(outcomes.filter((one) => !one.result).map((one) => one.device));
 
   await inParallel([...Map.groupBy(outcomes, ({ device }) => device.via?.join()).values()], async (owned) => {
     for (let open = owned; (open = open.filter((one) => !one.result)).length;) {
-      await send(open.slice(0, BATCH), input, dryRun);
+      await send(open.slice(0, BATCH), input, dryRun, batch);
     }
   });
   return outcomes;
@@ -82,6 +88,7 @@ export async function editAll(
   edit: Omit<Edit, 'path'>,
   siteOf: (device: Child) => string,
   done = new Set<string>(),
+  batch = batchFor(devices),
 ): Promise<void> {
   const failures: string[] = [];
   const open = devices.filter(({ path }) => !done.has(path));
@@ -89,7 +96,7 @@ export async function editAll(
     try {
       for (let first = 0; first < owned.length; first += BATCH) {
         const edits = owned.slice(first, first + BATCH).map(({ path }) => ({ path, ...edit }));
-        await apply(edits);
+        await apply(edits, false, batch);
         for (const { path } of edits) done.add(path);
       }
     } catch (error) {

@@ -1,6 +1,8 @@
 <!-- An incident, on a phone and at a desk. Opening the page changes nothing: mail scanners follow links. -->
 <script lang="ts">
+  import WhatChanged from '../../changes/WhatChanged.svelte';
   import { plural } from '../../format/words';
+  import { display } from '../../state/display.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -37,6 +39,7 @@
             <div class="stack side">
               <Members {incident} {alerts} {included} />
               {#if steps.length}<Procedure {incident} {steps} />{/if}
+              {#if !display.active}<WhatChanged incident={id} />{/if}
             </div>
             <Timeline {incident} {included} entries={detail.timeline} warnings={detail.warnings} />
           </div>

@@ -3,6 +3,8 @@
   import { Action, Resource } from '../../api/resource.svelte';
   import { byName, call, describe, remove } from '../../api/tree';
   import type { Context } from '../../api/types';
+  import Changes from '../../changes/Changes.svelte';
+  import { RESTORABLE, toastRemoved } from '../../changes/removal';
   import { title } from '../../format/paths';
   import SettingsForm from '../../forms/SettingsForm.svelte';
   import { openDialog } from '../../state/overlays.svelte';
@@ -23,6 +25,7 @@
     { id: 'script', label: 'Script' },
     { id: 'runs', label: 'Runs' },
     { id: 'settings', label: 'Triggers and limits' },
+    { id: 'changes', label: 'Changes' },
   ];
   const task = new Resource((signal) => describe(path, signal), 2000);
   const section = $derived(TABS.find((t) => t.id === route.params.section)?.id ?? 'script');
@@ -40,9 +43,13 @@
   const confirmRemoval = (c: Context) =>
     openDialog(Confirm, {
       title: `Remove ${title(c)}?`,
-      text: 'Its script and its runs are deleted.',
+      text: `The task is removed, and its runs are deleted. ${RESTORABLE}`,
       submit: 'Remove',
-      run: () => remove(path).then(() => route.go(route.to('tasks'))),
+      run: async () => {
+        await remove(path);
+        toastRemoved(title(c), [path]);
+        route.go(route.to('tasks'));
+      },
     });
 </script>
 
@@ -75,6 +82,7 @@
       <!-- The editor stays mounted, so that a look at the runs does not discard a draft. -->
       <Script {context} saved={text(context, 'script')} hidden={section !== 'script'} bind:input />
       {#if section === 'runs'}<Runs {path} />
+      {:else if section === 'changes'}<div class="scroll pad"><Changes query={{ path }} /></div>
       {:else if section === 'settings'}
         <div class="scroll"><SettingsForm {context} only={(name) => name !== 'script'} /></div>
       {/if}

@@ -1,0 +1,32 @@
+// What is said before and after a removal.
+import { listChanges } from '../api/changes';
+import { openDialog, toast, toastFailure, type ToastAction } from '../state/overlays.svelte';
+
+/** The kinds whose removal a node never undoes: neverUndone in server/internal/admin/changes. */
+const FINAL = /^(user|role|foreign-user|token|oidc|ldap|links?|export|mount|tenant(-users|-probe)?|display)$/;
+
+export const RESTORABLE = 'An undo can restore the settings for as long as the change is stored.';
+
+export const undoOutlook = (kind: string) => (FINAL.test(kind) ? 'This cannot be undone.' : RESTORABLE);
+
+async function undoAction(path: string, isSelection: boolean): Promise<ToastAction | undefined> {
+  const { changes, gaps } = await listChanges({ path, removed: true, limit: 1 });
+  const [change] = changes;
+  // A node that records nothing at present would answer with an earlier removal.
+  const isEarlier = gaps?.some((gap) => gap.cause === 'paused');
+  if (!change?.id || change.cannot_undo || isEarlier) return undefined;
+
+  const scope = { id: change.batch ?? change.id, path: isSelection ? undefined : path };
+  const run = () =>
+    import('./UndoDialog.svelte').then(
+      (loaded) => openDialog(loaded.default, { ...scope, verb: 'Restore' }),
+      toastFailure,
+    );
+  return { label: 'Undo', run };
+}
+
+/** Confirms that paths were removed in one batch, and offers to undo that once the change is found. */
+export function toastRemoved(name: string, [first, ...others]: string[]): void {
+  const action = first ? undoAction(first, others.length > 0).catch(() => undefined) : undefined;
+  toast(`Removed ${name}`, action);
+}
