@@ -38,7 +38,7 @@ type Change struct {
 	Batch string `json:"batch,omitempty" doc:"The ID of the whole apply, import, bulk edit or removal that it is part of."`
 	Time  string `json:"time" format:"date-time" doc:"By its owner's clock."`
 	Who   string `json:"who" example:"alice@hq, as told by north" doc:"The user, as its owner's audit log names them."`
-	By    string `json:"by,omitempty" example:"assignment" doc:"assignment or handover, if one of those made it for that user."`
+	By    string `json:"by,omitempty" example:"assignment" doc:"What made it for that user, if anything did: an assignment, the trial of a staged one, or a handover."`
 	Node  string `json:"node" example:"berlin" doc:"Its owner."`
 
 	Operation string         `json:"operation" example:"set" doc:"create, set, remove, move or command."`

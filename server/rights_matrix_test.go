@@ -69,6 +69,7 @@ func TestHeavyRestrictionHoldsWhereverItStands(t *testing.T) {
 					p.searchFiles()
 				}
 				p.tryRoutes()
+				p.tryChanges()
 			})
 		})
 	}

@@ -10,13 +10,17 @@ type Source byte
 
 // The sources. Their numbers are part of the IDs.
 const (
-	Single             Source = iota // an ordinary ID, of a request that stands alone
-	Bulk                             // an apply, an import or a bulk edit, which may have parts at several nodes
-	Handover                         // the handover of a device
-	Assignment                       // a fleet assignment
-	EnforcedAssignment               // one that reverts changes
-	Undo                             // an undo at one node
+	Single     Source = iota // an ordinary ID, of a request that stands alone
+	Bulk                     // an apply, an import or a bulk edit, which may have parts at several nodes
+	Handover                 // the handover of a device
+	Assignment               // a fleet assignment
+	Trial                    // a site that takes back a staged assignment
+	Undo                     // an undo at one node
 )
+
+// Enforced is the document of an assignment's request if the assignment reverts other changes. That is
+// no part of the ID, which must stay the same when the setting changes.
+const Enforced = "enforced assignment"
 
 // An ID has six random bytes that its batch shares, the mark, the source, and six of its own.
 const (
@@ -29,11 +33,18 @@ const (
 type Batch [sourceAt + 1]byte
 
 // New starts a batch.
-func New(source Source) (b Batch) {
-	_, _ = rand.Read(b[:sharedBytes]) // it never fails
-	copy(b[sharedBytes:], mark)
-	b[sourceAt] = byte(source)
+func New(source Source) Batch {
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // it never fails
+	b, _ := Of(Mark(id, source))
 	return b
+}
+
+// Mark turns an ID that is random, or derived from a hash, into that of a request from a source.
+func Mark(id [16]byte, source Source) [16]byte {
+	copy(id[sharedBytes:], mark)
+	id[sourceAt] = byte(source)
+	return id
 }
 
 // Next generates the ID for another request of the batch.

@@ -113,7 +113,7 @@ func timeText(t model.Time) string {
 	return t.Std().UTC().Format(time.RFC3339Nano)
 }
 
-var sourceNames = map[batchid.Source]string{batchid.Handover: "handover", batchid.Assignment: "assignment", batchid.EnforcedAssignment: "assignment"}
+var sourceNames = map[batchid.Source]string{batchid.Handover: "handover", batchid.Assignment: "assignment", batchid.Trial: "trial"}
 
 func changeOf(r *row) rest.Change {
 	c := rest.Change{

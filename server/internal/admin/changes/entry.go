@@ -90,11 +90,12 @@ type entry struct {
 
 // record holds the entries of one commit, in the order of its changes.
 type record struct {
-	Batch   string         `json:"batch"`
-	Who     string         `json:"who"`
-	Source  batchid.Source `json:"source,omitempty"`
-	Moved   bool           `json:"moved,omitempty"` // it is a move, or follows one
-	Entries []entry        `json:"entries"`
+	Batch    string         `json:"batch"`
+	Who      string         `json:"who"`
+	Source   batchid.Source `json:"source,omitempty"`
+	Enforced bool           `json:"enforced,omitempty"` // by its assignment, at that time
+	Moved    bool           `json:"moved,omitempty"`    // it is a move, or follows one
+	Entries  []entry        `json:"entries"`
 }
 
 // keyOf shortens the ID of an own context by this node's ID.

@@ -172,7 +172,7 @@ func (p *planner) stepOf(c *change, r row) *step {
 
 func (p *planner) takeBack(c *change, r row) {
 	st := p.stepOf(c, r)
-	if c.record.Source == batchid.EnforcedAssignment && !p.camePast(c) {
+	if c.record.Enforced && !p.camePast(c) {
 		st.end(outcomeRefused, "a fleet assignment of %s enforces it: change that assignment", originOf(c))
 	}
 
@@ -266,9 +266,14 @@ func (p *planner) takeBackCreation(c *change, st *step) {
 	switch {
 	case len(later) > 0:
 		st.end(outcomeRefused, "something below it has been added or changed since%s", p.blame(later))
-	case hasChildren && !p.cfg.Kinds[st.Kind].Whole:
-		st.end(outcomeSkipped, "it is not removed, because other contexts are below it")
-		delete(p.removed, st.Path)
+	case hasChildren && !p.cfg.Kinds[st.Kind].Whole: // it was created above them, and cannot go without them
+		st.exists, p.removed[st.Path] = true, false
+		st.Notes = append(st.Notes, "it stays, because older contexts are below it")
+		for _, it := range c.Items {
+			if it.Sort != "" {
+				st.put(it.field, model.Value{})
+			}
+		}
 	}
 }
 

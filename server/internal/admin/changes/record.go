@@ -38,6 +38,7 @@ func (s *Service) Record(ctx context.Context, who access.Principal, q *router.Re
 	r := &record{
 		Batch: batchOf(s.personOf(who), q.ID, commit.Time), Who: audit.Text(auth.Actor(ctx, who)), Source: source,
 		Moved: len(q.Edits) == 1 && q.Edits[0].Op == controller.OpMove, Entries: d.entries,
+		Enforced: source == batchid.Assignment && string(q.Document) == batchid.Enforced,
 	}
 	restored := linkToUndone(r.Entries, q.Edits)
 	size := s.attach(commit, r, d.secrets)

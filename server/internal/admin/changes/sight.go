@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/references"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -95,14 +96,15 @@ func containsAny(roots []model.Path, path model.Path) bool {
 	return slices.ContainsFunc(roots, func(root model.Path) bool { return root.Contains(path) })
 }
 
-// seesAny reports whether the caller knows of the node at a path.
+// seesAny reports whether the caller sees anything at or below a path, or would see what is put there.
 func (v *sight) seesAny(path model.Path) (found bool) {
 	mayMatch := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	v.cfg.Tree.Walk(path, mayMatch, func(c *tree.Context) bool {
 		found = v.has(access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView)
 		return !found
 	})
-	return found || v.has(access.Entity{Path: path}, model.RightView)
+	_, exists := v.cfg.Tree.Lookup(path)
+	return found || !exists && v.has(access.Entity{Path: path}, model.RightView)
 }
 
 // rowOf returns a change of this node as the caller may see it, with whole values.
@@ -131,9 +133,25 @@ func (v *sight) rowOf(c *change) (row, bool) {
 	for i := range r.Items {
 		if it := &r.Items[i]; !it.Secret && !c.TooLarge {
 			it.Default.Value = defaultOf(v.schemaOf(c), it.field)
+			it.Old.Value, it.New.Value = v.masked(c, it.field, it.Old.Value), v.masked(c, it.field, it.New.Value)
 		}
 	}
 	return r, true
+}
+
+// masked hides the paths in a setting's text that the caller may not see, unless the setting still has them.
+func (v *sight) masked(c *change, f field, value model.Value) model.Value {
+	form, hasPaths := references.Forms[c.Kind][f.Name]
+	if !hasPaths || f.Sort != "" || value.Type() != model.TypeString {
+		return value
+	}
+	present := ""
+	if c.line.exists() {
+		present = valueOf(&c.line.context, f).Text()
+	}
+	return model.String(form.Mask(value.Text(), func(prefix model.Path, written string) bool {
+		return !strings.Contains(present, written) && !v.seesAny(prefix)
+	}))
 }
 
 // isOfPresentTenant is false for a change in a tenant that has been deleted, whose name another may have.

@@ -21,8 +21,8 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/events/eventlog"
-	recorder "banyan/server/internal/timeseries/history"
 	"banyan/server/internal/federation/fleet/sitetrial"
+	recorder "banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
 	"banyan/tree"
 

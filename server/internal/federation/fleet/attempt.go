@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -50,10 +51,14 @@ func (r *reconciler) start(ctx context.Context, a *assignment, p *progress, requ
 }
 
 func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, batches [][]router.Edit, running *attempt) error {
+	batch := batchid.New(batchid.Assignment)
 	for i, edits := range batches {
-		q := router.Request{Op: controller.OpApply, Edits: slices.Clone(edits)}
-		if i == len(batches)-1 {
+		q := router.Request{ID: batch.Next(), Op: controller.OpApply, Edits: slices.Clone(edits)}
+		if isOnTrial := running.request != [16]byte{}; isOnTrial && i == len(batches)-1 {
 			q.ID = running.request
+		}
+		if a.enforce {
+			q.Document = []byte(batchid.Enforced)
 		}
 		done, err := r.cfg.Router.Execute(ctx, a.author.Principal, q)
 		if err != nil {

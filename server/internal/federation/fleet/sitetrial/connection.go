@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -109,7 +110,7 @@ func (t *Trials) takeBack(ctx context.Context, who access.Principal, r *record, 
 	}
 
 	edit := router.Edit{Op: controller.OpSet, Path: p.Path, Expected: c.Version, Settings: t.restoring(who, &c, present, hidden.Connection)}
-	_, err = t.cfg.Router.Execute(ctx, who, router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}})
+	_, err = t.cfg.Router.Execute(ctx, who, router.Request{ID: batchid.New(batchid.Trial).Next(), Op: controller.OpApply, Edits: []router.Edit{edit}})
 	switch model.KindOf(err) {
 	case model.KindDenied, model.KindNotFound, model.KindInvalid, model.KindUnsupported:
 		t.cfg.Log.Warn("the settings of a device that stopped answering cannot be taken back", "path", p.Path, "error", err)
