@@ -715,7 +715,7 @@ components:
           description: The ID of the whole apply, import, bulk edit or removal that it is part of.
           type: string
         by:
-          description: assignment or handover, if one of those made it for that user.
+          description: "What made it for that user, if anything did: an assignment, the trial of a staged one, or a handover."
           examples:
             - assignment
           type: string

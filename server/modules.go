@@ -109,19 +109,20 @@ func (n *Node) list() []controller.Module {
 	})
 	n.api.Coverage = coverageService
 	n.checks.Coverage = coverageService.Answer
-	changeLog := changes.New(changes.Config{
-		Env: n.env(), Router: n.router, Links: n.peers.Links, Sealer: n.sealer, Devices: n.devices, Checks: n.checks,
-		Enforced: n.fleet.Enforced, Alert: n.alertsAPI().GetAlert, Incident: incidentService.GetIncident,
-	})
-	n.router.Changes = changeLog
-	n.audit.Replaced = changeLog.Replaced
-	n.api.Changes = changeLog
 	deviceAlarms := devicealarms.New(devicealarms.Config{Env: n.env(), Alerts: n.alerts, Devices: n.devices, Logs: n.logs})
 	n.devices.Alarms = deviceAlarms
 	trials := sitetrial.New(sitetrial.Config{
 		Env: n.env(), Router: n.router, Authors: n.authors, Sealer: n.sealer, Drivers: n.cfg.Drivers, Alerts: n.alerts.OwnForTrials,
 	})
 	n.devices.FolderCalls = trials.Calls()
+	changeLog := changes.New(changes.Config{
+		Env: n.env(), Router: n.router, Links: n.peers.Links, Sealer: n.sealer, Devices: n.devices, Checks: n.checks,
+		Enforced: n.fleet.Enforced, Alert: n.alertsAPI().GetAlert, Incident: incidentService.GetIncident,
+		DropSecrets: []func(context.Context, []model.Path) error{trials.DropSecrets, n.fleet.DropSecrets},
+	})
+	n.router.Changes = changeLog
+	n.audit.Replaced = changeLog.Replaced
+	n.api.Changes = changeLog
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),

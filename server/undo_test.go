@@ -167,12 +167,12 @@ func (p *placement) tryChanges() {
 	p.admin("set /alerts/rewatched:watch", "/devices/pump:setpoint")
 	p.admin("create /maintenance/gone maintenance", "paths="+hiddenDevice, "from=2199-01-01T00:00:00Z", "until=2200-01-01T00:00:00Z")
 	p.admin("remove /maintenance/gone")
-	p.admin("create /devices/new/child simulator", "poll_interval=1h", "parent="+hiddenDevice)
-	p.admin("remove /devices/new/child")
+	p.admin("create /devices/new/undone simulator", "poll_interval=1h", "parent="+hiddenDevice)
+	p.admin("remove /devices/new/undone")
 	p.admin("set /devices/pump:seed", "7")
 
 	p.changesAt(p.user, "limit=1000&path="+root)
-	for _, path := range []string{hiddenDevice, "/alerts/rewatched", "/maintenance/gone", "/devices/new/child", "/devices/pump"} {
+	for _, path := range []string{hiddenDevice, "/alerts/rewatched", "/maintenance/gone", "/devices/new/undone", "/devices/pump"} {
 		var newest struct{ Changes []rest.Change }
 		_ = json.Unmarshal(p.site.rest(p.site.token, http.MethodGet, "/changes?path="+path, "").raw, &newest)
 		seen := len(p.changesAt(p.user, "path="+root+path).Changes)

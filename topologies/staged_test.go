@@ -163,6 +163,19 @@ func TestBlindedSitesTakeAStagedVersionBack(t *testing.T) {
 	})
 }
 
+func TestDroppedSecretIsNotTakenBack(t *testing.T) {
+	needs.Time(t)
+	inStagedFleet(t, 2, func(f *stagedFleet) {
+		f.assign(f.file("/ok", ""), "wrong")
+		f.expectRollout(10*time.Second, "running", "ring 1")
+		_, erased := restCall(f.T, f.at("hq"), "DELETE /changes?secrets_only=true&path=/sites/s00", nil)
+		f.contains("the erasure", erased, `"changes":1`)
+		time.Sleep(3 * time.Minute)
+		f.expectSites(1, "state", "ok")
+		f.same("the site that has kept its secret", f.get("s01", "/devices/web:state"), "ok")
+	})
+}
+
 func TestStagedVersionGoesOnWhenAPersonResumes(t *testing.T) {
 	needs.Time(t)
 	inStagedFleet(t, 4, func(f *stagedFleet) {

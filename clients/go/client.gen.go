@@ -1143,7 +1143,7 @@ type Change struct {
 	// Batch The ID of the whole apply, import, bulk edit or removal that it is part of.
 	Batch *string `json:"batch,omitempty"`
 
-	// By assignment or handover, if one of those made it for that user.
+	// By What made it for that user, if anything did: an assignment, the trial of a staged one, or a handover.
 	//
 	// Examples: assignment
 	By *string `json:"by,omitempty"`

@@ -1344,7 +1344,7 @@ export interface components {
             /** @description The ID of the whole apply, import, bulk edit or removal that it is part of. */
             batch?: string;
             /**
-             * @description assignment or handover, if one of those made it for that user.
+             * @description What made it for that user, if anything did: an assignment, the trial of a staged one, or a handover.
              * @example assignment
              */
             by?: string;

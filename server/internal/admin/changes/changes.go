@@ -61,6 +61,9 @@ type Config struct {
 	Checks  Checks
 	// Enforced returns the paths that this node's fleet assignments enforce, each with its assignment.
 	Enforced func() map[model.Path]model.Path
+	// DropSecrets delete the replaced secrets that other modules keep of the contexts at some paths.
+	DropSecrets []func(context.Context, []model.Path) error
+
 	Alert    func(context.Context, *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error)
 	Incident func(context.Context, *apiv1.GetIncidentRequest) (*apiv1.GetIncidentResponse, error)
 }

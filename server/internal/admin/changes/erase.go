@@ -58,7 +58,7 @@ func (s *Service) erase(ctx context.Context, who access.Principal, q *query) (*a
 		return &answer{}, err
 	}
 
-	if err := s.withoutSecrets(ctx, entries, s.auditRow(ctx, who, q, fmt.Sprintf("%d changes", len(rows)))); err != nil {
+	if err := s.withoutSecrets(ctx, entries, rows, s.auditRow(ctx, who, q, fmt.Sprintf("%d changes", len(rows)))); err != nil {
 		return nil, err
 	}
 	return &answer{Rows: rows}, s.rewrite(ctx, s.log, entries, func(document []byte, indexes []int) ([]byte, error) {
@@ -101,7 +101,7 @@ func (s *Service) dropSecrets(ctx context.Context, v *sight, q *query) (*answer,
 	if err != nil || len(rows) == 0 {
 		return &answer{}, err
 	}
-	return &answer{Rows: rows}, s.withoutSecrets(ctx, entries, s.auditRow(ctx, v.who, q, fmt.Sprintf("the replaced secrets of %d changes", len(rows))))
+	return &answer{Rows: rows}, s.withoutSecrets(ctx, entries, rows, s.auditRow(ctx, v.who, q, fmt.Sprintf("the replaced secrets of %d changes", len(rows))))
 }
 
 func (s *Service) auditRow(ctx context.Context, who access.Principal, q *query, what string) store.Audit {
@@ -112,10 +112,21 @@ func (s *Service) auditRow(ctx context.Context, who access.Principal, q *query, 
 }
 
 // withoutSecrets audits an erasure, and deletes the secrets of its entries.
-func (s *Service) withoutSecrets(ctx context.Context, entries chosen, audited store.Audit) error {
+func (s *Service) withoutSecrets(ctx context.Context, entries chosen, rows []row, audited store.Audit) error {
 	if err := s.commit(ctx, audited); err != nil {
 		return err
 	}
+
+	var paths []model.Path
+	for i := range rows {
+		paths = append(paths, rows[i].Path)
+	}
+	for _, drop := range s.cfg.DropSecrets {
+		if err := drop(ctx, paths); err != nil {
+			return err
+		}
+	}
+
 	return s.rewrite(ctx, s.secrets, entries, func(document []byte, indexes []int) ([]byte, error) {
 		var kept map[int]*replaced
 		if err := decode(document, &kept); err != nil {

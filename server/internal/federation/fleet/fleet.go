@@ -41,6 +41,7 @@ type Fleet struct {
 	mu      sync.Mutex                     // guards the fields below
 	reports map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
 	forced  map[target]bool                // by the function sync
+	dropped map[model.ContextID]bool       // assignments whose replaced secrets are to be deleted
 	passed  controller.Bell
 }
 
@@ -55,6 +56,7 @@ func New(cfg Config) *Fleet {
 	cfg.Log = cfg.Log.Named("fleet")
 	return &Fleet{
 		cfg: cfg, wake: make(chan struct{}, 1), describeNow: make(chan struct{}, 1), resumptions: make(chan resumption), forced: map[target]bool{},
+		dropped: map[model.ContextID]bool{},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/fleet/packed"
 	"banyan/server/internal/federation/fleet/rollout"
 	"banyan/server/internal/federation/fleet/trial"
@@ -225,19 +226,39 @@ func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
 	return &with
 }
 
+// DropSecrets has the next pass delete the replaced secrets of the assignments at some paths.
+func (f *Fleet) DropSecrets(_ context.Context, paths []model.Path) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, path := range paths {
+		if c, there := f.cfg.Tree.Lookup(path); there && c.Schema.Kind == kindAssignment {
+			f.dropped[c.ID] = true
+			controller.Signal(f.wake)
+		}
+	}
+	return nil
+}
+
 // expireStagings deletes replaced secrets after their time, and the state of assignments that are no
 // longer staged. It does not depend on whether an assignment can be loaded.
 func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
-	renewed := map[string]string{}
+	renewed, dropped := map[string]string{}, map[string]bool{}
+	r.mu.Lock()
 	for i := range all {
 		if all[i].SettingNamed(settingStaged).Bool() {
 			renewed[all[i].ID.String()] = renewedIn(all[i].SettingNamed)
 		}
+		dropped[all[i].ID.String()] = r.dropped[all[i].ID]
 	}
+	clear(r.dropped)
+	r.mu.Unlock()
 
 	for key, st := range r.stagings {
 		present, staged := renewed[key]
 		secrets := store.DeleteRecord{Space: goodSecretsSpace, Key: key}
+		if dropped[key] {
+			st.Replaced = r.cfg.Now().Add(-keepReplacedSecrets)
+		}
 		switch {
 		case !staged:
 			err := r.commit(ctx, secrets, store.DeleteRecord{Space: goodSpace, Key: key}, store.DeleteRecord{Space: stagingSpace, Key: key})
@@ -245,6 +266,7 @@ func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
 				delete(r.stagings, key)
 			}
 		case st.good == nil || st.good.secrets == nil || st.good.Renewed == present:
+			st.Replaced = time.Time{}
 		case st.Replaced.IsZero():
 			st.Replaced = r.cfg.Now()
 			_ = r.storeStaging(ctx, key, st) // it logs a failure, and the next pass tries again

@@ -126,6 +126,25 @@ func (t *Trials) save(ctx context.Context, r *record) error {
 	return err
 }
 
+// DropSecrets deletes the former secrets of some devices, which no trial can then take back.
+func (t *Trials) DropSecrets(ctx context.Context, devices []model.Path) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range t.all {
+		before := len(r.secrets)
+		for _, path := range devices {
+			delete(r.secrets, path)
+		}
+		if len(r.secrets) == before {
+			continue
+		}
+		if err := t.save(ctx, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (t *Trials) remove(ctx context.Context, r *record) error {
 	err := t.commit(ctx, store.DeleteRecord{Space: recordSpace, Key: r.key()}, store.DeleteRecord{Space: secretSpace, Key: r.key()})
 	if err == nil {
