@@ -77,8 +77,9 @@ type Service struct {
 	exports *exportHistory
 	wake    chan struct{}
 
-	number atomic.Uint64 // of the newest entry; zero until the module has started
-	size   atomic.Int64  // of the log, in bytes
+	number   atomic.Uint64 // of the newest entry; zero until the module has started
+	size     atomic.Int64  // of the log, in bytes
+	maxBytes atomic.Int64  // the setting, which every change needs
 
 	rewriting sync.Mutex // held while stored records are deleted or rewritten
 
@@ -105,6 +106,7 @@ func (s *Service) Module() controller.Module {
 			s.exports.observe(changed, removed)
 			for i := range changed {
 				if changed[i].Schema.Kind == controller.KindNode {
+					s.maxBytes.Store(changed[i].SettingNamed(settingKeepBytes).Int64())
 					controller.Signal(s.wake) // a limit may be lower
 				}
 			}

@@ -100,8 +100,7 @@ type record struct {
 
 // keyOf shortens the ID of an own context by this node's ID.
 func keyOf(id model.ContextID) string {
-	_, key, _ := strings.Cut(id.String(), "/")
-	return key
+	return id.Epoch.String() + "/" + strconv.FormatUint(id.Number, 10)
 }
 
 // batchOf returns the ID of a request's changes. Every node derives the same one for the requests

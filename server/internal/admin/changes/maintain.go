@@ -28,8 +28,6 @@ type extent struct {
 	Paused bool `json:"paused,omitempty"`
 }
 
-func (s *Service) maxBytes() int64 { return s.cfg.SystemSetting(settingKeepBytes).Int64() }
-
 // cutoff returns the time before which changes have expired.
 func (s *Service) cutoff() model.Time {
 	return model.TimeOf(s.cfg.Cutoff(s.cfg.SystemSetting(settingKeep).Duration()))
@@ -55,6 +53,7 @@ func (s *Service) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.maxBytes.Store(s.cfg.SystemSetting(settingKeepBytes).Int64())
 	s.number.Store(number)
 	return s.exports.start(ctx)
 }
@@ -124,7 +123,7 @@ func (s *Service) expireSecrets(ctx context.Context) error {
 	defer s.rewriting.Unlock()
 
 	var deletions [][]store.Change
-	now, space := s.now(), s.maxBytes()
+	now, space := s.now(), s.maxBytes.Load()
 	err := s.secrets.newestFirst(ctx, func(at slot, document []byte) error {
 		space -= sizeOf(1, len(document))
 		if space < 0 || secretsExpired(at, now) {
@@ -149,7 +148,7 @@ func (s *Service) trim(ctx context.Context) error {
 	defer s.rewriting.Unlock()
 
 	var excess int64
-	if limit := s.maxBytes(); s.size.Load() > limit {
+	if limit := s.maxBytes.Load(); s.size.Load() > limit {
 		excess = s.size.Load() - limit*9/10
 	}
 	for cutoff := s.cutoff(); ; {

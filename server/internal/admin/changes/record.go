@@ -48,7 +48,7 @@ func (s *Service) Record(ctx context.Context, who access.Principal, q *router.Re
 		if !committed {
 			return
 		}
-		if s.size.Add(size) > s.maxBytes() {
+		if s.size.Add(size) > s.maxBytes.Load() {
 			controller.Signal(s.wake)
 		}
 		s.relearn(ctx, restored)
@@ -90,7 +90,7 @@ func (s *Service) attach(commit *store.Commit, r *record, secrets map[int]*repla
 	if err != nil {
 		return 0 // the commit is refused anyway
 	}
-	space := min(store.MaxCommitBytes-commitMargin-used, int(s.maxBytes()/2))
+	space := min(store.MaxCommitBytes-commitMargin-used, int(s.maxBytes.Load()/2))
 
 	var sealed []byte
 	if len(secrets) > 0 {
