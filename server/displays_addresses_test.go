@@ -95,7 +95,7 @@ func TestDisplayReadsNoAddress(t *testing.T) {
 	n.must(displayRequest(lobby, "/"))
 	token := n.issue(n.admin(), lobby)
 
-	reads := slices.Concat(readsOfAddresses(""), readsOfAddresses(site), []string{"/api/v1/incidents", "/prometheus/api/v1/alerts", "/prometheus/api/v1/rules"})
+	reads := slices.Concat(readsOfAddresses(""), readsOfAddresses(site), []string{"/api/v1/incidents", "/prometheus/api/v1/alerts", "/prometheus/api/v1/rules", "/api/v1/changes"})
 	for _, read := range reads {
 		waittest.Until(t, "the administrator finds the address in "+read, func() bool { return strings.Contains(n.bodyOf(n.token, read), topicWord) })
 	}
@@ -115,6 +115,7 @@ func TestDisplayReadsNoAddress(t *testing.T) {
 		t.Errorf("the display confirms an address by counting: %s", got)
 	}
 
+	n.expectREST(token, "GET", "/changes", "", http.StatusForbidden)
 	for _, root := range []string{"", site} {
 		n.expectREST(token, "GET", "/values"+root+"/channels/phones:state", "", http.StatusOK, "failing")
 		n.expectREST(token, "GET", "/alerts?path="+root+"/channels", "", http.StatusOK, "the channel "+root+"/channels/phones cannot deliver notifications")

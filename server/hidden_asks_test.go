@@ -75,6 +75,9 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"POST /api/v1/handovers":           {body: `{"path":"/devices/hall/sim","to":"/devices/new"}`},
 	"GET /api/v1/watch":                {query: "?address=/devices/hall/sim:step"},
 	"GET /api/v1/tail":                 {query: "?path=/devices/hall/sim"},
+	"GET /api/v1/changes":              {query: "?path=/devices/hall"},
+	"DELETE /api/v1/changes":           {query: "?path=/devices/hall&secrets_only=true"},
+	"POST /api/v1/undos":               {body: `{"id":"0123456789ab","path":"/devices/hall/sim"}`},
 	"GET /api/v1/coverage":             {query: "?path=/devices"},
 	"GET /api/v1/status":               {query: "?path=/devices"},
 }

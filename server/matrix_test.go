@@ -154,6 +154,9 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/alerts/{id}/explanation": {hides: true},
 	"POST /api/v1/alerts/{id}/actions":    {body: `{"action":"comment","comment":"x"}`, need: model.RightOperate},
 
+	"GET /api/v1/changes": {}, "DELETE /api/v1/changes": {need: model.RightAdminister},
+	"POST /api/v1/undos": {body: `{"id":"{change}"}`, need: model.RightConfigure},
+
 	"GET /api/v1/coverage": {},
 	"GET /api/v1/status":   {},
 	"GET /api/v1/count":    {},
@@ -316,6 +319,12 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 	if strings.Contains(path, "/incidents") {
 		path = strings.Replace(path, "{id}", r.incidentOfFirstAlert(), 1)
 		body = strings.Replace(body, "{alert}", r.alerts.Open()[0].ID, 1)
+	}
+	if strings.HasSuffix(path, "/changes") {
+		path += "?path=" + at
+	}
+	if strings.Contains(body, "{change}") {
+		body = strings.Replace(body, "{change}", r.changesAt(r.token, fmt.Sprint("path=/devices/old", number)).Changes[0].ID, 1)
 	}
 	if strings.HasSuffix(path, "/watch") {
 		path += "?address=/devices/sim:step"

@@ -15,7 +15,10 @@ import (
 
 var _ rest.ChangeLog = (*Service)(nil)
 
-func queryOf(do, path, id string) (*query, error) {
+func queryOf(ctx context.Context, do, path, id string) (*query, error) {
+	if !auth.CallerOf(ctx).Display.IsRoot() { // anybody with its link would learn the names of users, and former settings
+		return nil, model.Errorf(model.KindDenied, "a display cannot see changes")
+	}
 	root, err := model.ParsePath(cmp.Or(path, "/"))
 	if err != nil {
 		return nil, err
@@ -26,7 +29,7 @@ func queryOf(do, path, id string) (*query, error) {
 
 // ListChanges answers the API.
 func (s *Service) ListChanges(ctx context.Context, in rest.ChangeQuery) (*rest.ChangeList, error) {
-	q, err := queryOf(doList, in.Path, in.ID)
+	q, err := queryOf(ctx, doList, in.Path, in.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +68,7 @@ func (s *Service) ListChanges(ctx context.Context, in rest.ChangeQuery) (*rest.C
 
 // Undo answers the API.
 func (s *Service) Undo(ctx context.Context, in rest.Undo) (*rest.Undone, error) {
-	q, err := queryOf(doPlan, in.Path, in.ID)
+	q, err := queryOf(ctx, doPlan, in.Path, in.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +93,7 @@ func (s *Service) EraseChanges(ctx context.Context, in rest.Erasure) (*rest.Eras
 	if in.Path == "" && in.ID == "" {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "nothing is selected", Remedy: "give a path, which is / for all, or an ID"}
 	}
-	q, err := queryOf(doDrop, in.Path, in.ID)
+	q, err := queryOf(ctx, doDrop, in.Path, in.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -100,6 +100,9 @@ func (s *Service) undo(ctx context.Context, who access.Principal, q *query, dryR
 
 	owners := byOwner(a.Rows)
 	for _, steps := range owners { // if one owner would refuse, none is changed
+		if !dryRun && len(owners) == 1 {
+			break
+		}
 		if err := s.send(ctx, who, q, steps, router.Request{DryRun: true}); err != nil {
 			return nil, "", err
 		}
