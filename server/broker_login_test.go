@@ -56,6 +56,11 @@ func TestDeviceLoginIsGoodOnlyAtItsBroker(t *testing.T) {
 		t.Errorf("the API answers the password with %d", status)
 	}
 
+	n.ok(n.token, "remove /devices/broker")
+	n.undoes(n.token, n.changesAt(n.token, "removed=true").Changes[0].ID, false)
+	n.until("/devices/broker:state", "ok")
+	publishes(true, own, "DVES_USER", password, "hall/plug")
+
 	n.ok(n.token, "remove "+login["path"])
 	publishes(false, own, "DVES_USER", password, "hall/plug")
 }

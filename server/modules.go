@@ -113,11 +113,12 @@ func (n *Node) list() []controller.Module {
 	n.devices.Alarms = deviceAlarms
 	trials := sitetrial.New(sitetrial.Config{
 		Env: n.env(), Router: n.router, Authors: n.authors, Sealer: n.sealer, Drivers: n.cfg.Drivers, Alerts: n.alerts.OwnForTrials,
+		Prompt: n.devices.Manager.PromptDevice, CheckDelay: n.checks.LongestDelay,
 	})
 	n.devices.FolderCalls = trials.Calls()
 	changeLog := changes.New(changes.Config{
 		Env: n.env(), Router: n.router, Links: n.peers.Links, Sealer: n.sealer, Devices: n.devices, Checks: n.checks,
-		Enforced: n.fleet.Enforced, Alert: n.alertsAPI().GetAlert, Incident: incidentService.GetIncident,
+		Assignments: n.fleet, Alert: n.alertsAPI().GetAlert, Incident: incidentService.GetIncident,
 		DropSecrets: []func(context.Context, []model.Path) error{trials.DropSecrets, n.fleet.DropSecrets},
 	})
 	n.router.Changes = changeLog

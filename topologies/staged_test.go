@@ -219,6 +219,30 @@ func TestStagedProfileIsJudgedByItsDevices(t *testing.T) {
 	})
 }
 
+func TestStagedOverrideWaitsForTheDelayOfItsCheck(t *testing.T) {
+	needs.Time(t)
+	inStagedFleet(t, 1, func(f *stagedFleet) {
+		f.create("s00", "/checks/patient", "check-override", "check=certificate", "delay=10m")
+		f.assign(f.file("/ok", "", "/checks/soon: {kind: check-override, settings: {check: certificate, target: /devices/web, warning: 30}}"), "")
+		f.expectRollout(8*time.Minute, "running", "")
+		f.expectRollout(6*time.Minute, "complete", "")
+	})
+}
+
+func TestStagedDeviceThatIsRarelyPolled(t *testing.T) {
+	needs.Time(t)
+	inStagedFleet(t, 1, func(f *stagedFleet) {
+		daily := func(path string) string { return strings.Replace(f.file(path, ""), "10s", "24h", 1) }
+		f.assign(daily("/ok"), "")
+		f.expectRollout(3*time.Minute, "paused", "less is watched")
+		f.call("resume")
+		f.expectRollout(time.Minute, "complete", "")
+
+		f.assign(daily("/ok2"), "")
+		f.expectRollout(3*time.Minute, "complete", "")
+	})
+}
+
 func TestSiteRefusesABadTrial(t *testing.T) {
 	needs.Time(t)
 	inStagedFleet(t, 1, func(f *stagedFleet) {

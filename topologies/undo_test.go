@@ -147,6 +147,13 @@ func TestHeavyUndoRefusesAndSkips(t *testing.T) {
 		n.set("hq", kielRoot+"/devices/web:insecure_skip_verify", "false")
 		n.contains("a protection", undoLast("hq", kielRoot+"/devices/web"), `"lifts":["insecure_skip_verify becomes true"]`)
 
+		// What a restored device lacks is named.
+		n.create("hq", "/devices/room", "folder")
+		n.create("hq", "/devices/room/meter", "simulator")
+		n.tag("hq", "/devices/room", "acme")
+		restCall(n.T, n.at("hq"), "DELETE /contexts/devices/room?below=true", nil)
+		n.contains("a part of a removal", undoLast("hq", "/devices/room/meter"), "the folder room is not restored")
+
 		// A folder above older contexts only loses its tags.
 		n.create("hq", "/devices/hall/a", "simulator")
 		restCall(n.T, n.at("hq"), "POST /edits", map[string]any{"edits": []any{

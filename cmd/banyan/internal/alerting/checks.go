@@ -202,6 +202,9 @@ func atCheckNodes(c *cli.Invocation, cmd *cobra.Command, args []string, do func(
 	}
 	defer stop()
 	nodes, err := checkNodes(ctx, c, at, path)
+	if changes := cmd.Name() == "set" || cmd.Name() == "unset"; changes && len(nodes) > 1 {
+		at.BeginBatch()
+	}
 	for _, node := range nodes {
 		failure := do(ctx, at, node)
 		if errors.Is(failure, context.Canceled) {

@@ -63,8 +63,12 @@ only if every node has it.`,
 			if len(args) > 1 {
 				label = []rune(fmt.Sprint(len(args), " items"))
 			}
+			if len(targets) > 1 {
+				at.BeginBatch()
+			}
 			for _, t := range targets {
 				q := &apiv1.CreateRequest{
+					Id:   at.NextID(),
 					Path: path.Join(t.root, "maintenance", name), Kind: "maintenance", Label: string(label[:min(len(label), 60)]),
 					Texts: cli.Texts("paths", strings.Join(t.paths, ", "), "from", from, "until", model.TimeOf(until).String(), "comment", comment),
 				}

@@ -2,12 +2,26 @@ package cli
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 
+	"banyan/internal/batchid"
 	"banyan/internal/command"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
+
+// BeginBatch makes the following calls, and the requests that take NextID, one batch that one undo takes back.
+func (at *Client) BeginBatch() { at.batch = new(batchid.New(batchid.Bulk)) }
+
+// NextID returns the ID for a request. It is empty outside a batch.
+func (at *Client) NextID() string {
+	if at.batch == nil {
+		return ""
+	}
+	id := at.batch.Next()
+	return hex.EncodeToString(id[:])
+}
 
 // Call calls a function of a context.
 func (at *Client) Call(ctx context.Context, address model.Address, given Named) (*apiv1.CallResponse, error) {
@@ -17,7 +31,7 @@ func (at *Client) Call(ctx context.Context, address model.Address, given Named) 
 // CallUntil is Call, but has the request queued until a deadline unless until is empty.
 func (at *Client) CallUntil(ctx context.Context, address model.Address, given Named, until string) (*apiv1.CallResponse, error) {
 	return Ask(ctx, at, "call", address, at.Trees.Call, &apiv1.CallRequest{
-		Path: address.Path.String(), Function: address.Name, Texts: given.Texts, Arguments: given.Values, Until: until,
+		Path: address.Path.String(), Function: address.Name, Texts: given.Texts, Arguments: given.Values, Until: until, Id: at.NextID(),
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"banyan/internal/batchid"
 	"banyan/internal/httpclient"
 	"banyan/model"
 	"banyan/proto"
@@ -67,6 +68,8 @@ type Client struct {
 	Until     time.Time // deadline for the node's response; zero for none
 	Limit     time.Duration
 	Bearer    string
+
+	batch *batchid.Batch // see BeginBatch
 }
 
 // ErrOverdue is the cause with which a context from Bound ends after the deadline.

@@ -34,6 +34,9 @@ func printChanges(c *cli.Invocation, list *rest.ChangeList, inFull bool) (err er
 
 func authorOf(change *rest.Change) string {
 	who, _, _ := strings.Cut(change.Who, ",")
+	if !strings.Contains(who, "@") {
+		who += "@" + change.Node
+	}
 	if change.By != "" {
 		return who + " (" + change.By + ")"
 	}
@@ -87,7 +90,24 @@ func summaryOf(operation string, v *rest.ChangedValue) string {
 	case operation == "create", operation == "command":
 		return nameOf(v) + "=" + short(after)
 	}
+	if len(before) > 0 && len(after) > 0 {
+		before[0], after[0] = fromFirstDifference(before[0], after[0])
+	}
 	return nameOf(v) + ": " + short(before) + " -> " + short(after)
+}
+
+// fromFirstDifference drops most of a long beginning that two lines share, so that a cut leaves what differs.
+func fromFirstDifference(before, after string) (string, string) {
+	const context = maxValueWidth / 4
+	a, b := []rune(before), []rune(after)
+	same := 0
+	for same < min(len(a), len(b)) && a[same] == b[same] {
+		same++
+	}
+	if same < maxValueWidth-context {
+		return before, after
+	}
+	return "…" + string(a[same-context:]), "…" + string(b[same-context:])
 }
 
 // differingParts returns the lines of the old and the new value, without those that both begin and end with.

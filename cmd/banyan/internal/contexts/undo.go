@@ -23,7 +23,7 @@ new change, made with your rights, and can be undone itself.
 
 It is refused if something has been changed since, or a fleet assignment enforces it. It skips, and lists,
 changes to users, roles, tokens, links, exports, mounts, tenants and /system, and moves and handovers.
-The exit code is 1 if that leaves nothing to undo, and 5 if a node that may have a part did not answer.
+The exit code is 1 if that leaves nothing to undo, and 5 if a node that may have a part cannot be asked.
 
 A replaced secret is put back only with --with-secrets. What lacks its secret comes back disabled, and
 so does a definition that can command equipment.`,
@@ -45,8 +45,9 @@ so does a definition that can command equipment.`,
 			if err := printUndone(c, &done); err != nil {
 				return err
 			}
-			if err := noteGaps(c, "undo", done.Gaps); err != nil {
-				return err
+			if len(done.Gaps) > 0 {
+				_ = noteGaps(c, "undo", done.Gaps) // any gap leaves it incomplete
+				return model.Errorf(model.KindUnavailable, "undo: if the batch has changed anything at those nodes, that is not undone")
 			}
 			if !slices.ContainsFunc(done.Steps, func(s rest.UndoStep) bool { return s.Outcome != "skipped" }) {
 				return model.Errorf(model.KindUnsupported, "undo: nothing of it can be undone")

@@ -70,6 +70,7 @@ const (
 	causeBeforeShare = "before-export"
 	causePaused      = "paused"
 	causeNotRecorded = "not-recorded"
+	causeDenied      = "denied" // only of an erasure
 	causeTrimmed     = "trimmed"
 )
 

@@ -55,7 +55,7 @@ func (s *Service) ListChanges(ctx context.Context, in rest.ChangeQuery) (*rest.C
 		return nil, err
 	case q.ID != "" && len(a.Rows) == 0 && q.Until == 0:
 		return nil, notFound(q.ID, a.Gaps)
-	case q.ID != "" && len(a.Rows) > 0 && a.Rows[0].Source != batchid.Bulk:
+	case q.ID != "" && len(a.Rows) > 0 && !mayHaveOtherParts(&a.Rows[0], q.ID):
 		a.Gaps = nil
 	}
 
@@ -105,6 +105,9 @@ func (s *Service) EraseChanges(ctx context.Context, in rest.Erasure) (*rest.Eras
 	a, err := erase(ctx, auth.CallerOf(ctx).Principal, q)
 	if err != nil {
 		return nil, err
+	}
+	if at := slices.IndexFunc(a.Gaps, func(g gap) bool { return g.Cause == causeDenied }); at >= 0 {
+		return nil, model.Errorf(model.KindDenied, "%s keeps replaced secrets that you may not set, and so may not delete", a.Gaps[at].Node)
 	}
 	return &rest.Erased{Changes: len(withoutRepeats(a.Rows)), Gaps: gapsOf(a.Gaps)}, nil
 }

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/access"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/apiv1"
@@ -51,16 +53,22 @@ type Checks interface {
 	Relearn(ctx context.Context, device *tree.Context, learned []byte) error
 }
 
+// Assignments is what the module needs to know of this node's fleet assignments.
+type Assignments interface {
+	// Enforced returns the paths that they enforce, each with its assignment.
+	Enforced() map[model.Path]model.Path
+	LeftBehind(present, after *tree.Context) (paths []string, batch batchid.Batch, author access.Principal)
+}
+
 // Config holds the module's dependencies.
 type Config struct {
 	controller.Env
-	Router  *router.Router
-	Links   *links.Links
-	Sealer  *pki.Sealer
-	Devices Devices
-	Checks  Checks
-	// Enforced returns the paths that this node's fleet assignments enforce, each with its assignment.
-	Enforced func() map[model.Path]model.Path
+	Router      *router.Router
+	Links       *links.Links
+	Sealer      *pki.Sealer
+	Devices     Devices
+	Checks      Checks
+	Assignments Assignments
 	// DropSecrets delete the replaced secrets that other modules keep of the contexts at some paths.
 	DropSecrets []func(context.Context, []model.Path) error
 

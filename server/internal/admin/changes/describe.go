@@ -255,14 +255,15 @@ func (d *description) remove(ctx context.Context, c *tree.Context) {
 	}
 
 	e := d.add(opRemove, c)
-	e.Items = items
+	e.Items, e.Written.Value = items, valueOf(c, field{Name: writtenByFunctions[e.Kind]})
 	if !d.cfg.Devices.IsDevice(e.Kind) {
 		return
 	}
 	e.Learned = d.cfg.Checks.LearnedOf(c.ID)
 	d.cfg.Tree.Walk(c.Path, nil, func(part *tree.Context) bool {
-		if part.Path != c.Path && len(proto.TagsOf(part.Extra)) > 0 {
-			e.TaggedParts++
+		if tags := proto.TagsOf(part.Extra); part.Path != c.Path && len(tags) > 0 {
+			below, _ := c.Path.Below(part.Path)
+			e.TaggedParts = append(e.TaggedParts, taggedPart{below, part.Schema.Kind, tags.String()})
 		}
 		return true
 	})

@@ -84,8 +84,16 @@ type entry struct {
 	Undoes   []string `json:"undoes,omitempty"`   // the IDs of the entries that it takes back
 	Restores string   `json:"restores,omitempty"` // the removed context that this new one continues
 
-	Learned     []byte `json:"learned,omitempty"`      // by the checks of a removed device
-	TaggedParts int    `json:"tagged_parts,omitempty"` // of a removed device
+	Learned     []byte       `json:"learned,omitempty"` // by the checks of a removed device
+	TaggedParts []taggedPart `json:"parts,omitempty"`   // of a removed device
+	Written     model.Typed  `json:"written,omitzero"`  // see writtenByFunctions
+}
+
+// taggedPart is a part of a device that has tags of its own.
+type taggedPart struct {
+	Path model.Path `json:"path"` // below the device
+	Kind string     `json:"kind"`
+	Tags string     `json:"tags"`
 }
 
 // record holds the entries of one commit, in the order of its changes.

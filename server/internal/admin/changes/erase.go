@@ -85,23 +85,31 @@ func (s *Service) dropSecrets(ctx context.Context, v *sight, q *query) (*answer,
 		return nil, err
 	}
 
+	denied := false
 	entries, rows, err := s.choose(ctx, q, func(c *change) bool {
 		kept := secrets.of(c)
 		if kept == nil {
 			return false
 		}
+		if _, visible := v.rowOf(c); !visible {
+			return false
+		}
 		for name := range kept.Sealed {
 			if !v.has(access.Entity{Path: c.line.path, Kind: c.Kind, Sort: model.EntrySetting, Name: name, Secret: true}, model.RightConfigure) {
+				denied = true
 				return false
 			}
 		}
-		_, visible := v.rowOf(c)
-		return visible
+		return true
 	})
-	if err != nil || len(rows) == 0 {
-		return &answer{}, err
+	a := &answer{Rows: rows}
+	if denied {
+		a.Gaps = []gap{{Node: s.cfg.Name, Cause: causeDenied}}
 	}
-	return &answer{Rows: rows}, s.withoutSecrets(ctx, entries, rows, s.auditRow(ctx, v.who, q, fmt.Sprintf("the replaced secrets of %d changes", len(rows))))
+	if err != nil || len(rows) == 0 {
+		return a, err
+	}
+	return a, s.withoutSecrets(ctx, entries, rows, s.auditRow(ctx, v.who, q, fmt.Sprintf("the replaced secrets of %d changes", len(rows))))
 }
 
 func (s *Service) auditRow(ctx context.Context, who access.Principal, q *query, what string) store.Audit {

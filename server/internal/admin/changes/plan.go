@@ -66,11 +66,11 @@ type step struct {
 	exists  bool // after the undo
 	fields  []field
 	values  map[field]model.Value // after the undo, with secrets in the clear
-	learned []byte
+	removal *entry                // that it takes back, if it restores the context
 
-	goBy         map[string]model.Typed // of the secrets that it puts back
-	lacksSecrets bool
-	keptSecrets  bool // it lacks them only because nobody asked for them
+	goBy        map[string]model.Typed // of the secrets that it puts back
+	lacking     []string               // the secrets that it does not put back
+	keptSecrets bool                   // it lacks them only because nobody asked for them
 }
 
 // value returns a field as the undo leaves it so far.
@@ -104,6 +104,8 @@ type planner struct {
 	ofLine  map[*line]*step
 	later   map[string][]*change // by line, those that are newer than the one at hand, and stand
 	removed map[model.Path]bool  // by the undo
+	// stillGone has the contexts with tags that the batch has removed, and that the undo does not restore.
+	stillGone map[model.Path]bool
 }
 
 // plan returns the steps that undo this node's part of a change or a batch, as far as the caller sees it.
@@ -112,7 +114,7 @@ func (s *Service) plan(ctx context.Context, v *sight, q *query) ([]*step, error)
 	if err != nil {
 		return nil, err
 	}
-	p := &planner{sight: v, q: q, ofLine: map[*line]*step{}, later: map[string][]*change{}, removed: map[model.Path]bool{}}
+	p := &planner{sight: v, q: q, ofLine: map[*line]*step{}, later: map[string][]*change{}, removed: map[model.Path]bool{}, stillGone: map[model.Path]bool{}}
 	if p.secrets, err = s.readSecrets(ctx); err != nil {
 		return nil, err
 	}
@@ -137,17 +139,32 @@ func (p *planner) visit(c *change) {
 
 	switch {
 	case c.undoneBy != "": // it and its undo cancel out
-		p.later[c.line.key] = slices.DeleteFunc(p.later[c.line.key], func(other *change) bool { return other.id == c.undoneBy })
 		if isTarget {
-			p.leave(r, outcomeUnchanged, "it was already undone by "+c.undoneBy)
+			p.leaveUndone(c, r)
 		}
+		p.later[c.line.key] = slices.DeleteFunc(p.later[c.line.key], func(other *change) bool { return other.id == c.undoneBy })
 	case !isTarget:
+		if c.record.Batch == batchIn(p.q.ID) && c.Op == opRemove && !c.line.exists() {
+			p.stillGone[c.Path] = slices.ContainsFunc(c.Items, func(it item) bool { return it.Sort == sortTag })
+		}
 		p.later[c.line.key] = append(p.later[c.line.key], c)
 	case r.Obstacle != "":
 		p.leave(r, outcomeSkipped, r.Obstacle)
 	default:
 		p.takeBack(c, r)
 	}
+}
+
+// leaveUndone lists a change that has been undone, perhaps without the secrets that are now asked for.
+func (p *planner) leaveUndone(c *change, r row) {
+	lacksSecrets := func(other *change) bool {
+		return other.id == c.undoneBy && !slices.ContainsFunc(other.Items, func(it item) bool { return it.Secret })
+	}
+	if p.q.WithSecrets && p.secrets.of(c) != nil && slices.ContainsFunc(p.later[c.line.key], lacksSecrets) {
+		p.leave(r, outcomeRefused, "it was undone without its secrets: undo "+batchIn(c.undoneBy)+" first, and then repeat this")
+		return
+	}
+	p.leave(r, outcomeUnchanged, "it was already undone by "+c.undoneBy)
 }
 
 // leave lists a change that stays as it is.
@@ -186,10 +203,7 @@ func (p *planner) takeBack(c *change, r row) {
 	case c.Op == opRemove && st.exists:
 		return
 	case c.Op == opRemove:
-		st.exists, st.learned = true, c.Learned
-		if c.TaggedParts > 0 {
-			st.Notes = append(st.Notes, "its parts are discovered again, without the tags that were set on them")
-		}
+		st.exists, st.removal = true, c.entry
 	}
 
 	for _, it := range c.Items {
@@ -297,11 +311,11 @@ func (p *planner) takeBackSecret(c *change, st *step, it *item, isVisible bool) 
 	case it.Old.IsNone():
 		st.put(it.field, model.Value{})
 	case !p.q.WithSecrets:
-		st.lacksSecrets, st.keptSecrets = true, kept != nil && isVisible
+		st.lacking, st.keptSecrets = append(st.lacking, it.Name), kept != nil && isVisible
 	default:
 		secret := p.open(c, kept, it.Name)
 		if secret.IsNone() {
-			st.lacksSecrets = true
+			st.lacking = append(st.lacking, it.Name)
 			return
 		}
 		st.put(it.field, secret)

@@ -40,7 +40,7 @@ func (s *Service) Record(ctx context.Context, who access.Principal, q *router.Re
 		Moved: len(q.Edits) == 1 && q.Edits[0].Op == controller.OpMove, Entries: d.entries,
 		Enforced: source == batchid.Assignment && string(q.Document) == batchid.Enforced,
 	}
-	restored := linkToUndone(r.Entries, q.Edits)
+	restored := s.linkToUndone(r.Entries, q.Edits, commit)
 	size := s.attach(commit, r, d.secrets)
 
 	return func(committed bool) {
@@ -113,7 +113,7 @@ func (s *Service) attach(commit *store.Commit, r *record, secrets map[int]*repla
 func (r *record) withoutValues(space int) []byte {
 	for i := range r.Entries {
 		e := &r.Entries[i]
-		e.TooLarge, e.Learned = true, nil
+		e.TooLarge, e.Learned, e.TaggedParts, e.Written = true, nil, nil, model.Typed{}
 		for j := range e.Items {
 			if it := &e.Items[j]; slices.Contains(subjectSettings, it.Name) && access.HasSubject(e.Kind) {
 				continue // it decides who may see the entry
@@ -142,9 +142,9 @@ func decode(document []byte, into any) error {
 	return nil
 }
 
-// linkToUndone notes in the entries of an undo what they take back. It returns what the checks had
-// learned of the devices that it restores.
-func linkToUndone(entries []entry, edits []router.Edit) map[model.Path][]byte {
+// linkToUndone notes in the entries of an undo what they take back, and completes what it restores. It
+// returns what the checks had learned of the restored devices.
+func (s *Service) linkToUndone(entries []entry, edits []router.Edit, commit *store.Commit) map[model.Path][]byte {
 	type target struct {
 		op   string
 		path model.Path
@@ -165,7 +165,8 @@ func linkToUndone(entries []entry, edits []router.Edit) map[model.Path][]byte {
 		}
 		e.Undoes = st.Undoes
 		if e.Op == opCreate {
-			e.Restores, learned[e.Path] = st.line, st.learned
+			e.Restores, learned[e.Path] = st.line, st.removal.Learned
+			commit.Changes = append(commit.Changes, s.companions(st, s.idOf(e.Context))...)
 		}
 	}
 	return learned

@@ -21,6 +21,7 @@ func (p *planner) finish(st *step) {
 		return
 	case !st.exists:
 		st.Op, st.Lifts = opRemove, liftedByRemoval(st)
+		p.noteLeftAtSites(st)
 		return
 	case st.present == nil:
 		st.Op = opCreate
@@ -47,6 +48,10 @@ func (p *planner) finish(st *step) {
 	}
 	st.Lifts = lifted(st)
 	p.noteMissing(st)
+	p.noteLeftAtSites(st)
+	if st.Op == opCreate {
+		p.noteRestored(st)
+	}
 }
 
 func (st *step) isEnabled() bool { return effective(st.schema, enabled, st.value(enabled)).Bool() }
@@ -85,7 +90,7 @@ func (p *planner) checkSecrets(st *step) {
 			st.end(outcomeRefused, "its secrets would go to another destination than before, which only an administrator of its node may decide")
 		}
 	}
-	if !st.lacksSecrets {
+	if len(st.lacking) == 0 {
 		return
 	}
 
@@ -102,7 +107,7 @@ func (p *planner) checkSecrets(st *step) {
 		st.Notes = append(st.Notes, "it comes back disabled, without its former secrets: set them, and then enable it")
 	}
 	if changesMore && st.keptSecrets {
-		st.Notes = append(st.Notes, "an undo with secrets would put them back")
+		st.Notes = append(st.Notes, "they are still kept, but come back only if the undo asks for secrets")
 	}
 }
 
@@ -150,7 +155,7 @@ func editOf(r *row, value func(*item) model.Value) router.Edit {
 // edit returns the edit that the owner makes, with secrets in the clear.
 func (st *step) edit() router.Edit {
 	e := editOf(&st.row, func(it *item) model.Value { return st.values[it.field] })
-	e.Undo = st
+	e.Undo, e.StandIns = st, st.standIns()
 	if st.present != nil {
 		e.Expected = st.present.Version
 	}

@@ -19,6 +19,8 @@ import (
 // plan, because secrets and long values never leave it.
 const undoPrefix, withSecretsSuffix = "undo ", " with secrets"
 
+const partsHint = "nothing was undone there; its other changes can be undone by their own IDs, or for a path"
+
 func documentOf(q *query) []byte {
 	if q.WithSecrets {
 		return []byte(undoPrefix + q.ID + withSecretsSuffix)
@@ -68,7 +70,7 @@ func (s *Service) refuseEnforced(v *sight, steps []row) {
 	if !slices.ContainsFunc(steps, func(r row) bool { return r.Outcome == outcomeReady }) {
 		return
 	}
-	enforced := s.cfg.Enforced()
+	enforced := s.cfg.Assignments.Enforced()
 	for i := range steps {
 		r := &steps[i]
 		assignment, is := enforced[r.Path]
@@ -93,8 +95,7 @@ func (s *Service) undo(ctx context.Context, who access.Principal, q *query, dryR
 	if err := refusalOf(a, q.ID); err != nil {
 		return nil, "", err
 	}
-	mayHaveOtherParts := a.Rows[0].Source == batchid.Bulk && q.ID == batchIn(q.ID)
-	if !mayHaveOtherParts {
+	if !mayHaveOtherParts(&a.Rows[0], q.ID) {
 		a.Gaps = nil
 	}
 
@@ -129,6 +130,11 @@ func (s *Service) undo(ctx context.Context, who access.Principal, q *query, dryR
 	return a, batchOf(s.personOf(who), batch.Next(), 0), nil
 }
 
+// mayHaveOtherParts reports whether an ID is that of a batch which further nodes may have a part of.
+func mayHaveOtherParts(r *row, id string) bool {
+	return id == batchIn(id) && (r.Source == batchid.Bulk || r.Source == batchid.Assignment)
+}
+
 // withoutRepeats keeps the first of the rows that a node has sent through several mounts.
 func withoutRepeats(rows []row) []row {
 	seen := map[string]bool{}
@@ -154,7 +160,7 @@ func refusalOf(plan *answer, id string) error {
 		e.Detail += fmt.Sprintf("; %d more of its changes are refused too", len(refused)-1)
 	}
 	if len(plan.Rows) > len(refused) {
-		e.Remedy = "nothing was undone; its other changes can be undone by their own IDs, or for a path"
+		e.Remedy = partsHint
 	}
 	return e
 }
@@ -163,6 +169,8 @@ func notFound(id string, gaps []gap) error {
 	e := &model.Error{Kind: model.KindNotFound, Detail: "there is no change " + id, Remedy: "it may have expired; `banyan changes` lists the others"}
 	if at := slices.IndexFunc(gaps, func(g gap) bool { return g.Cause == causeUnreachable }); at >= 0 {
 		e.Kind, e.Detail, e.Remedy = model.KindUnavailable, "no node that has answered has the change "+id, gaps[at].text()
+	} else if len(gaps) > 0 {
+		e.Detail, e.Remedy = "the change "+id+" was not found", "it may have expired, or belong to a node that cannot be asked: "+gaps[0].text()
 	}
 	return e
 }
@@ -198,6 +206,9 @@ func (s *Service) send(ctx context.Context, who access.Principal, q *query, step
 	_, err := s.cfg.Router.Execute(ctx, who, request)
 	if refusal, is := errors.AsType[*model.Error](err); is {
 		refusal.Edit, refusal.Also = 0, nil // the caller sent no batch
+		if len(steps) > 1 && refusal.Kind == model.KindInvalid {
+			refusal.Remedy = partsHint
+		}
 	}
 	return err
 }

@@ -16,7 +16,8 @@ func (t *Tokens) read(ctx context.Context) {
 	t.Stale, t.byLogin = false, map[loginKey]*apiToken{}
 	for _, c := range tokenContexts(t.tree) {
 		token := t.known[c.ID]
-		if token == nil {
+		hasMoved := token != nil && token.login != nil && token.login.key.broker != c.SettingNamed(settingBroker).Text()
+		if token == nil || hasMoved {
 			var err error
 			if token, err = t.open(ctx, &c); err != nil {
 				// If it was just removed or the request was cancelled, the next request retries.

@@ -50,6 +50,8 @@ type Proposal struct {
 	Rights *access.Decider
 	// Trial marks a dry run. Nothing will be committed, so expensive preparation can be skipped.
 	Trial bool
+	// StandsIn means that the secrets in Settings only stand in for missing ones, and will not be stored.
+	StandsIn bool
 }
 
 // View is a read-only tree: the live one, or the live one plus uncommitted changes.

@@ -130,6 +130,7 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 	if err := r.mayCreate(b.who, one); err != nil || b.away {
 		return err
 	}
+	one.edit = e
 	p, err := r.proposeCreate(ctx, b.who, one)
 	if err != nil {
 		return err

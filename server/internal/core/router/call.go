@@ -90,7 +90,7 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 		by = isolation.Confine(r.tree, who, c.Path)
 	}
 	run := func(ctx context.Context) ([]model.Argument, error) {
-		return kind.Controller.Call(ctx, &c, q.Name, q.Arguments, by)
+		return kind.Controller.Call(withBatch(ctx, q), &c, q.Name, q.Arguments, by)
 	}
 	if calls, has := kind.Controller.(atomicCalls); has && calls.Atomic(q.Name) && (q.kept != nil || !q.generatedID) {
 		return r.callAtomic(ctx, who, q, run)

@@ -2,9 +2,12 @@ package router
 
 import (
 	"context"
+	"slices"
 
 	"banyan/access"
+	"banyan/internal/batchid"
 	"banyan/model"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 )
 
@@ -29,6 +32,32 @@ func (r *Router) asksAboutChanges(who access.Principal, q *Request) bool {
 	}
 	c, there := r.tree.Lookup(q.Path)
 	return !there || c.Schema.FunctionIndex(q.Name) < 0
+}
+
+// judgeWithStandIns validates a new context as if it had some secrets.
+func (r *Router) judgeWithStandIns(ctx context.Context, kind *controller.Kind, p *controller.Proposal, standIns []model.Argument) error {
+	p.Settings, p.StandsIn = append(p.Settings, standIns...), true
+	err := r.judge(ctx, kind, p)
+	p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool {
+		return slices.ContainsFunc(standIns, func(standIn model.Argument) bool { return standIn.Name == a.Name })
+	})
+	return err
+}
+
+type batchKey struct{}
+
+// withBatch makes the requests that a function sends part of the batch of its call, if that has one.
+func withBatch(ctx context.Context, call *Request) context.Context {
+	if batch, source := batchid.Of(call.ID); source == batchid.Bulk {
+		return context.WithValue(ctx, batchKey{}, batch)
+	}
+	return ctx
+}
+
+func joinBatch(ctx context.Context, q *Request) {
+	if batch, inBatch := ctx.Value(batchKey{}).(batchid.Batch); inBatch && q.ID == [16]byte{} {
+		q.ID, q.generatedID = batch.Next(), true
+	}
 }
 
 // commitRecorded makes a request's commit together with the record of what it replaces.

@@ -82,7 +82,10 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	if err := isolation.Admit(p); err != nil {
 		return nil, err
 	}
-	return p, r.judge(ctx, &kind, p)
+	if q.edit == nil || len(q.edit.StandIns) == 0 {
+		return p, r.judge(ctx, &kind, p)
+	}
+	return p, r.judgeWithStandIns(ctx, &kind, p, q.edit.StandIns)
 }
 
 // judge asks the gate, the ranges of the form and then the controller about a create or a set.

@@ -103,6 +103,8 @@ type Edit struct {
 	Rights bool
 	// Undo is what Changes.Prepare has noted for Changes.Record.
 	Undo any
+	// StandIns are secrets with which a new context is validated, and not stored (OpCreate).
+	StandIns []model.Argument
 }
 
 // MaxEdits is the maximum number of edits in a batch.

@@ -80,6 +80,7 @@ type Router struct {
 // owner's work. An error of kind unknown-fate means that it may have been done; a repeat with the
 // same ID does not run twice.
 func (r *Router) Execute(ctx context.Context, who access.Principal, q Request) (Response, error) {
+	joinBatch(ctx, &q)
 	q.Draw()
 	var response Response
 	err := r.admitSupport(who, &q)

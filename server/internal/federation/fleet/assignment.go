@@ -225,6 +225,7 @@ func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 	secrets, given := p.Given(settingSecrets)
 	var err error
 	switch {
+	case p.StandsIn:
 	case given && secrets.Text() == "":
 		p.Settings = append(p.Settings, model.Argument{Name: settingRenewed})
 	case given:

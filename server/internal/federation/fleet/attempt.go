@@ -51,7 +51,7 @@ func (r *reconciler) start(ctx context.Context, a *assignment, p *progress, requ
 }
 
 func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, batches [][]router.Edit, running *attempt) error {
-	batch := batchid.New(batchid.Assignment)
+	batch := a.batch()
 	for i, edits := range batches {
 		q := router.Request{ID: batch.Next(), Op: controller.OpApply, Edits: slices.Clone(edits)}
 		if isOnTrial := running.request != [16]byte{}; isOnTrial && i == len(batches)-1 {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -22,7 +21,9 @@ const askEvery = 4 * time.Second
 // is the same after a restart, so that the site can say whether the batch has arrived.
 func requestOf(a *assignment, m *rollout.Member, s *site) [16]byte {
 	sum := sha256.Sum256(fmt.Append(nil, target{a.id, s.Node}.key(), a.version, m.Turn.UnixNano()))
-	return batchid.Mark([16]byte(sum[:16]), batchid.Assignment)
+	id, batch := [16]byte(sum[:16]), a.batch()
+	copy(id[:], batch[:])
+	return id
 }
 
 func (r *reconciler) callTrial(ctx context.Context, a *assignment, s *site, function string, request [16]byte, more ...model.Argument) (trial.Report, error) {

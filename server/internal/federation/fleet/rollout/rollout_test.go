@@ -87,7 +87,7 @@ func (f *fleet) stepSite(s Site, m *Member) trial.Report {
 		if device.Undo == trial.Due {
 			device.Restored()
 		}
-		r := trial.Reading{Health: trial.Up, Polls: int64(after / f.interval), Watched: func() int { return 0 }}
+		r := trial.Reading{Health: trial.Up, Polls: int64(after / f.interval), Polled: after > 0, Watched: func() int { return 0 }}
 		if f.failsAfter > 0 && after >= f.failsAfter && device.Undo != trial.Done {
 			r.Health = trial.Down
 		}

@@ -39,6 +39,10 @@ type Config struct {
 	Sealer  *pki.Sealer
 	Drivers []devices.Driver
 	Alerts  func() []Alert
+	// Prompt has a device polled soon.
+	Prompt func(model.ContextID)
+	// CheckDelay returns the longest delay of the checks that an override applies to; zero for another kind.
+	CheckDelay func(*tree.Context) time.Duration
 }
 
 // Trials is the module.

@@ -38,6 +38,7 @@ func (t *Trials) noteBefore(ctx context.Context, who access.Principal, r *record
 			p.ID = c.ID
 			subject.Answered = state == devices.StateOK || state == devices.StateStarting
 			subject.Watched = t.watched(&c)
+			subject.Before = c.SettingNamed(devices.SettingPollInterval).Duration()
 			hidden.Before = t.digest(c.Label, []byte(c.Extra), all)
 			hidden.Connection = t.connectionIn(&c, all)
 		}
@@ -131,7 +132,7 @@ func (t *Trials) noteAfter(ctx context.Context, who access.Principal, r *record,
 
 	existed := p.ID == c.ID
 	p.ID = c.ID
-	subject.Delay = delayOf(&c)
+	subject.Delay = max(delayOf(&c), t.cfg.CheckDelay(&c))
 	if t.drivers[c.Schema.Kind] != nil {
 		subject.Interval = c.SettingNamed(devices.SettingPollInterval).Duration()
 	}
@@ -200,9 +201,14 @@ func (t *Trials) read(ctx context.Context, r *record, i int) (trial.Reading, err
 		return reading, nil
 	}
 
-	reading.Polls = t.cfg.Variable(p.Path, devices.VariablePolls).Int64()
+	polls, _ := t.cfg.Tree.Read(model.Address{Path: p.Path, Name: devices.VariablePolls})
+	reading.Polls = polls.Sample.Value.Int64()
+	reading.Polled = reading.Polls > 0 && polls.Sample.Source > model.TimeOf(r.Began)
 	switch t.cfg.Variable(p.Path, devices.VariableState).Text() {
 	case devices.StateOK:
+		if subject.IsSlow() && !reading.Polled {
+			t.cfg.Prompt(c.ID)
+		}
 		reading.Health = trial.Up
 	case devices.StateDisabled:
 		reading.Health = trial.Off

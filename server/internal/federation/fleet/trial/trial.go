@@ -23,6 +23,7 @@ const (
 
 	goodPolls = 2
 	slowPolls = time.Hour // a device with a longer interval needs only one good poll
+	slowerBy  = 10        // an interval that grows by more than this factor counts as watching less
 )
 
 // Health is what a device's state says about its settings.
@@ -51,6 +52,7 @@ const (
 type Subject struct {
 	Name     string        `json:"name"`               // for reports
 	Interval time.Duration `json:"interval,omitempty"` // between polls; zero unless it is a device
+	Before   time.Duration `json:"before,omitempty"`   // Interval before the change
 	Delay    time.Duration `json:"delay,omitempty"`    // before it can raise an alert
 	Answered bool          `json:"answered,omitempty"` // before the change
 	Watched  int           `json:"watched,omitempty"`  // how many variables, before the change
@@ -66,6 +68,7 @@ type Subject struct {
 type Reading struct {
 	Health  Health
 	Polls   int64      // its counter of polls
+	Polled  bool       // its last poll was after the change
 	Edited  bool       // someone has removed it, or changed its connection settings, since the version did
 	Watched func() int // it is called only at the end of a trial
 }
@@ -160,16 +163,21 @@ func (t *Trial) decide(found map[finding][]string, left time.Duration, readings 
 	return Passed, ""
 }
 
-// watchingLess names the subjects that have lost more than a tenth of their variables. Smaller
-// losses happen by themselves, as when a port is removed.
+// watchingLess names the subjects that have lost more than a tenth of their variables, or are polled far
+// less often. Smaller losses happen by themselves, as when a port is removed.
 func (t *Trial) watchingLess(readings []Reading) (names []string) {
 	for i, s := range t.Subjects {
-		if !readings[i].Edited && 10*readings[i].Watched() < 9*s.Watched {
+		if !readings[i].Edited && (s.isMuchSlower() || 10*readings[i].Watched() < 9*s.Watched) {
 			names = append(names, s.Name)
 		}
 	}
 	return names
 }
+
+// IsSlow reports whether a device needs only one good poll, which its site should not wait for.
+func (s *Subject) IsSlow() bool { return s.Interval > slowPolls }
+
+func (s *Subject) isMuchSlower() bool { return s.Before > 0 && s.Interval > slowerBy*s.Before }
 
 // observe counts a device's good polls in a row, and notes since when it is down.
 func (s *Subject) observe(now time.Time, r *Reading) {
@@ -192,8 +200,10 @@ func (s *Subject) observe(now time.Time, r *Reading) {
 func (s *Subject) judge(now time.Time, r *Reading) finding {
 	stopped := r.Health == Down && now.Sub(s.downSince) >= DownFor
 	overdue := now.Sub(s.since) > min(max(3*s.Interval, minWindow), maxWindow)
-	// A slow device polls as soon as it restarts, which may be before its first reading here.
-	slowAndUp := s.Interval > slowPolls && r.Health == Up && now.Sub(s.since) >= MinLength
+	// A slow device may have polled before its first reading here. One that has become much slower pauses
+	// the roll-out anyway, so nobody need wait for its polls.
+	needsNoMorePolls := s.IsSlow() && r.Polled || s.isMuchSlower()
+	slowAndUp := needsNoMorePolls && r.Health == Up && now.Sub(s.since) >= MinLength
 
 	switch {
 	case s.Undo == Due:

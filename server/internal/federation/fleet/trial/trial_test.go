@@ -53,6 +53,8 @@ func TestTrialOfOneDevice(t *testing.T) {
 		"harmless":                 {subject: changed, scene: always(Up), want: Passed, ends: MinLength},
 		"a delay is waited for":    {subject: with(func(s *Subject) { s.Delay = time.Hour }), scene: always(Up), want: Passed, ends: time.Hour + MinLength},
 		"slow polls too":           {subject: with(func(s *Subject) { s.Interval = time.Hour }), scene: always(Up), want: Passed, ends: 2 * time.Hour},
+		"a slow device must poll":  {subject: with(func(s *Subject) { s.Interval = 2 * time.Hour }), scene: always(Up), want: Passed, ends: 2 * time.Hour},
+		"far fewer polls":          {subject: with(func(s *Subject) { s.Before, s.Interval = interval, 10*time.Hour }), scene: always(Up), want: Less, ends: MinLength},
 		"a short outage":           {subject: changed, scene: downBetween(0, 20*time.Second), want: Passed, ends: MinLength},
 		"blinded":                  {subject: changed, scene: blinded, want: Recovered, ends: 31 * time.Second, takeBacks: 1},
 		"blinded, with a flood":    {subject: changed, scene: blinded, alerts: 50, want: Recovered, ends: 31 * time.Second, takeBacks: 1},
@@ -81,6 +83,7 @@ func TestTrialOfOneDevice(t *testing.T) {
 
 				reading := c.scene(after, takeBacks > 0)
 				reading.Polls = int64(after / c.subject.Interval)
+				reading.Polled = reading.Polls > 0
 				reading.Watched = func() int { return c.subject.Watched - c.lost }
 				trial.Step(time.Unix(0, 0).Add(after), []Reading{reading}, Alerts{All: c.alerts})
 				if s := trial.Subjects[0]; s.Undo == Due {

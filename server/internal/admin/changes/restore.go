@@ -1,0 +1,117 @@
+package changes
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// This file has what a restored context needs beyond the settings that a user can give it.
+
+// writtenByFunctions has, by kind, a setting that only the context's functions change.
+var writtenByFunctions = map[string]string{"rota": "overrides"}
+
+// companions returns the changes that complete a restored context, in the commit that creates it.
+func (s *Service) companions(st *step, id model.ContextID) []store.Change {
+	changes := auth.MoveLogins(s.cfg.Tree, st.Kind, s.idOf(st.line), id)
+	if !st.removal.Written.IsNone() {
+		setting := store.Setting{Name: writtenByFunctions[st.Kind], Value: st.removal.Written.Value}
+		changes = append(changes, store.Set{Target: store.ByID(id), Settings: []store.Setting{setting}, Schema: st.schema})
+	}
+	return changes
+}
+
+// standIns are valid values for the secrets that a kind may insist on. A context that comes back disabled
+// without its secrets is validated with these, and stored without them.
+var standIns = map[string]string{
+	"secret_url": "https://secret.invalid/", "token": standIn, "api_token": standIn, "password": standIn, "auth_password": standIn,
+	"priv_password": standIn, "oauth_client_secret": standIn, "oauth_refresh_token": standIn, "communities": standIn, "psk": standIn,
+	"source_token": standIn, "source_password": standIn,
+}
+
+const standIn = "00000000000000000000000000000000"
+
+var secretInFile = regexp.MustCompile(`\bsecret:\s*["']?([^\s,}"']+)`)
+
+// standIns returns the values with which a restored context is validated, and not stored.
+func (st *step) standIns() (values []model.Argument) {
+	if st.Op != opCreate || st.isEnabled() {
+		return nil
+	}
+	for _, name := range st.lacking {
+		if text := standIns[name]; text != "" {
+			values = append(values, model.Argument{Name: name, Value: model.String(text)})
+		}
+	}
+	if st.Kind != kindAssignment || len(st.lacking) == 0 {
+		return values
+	}
+
+	secrets := map[string]string{}
+	for _, match := range secretInFile.FindAllStringSubmatch(st.value(field{Name: "file"}).Text(), -1) {
+		secrets[match[1]] = standIn
+	}
+	return []model.Argument{{Name: "secrets", Value: model.String(string(encode(secrets)))}}
+}
+
+// maxNamed is how many paths a note names.
+const maxNamed = 10
+
+func named(paths []string) string {
+	if len(paths) > maxNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(paths[:maxNamed], ", "), len(paths)-maxNamed)
+	}
+	return strings.Join(paths, ", ")
+}
+
+// noteRestored says what a restored context lacks, and whom it lets in.
+func (p *planner) noteRestored(st *step) {
+	var tagged []string
+	for _, part := range st.removal.TaggedParts {
+		if path, err := st.Path.Join(part.Path); err == nil && p.has(access.Entity{Path: path, Kind: part.Kind}, model.RightView) {
+			tagged = append(tagged, fmt.Sprintf("%s (%s)", strings.TrimPrefix(part.Path.String(), "/"), part.Tags))
+		}
+	}
+	if len(tagged) > 0 {
+		st.Notes = append(st.Notes, "its parts are discovered again, and then need their tags: "+named(tagged))
+	}
+
+	for above := st.Path.Parent(); !above.IsRoot(); above = above.Parent() {
+		if p.stillGone[above] {
+			st.Notes = append(st.Notes, "the folder "+above.Base()+" is not restored with it, so it lacks the tags that it inherited there")
+		}
+	}
+	if logins := auth.MoveLogins(p.cfg.Tree, st.Kind, p.idOf(st.line), model.ContextID{}); len(logins) > 0 {
+		st.Lifts = append(st.Lifts, "the logins of its devices work again")
+	}
+}
+
+// noteLeftAtSites says what an assignment has set at its sites and will no longer contain. An assignment
+// never takes that back by itself.
+func (p *planner) noteLeftAtSites(st *step) {
+	if st.Kind != kindAssignment || st.present == nil {
+		return
+	}
+	var after *tree.Context
+	if st.exists {
+		var settings []store.Setting
+		for f, v := range st.values {
+			if f.Sort == "" {
+				settings = append(settings, store.Setting{Name: f.Name, Value: v})
+			}
+		}
+		after = with(st.present, settings)
+	}
+
+	left, batch, author := p.cfg.Assignments.LeftBehind(st.present, after)
+	if len(left) > 0 {
+		id := batchOf(p.personOf(author), batch.Next(), 0)
+		st.Notes = append(st.Notes, fmt.Sprintf("its sites keep what it has set in %s; to take back there what its last version changed, also undo %s", named(left), id))
+	}
+}
