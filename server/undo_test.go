@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -108,6 +109,25 @@ func TestReplacedSecrets(t *testing.T) {
 	expect(r.undoes(admin, id, true), "is not kept", "third true")
 	r.ok(admin, "set /system:changes_keep", "2400h")
 	waittest.Until(t, "the secrets are deleted", func() bool { return kept(r.store) == 0 })
+}
+
+func TestChangesAtOnceKeepEveryOldValue(t *testing.T) {
+	t.Parallel()
+	r := startNode(t)
+	r.ok(r.token, "create /devices/a simulator", "seed=0")
+	var all sync.WaitGroup
+	for i := range 100 {
+		all.Go(func() { r.must(setRequest("/devices/a", "seed", model.Int64(int64(i+1)))) })
+	}
+	all.Wait()
+
+	replaced := map[string]bool{}
+	for _, c := range r.changesAt(r.token, "path=/devices/a&limit=100").Changes {
+		replaced[*c.Values[0].Old] = true
+	}
+	if len(replaced) != 100 {
+		t.Errorf("100 changes have replaced %d different values", len(replaced))
+	}
 }
 
 func TestChangesExpire(t *testing.T) {

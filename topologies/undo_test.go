@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -314,19 +313,7 @@ func TestHeavyChangesStayWithinTheirLimits(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	inNetworkOf(t, "network: one\nnodes: {hq: {}}\n", func(n *alertNetwork) {
-		// Of changes at the same time, each begins where another has ended.
-		n.set("hq", "/system:api_rate", "0")
-		n.create("hq", "/devices/a", "simulator", "poll_interval=1h", "seed=0")
-		var all sync.WaitGroup
-		for i := range 20 {
-			all.Go(func() { n.set("hq", "/devices/a:seed", fmt.Sprint(i+1)) })
-		}
-		all.Wait()
-		list := n.changeList("hq", "path=/devices/a").Changes
-		for i := range list[:len(list)-1] {
-			n.same("the old value", *list[i].Values[0].Old, *list[i+1].Values[len(list[i+1].Values)-1].New)
-		}
-
+		n.create("hq", "/devices/a", "simulator", "poll_interval=1h")
 		n.set("hq", "/system:changes_keep_bytes", "1048576")
 		n.defineHot("hq")
 		for i := range 400 {
