@@ -323,7 +323,7 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 	if strings.HasSuffix(path, "/changes") {
 		path += "?path=" + at
 	}
-	if strings.Contains(body, "{change}") {
+	if strings.HasSuffix(path, "/undos") {
 		body = strings.Replace(body, "{change}", r.changesAt(r.token, fmt.Sprint("path=/devices/old", number)).Changes[0].ID, 1)
 	}
 	if strings.HasSuffix(path, "/watch") {
