@@ -1,9 +1,12 @@
 package server
 
 import (
+	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +16,7 @@ import (
 	"time"
 
 	"banyan/internal/needs"
+	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
@@ -109,6 +113,40 @@ func TestReplacedSecrets(t *testing.T) {
 	expect(r.undoes(admin, id, true), "is not kept", "third true")
 	r.ok(admin, "set /system:changes_keep", "2400h")
 	waittest.Until(t, "the secrets are deleted", func() bool { return kept(r.store) == 0 })
+}
+
+func TestEverythingComesBackWithoutItsSecrets(t *testing.T) {
+	t.Parallel()
+	r := startNode(t)
+	server := httptest.NewTLSServer(nil)
+	defer server.Close()
+	der, _ := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
+	key := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
+	certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
+
+	for line, settings := range map[string][]string{
+		"/channels/slack webhook":   {"secret_url=http://127.0.0.1:1/x"},
+		"/channels/pager webhook":   {"preset=pagerduty", "url=http://127.0.0.1:1/x", "token=" + strings.Repeat("a", 32)},
+		"/channels/alive heartbeat": {"secret_url=http://127.0.0.1:1/x"},
+		"/devices/switch snmp":      {"address=127.0.0.1:1", "version=3", "user=u", "auth_password=12345678", "priv_password=12345678"},
+		"/devices/node prometheus":  {"url=https://127.0.0.1:1/", "client_certificate=" + certificate, "client_key=" + key},
+		"/devices/logs syslog":      {"tls=" + porttest.Reserve(t), "certificate=" + certificate, "key=" + key},
+	} {
+		path, _, _ := strings.Cut(line, " ")
+		r.ok(r.token, "create "+line, settings...)
+		r.ok(r.token, "remove "+path)
+		answer := r.undoes(r.token, r.changesAt(r.token, "path="+path).Changes[0].ID, false)
+		c, there := r.tree.Lookup(model.MustPath(path))
+		if !there {
+			t.Errorf("%s: %s", path, answer)
+			continue
+		}
+		secrets, _ := r.store.SecretsSet(t.Context())
+		hasCertificate := c.SettingNamed("certificate").Text()+c.SettingNamed("client_certificate").Text() != ""
+		if c.SettingNamed("enabled").Bool() || len(secrets[c.ID]) > 0 || hasCertificate != strings.Contains(fmt.Sprint(settings), "CERTIFICATE") {
+			t.Errorf("%s has %v and the secrets %v", path, c.Settings, secrets[c.ID])
+		}
+	}
 }
 
 func TestChangesAtOnceKeepEveryOldValue(t *testing.T) {

@@ -37,6 +37,9 @@ var standIns = map[string]string{
 
 const standIn = "00000000000000000000000000000000"
 
+// certificateOf names the certificate of each private key. It is validated as if it were not set.
+var certificateOf = map[string]string{"key": "certificate", "client_key": "client_certificate"}
+
 var secretInFile = regexp.MustCompile(`\bsecret:\s*["']?([^\s,}"']+)`)
 
 // standIns returns the values with which a restored context is validated, and not stored.
@@ -47,6 +50,9 @@ func (st *step) standIns() (values []model.Argument) {
 	for _, name := range st.lacking {
 		if text := standIns[name]; text != "" {
 			values = append(values, model.Argument{Name: name, Value: model.String(text)})
+		}
+		if certificate := certificateOf[name]; certificate != "" {
+			values = append(values, model.Argument{Name: certificate})
 		}
 	}
 	if st.Kind != kindAssignment || len(st.lacking) == 0 {

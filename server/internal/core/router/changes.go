@@ -34,13 +34,16 @@ func (r *Router) asksAboutChanges(who access.Principal, q *Request) bool {
 	return !there || c.Schema.FunctionIndex(q.Name) < 0
 }
 
-// judgeWithStandIns validates a new context as if it had some secrets.
+// judgeWithStandIns validates a new context as if some of its settings had other values.
 func (r *Router) judgeWithStandIns(ctx context.Context, kind *controller.Kind, p *controller.Proposal, standIns []model.Argument) error {
-	p.Settings, p.StandsIn = append(p.Settings, standIns...), true
-	err := r.judge(ctx, kind, p)
-	p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool {
+	isReplaced := func(a model.Argument) bool {
 		return slices.ContainsFunc(standIns, func(standIn model.Argument) bool { return standIn.Name == a.Name })
-	})
+	}
+	replaced := slices.DeleteFunc(slices.Clone(p.Settings), func(a model.Argument) bool { return !isReplaced(a) })
+
+	p.Settings, p.StandsIn = append(slices.DeleteFunc(p.Settings, isReplaced), standIns...), true
+	err := r.judge(ctx, kind, p)
+	p.Settings = append(slices.DeleteFunc(p.Settings, isReplaced), replaced...)
 	return err
 }
 

@@ -103,7 +103,7 @@ type Edit struct {
 	Rights bool
 	// Undo is what Changes.Prepare has noted for Changes.Record.
 	Undo any
-	// StandIns are secrets with which a new context is validated, and not stored (OpCreate).
+	// StandIns are values with which a new context that lacks its secrets is validated, and not stored (OpCreate).
 	StandIns []model.Argument
 }
 
