@@ -68,7 +68,7 @@ type ChangedValue struct {
 type ChangeGap struct {
 	Path   string `json:"path" example:"/sites/berlin" doc:"Where that node's tree is."`
 	Node   string `json:"node" example:"berlin" doc:"Its name."`
-	Cause  string `json:"cause" example:"unreachable" doc:"unreachable, too-old, not-shared, before-export, paused, not-recorded or trimmed."`
+	Cause  string `json:"cause" example:"unreachable" doc:"unreachable, too-old, not-shared, before-export, paused, not-recorded, disk-full or trimmed."`
 	Until  string `json:"until,omitempty" format:"date-time" doc:"If only earlier changes are missing, the end of that time."`
 	Detail string `json:"detail" doc:"The same as a sentence."`
 }

@@ -787,7 +787,7 @@ components:
     ChangeGap:
       properties:
         cause:
-          description: unreachable, too-old, not-shared, before-export, paused, not-recorded or trimmed.
+          description: unreachable, too-old, not-shared, before-export, paused, not-recorded, disk-full or trimmed.
           examples:
             - unreachable
           type: string

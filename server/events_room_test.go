@@ -70,6 +70,10 @@ func TestEventsLeaveRoomForAlerts(t *testing.T) {
 		n.must(router.Request{Op: controller.OpSet, Path: controller.EventsPath, Name: eventlog.SettingKeepFor, Value: model.Duration(time.Duration(i+1) * time.Hour)})
 	}
 
+	if gaps := n.changesAt(n.token, "path=/events").Gaps; len(gaps) != 1 || gaps[0].Cause != "disk-full" {
+		t.Errorf("the changes have the gaps %v", gaps)
+	}
+
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}

@@ -1202,7 +1202,7 @@ type Change struct {
 
 // ChangeGap defines model for ChangeGap.
 type ChangeGap struct {
-	// Cause unreachable, too-old, not-shared, before-export, paused, not-recorded or trimmed.
+	// Cause unreachable, too-old, not-shared, before-export, paused, not-recorded, disk-full or trimmed.
 	//
 	// Examples: unreachable
 	Cause string `json:"cause"`

@@ -1401,7 +1401,7 @@ export interface components {
         };
         ChangeGap: {
             /**
-             * @description unreachable, too-old, not-shared, before-export, paused, not-recorded or trimmed.
+             * @description unreachable, too-old, not-shared, before-export, paused, not-recorded, disk-full or trimmed.
              * @example unreachable
              */
             cause: string;

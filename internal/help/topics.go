@@ -117,6 +117,7 @@ var topics = map[string]string{
 	"form/tags":                "reference/contexts#tags",
 	"form/time-zone":           "reference/time-zones",
 	"form/totp":                "reference/sign-in#two-factor-authentication",
+	"form/undo":                "reference/changes#undo",
 	"form/widget":              "reference/dashboards#widgets",
 
 	// Kinds of devices.

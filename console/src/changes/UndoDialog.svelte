@@ -65,6 +65,7 @@
 <Dialog
   title={verb === 'Undo' ? 'Undo a change' : 'Restore what was removed'}
   submit={ready.length > 1 ? `${verb} ${ready.length}` : verb}
+  help="form/undo"
   onsubmit={submit}
   disabled={!ready.length}
   danger={lifts.length > 0}

@@ -71,6 +71,7 @@ const (
 	causePaused      = "paused"
 	causeNotRecorded = "not-recorded"
 	causeDenied      = "denied" // only of an erasure
+	causeDiskFull    = "disk-full"
 	causeTrimmed     = "trimmed"
 )
 

@@ -176,6 +176,11 @@ func (g *gap) text() string {
 		return g.Node + " records no changes until its upgrade's trial has ended, and every member of its cluster is upgraded"
 	case causeNotRecorded:
 		return fmt.Sprintf("%s has recorded every change only since its upgrade was complete, at %s", g.Node, until)
+	case causeDiskFull:
+		if g.Until == 0 {
+			return g.Node + " records no changes while its disk is nearly full"
+		}
+		return fmt.Sprintf("%s has recorded no changes while its disk was nearly full, until %s", g.Node, until)
 	case causeTrimmed:
 		return fmt.Sprintf("%s has deleted its changes until %s, to stay within changes_keep_bytes", g.Node, until)
 	}

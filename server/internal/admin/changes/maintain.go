@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
@@ -23,8 +24,7 @@ const (
 type extent struct {
 	Since model.Time `json:"since,omitempty"`
 	Cause string     `json:"cause,omitempty"` // of the gap before Since
-	// Paused means that an older release may still run the node, which would neither record changes
-	// nor delete replaced secrets.
+	// Paused means that the gap has not ended.
 	Paused bool `json:"paused,omitempty"`
 }
 
@@ -40,7 +40,7 @@ func (s *Service) start(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	if !found || decode(stored, &s.extent) != nil {
-		s.extent = extent{Paused: !s.cfg.Releases.NewSince(releases.ChangeLog).IsZero()}
+		s.extent = extent{Cause: causeNotRecorded, Paused: !s.cfg.Releases.NewSince(releases.ChangeLog).IsZero()}
 	}
 	s.mu.Unlock()
 
@@ -63,15 +63,33 @@ func (s *Service) isRecording() bool {
 	if s.number.Load() == 0 {
 		return false
 	}
-	can := s.cfg.Releases.AllCan(releases.ChangeLog)
+	cause := s.whyPaused()
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.extent.Paused == can {
-		s.extent, s.unsaved = extent{Since: s.now(), Cause: causeNotRecorded, Paused: !can}, true
+	next := s.extent
+	switch {
+	case cause != "":
+		next.Cause, next.Paused = cause, true
+	case next.Paused:
+		next.Since, next.Paused = s.now(), false
+	}
+	if next != s.extent {
+		s.extent, s.unsaved = next, true
 		controller.Signal(s.wake)
 	}
-	return can
+	return cause == ""
+}
+
+// whyPaused returns the cause of the gap that changes fall into now, or "".
+func (s *Service) whyPaused() string {
+	if !s.cfg.Releases.AllCan(releases.ChangeLog) { // an older release would neither record them nor delete replaced secrets
+		return causeNotRecorded
+	}
+	if disk := diskspace.Of(s.cfg.Dir); disk.Free < disk.Reserve() { // that is for alerts and the settings themselves
+		return causeDiskFull
+	}
+	return ""
 }
 
 // maintain deletes what has expired or does not fit, and stores what the module has noted.
@@ -183,7 +201,7 @@ func (s *Service) trim(ctx context.Context) error {
 func (s *Service) noteTrimmed(until model.Time) store.Change {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if until > s.extent.Since {
+	if until > s.extent.Since && !s.extent.Paused {
 		s.extent.Since, s.extent.Cause = until, causeTrimmed
 	}
 	return store.PutRecord{Space: extentSpace, Key: extentKey, Value: encode(s.extent)}
@@ -191,10 +209,14 @@ func (s *Service) noteTrimmed(until model.Time) store.Change {
 
 // ownGap returns what the log lacks of the time after since, if anything.
 func (s *Service) ownGap(since model.Time) (gap, bool) {
-	if !s.isRecording() {
-		return gap{Node: s.cfg.Name, Cause: causePaused}, true
-	}
+	s.isRecording()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	switch {
+	case s.extent.Paused && s.extent.Cause == causeDiskFull:
+		return gap{Node: s.cfg.Name, Cause: causeDiskFull}, true
+	case s.extent.Paused:
+		return gap{Node: s.cfg.Name, Cause: causePaused}, true
+	}
 	return gap{Node: s.cfg.Name, Cause: s.extent.Cause, Until: s.extent.Since}, s.extent.Since > max(since, s.cutoff())
 }
