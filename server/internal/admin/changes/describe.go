@@ -191,7 +191,8 @@ func (d *description) change(op string, c *tree.Context) *entry {
 func (d *description) annotate(change *store.Move) {
 	c, there := d.own(change.Target.ID)
 	at, follows := d.latest[change.Target.Path]
-	if !there && !follows || there && !isRecorded(c.Schema.Kind) {
+	isKept := follows || there && isRecorded(c.Schema.Kind)
+	if !isKept {
 		return
 	}
 

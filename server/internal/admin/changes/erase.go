@@ -29,7 +29,8 @@ func (s *Service) choose(ctx context.Context, q *query, passes func(*change) boo
 	all := chosen{}
 	var rows []row
 	err = s.scan(ctx, wanted, func(c *change) {
-		isSelected := s.selects(q, c) || c.line.superseded && q.ID == "" && containsAny(q.Paths, c.line.path)
+		hadThePath := c.line.superseded && q.ID == "" && containsAny(q.Paths, c.line.path)
+		isSelected := hadThePath || s.selects(q, c)
 		if isSelected && passes(c) {
 			all[c.at] = append(all[c.at], c.index)
 			rows = append(rows, row{ID: c.id, Time: c.time, Node: s.cfg.Name, Op: c.Op, Path: c.line.path, Then: c.Path, Kind: c.Kind})

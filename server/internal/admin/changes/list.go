@@ -28,7 +28,7 @@ func (s *Service) selects(q *query, c *change) bool {
 		return false
 	case q.ID != "" && q.ID != c.id && q.ID != c.record.Batch:
 		return false
-	case q.Removed && (c.Op != opRemove || !c.isNewest || c.line.exists()):
+	case q.Removed && !c.isFinalRemoval():
 		return false
 	case q.Related && c.Kind == access.KindOverride:
 		subject, former := s.subjectsOf(c)

@@ -303,8 +303,9 @@ func (p *planner) isRemovedWith(path, root model.Path) bool {
 
 func (p *planner) takeBackSecret(c *change, st *step, it *item, isVisible bool) {
 	kept := p.secrets.of(c)
+	setsIt := it.Old.IsNone() || p.q.WithSecrets && kept != nil
 	switch later := p.touching(c.line, it.field); {
-	case !isVisible && (it.Old.IsNone() || p.q.WithSecrets && kept != nil):
+	case !isVisible && setsIt:
 		st.end(outcomeRefused, "it has a secret, which crosses a link only if each export on the way has `secrets: true`")
 	case c.Op == opSet && len(later) > 0:
 		st.end(outcomeRefused, "a secret of it has been changed since%s", p.blame(later))

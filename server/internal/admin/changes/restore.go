@@ -76,7 +76,7 @@ func named(paths []string) string {
 	return strings.Join(paths, ", ")
 }
 
-// noteRestored says what a restored context lacks, and whom it lets in.
+// noteRestored says what a restored context lacks, and which logins work again.
 func (p *planner) noteRestored(st *step) {
 	var tagged []string
 	for _, part := range st.removal.TaggedParts {

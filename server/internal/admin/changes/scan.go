@@ -28,6 +28,9 @@ type change struct {
 	undoneBy string // the entry that has taken it back, and stands
 }
 
+// isFinalRemoval reports whether the change has removed a context that has not been restored.
+func (c *change) isFinalRemoval() bool { return c.Op == opRemove && c.isNewest && !c.line.exists() }
+
 // line is a context together with those that undos have restored it from.
 type line struct {
 	key     string       // of the latest context

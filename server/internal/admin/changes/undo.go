@@ -62,7 +62,8 @@ func (s *Service) Prepare(ctx context.Context, who access.Principal, request *ro
 // haveSameTargets compares what the nodes on the way have authorized.
 func haveSameTargets(a, b router.Edit) bool {
 	sameName := func(x, y model.Argument) bool { return x.Name == y.Name }
-	return a.Op == b.Op && a.Path == b.Path && a.Kind == b.Kind && slices.EqualFunc(a.Settings, b.Settings, sameName)
+	sameContext := a.Op == b.Op && a.Path == b.Path && a.Kind == b.Kind
+	return sameContext && slices.EqualFunc(a.Settings, b.Settings, sameName)
 }
 
 // refuseEnforced refuses the steps that an assignment of this node would revert.

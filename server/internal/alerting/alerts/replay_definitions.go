@@ -118,7 +118,8 @@ func (s *Service) Replay(ctx context.Context, by access.Principal, given control
 // stored returns an own context of a kind, if the caller may see it.
 func (r *replayer) stored(path model.Path, kind string) (tree.Context, bool) {
 	c, there := r.Tree.Lookup(path)
-	return c, there && c.Schema.Kind == kind && controller.Own(&c) && controller.Sees(r.Decider, r.Who, &c)
+	isOwn := there && c.Schema.Kind == kind && controller.Own(&c)
+	return c, isOwn && controller.Sees(r.Decider, r.Who, &c)
 }
 
 // changedContexts returns the definitions and overrides as a table of changes would leave them.
