@@ -133,12 +133,19 @@ func (e *editor) change(count int, settle func()) (states []map[string]any) {
 	for last := e.newest(); len(states) < count; {
 		before, paths := e.export(), slices.Sorted(maps.Keys(editedKinds))
 		var edits []map[string]any
-		for _, i := range e.r.Perm(len(paths))[:1+e.r.IntN(3)] {
+		chosen := e.r.Perm(len(paths))[:1+e.r.IntN(3)]
+		keepsFolder := before["/devices/hall"] != nil && !slices.Contains(chosen, slices.Index(paths, "/devices/hall"))
+		for _, i := range chosen {
 			path := paths[i]
-			if strings.HasPrefix(path, "/devices/hall/") && before["/devices/hall"] == nil {
+			if strings.HasPrefix(path, "/devices/hall/") && !keepsFolder {
 				continue // a folder that is created above it could not be removed again
 			}
-			edits = append(edits, e.randomEdit(path, before[path] != nil))
+			edit := e.randomEdit(path, before[path] != nil)
+			hasRoute := before["/routes/ops"] != nil || slices.Contains(chosen, slices.Index(paths, "/routes/ops"))
+			if path == "/channels/ops" && edit["remove"] != nil && hasRoute {
+				continue // a route without its channel is invalid, so no change can lead back to it
+			}
+			edits = append(edits, edit)
 		}
 		e.call("POST /edits", map[string]any{"edits": edits})
 		settle()
