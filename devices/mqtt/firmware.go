@@ -79,6 +79,13 @@ func keyOfTopic(topic string) string {
 	return strings.Join(segmentsOf(topicsFolder, strings.Split(topic, "/")), "/")
 }
 
+// adapt applies what the firmware knows to the command for a field.
+func (d *discovered) adapt(o *order, field string) {
+	if d.firmware != nil {
+		d.firmware.adapt(o, field)
+	}
+}
+
 // redirect gives a command the firmware's topic and payload.
 func (o *order) redirect(topic, payload string) {
 	o.fallback = o.send

@@ -120,9 +120,7 @@ func (d *discovered) write(at []string, variable string, _ int, value model.Valu
 			return order{}, err
 		}
 	}
-	if d.firmware != nil {
-		d.firmware.adapt(&o, d.pointerOf(i))
-	}
+	d.adapt(&o, d.pointerOf(i))
 	if _, is := d.firmware.(*zigbeeDevice); is {
 		d.completeColor(&o, d.pointerOf(i))
 	}
