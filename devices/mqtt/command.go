@@ -29,6 +29,8 @@ type order struct {
 	anyCase      bool
 	canonical    func(string) string // for a text with several spellings; may be nil
 	within       time.Duration
+	// motion returns what a shutter has said about its travel. It needs the view's lock, and is nil for others.
+	motion func() motion
 	// latest returns the variable's value, and a count of its reports. It needs the view's lock.
 	latest func() (devices.Update, uint32)
 }
@@ -49,13 +51,10 @@ func (o *order) issue(ctx context.Context, strict bool, view sync.Locker, publis
 			return err
 		}
 	}
-	latest := func() (devices.Update, uint32) {
-		view.Lock()
-		defer view.Unlock()
-		return o.latest()
-	}
 
-	before, reportsBefore := latest()
+	view.Lock()
+	before, reportsBefore := o.latest()
+	view.Unlock()
 	if err := publish(o.send); err != nil {
 		return err
 	}
@@ -67,21 +66,34 @@ func (o *order) issue(ctx context.Context, strict bool, view sync.Locker, publis
 		_ = publish(o.query) // a device that does not take it still reports changes
 	}
 
-	command.Expect(ctx, command.Check{Within: o.within, Look: func(context.Context) command.Observation {
-		switch found, reports := latest(); {
-		case found.Quality == model.QualityNoReply:
-			return command.Observation{Reason: "the device is offline, or has not reported the value since it was"}
-		case reports == reportsBefore && o.matches(before.Value):
-			return command.Observation{Reason: "the device had this value before, and has not reported it since the command"}
-		case reports == reportsBefore:
-			return command.Observation{Reason: "the device has not reported the value since the command"}
-		case found.Quality.Level != model.Good:
-			return command.Observation{Reason: "the device's report is " + found.Quality.String()}
-		default:
-			return command.Compare(o.matches(found.Value), before.Value, found.Value)
-		}
-	}})
+	check := command.Check{Within: o.within}
+	trip := trip{order: o, nearest: before.Value}
+	if o.motion != nil {
+		check.Travel = maxTravelTime
+	}
+	check.Look = func(context.Context) command.Observation {
+		view.Lock()
+		defer view.Unlock()
+		found, reports := o.latest()
+		return trip.judge(o.observe(before.Value, found, reports != reportsBefore), found)
+	}
+	command.Expect(ctx, check)
 	return nil
+}
+
+// observe judges the variable's latest value, which the device may not have reported since the command.
+func (o *order) observe(before model.Value, found devices.Update, isNew bool) command.Observation {
+	switch {
+	case found.Quality == model.QualityNoReply:
+		return command.Observation{Reason: "the device is offline, or has not reported the value since it was"}
+	case !isNew && o.matches(before):
+		return command.Observation{Reason: "the device had this value before, and has not reported it since the command"}
+	case !isNew:
+		return command.Observation{Reason: "the device has not reported the value since the command"}
+	case found.Quality.Level != model.Good:
+		return command.Observation{Reason: "the device's report is " + found.Quality.String()}
+	}
+	return command.Compare(o.matches(found.Value), before, found.Value)
 }
 
 // matches reports whether a value is the wanted one, within the device's resolution.

@@ -29,9 +29,6 @@ type sleeper interface {
 	sleeps(message []jsonField) time.Duration
 }
 
-// travelTime is how long a blind may take to reach a position. It fits into the time of a request.
-const travelTime = 25 * time.Second
-
 // recognize finds the firmware of a discovered topic, and the device that the topic belongs to.
 func (m *member) recognize() firmware {
 	levels := m.names[1:]
@@ -84,6 +81,13 @@ func (d *discovered) adapt(o *order, field string) {
 	if d.firmware != nil {
 		d.firmware.adapt(o, field)
 	}
+	if o.within == travelTime {
+		variable := d.whole
+		if field != "" {
+			variable = d.index[field]
+		}
+		o.motion = func() motion { return d.motions[variable] }
+	}
 }
 
 // redirect gives a command the firmware's topic and payload.
@@ -109,7 +113,7 @@ func (o *order) expectSwitch() {
 		o.wanted = model.String("on")
 	case "0", "false":
 		o.wanted = model.String("off")
-	case "2", "toggle", "3", "blink":
+	case "2", "toggle", "3", "blink", "4", "blinkoff":
 		o.unverifiable = "the command names no state to compare with"
 	}
 }
@@ -186,6 +190,7 @@ func (g *Gateway) share(m *member, from *Sender, said presence) {
 	source, _ := m.view.(*discovered)
 	outputs := source.outputs
 	source.outputs = nil
+	source.noteMotions(outputs)
 	t, isTasmota := source.firmware.(tasmota)
 	m.mu.Unlock()
 	if outputs == nil && !isTasmota {
@@ -198,6 +203,7 @@ func (g *Gateway) share(m *member, from *Sender, said presence) {
 		}
 		other.mu.Lock()
 		if d, _ := other.view.(*discovered); from.speaksFor(other) {
+			d.noteMotions(outputs)
 			if d.mirror(outputs) {
 				other.heardFrom(from)
 			}

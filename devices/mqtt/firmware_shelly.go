@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/devices"
 	"banyan/model"
 )
 
@@ -56,7 +57,20 @@ func (s firstShelly) unit(field string, _ []jsonField) string {
 	return ""
 }
 
-func (firstShelly) output(string) string { return "" }
+func (s firstShelly) output(field string) string {
+	if s.what == "roller" && field == "" {
+		return s.channel
+	}
+	return ""
+}
+
+// noteMotion reads the roller's own topic, which says open or close while it moves.
+func (s firstShelly) noteMotion(m *motion, _ string, outputs map[string]devices.Update) {
+	if s.what == "roller/pos" {
+		state := outputs[s.channel].Value
+		m.note(state, state.String() == "open" || state.String() == "close", model.Value{})
+	}
+}
 
 func (s firstShelly) controls(field string) bool { return hasCommand(s, field) }
 
@@ -156,6 +170,13 @@ func (s shelly) output(field string) string {
 }
 
 func (s shelly) controls(field string) bool { return hasCommand(s, field) }
+
+func (s shelly) noteMotion(m *motion, field string, outputs map[string]devices.Update) {
+	if cover, attribute := s.split(field); attribute == "current_pos" {
+		state := outputs[cover+"/state"].Value
+		m.note(state, state.String() == "opening" || state.String() == "closing", outputs[cover+"/target_pos"].Value)
+	}
+}
 
 // query asks for the status of a component.
 func (s shelly) query(component string) send {

@@ -8,9 +8,13 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
+	"banyan/model"
 )
 
 func (t tasmota) output(field string) string {
+	if shutter, key, _ := strings.Cut(field, "/"); withoutNumber(shutter) == "Shutter" && key != "Position" && key != "" {
+		return field
+	}
 	if name := t.command(field); name != "POWER1" {
 		return name
 	}
@@ -65,6 +69,14 @@ func (t tasmota) adapt(o *order, field string) {
 		}
 	case "HSBColor":
 		o.canonical = func(text string) string { return strings.ReplaceAll(text, " ", "") }
+	}
+}
+
+// noteMotion ignores the sign of Direction, which ShutterInvert does not turn with the positions.
+func (t tasmota) noteMotion(m *motion, field string, outputs map[string]devices.Update) {
+	if shutter, is := strings.CutSuffix(field, "/Position"); is {
+		direction := outputs[shutter+"/Direction"].Value
+		m.note(direction, !direction.Equal(model.Float64(0)), outputs[shutter+"/Target"].Value)
 	}
 }
 

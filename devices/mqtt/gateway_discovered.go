@@ -41,6 +41,7 @@ type discovered struct {
 
 	firmware      firmware                  // nil if none is recognized
 	outputs       map[string]devices.Update // reported, and not yet shared with the device's other topics
+	motions       map[int]motion            // of the variables that are positions of shutters
 	missedReports int
 	inquiry       inquiry
 	declaredBy    *zigbeeDevice // whose settable fields have variables

@@ -47,6 +47,20 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
+func TestDeviceThatStillMovesIsNeitherConfirmedNorNotFollowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tracker := &Tracker{Confirm: true}
+		ctx, cancel := context.WithTimeout(With(t.Context(), tracker), 30*time.Second)
+		defer cancel()
+		Expect(ctx, Check{Travel: time.Minute, Look: func(context.Context) Observation { return Observation{State: Moving, Found: "40"} }})
+
+		const want = "unknown: the device shows 40; it is still moving; the request's timeout ended before the device's time was up"
+		if got := tracker.Await(ctx).String(); got != want {
+			t.Errorf("the outcome is %q", got)
+		}
+	})
+}
+
 func TestCommandsGoFirstWithoutStarvingPolls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var turn Turn

@@ -16,6 +16,7 @@ const (
 	Shown                // the device shows the value, within its resolution
 	Differs              // it shows another value, and may still follow
 	Blocked              // it will not follow, for a known reason such as a hand switch
+	Moving               // it is on its way to the value, which extends the wait up to Check.Travel
 )
 
 // Observation is the result of one look at a device.
@@ -34,6 +35,8 @@ type Check struct {
 	Look func(context.Context) Observation
 	// Within is how long the device may take. Zero is DefaultWait.
 	Within time.Duration
+	// Travel is how long it may take instead, as long as Look finds it Moving.
+	Travel time.Duration
 	// Settle is how long after the write a reading may only echo it. A later one decides.
 	Settle time.Duration
 }

@@ -26,6 +26,8 @@ const lookTimeout = 3 * time.Second
 // answerMargin is reserved before the caller's deadline, so that the outcome still reaches it.
 const answerMargin = time.Second
 
+const stillMoving = "it is still moving"
+
 // Tracker collects the report of one command. A nil Tracker ignores what drivers say.
 type Tracker struct {
 	// Confirm means that the caller waits for the final outcome.
@@ -36,6 +38,7 @@ type Tracker struct {
 	mu     sync.Mutex // guards the fields below, because an abandoned driver call may still run
 	report Report
 	check  Check
+	moving bool // by the latest observation
 }
 
 type trackerKey struct{}
@@ -83,6 +86,7 @@ func (t *Tracker) Adopt(r Report) {
 func (t *Tracker) observe(seen Observation) {
 	r := &t.report
 	r.Found, r.Reason = seen.Found, seen.Reason
+	t.moving = seen.State == Moving
 	switch seen.State {
 	case Shown:
 		r.Outcome, r.Provisional = Confirmed, false
@@ -90,6 +94,10 @@ func (t *Tracker) observe(seen Observation) {
 		r.Outcome, r.Provisional = NotFollowed, false
 	case Differs:
 		r.Outcome, r.Provisional = NotFollowed, true
+	case Moving:
+		r.Outcome = Sent
+		r.Provisional = true
+		r.Reason = stillMoving
 	case Unseen:
 		r.Outcome, r.Provisional = Sent, true
 		r.Reason = cmp.Or(seen.Reason, "the device has not shown the value yet")
@@ -106,7 +114,8 @@ func (t *Tracker) Await(ctx context.Context) Report {
 	t.update(func(t *Tracker) { check = t.check })
 
 	end := time.Now().Add(cmp.Or(check.Within, DefaultWait))
-	limit := end.Add(lookTimeout)
+	latestEnd := time.Now().Add(max(time.Until(end), check.Travel))
+	limit := latestEnd.Add(lookTimeout)
 	if deadline, set := ctx.Deadline(); set {
 		margin := min(answerMargin, time.Until(deadline)/4)
 		if early := deadline.Add(-margin); early.Before(limit) {
@@ -135,6 +144,9 @@ func (t *Tracker) Await(ctx context.Context) Report {
 		if r := t.Report(); !r.Provisional {
 			return r
 		}
+		if seen.State == Moving { // its position may be reported a little after its stop
+			end = time.Now().Add(min(max(time.Until(end), DefaultWait), time.Until(latestEnd)))
+		}
 	}
 
 	if r := t.Report(); r.Outcome == Sent {
@@ -157,6 +169,9 @@ func (t *Tracker) GiveUp(reason string) Report {
 	t.update(func(t *Tracker) {
 		if r := &t.report; r.Provisional && r.Outcome != Confirmed {
 			r.Outcome, r.Reason = Unknown, reason
+			if t.moving && reason != stillMoving {
+				r.Reason = stillMoving + "; " + reason
+			}
 		}
 		t.report.Provisional = false
 	})
