@@ -139,14 +139,25 @@ func (d *discovered) pointerOf(variable int) string {
 	if variable == d.whole {
 		return ""
 	}
+	if pointer, is := strings.CutPrefix(d.variables[variable].Description, derivedPrefix); is {
+		return pointer
+	}
 	return strings.TrimPrefix(d.variables[variable].Description, "/")
+}
+
+// fieldOf is pointerOf, but returns the field that a derived variable comes from.
+func (d *discovered) fieldOf(variable int) string {
+	if isDerived(d.variables[variable]) {
+		return sourceOf(d.pointerOf(variable))
+	}
+	return d.pointerOf(variable)
 }
 
 // annotate gives the variables their units. The next publish stores a change.
 func (d *discovered) annotate(message []jsonField) {
 	for i := 1; i < len(d.variables); i++ {
 		if v := &d.variables[i]; v.Type == model.TypeFloat64 {
-			if unit := d.firmware.unit(d.pointerOf(i), message); unit != "" && unit != v.Unit {
+			if unit := d.firmware.unit(d.fieldOf(i), message); unit != "" && unit != v.Unit {
 				v.Unit = unit
 				d.bound = 0
 			}
@@ -157,15 +168,21 @@ func (d *discovered) annotate(message []jsonField) {
 // interpret applies what the firmware knows to the message that is being taken.
 func (d *discovered) interpret() {
 	d.declare()
+	d.derive()
 	d.annotate(d.fields)
 	if s, can := d.firmware.(sleeper); can {
 		if period := s.sleeps(d.fields); period > 0 {
 			d.member.sleeps.Store(int64(min(period, maxSleep)))
 		}
 	}
-	if t, is := d.firmware.(tasmota); is {
-		t.withdrawMissing(d)
-		t.reconcileOutputs(d)
+	switch f := d.firmware.(type) {
+	case tasmota:
+		f.withdrawMissing(d)
+		f.reconcileOutputs(d)
+	case firstShelly:
+		f.markInvalid(d)
+	case shelly:
+		f.withdrawPassed(d)
 	}
 }
 

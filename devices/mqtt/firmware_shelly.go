@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -45,6 +46,14 @@ var firstShellyUnits = map[string]string{
 	"emeter/energy": "Wmin", "emeter/returned_energy": "Wmin", "emeter/total": "Wh", "emeter/total_returned": "Wh",
 	"temperature": "°C", "temperature_f": "°F", "ext_temperature": "°C", "ext_temperature_f": "°F", "ext_humidity": "%",
 	"voltage": "V", "sensor/humidity": "%", "sensor/battery": "%", "sensor/lux": "lx",
+	"adc": "V", "relay/overpower_value": "W", "sensor/tilt": "°", "sensor/concentration": "ppm",
+}
+
+// firstShellyFieldUnits are by the topic and the field, without the numbers of channels.
+var firstShellyFieldUnits = map[string]string{
+	"color/status:gain": "%", "color/status:temp": "K", "light/status:temp": "K", "color/status:power": "W", "white/status:power": "W",
+	"ext_temperatures:/tC": "°C", "ext_temperatures_f:/tF": "°F", "ext_humidities:/hum": "%", "status:bat": "%", "status:lux": "lx",
+	"info:tmp/tC": "°C", "info:tmp/tF": "°F", "info:bat/value": "%", "info:bat/voltage": "V", "info:wifi_sta/rssi": "dBm", "info:uptime": "s",
 }
 
 func (s firstShelly) unit(field string, _ []jsonField) string {
@@ -54,7 +63,23 @@ func (s firstShelly) unit(field string, _ []jsonField) string {
 	case "brightness":
 		return "%"
 	}
-	return ""
+	return firstShellyFieldUnits[s.what+":"+strings.TrimLeft(field, "0123456789")]
+}
+
+// firstShellyInvalid are the numbers that stand for a roller that is not calibrated and a probe that does not answer.
+var firstShellyInvalid = map[string]float64{
+	"roller/pos": -1, "ext_temperature": 999, "ext_temperature_f": 999, "ext_humidity": 999,
+	"ext_temperatures": 999, "ext_temperatures_f": 999, "ext_humidities": 999,
+}
+
+// markInvalid makes such a number bad.
+func (s firstShelly) markInvalid(d *discovered) {
+	invalid, has := firstShellyInvalid[s.what]
+	for i := range d.batch {
+		if u := &d.batch[i]; has && u.Value.Equal(model.Float64(invalid)) {
+			u.Quality = mapping.Unsupported
+		}
+	}
 }
 
 func (s firstShelly) output(field string) string {
@@ -88,6 +113,9 @@ func (s firstShelly) adapt(o *order, field string) {
 		o.redirect(s.channel+"/command", strings.ToLower(o.wanted.String()))
 	case "roller:":
 		o.redirect(s.channel+"/command", o.wanted.String())
+		if o.wanted.String() == "rc" { // calibration
+			o.unverifiable = "the command names no state to compare with"
+		}
 	case "roller/pos:":
 		o.redirect(s.channel+"/command/pos", o.wanted.String())
 		o.expectWhole(0, 100)
@@ -143,6 +171,20 @@ var shellyUnits = map[string]string{
 	"tC": "°C", "tF": "°F", "temperature/tC": "°C", "temperature/tF": "°F", "rh": "%", "lux": "lx",
 	"battery/V": "V", "battery/percent": "%", "brightness": "%", "current_pos": "%", "target_pos": "%",
 	"rssi": "dBm", "uptime": "s", "wakeup_period": "s",
+	"aenergy/by_minute": "mWh", "ret_aenergy/by_minute": "mWh", "percent": "%", "slat_pos": "%", "ct": "K",
+	"timer_duration": "s", "move_timeout": "s", "ram_size": "B", "ram_free": "B", "fs_size": "B", "fs_free": "B",
+}
+
+// shellyTransients are in a component's status only while a move, a timer or an error lasts.
+var shellyTransients = []string{"target_pos", "move_timeout", "move_started_at", "timer_started_at", "timer_duration", "errors"}
+
+// withdrawPassed ends the transients that a status no longer has. A notification has only the changes.
+func (s shelly) withdrawPassed(d *discovered) {
+	for _, field := range shellyTransients {
+		if variable := d.index[field]; s.component != "" && variable > 0 {
+			d.withdraw(variable)
+		}
+	}
 }
 
 func (s shelly) unit(field string, _ []jsonField) string {

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"banyan/devices"
-	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -33,42 +31,17 @@ func (t tasmota) under(prefix string) []string {
 	return levels
 }
 
-// tasmotaUnits are by the last two keys of a field, or by the last.
-var tasmotaUnits = map[string]string{
-	"ENERGY/Total": "kWh", "ENERGY/Today": "kWh", "ENERGY/Yesterday": "kWh", "ENERGY/Period": "Wh",
-	"ENERGY/Power": "W", "ENERGY/ApparentPower": "VA", "ENERGY/ReactivePower": "var",
-	"ENERGY/Voltage": "V", "ENERGY/Current": "A", "ENERGY/Frequency": "Hz",
-	"Wifi/RSSI": "%", "Wifi/Signal": "dBm", "UptimeSec": "s", "Vcc": "V",
-	"Humidity": "%", "Illuminance": "lx", "CarbonDioxide": "ppm", "eCO2": "ppm", "TVOC": "ppb",
-}
-
-var tasmotaTemperatures = map[string]string{"C": "°C", "F": "°F"}
-
-func (t tasmota) unit(field string, message []jsonField) string {
-	keys := strings.Split(field, "/")
-	switch last := keys[len(keys)-1]; {
-	case keys[0] == "ZbReceived": // Zigbee's own scales
-		return ""
-	case last == "Temperature", last == "DewPoint":
-		return tasmotaTemperatures[valueAt(message, "TempUnit").String()]
-	case last == "Pressure", last == "SeaPressure":
-		if unit := valueAt(message, "PressureUnit").String(); slices.Contains([]string{"hPa", "mmHg", "inHg"}, unit) {
-			return unit
-		}
-	case field == "Dimmer", strings.HasPrefix(t.output(field), "ShutterPosition"):
-		return "%"
-	case tasmotaUnits[last] != "":
-		return tasmotaUnits[last]
-	}
-	return tasmotaUnits[strings.Join(keys[max(0, len(keys)-2):], "/")]
-}
-
 func withoutNumber(name string) string { return strings.TrimRight(name, "0123456789") }
 
 func (tasmota) sleeps(message []jsonField) time.Duration {
+	now := time.Now()
+	if clock := valueAt(message, "DeepSleep/DeepSleep"); clock.Type() == model.TypeFloat64 {
+		now = time.Unix(int64(clock.Float64()), 0) // both are in the device's local time
+	}
+
 	for _, field := range []string{"DeepSleep/Wakeup", "DeepSleep/Epoch"} {
 		if wakes := valueAt(message, field); wakes.Type() == model.TypeFloat64 {
-			if period := time.Until(time.Unix(int64(wakes.Float64()), 0)); period > 0 {
+			if period := time.Unix(int64(wakes.Float64()), 0).Sub(now); period > 0 {
 				return period
 			}
 			return defaultSleep // its clock is wrong
@@ -85,19 +58,22 @@ func (t tasmota) withdrawMissing(d *discovered) {
 	}
 	d.missedReports = 0
 	isNested := func(f jsonField) bool { return bytes.ContainsRune(f.pointer, '/') }
-	isMeasured := func(f jsonField) bool { return t.unit(string(f.pointer), d.fields) != "" }
+	isMeasured := func(f jsonField) bool { return t.periodicUnit(string(f.pointer), d.fields) != "" }
 	isRelayed := func(f jsonField) bool { return bytes.HasSuffix(f.pointer, []byte("/RSSI")) }
 	isEvent := slices.ContainsFunc(d.fields, isNested) && !slices.ContainsFunc(d.fields, isMeasured)
-	if isEvent || slices.ContainsFunc(d.fields, isRelayed) {
+	// PowerDelta and the power limits send ENERGY alone, and without the Period that periodic reports have.
+	hasEnergy := !valueAt(d.fields, "ENERGY/Total").IsNone()
+	isPowerChange := hasEnergy && d.index["ENERGY/Period"] > 0 && valueAt(d.fields, "ENERGY/Period").IsNone()
+	if isEvent || isPowerChange || slices.ContainsFunc(d.fields, isRelayed) {
 		return
 	}
 
 	for i := 1; i < len(d.variables); i++ {
-		probe, _, _ := strings.Cut(d.pointerOf(i), "/")
+		probe, _, isInProbe := strings.Cut(d.fieldOf(i), "/")
 		ofProbe := func(f jsonField) bool { return bytes.HasPrefix(f.pointer, []byte(probe+"/")) }
-		isWired := probe != d.pointerOf(i) && probe != "ZbReceived" && d.index[probe+"/RSSI"] == 0
-		if isWired && d.last[i].Quality != mapping.Unsupported && !slices.ContainsFunc(d.fields, ofProbe) {
-			d.batch = append(d.batch, devices.Update{Variable: i, Quality: mapping.Unsupported})
+		isWired := isInProbe && probe != "ZbReceived" && d.index[probe+"/RSSI"] == 0
+		if isWired && !slices.ContainsFunc(d.fields, ofProbe) {
+			d.withdraw(i)
 		}
 	}
 }

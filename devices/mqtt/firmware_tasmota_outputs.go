@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"banyan/devices"
-	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -118,8 +117,8 @@ func (t tasmota) reconcileOutputs(d *discovered) {
 			u := d.batch[alias]
 			u.Variable = i
 			d.batch = append(d.batch, u)
-		} else if isFull && d.last[i].Quality != mapping.Unsupported {
-			d.batch = append(d.batch, devices.Update{Variable: i, Quality: mapping.Unsupported})
+		} else if isFull {
+			d.withdraw(i)
 		}
 	}
 }

@@ -47,6 +47,7 @@ func TestTasmotaCommands(t *testing.T) {
 		s.shows("tele/a/STATE:POWER ON good", "stat/a/POWER:value ON good")
 		s.set("stat/a/POWER:value", "OFF", "not followed", p.answers(`stat/a/RESULT {"POWER":"ON"}`))
 		s.set("b/stat/POWER2:value", "toggle", "b/cmnd/POWER2 toggle => sent")
+		s.set("b/stat/POWER2:value", "BlinkOff", "=> sent")
 		s.set("tele/a/STATE:Dimmer", "101", "maximum of 100")
 		s.set("tele/a/STATE:Sleep", "0", "tele/a/STATE/set")
 
@@ -84,6 +85,8 @@ func TestShelly(t *testing.T) {
 		s.hasUnit(first+"relay/0/energy:value", "Wmin")
 		s.set(first+"relay/0:value", "ON", first+"relay/0/command on => confirmed", p.answers(first+"relay/0 on"))
 		s.set(first+"light/0/status:brightness", "9", first+`light/0/set {"brightness":9}`)
+		p.says(first + "roller/0 stop")
+		s.set(first+"roller/0:value", "rc", "=> sent")
 		time.AfterFunc(20*time.Second, p.answers(first+"roller/0/pos 50"))
 		s.set(first+"roller/0/pos:value", "50", first+"roller/0/command/pos 50 => confirmed")
 

@@ -28,6 +28,9 @@ func (d *discovered) convert() (result outcome) {
 				u.Value, u.Quality = f.as(d.variables[at].Type)
 			}
 		}
+		if u.Quality == qualityUnreadable && d.numbersIn(f, d.variables[at].Type) != nil { // a meter now reports by phase
+			u.Quality = mapping.Unsupported
+		}
 		if u.Quality == qualityUnreadable {
 			result = max(result, refused)
 		}
@@ -47,9 +50,10 @@ func (d *discovered) variableOf(f *jsonField) int {
 	if !f.whole {
 		at = d.index[string(f.pointer)]
 	}
-	if at > 0 || f.value.IsNone() || len(d.variables) > maxFields || len(f.pointer) > maxNameBytes {
+	if at > 0 || f.value.IsNone() || len(f.pointer) > maxNameBytes || d.countFields() >= maxFields {
 		return at
 	}
+	fields := slices.DeleteFunc(slices.Clone(d.variables), isDerived)
 	at = len(d.variables)
 	v := model.Variable{Type: f.value.Type(), Description: wholePayload}
 	if d.topic != "" {
@@ -65,12 +69,36 @@ func (d *discovered) variableOf(f *jsonField) int {
 		d.index[name], v.Description = at, "/"+name
 		d.nesting.Add(v.Description, at)
 	}
-	taken := func(other model.Variable) bool { return other.Name == v.Name }
-	v.Name = plainName(name)
-	for round := 0; round == 0 && !legible(name) || slices.ContainsFunc(d.variables, taken); round++ {
-		v.Name = hashedName(name, round)
+	v.Name = freeName(name, fields)
+	if i := slices.IndexFunc(d.variables, func(other model.Variable) bool { return other.Name == v.Name }); i > 0 {
+		d.variables[i].Name = freeName(d.pointerOf(i), append(slices.Clip(d.variables), v)) // a derived one makes way
 	}
-	d.variables, d.last = append(d.variables, v), append(d.last, devices.Update{})
+	return d.addVariable(v)
+}
+
+// countFields returns the number of variables that count towards maxFields.
+func (d *discovered) countFields() (count int) {
+	for _, v := range d.variables[1:] {
+		if !isDerived(v) {
+			count++
+		}
+	}
+	return count
+}
+
+// freeName returns a name for a field that none of the variables has.
+func freeName(field string, variables []model.Variable) string {
+	name := plainName(field)
+	taken := func(other model.Variable) bool { return other.Name == name }
+	for round := 0; round == 0 && !legible(field) || slices.ContainsFunc(variables, taken); round++ {
+		name = hashedName(field, round)
+	}
+	return name
+}
+
+func (d *discovered) addVariable(v model.Variable) int {
+	d.variables = append(d.variables, v)
+	d.last = append(d.last, devices.Update{})
 	d.reports = append(d.reports, 0)
-	return at
+	return len(d.variables) - 1
 }
