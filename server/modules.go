@@ -230,6 +230,7 @@ func (n *Node) compose(context.Context) error {
 	})
 	n.query = query.New(query.Config{
 		Env: env, Policies: n.auth.Policies, History: n.history, MaxSamples: n.cfg.Ceilings.QuerySamples, SpareMemory: memlimit.Spare,
+		Alerts: ruleapi.Series(env.Name, func() ruleapi.Alerts { return n.alerts }),
 	})
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{

@@ -190,10 +190,17 @@ func TestHeavyRulesFireAsPromtoolSays(t *testing.T) {
 			expectations = append(expectations, object{"eval_time": fmt.Sprint(minute, "m"), "alertname": name, "exp_alerts": alerts})
 		}
 	}
+	// The series ALERTS is read afterwards, when most of these alerts have ended.
+	const active = `count without (node, path, variable, severity) (ALERTS{alertstate="firing",alertname!~"[a-z-]+"})`
+	var results []object
+	for minute := range int64(16) {
+		at := n.clock.Load() - (15-minute)*time.Minute.Milliseconds()
+		results = append(results, object{"eval_time": fmt.Sprint(minute, "m"), "expr": active, "exp_samples": n.samplesAt(active, at)})
+	}
 	if len(fired) != 9 {
 		t.Errorf("only these have fired: %v", fired)
 	}
-	encoded, _ := json.Marshal(object{"rule_files": []string{file}, "tests": []object{{"interval": "1m", "input_series": series, "alert_rule_test": expectations}}})
+	encoded, _ := json.Marshal(object{"rule_files": []string{file}, "tests": []object{{"interval": "1m", "input_series": series, "alert_rule_test": expectations, "promql_expr_test": results}}})
 	test := filepath.Join(t.TempDir(), "test.yml")
 	if err := os.WriteFile(test, encoded, 0o600); err != nil {
 		t.Fatal(err)

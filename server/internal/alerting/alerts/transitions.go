@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -59,11 +60,26 @@ func (t *transition) event(node string) model.Event {
 		if t.Kind == lifecycle.Acknowledged { // for the statistics of a subtree
 			e.Fields = append(e.Fields, lifecycle.TextFields(lifecycle.FieldDefinition, r.Definition.String())...)
 		}
+		if t.Kind == lifecycle.Cleared || t.Kind == lifecycle.Withdrawn {
+			e.Fields = append(e.Fields, endFields(r)...)
+		}
 	}
 	if t.By != "" {
 		e.Message = t.Kind + " by " + t.By + ": " + r.Message
 	}
 	return e
+}
+
+// endFields are what the series ALERTS needs of an alert once its record is gone.
+func endFields(r *lifecycle.Record) []model.Argument {
+	var labels, levels []byte
+	if len(r.Labels) > 0 {
+		labels, _ = json.Marshal(r.Labels) // texts cannot fail
+	}
+	if len(r.Levels) > 0 {
+		levels, _ = json.Marshal(r.Levels)
+	}
+	return lifecycle.TextFields(lifecycle.FieldLevel, r.Severity.String(), lifecycle.FieldLabels, string(labels), lifecycle.FieldLevels, string(levels))
 }
 
 // pathsField returns a field that lists paths, or none for an empty list.

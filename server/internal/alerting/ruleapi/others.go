@@ -10,12 +10,16 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/timeseries/query"
 
 	"github.com/prometheus/prometheus/model/labels"
 )
 
-// labelID tells alerts apart whose other labels are equal.
-const labelID = "banyan_id"
+const (
+	labelID       = query.LabelAlertID
+	labelNode     = "node"
+	labelSeverity = "severity"
+)
 
 // withOthers adds a rule for each further definition of any tier that has an active alert which the caller
 // may see. Such a rule takes the alertname of its alerts, so one definition can give several.
@@ -73,17 +77,25 @@ func withVisibleText(a *alerts.Alert, who access.Principal) *alerts.Alert {
 	return &shown
 }
 
+// labelsOf returns the labels that clients get for an alert.
+func labelsOf(a *alerts.Alert) map[string]string {
+	all := map[string]string{
+		series.SettingAlertName: a.Definition.Base(), labelSeverity: a.Severity.String(), labelNode: a.Node, "path": a.Path.String(), "variable": a.Variable,
+	}
+	maps.Copy(all, a.Labels)
+	delete(all, "__name__")
+	if all[labelNode] != a.Node { // as in Kubernetes' series
+		all["banyan_node"] = a.Node
+	}
+	maps.DeleteFunc(all, isEmpty)
+	return all
+}
+
+func isEmpty(_, text string) bool { return text == "" }
+
 func alertOf(a *alerts.Alert, suppressed bool) series.Alert {
 	one := series.Alert{Firing: true, Since: a.Since.Std()}
-	one.Labels = map[string]string{
-		series.SettingAlertName: a.Definition.Base(), "severity": a.Severity.String(), "node": a.Node, "path": a.Path.String(), "variable": a.Variable,
-	}
-	maps.Copy(one.Labels, a.Labels)
-	delete(one.Labels, "__name__")
-	if one.Labels["node"] != a.Node { // as in Kubernetes' series
-		one.Labels["banyan_node"] = a.Node
-	}
-
+	one.Labels = labelsOf(a)
 	one.Annotations = map[string]string{"summary": a.Message, "description": a.Description, "runbook_url": a.Runbook}
 	maps.Copy(one.Annotations, a.Annotations())
 	if suppressed {
@@ -96,8 +108,6 @@ func alertOf(a *alerts.Alert, suppressed bool) series.Alert {
 		one.Value = strconv.FormatFloat(number, 'e', -1, 64)
 	}
 
-	isEmpty := func(_, text string) bool { return text == "" }
-	maps.DeleteFunc(one.Labels, isEmpty)
 	maps.DeleteFunc(one.Annotations, isEmpty)
 	return one
 }

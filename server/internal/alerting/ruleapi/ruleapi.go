@@ -1,5 +1,6 @@
 // Package ruleapi serves the routes rules and alerts of the Prometheus HTTP API, which Grafana
-// reads. It evaluates nothing: alert definitions and models say what a caller may see of them.
+// reads, and gives queries the series ALERTS. It evaluates nothing: alert definitions and models
+// say what a caller may see of them.
 package ruleapi
 
 import (

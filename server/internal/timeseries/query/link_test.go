@@ -28,7 +28,7 @@ func TestOnlyWhatTreatsEachSeriesAloneIsAggregatedAtTheOwner(t *testing.T) {
 		s := &source{reader: &reader{engine: e}, question: question{text: text, start: time.Unix(9000, 0), end: time.Unix(9000, 0)}}
 		prepared, err := e.parseQuery(t.Context(), s, s.question)
 		if err == nil {
-			_, err = s.plan(prepared)
+			_, err = s.plan(t.Context(), prepared)
 		}
 		got := ""
 		for _, a := range s.aggregations {

@@ -46,7 +46,8 @@ type listing struct {
 	from, until int64
 	addsNothing func(*variable) bool // spares reading the history of a series; optional
 	silent      bool                 // as in history.Request
-	unanswered  map[string]bool      // the names of the nodes whose history could not be read
+	alerts      alertReader
+	unanswered  map[string]bool // the names of the nodes whose history could not be read
 }
 
 // list runs a listing within the limits of running queries and of memory.
@@ -66,6 +67,7 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 	}
 	l := &listing{engine: e, who: auth.CallerOf(ctx).Principal, selectors: selectors, timed: startText+endText != "", from: start, until: end + 1}
 	l.unanswered = map[string]bool{}
+	l.alerts = alertReader{engine: e, who: l.who}
 	err = e.guarded(ctx, func(ctx context.Context) error {
 		leave, err := e.admit(ctx)
 		if err != nil {
@@ -74,6 +76,7 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 		defer leave()
 		return look(ctx, l)
 	})
+	out.Warnings = append(out.Warnings, l.alerts.warnings...)
 	for _, node := range slices.Sorted(maps.Keys(l.unanswered)) {
 		out.Warnings = append(out.Warnings, "node "+node+" did not answer: its series are listed even if they have no samples between start and end")
 	}
@@ -152,7 +155,10 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 			return errTooManySeries(maxAggregated)
 		}
 		namingOfSelectors(l.selectors).apply(found.list)
-		var all []labels.Labels
+		all, err := l.generated(ctx)
+		if err != nil {
+			return err
+		}
 		seen := map[labels.Labels]bool{} // a series that was removed and has come back is listed once
 		for i := range found.list {
 			if ctx.Err() != nil {
@@ -174,6 +180,16 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, label string) (map[string]variable, error) {
 	values := map[string]variable{}
 	return values, e.list(ctx, r, out, func(ctx context.Context, l *listing) error {
+		generated, err := l.generated(ctx)
+		if err != nil {
+			return err
+		}
+		for _, set := range generated {
+			if set.Has(label) {
+				values[set.Get(label)] = variable{&model.Variable{Name: metricAlerts}, &origin{}}
+			}
+		}
+
 		l.ofNames = label == labelName
 		l.addsNothing = func(v *variable) bool { return v.label(label) == "" || values[v.label(label)].Variable != nil }
 		for _, matchers := range l.selectors {
@@ -200,6 +216,10 @@ func (e *Engine) distinct(ctx context.Context, r *http.Request, out *envelope, l
 func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope) error {
 	return e.list(ctx, r, out, func(ctx context.Context, l *listing) error {
 		names := map[string]string{}
+		generated, err := l.generated(ctx)
+		if err != nil {
+			return err
+		}
 		for _, matchers := range l.selectors {
 			err := l.each(ctx, matchers, func(v *variable) bool {
 				if len(names) == 0 {
@@ -216,6 +236,9 @@ func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope)
 			if err != nil {
 				return err
 			}
+		}
+		for _, set := range generated {
+			maps.Copy(names, set.Map())
 		}
 		out.Data = limited(r, out, slices.Sorted(maps.Keys(names)))
 		return nil

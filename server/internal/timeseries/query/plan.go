@@ -1,6 +1,7 @@
 package query
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -69,7 +70,7 @@ func soleOperand(operands ...parser.Expr) *parser.VectorSelector {
 
 // plan replaces the aggregations of a prepared query by selectors for their results. It returns
 // the expression as it was written.
-func (s *source) plan(prepared promql.Query) (written parser.Expr, err error) {
+func (s *source) plan(ctx context.Context, prepared promql.Query) (written parser.Expr, err error) {
 	q := &s.question
 	statement, is := prepared.Statement().(*parser.EvalStmt)
 	if !is {
@@ -86,7 +87,7 @@ func (s *source) plan(prepared promql.Query) (written parser.Expr, err error) {
 		return nil, err
 	}
 	if s.planMeans(statement.Expr); len(s.weighted) == 0 { // owners would not weigh
-		s.replaceAggregations(&planned)
+		s.replaceAggregations(ctx, &planned)
 	}
 	if len(s.aggregations) > 0 {
 		if statement.Expr, err = promql.PreprocessExpr(planned, q.start, q.end, q.step); err != nil {
@@ -98,28 +99,32 @@ func (s *source) plan(prepared promql.Query) (written parser.Expr, err error) {
 }
 
 // replaceAggregations leaves subqueries alone: they have other steps than the query.
-func (s *source) replaceAggregations(at *parser.Expr) {
+func (s *source) replaceAggregations(ctx context.Context, at *parser.Expr) {
 	switch e := (*at).(type) {
 	case *parser.ParenExpr:
-		s.replaceAggregations(&e.Expr)
+		s.replaceAggregations(ctx, &e.Expr)
 	case *parser.UnaryExpr:
-		s.replaceAggregations(&e.Expr)
+		s.replaceAggregations(ctx, &e.Expr)
 	case *parser.BinaryExpr:
-		s.replaceAggregations(&e.LHS)
-		s.replaceAggregations(&e.RHS)
+		s.replaceAggregations(ctx, &e.LHS)
+		s.replaceAggregations(ctx, &e.RHS)
 	case *parser.Call:
 		for i := range e.Args {
-			s.replaceAggregations(&e.Args[i])
+			s.replaceAggregations(ctx, &e.Args[i])
 		}
 	case *parser.AggregateExpr:
-		if selector := soleSelector(e.Expr); selector != nil && s.selectsNative(selector.LabelMatchers) {
+		selector := soleSelector(e.Expr)
+		if selector != nil && s.selectsNative(selector.LabelMatchers) {
 			return // a bucket cannot be evaluated without the others
+		}
+		if selector != nil && s.generatesAlerts(ctx, selector.LabelMatchers) {
+			return // no owner has those series
 		}
 		if a := aggregationOf(e, &s.question); a != nil {
 			stand := placeholder()
 			*at, s.aggregations[stand[0]] = &parser.VectorSelector{LabelMatchers: stand, PosRange: e.PosRange}, a
 		} else {
-			s.replaceAggregations(&e.Expr)
+			s.replaceAggregations(ctx, &e.Expr)
 		}
 	}
 }

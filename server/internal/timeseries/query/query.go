@@ -53,6 +53,8 @@ type Config struct {
 	controller.Env
 	Policies *auth.Policies
 	History  *history.History
+	// Alerts, if set, is the source of the series ALERTS.
+	Alerts AlertSource
 	// MaxSamples bounds the samples that a query holds at a time, and again those that the engine
 	// holds for it. Each takes 16 bytes. The default is config.DefaultQuerySamples.
 	MaxSamples int
@@ -184,6 +186,7 @@ func (s *source) run(ctx context.Context) (out *outcome, err error) {
 	s.units = map[posrange.Pos][]measure{}
 	s.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
 	s.lacks.tracer = q.tracer
+	s.alerts = alertReader{engine: e, who: who}
 	prepared, err := e.parseQuery(ctx, s, q)
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "%w", err)
@@ -194,7 +197,7 @@ func (s *source) run(ctx context.Context) (out *outcome, err error) {
 			s.releaseRoom()
 		}
 	}()
-	written, err := s.plan(prepared)
+	written, err := s.plan(ctx, prepared)
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "%w", err)
 	}
@@ -210,10 +213,11 @@ func (s *source) run(ctx context.Context) (out *outcome, err error) {
 		return nil, e.explain(ctx, err)
 	}
 	dropSamples(prepared)
+	s.lacks.listed = append(s.lacks.listed, s.alerts.gaps...)
 	out = &outcome{value: result.Value, lacks: &s.lacks, reserved: s.reserved, close: prepared.Close}
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
 	mixed := mixedUnits(written, s.units)
-	out.warnings, out.mixedUnits = slices.Concat(s.lacks.warnings(), s.skewWarnings(), mixed, out.warnings), len(mixed) > 0
+	out.warnings, out.mixedUnits = slices.Concat(s.lacks.warnings(), s.alerts.warnings, s.skewWarnings(), mixed, out.warnings), len(mixed) > 0
 	if s.coarsened {
 		out.infos = append(out.infos, noteClassicBounds)
 	}

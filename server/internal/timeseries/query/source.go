@@ -53,6 +53,7 @@ type source struct {
 	weighted     map[posrange.Pos]*weightedRange
 
 	limited  func() []limitedSource
+	alerts   alertReader
 	naming   *naming
 	mentions []*labels.Matcher
 	pending  []*pending
@@ -77,6 +78,14 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 	}
 	used := s.uses[matchers[0]]
 	p := &pending{source: s, window: windowOf(hints), at: used.selector.PosRange.Start, aggregation: s.aggregations[matchers[0]]}
+	if s.generatesAlerts(ctx, matchers) {
+		p.rest, s.err = s.selectAlerts(ctx, p.window, matchers)
+		return p
+	}
+	if s.err != nil {
+		return p
+	}
+
 	if a := p.aggregation; a != nil {
 		p.at = a.position
 		p.found, s.err = s.variables(ctx, a.from, a.until, maxAggregated-s.waiting, p.at, a.matchers)
@@ -226,8 +235,8 @@ func (s *source) gather(ctx context.Context, one *selector, from, until int64, l
 		found.add(v)
 		return len(found.list) <= limit
 	})
-	const present = 1000 // a query for "now" arrives this much later at most, and finds nothing that is gone
-	if len(found.list) <= limit && ctx.Value(existingKey{}) == nil && from < s.engine.cfg.Now().UnixMilli()-present {
+	// A query for "now" finds nothing that is gone.
+	if len(found.list) <= limit && ctx.Value(existingKey{}) == nil && from < s.engine.cfg.Now().UnixMilli()-queryDelay {
 		err = s.engine.eachRemoved(ctx, s.who, one, from, until, func(v *variable, doubtful bool) {
 			if doubtful {
 				s.lacks.add(*v, []gap{{reasonTags, from, until}})

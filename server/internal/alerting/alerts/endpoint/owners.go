@@ -89,6 +89,11 @@ func (all owners) locate(e *apiv1.Event) (node string, subject, definition model
 // deleted, and devices whose alerts the caller does not get.
 func (s *Server) noteCoverage(stats *apiv1.AlertStats, f *filter, p period, all owners) {
 	stats.Restricted = len(s.Index.LeftOut(f.decider, f.who, f.below)) > 0
+	s.noteRetention(stats, f, p, all)
+}
+
+// noteRetention adds the times of a period that retention has deleted.
+func (s *Server) noteRetention(stats *apiv1.AlertStats, f *filter, p period, all owners) {
 	for _, o := range all {
 		// A node above the path counts too: it may have definitions on what it has mounted.
 		if !f.below.Contains(o.root) && !o.root.Contains(f.below) {

@@ -45,13 +45,14 @@ type Alert struct {
 	Blinded              []lifecycle.Blinded // the limits that it is about, if they can no longer be judged
 	unwatched            []model.Pattern     // of an alert about a failing definition
 
-	Current   string         // the latest value of a series, at most a minute old
-	Missing   bool           // it was raised because no data arrived
-	Serial    uint64         // of its latest transition; it grows at the owner
-	Worsened  int            // how often it got worse
-	Peak      model.Severity // its severity, or a higher one that it left so recently that a return is not worse
-	EndReason string         // why it was withdrawn, or was cleared by anything but its input
-	Quiet     bool           // it cleared while it was shelved or in maintenance
+	Current   string            // the latest value of a series, at most a minute old
+	Missing   bool              // it was raised because no data arrived
+	Serial    uint64            // of its latest transition; it grows at the owner
+	Worsened  int               // how often it got worse
+	Peak      model.Severity    // its severity, or a higher one that it left so recently that a return is not worse
+	Levels    []lifecycle.Level // the severities that it had before, oldest first
+	EndReason string            // why it was withdrawn, or was cleared by anything but its input
+	Quiet     bool              // it cleared while it was shelved or in maintenance
 
 	Active    bool // still set in the final state of an alert that was withdrawn
 	ClearedAt model.Time

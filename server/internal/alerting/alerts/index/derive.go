@@ -16,7 +16,7 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 		Affected: s.Affected, Active: s.Active, ClearedAt: s.ClearedAt, Flapping: s.Flapping, Escalated: s.Escalated, UnknownReason: s.Unknown,
 		AcknowledgedBy: s.AcknowledgedBy, AcknowledgedAt: s.AcknowledgedAt, AssignedTo: s.AssignedTo, Pending: x.queued.of(s), record: s,
 		Root: s.root, Label: s.Label, Unit: s.Unit, Limit: s.Limit, Description: s.Description, Runbook: s.Runbook,
-		Covers: s.Covers, Worsened: s.Worsened, Quiet: s.Quiet, Current: lifecycle.Shorten(s.Current, lifecycle.MaxValueBytes), Missing: s.Missing,
+		Covers: s.Covers, Worsened: s.Worsened, Levels: s.Levels, Quiet: s.Quiet, Current: lifecycle.Shorten(s.Current, lifecycle.MaxValueBytes), Missing: s.Missing,
 		Thresholds: s.Thresholds, Named: s.Named, Blinded: s.Blinded, Peak: min(max(s.Severity, s.Peak.Severity), model.SeverityCritical),
 	}
 	if subject := x.Subjects.Of(s.context); subject != nil {

@@ -30,6 +30,11 @@ const (
 	FieldWarningAt  = "warning_at"
 	FieldCriticalAt = "critical_at"
 	FieldSerial     = "serial"
+
+	// The end of an alert has its last severity, and as JSON its labels and its earlier severities.
+	FieldLevel  = "level"
+	FieldLabels = "labels"
+	FieldLevels = "earlier_levels"
 )
 
 // IsTransition reports whether an event records a transition. Definitions ignore those, or an

@@ -153,6 +153,7 @@ type Marks struct {
 	Worsened  int        `json:"worsened,omitempty"` // how often it got worse
 	WorseAt   model.Time `json:"worse_at,omitempty"`
 	Peak      Peak       `json:"peak,omitzero"`
+	Levels    []Level    `json:"levels,omitempty"`    // the severities that it had before, oldest first
 	Quiet     bool       `json:"quiet,omitempty"`     // it cleared while shelved or in maintenance
 	Recovered string     `json:"recovered,omitempty"` // the clearing event, while flapping holds it active
 }

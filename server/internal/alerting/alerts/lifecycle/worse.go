@@ -46,6 +46,9 @@ func (m *Machine) Regrade(s Step, was model.Severity) {
 	r := m.Record
 	r.Shelf = r.shelf(was)
 	m.ExpirePeak(s.Now)
+	if r.Severity != was {
+		r.leaveLevel(was, s.Now)
+	}
 
 	switch {
 	case r.Severity == was:

@@ -1,0 +1,300 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/proto/apiv1"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/value"
+	"github.com/prometheus/prometheus/promql"
+)
+
+// The names in Prometheus's series of active alerts.
+const (
+	metricAlerts    = "ALERTS"
+	LabelAlertState = "alertstate"
+	AlertFiring     = "firing"
+	AlertPending    = "pending"
+	// LabelAlertID tells alerts apart whose other labels are equal.
+	LabelAlertID = "banyan_id"
+)
+
+const (
+	// queryDelay is how many milliseconds later a query for "now" arrives at most.
+	queryDelay = 1000
+	// alertInterval is how far the samples of an alert are apart in a range: Prometheus's default
+	// evaluation interval, in milliseconds.
+	alertInterval = 60_000
+
+	warningPending  = "incomplete: ALERTS has pending alerts only of this node's definitions on queries, and only those that are pending now"
+	warningNoAlerts = "ALERTS has no series here: alerts are generated only for the queries of dashboards and API clients"
+)
+
+// AlertSource returns the alerts that the caller in ctx may see, and that were active at or after a
+// time. With the zero time it returns those that are active now, which is cheaper.
+type AlertSource func(ctx context.Context, who access.Principal, from time.Time) (*Alerts, error)
+
+// Alerts is what the series ALERTS is generated from.
+type Alerts struct {
+	Spans  []AlertSpan
+	Gaps   []AlertGap
+	Delays bool // a rule has a delay, so alerts may have been pending in the past
+}
+
+// AlertSpan is a time in which an alert had the same labels, in Unix milliseconds.
+type AlertSpan struct {
+	ID          string
+	Labels      map[string]string
+	From, Until int64 // Until is 0 while it lasts
+}
+
+// AlertGap is a time for which alerts may be lacking.
+type AlertGap struct {
+	Node         string // empty if it may be any
+	Reason, Text string
+	From, Until  int64 // Until is 0 while it lasts
+}
+
+// alertReader generates the series ALERTS for one request.
+type alertReader struct {
+	engine *Engine
+	who    access.Principal
+
+	checked, stored bool // whether the user sees stored series of that name
+
+	found    *Alerts
+	readFrom int64 // where found begins
+
+	gaps     []*apiv1.QueryGap
+	warnings []string
+}
+
+// selects reports whether a selector means the generated series: it has exactly that name, and no
+// stored series has it. Those that were removed count too, since Prometheus sends its own only
+// while an alert is active.
+func (r *alertReader) selects(ctx context.Context, matchers []*labels.Matcher) (bool, error) {
+	i := slices.IndexFunc(matchers, func(m *labels.Matcher) bool {
+		return m.Name == labelName && m.Type == labels.MatchEqual && m.Value == metricAlerts
+	})
+	if i < 0 || r.engine.cfg.Alerts == nil {
+		return false, nil
+	}
+
+	for _, s := range r.engine.selectorsOf(matchers[i : i+1]) {
+		if r.checked || r.stored {
+			break
+		}
+		r.stored = r.engine.eachLive(r.who, s, func(*variable) bool { return false })
+		if err := r.engine.eachRemoved(ctx, r.who, s, 1, lastTime, func(*variable, bool) { r.stored = true }); err != nil {
+			return false, err
+		}
+	}
+	r.checked = true
+	return !r.stored, nil
+}
+
+// alertSeries is the spans with the same labels, in order and without overlaps.
+type alertSeries struct {
+	metric labels.Labels
+	spans  []AlertSpan
+}
+
+// read returns the series that match and were active in a time, and notes what they may lack.
+func (r *alertReader) read(ctx context.Context, matchers []*labels.Matcher, from, until int64) ([]*alertSeries, error) {
+	now := r.engine.cfg.Now().UnixMilli()
+	isPast := from < now-queryDelay
+	if r.found == nil || isPast && from < r.readFrom {
+		var since time.Time
+		r.readFrom = lastTime
+		if isPast {
+			since = time.UnixMilli(max(from, 1))
+			r.readFrom = from
+		}
+		found, err := r.engine.cfg.Alerts(ctx, r.who, since)
+		if err != nil {
+			return nil, err
+		}
+		r.found = found
+	}
+	r.noteGaps(matchers, from, until)
+
+	wantsPending := allows(matchers, LabelAlertState, AlertPending)
+	wantsFiring := allows(matchers, LabelAlertState, AlertFiring)
+	if wantsPending && (!wantsFiring || isPast && r.found.Delays) {
+		r.warn(warningPending)
+	}
+
+	all := seriesOfSpans(spansWithin(r.found.Spans, from, until, now))
+	return slices.DeleteFunc(all, func(s *alertSeries) bool {
+		return slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return !m.Matches(s.metric.Get(m.Name)) })
+	}), nil
+}
+
+// allows reports whether some matchers take a value of a label.
+func allows(matchers []*labels.Matcher, name, text string) bool {
+	return !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return m.Name == name && !m.Matches(text) })
+}
+
+func (r *alertReader) noteGaps(matchers []*labels.Matcher, from, until int64) {
+	for _, g := range r.found.Gaps {
+		begins, ends := max(g.From, from), min(cmp.Or(g.Until, lastTime), until)
+		if begins >= ends || g.Node != "" && !allows(matchers, labelNode, g.Node) {
+			continue
+		}
+		r.warn("incomplete: " + g.Text)
+		if len(r.gaps) < maxListedGaps {
+			set := labels.NewBuilder(labels.EmptyLabels()).Set(labelName, metricAlerts).Set(labelNode, g.Node).Labels()
+			r.gaps = append(r.gaps, &apiv1.QueryGap{Labels: set.Map(), Reason: g.Reason, From: begins, Until: ends})
+		}
+	}
+}
+
+func (r *alertReader) warn(text string) {
+	if len(r.warnings) >= maxGapWarnings {
+		text = "incomplete: ALERTS has more gaps than are listed"
+	}
+	if !slices.Contains(r.warnings, text) {
+		r.warnings = append(r.warnings, text)
+	}
+}
+
+// spansWithin returns the spans that overlap a time, oldest first and each with an end.
+func spansWithin(all []AlertSpan, from, until, now int64) (within []AlertSpan) {
+	for _, s := range all {
+		// A node whose clock is ahead must not make an active alert look like one of the future.
+		if s.From > now {
+			s.From = now - queryDelay
+		}
+		switch {
+		case s.Until == 0:
+			s.Until = lastTime
+		case s.Until > now:
+			s.Until = max(now-queryDelay, s.From+1)
+		default: // an alert that was raised and cleared at once still has a sample
+			s.Until = max(s.Until, s.From+1)
+		}
+		if s.From < until && s.Until > from {
+			within = append(within, s)
+		}
+	}
+	slices.SortFunc(within, func(a, b AlertSpan) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ID, b.ID)) })
+	return within
+}
+
+// seriesOfSpans joins the spans that have the same labels. One that overlaps an earlier one gets its ID
+// as a label, so that a count has both.
+func seriesOfSpans(spans []AlertSpan) []*alertSeries {
+	byLabels := map[labels.Labels]*alertSeries{}
+	for _, span := range spans {
+		builder := labels.NewBuilder(labels.FromMap(span.Labels)).Set(labelName, metricAlerts)
+		metric := builder.Labels()
+		if s := byLabels[metric]; s != nil && s.spans[len(s.spans)-1].Until > span.From {
+			metric = builder.Set(LabelAlertID, span.ID).Labels()
+		}
+
+		s := byLabels[metric]
+		switch {
+		case s == nil:
+			byLabels[metric] = &alertSeries{metric: metric, spans: []AlertSpan{span}}
+		case s.spans[len(s.spans)-1].Until >= span.From:
+			last := &s.spans[len(s.spans)-1]
+			last.Until = max(last.Until, span.Until)
+		default:
+			s.spans = append(s.spans, span)
+		}
+	}
+	return slices.SortedFunc(maps.Values(byLabels), func(a, b *alertSeries) int { return labels.Compare(a.metric, b.metric) })
+}
+
+// selectAlerts returns the generated series of a selector.
+func (s *source) selectAlerts(ctx context.Context, w window, matchers []*labels.Matcher) ([]*series, error) {
+	found, err := s.alerts.read(ctx, matchers, w.from, w.until)
+	if err != nil {
+		return nil, err
+	}
+	s.series += len(found)
+	if s.series > MaxSeries {
+		return nil, errTooManySeries(MaxSeries)
+	}
+
+	now := s.engine.cfg.Now().UnixMilli()
+	all := make([]*series, len(found))
+	for i, one := range found {
+		all[i] = &series{metric: one.metric}
+		for _, span := range one.spans {
+			if all[i].floats, err = s.appendSpan(all[i].floats, span, w, now); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return all, s.admitSeries(ctx, len(all))
+}
+
+// appendSpan appends a 1 where a span begins, and a stale marker where it ends. For a range selector
+// it adds samples between them, often enough that no range is empty.
+func (s *source) appendSpan(to []promql.FPoint, span AlertSpan, w window, now int64) ([]promql.FPoint, error) {
+	var first, step, repeats int64
+	if w.length > 0 {
+		step = min(alertInterval, w.length)
+		first = (max(span.From, w.from-1)/step + 1) * step
+		if end := min(span.Until, w.until, now+queryDelay); first < end {
+			repeats = (end-1-first)/step + 1
+		}
+	}
+	if err := s.reserve(int(repeats) + 2); err != nil {
+		return nil, err
+	}
+
+	to = append(to, promql.FPoint{T: span.From, F: 1})
+	for i := range repeats {
+		to = append(to, promql.FPoint{T: first + i*step, F: 1})
+	}
+	if span.Until < lastTime {
+		to = append(to, promql.FPoint{T: span.Until, F: math.Float64frombits(value.StaleNaN)})
+	}
+	return to, nil
+}
+
+// generatesAlerts reports whether a selector of the query means the generated series. Only clients
+// get it: a definition, rule or model that read its own alerts could keep raising itself.
+func (s *source) generatesAlerts(ctx context.Context, matchers []*labels.Matcher) bool {
+	selects, err := s.alerts.selects(ctx, matchers)
+	s.err = cmp.Or(s.err, err)
+	if selects && !s.question.remote {
+		s.alerts.warn(warningNoAlerts)
+	}
+	return selects && s.question.remote
+}
+
+// generated returns the labels of the generated series that the selectors of a listing match.
+func (l *listing) generated(ctx context.Context) (all []labels.Labels, err error) {
+	from := l.from
+	if !l.timed {
+		from = l.engine.cfg.Now().UnixMilli()
+	}
+	for _, matchers := range l.selectors {
+		selects, err := l.alerts.selects(ctx, matchers)
+		if err != nil {
+			return nil, err
+		}
+		if !selects {
+			continue
+		}
+		found, err := l.alerts.read(ctx, matchers, from, l.until)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range found {
+			all = append(all, s.metric)
+		}
+	}
+	slices.SortFunc(all, labels.Compare)
+	return slices.CompactFunc(all, labels.Equal), nil
+}
