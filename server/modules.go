@@ -263,7 +263,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
 		Neighbours: n.topology.Neighbours, BackUpSoon: n.backups.NoteChange, Engine: func() checks.Engine { return n.alerts },
 	})
-	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive()})
+	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive(), Healthy: func() bool { return n.api.Healthy() }})
 	n.models = models.New(models.Config{Env: env, Decider: n.router.Decider, Query: n.query, Receivers: n.receivers})
 	n.alerts = alerts.New(alerts.Config{
 		Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/internal/needs"
+	"banyan/model"
 )
 
 func basicAuth(user, password string) string {
@@ -72,6 +73,55 @@ func TestInfluxWrites(t *testing.T) {
 	awaitResults(t, n.Node, `mem_free + pump_on`, `{} 4`)
 	n.until("/metrics/plant:series", "1")
 	n.until("/metrics/default:rejected", "1")
+}
+
+func TestInfluxClientsCheckTheConnection(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	for _, name := range []string{"default", "plant", "secret"} {
+		n.ok(n.token, "create /metrics/"+name+" metrics-receiver")
+	}
+	n.user("pia", rule("/metrics/plant", model.RightOperate), rule("/metrics/default", model.RightView))
+	admin, pia := n.senderToken("admin", "all"), n.senderToken("pia", "one")
+
+	const show = "/query?db=home&q=show++databases%3B"
+	for _, c := range []struct {
+		token, target string
+		status        int
+		want          string
+	}{
+		{"", "/health", http.StatusOK, `{"checks":[],"message":"ready for writes","name":"influxdb","status":"pass","version":"1.8.10"}`},
+		{"", show, http.StatusUnauthorized, ""},
+		{admin, show, http.StatusOK, `"values":[["default"],["home"],["plant"],["secret"]]`},
+		{pia, show, http.StatusOK, `"values":[["plant"]]`},
+	} {
+		if got := n.expectStatus(c.target, c.status, c.token, c.target); !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %s, want %s", c.target, got, c.want)
+		}
+	}
+	for _, target := range []string{"/write?db=x", show} {
+		n.answersWith(`401 {"code":"unauthorized","error":"a password in the URL`, "", target+"&u=x&p="+admin, "a b=1")
+	}
+	n.until("/metrics/default:series", "0")
+}
+
+func TestInfluxLinesOfCommonClients(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.ok(n.token, "create /metrics/default metrics-receiver")
+	token := "Token " + n.senderToken("admin", "home")
+
+	got, header := n.sendAs(token, "/write", "procstat,exe=nginx cpu=1,user=\"www\"\nprocstat,exe=nginx cpu=2")
+	if warnings := fmt.Sprint(header["Warning"]); got != "204 " || !strings.Contains(warnings, "1 fields are texts") || !strings.Contains(warnings, "1 fields repeat") {
+		t.Errorf("got %s, %s", got, warnings)
+	}
+	n.until("/metrics/default:rejected", "2")
+	n.answersWith(`400 {"code":"invalid","error":"partial write: a series already has`, token, "/write", "own v=1,t=\"x\"\nown v=2")
+
+	n.answersWith("204", token, "/write", "%,entity_id=hall value=40\n€,entity_id=bill value=7")
+	awaitResults(t, n.Node, `{"€_value"}`, `{__name__=€_value,entity_id=bill} 7`)
+	awaitResults(t, n.Node, `sum(__value)`, `{} 40`)
+	awaitResults(t, n.Node, `sum(__value{path=~".+"})`, `{} 47`)
 }
 
 func TestTracesAreDeclinedWithoutAnError(t *testing.T) {

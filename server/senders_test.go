@@ -126,6 +126,7 @@ func TestRefusedSendersRaiseOneAlertEach(t *testing.T) {
 
 	// These raise nothing.
 	posts(n.senderToken("admin", "good"), "/v1/events", `{"message":"fine"}`)
+	posts(n.senderToken("admin", "docker"), "/write", `docker_container_health health_status="healthy"`)
 	posts(n.senderToken("admin", "traces"), "/v1/traces", "{}")
 	posts(n.senderToken("admin", "guessed")+"x", "/v1/events", "x")
 	posts(n.senderToken("admin", "in history-left-out"), "/write", "many a=1,b=1,c=1")

@@ -70,7 +70,7 @@ var routeBodies = map[string]string{
 
 // aboutNoPlace are the ways in that the matrix does not get through, and why they cannot leak.
 var aboutNoPlace = map[string]string{
-	"POST /query": "it answers InfluxDB's CREATE DATABASE, and reads nothing",
+	"POST /query": "it lists only the receivers that the caller may operate", "GET /query": "it lists only the receivers that the caller may operate",
 
 	"/banyan.api.v1.SessionService/Login": "it is for strangers", "POST /api/v1/session": "it is for strangers", "POST /console/session": "it is for strangers",
 	"/banyan.api.v1.SsoService/BeginSso": "it is for strangers", "/banyan.api.v1.SsoService/FinishSso": "it is for strangers",

@@ -167,7 +167,7 @@ func checkQuery(text string) error {
 	}
 	parser.Inspect(expression, func(node parser.Node, _ []parser.Node) error {
 		if s, is := node.(*parser.VectorSelector); is && (s.Name == "ALERTS" || s.Name == "ALERTS_FOR_STATE") {
-			err = fmt.Errorf("expr reads %s, but alerts are not series here: use a correlation rule on alert_raised events", s.Name)
+			err = fmt.Errorf("expr reads %s, which rules do not see here: use a correlation rule on alert_raised events", s.Name)
 		}
 		return nil
 	})

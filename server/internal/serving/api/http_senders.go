@@ -3,8 +3,10 @@ package api
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"banyan/access"
@@ -35,6 +37,22 @@ func tokenInOtherScheme(q *http.Request) string {
 	}
 	user, password, _ := q.BasicAuth()
 	return cmp.Or(password, user)
+}
+
+// hasPasswordInURL reports whether a request is from a client of InfluxDB 1 that has no other credentials
+// than the parameter p.
+func hasPasswordInURL(q *http.Request) bool {
+	isInflux := slices.Contains([]string{"/write", "/api/v2/write", "/query"}, q.URL.Path)
+	return isInflux && q.URL.Query().Has("p") && q.Header.Get("Authorization") == ""
+}
+
+// refusePasswordInURL answers in the form that those clients show. It does not look at the password.
+func refusePasswordInURL(w http.ResponseWriter) {
+	const text = "a password in the URL is not accepted, because proxies log URLs: send an API token by basic authentication, " +
+		"or set the client to InfluxDB 2 and enter it as the token; in Node-RED, choose version 2.0"
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(http.StatusUnauthorized)
+	_ = json.NewEncoder(w).Encode(map[string]string{"code": "unauthorized", "message": text, "error": text}) // the client has gone
 }
 
 // tracked notes what becomes of the requests of senders, which are clients with an API token. standard is

@@ -159,6 +159,10 @@ func (r *routes) refused(w http.ResponseWriter, q *http.Request, err error) {
 	case model.KindUnauthenticated:
 		status = http.StatusUnauthorized
 		w.Header().Set("WWW-Authenticate", "Bearer")
+		if hasPasswordInURL(q) {
+			refusePasswordInURL(w)
+			return
+		}
 	case model.KindNotFound:
 		status = http.StatusNotFound
 	case model.KindInvalid:

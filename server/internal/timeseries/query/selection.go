@@ -181,6 +181,7 @@ func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variabl
 			s.noteOwned(&found[i])
 		}
 	}
+	s.noteOwnName(found, sees)
 	slices.SortFunc(contexts, func(a, b [2]int32) int { return found[a[0]].path.Compare(found[b[0]].path) })
 	for _, c := range slices.CompactFunc(contexts, func(a, b [2]int32) bool { return found[a[0]].path == found[b[0]].path }) {
 		for i := c[0]; i < c[1]; i++ {
@@ -293,6 +294,7 @@ func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selec
 	for i := range found {
 		s.noteOwned(&found[i])
 	}
+	s.noteOwnName(found, func(*variable) bool { return true })
 	for i := range found {
 		if s.keeps(&found[i]) {
 			visit(&found[i], false)

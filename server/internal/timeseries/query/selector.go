@@ -40,6 +40,8 @@ type selector struct {
 	owned  map[metricLabel]bool // what was found of that
 	picks  map[*model.Schema][]pick
 
+	ownNames map[string]bool // see noteOwnName
+
 	histogram string // the name of the native histograms that it selects, if any
 }
 
@@ -49,6 +51,7 @@ type metricLabel struct{ metric, label string }
 func selectorOf(matchers []*labels.Matcher) selector {
 	s := selector{mentioned: map[string]bool{}, owned: map[metricLabel]bool{}, picks: map[*model.Schema][]pick{}}
 	s.listed = map[string]string{}
+	s.ownNames = map[string]bool{}
 	for _, m := range matchers {
 		if !s.mentioned[m.Name] && buckets.StoredLabel(m.Name) != m.Name {
 			s.dotted = append(s.dotted, m.Name)
@@ -233,7 +236,7 @@ func (s *selector) noteOwned(v *variable) {
 // of its own, the others lack it, as in Prometheus.
 func (s *selector) keeps(v *variable) bool {
 	if v.metric == nil {
-		return true
+		return v.kind != archive.KindReceived || !s.ownNames[v.Name]
 	}
 	for i := 0; len(s.owned) > 0 && i < len(builtIn); i++ {
 		v.metric.owns[i] = s.owned[metricLabel{v.metric.name, builtIn[i]}]

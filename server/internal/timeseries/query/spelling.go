@@ -46,6 +46,26 @@ func (s *selector) aliasOf(schema *model.Schema, listed string) string {
 	return ""
 }
 
+// noteOwnName finds the names that a symbol in ASCII has become. Such a name does not also select the
+// metrics whose variables merely have it: __value means Home Assistant's %, and not its € as well. A
+// query that mentions a built-in label still finds those variables. Other names with underscores keep
+// selecting all metrics that share them, as in release 0.4.0.
+func (s *selector) noteOwnName(found []variable, sees func(*variable) bool) {
+	if s.aware || !s.named {
+		return
+	}
+	for i := range found {
+		v := &found[i]
+		isSymbol := strings.HasPrefix(v.Name, "__") && !strings.HasPrefix(v.Name, "___")
+		if !isSymbol || s.ownNames[v.Name] || v.metric == nil {
+			continue
+		}
+		if v.metric.name == v.Name && sees(v) {
+			s.ownNames[v.Name] = true
+		}
+	}
+}
+
 // hasPlainName reports whether a metric was selected by its name without the unit, and is listed under another.
 func (v *variable) hasPlainName() bool {
 	if v.kind != archive.KindReceived {

@@ -47,7 +47,7 @@ func (r *Receivers) routes() (routes []controller.Route) {
 			Intake: defaultPath,
 		})
 	}
-	return slices.Concat(routes, influxRoutes(), traceRoutes())
+	return slices.Concat(routes, r.influxRoutes(), traceRoutes())
 }
 
 // withoutDisplays guards a senders' route that needs no right, because it stores nothing.
@@ -109,10 +109,12 @@ func (r *Receivers) accept(ctx context.Context, c *tree.Context, decode func() (
 	if err != nil { // whatever it is, the sender must keep the samples and try again
 		return nil, model.Errorf(model.KindUnavailable, "the samples cannot be stored now: %s", err.Error())
 	}
-	if batch.Rejected >= offered {
-		senders.DroppedAll(ctx, batch.Rejected, batch.Reason)
-	} else {
-		senders.Dropped(ctx, batch.Rejected, batch.Reason)
+	switch lost := batch.Rejected - batch.Harmless; {
+	case lost == 0:
+	case batch.Rejected >= offered:
+		senders.DroppedAll(ctx, lost, batch.Reason)
+	default:
+		senders.Dropped(ctx, lost, batch.Reason)
 	}
 	return batch, nil
 }

@@ -62,6 +62,8 @@ type Config struct {
 	controller.Env
 	Router  *router.Router
 	Archive *archive.Archive
+	// Healthy reports whether the node can commit.
+	Healthy func() bool
 }
 
 // standardNames is false until all members of a cluster know the setting. After a failover, an older

@@ -28,8 +28,20 @@ type Influx struct {
 	// Texts counts the fields that Decode has rejected because they are texts. InfluxDB takes those, so
 	// they are no error of the sender.
 	Texts int
+	// Repeats counts the fields of Telegraf's inputs that have the series and the time of an earlier one,
+	// and another value. InfluxDB takes those too, and keeps one of the values.
+	Repeats int
 
-	firstText string
+	descriptions                             int // among the texts
+	firstText, firstDescription, firstRepeat string
+	values                                   map[influxPoint]float64
+}
+
+// influxPoint is a field of a series at a time.
+type influxPoint struct {
+	series Key
+	field  string
+	at     int64
 }
 
 // Decode makes a series of each field, with the tags as its labels.
@@ -46,11 +58,18 @@ func (x *Influx) Decode(body []byte) (*Batch, error) {
 		} else {
 			x.addLine(b, line, x.timeOf(line, unit))
 		}
-		if b.full() || b.Rejected+x.Texts > maxSamples {
+		if b.full() || b.Rejected+x.Texts+x.Repeats > maxSamples {
 			return nil, ErrTooLarge
 		}
 	}
-	b.Reject(x.Texts, fmt.Sprintf("the field %.100q is a text, and only numbers are stored: exclude it, or make it a tag", x.firstText))
+
+	const isText = "the field %.100q is a text, and only numbers are stored: exclude it, or make it a tag"
+	const isRepeat = "two lines of %.100q have the same tags and time, so only the first is stored: " +
+		`add a tag that tells them apart, such as tag_with = ["pid"] for procstat`
+	b.tolerate(x.Repeats, fmt.Sprintf(isRepeat, x.firstRepeat))
+	b.tolerate(x.Texts-x.descriptions, fmt.Sprintf(isText, x.firstText))
+	b.tolerate(x.descriptions, fmt.Sprintf(isText, x.firstDescription))
+	b.Harmless = x.descriptions
 	return b, nil
 }
 
@@ -77,22 +96,43 @@ func (x *Influx) addLine(b *Batch, line *lineprotocol.Line, at int64) {
 	for _, name := range slices.Sorted(maps.Keys(line.Tags)) {
 		labels = append(labels, Label{name, line.Tags[name]})
 	}
-	if _, err := KeyOf(line.Measurement, slices.Clone(labels)); err != nil { // once, and not for each field
+	series, err := KeyOf(line.Measurement, slices.Clone(labels)) // once, and not for each field
+	if err != nil {
 		b.Reject(len(line.Fields), err.Error())
 		return
 	}
 
+	mayRepeat := isTelegrafInput(line.Measurement)
 	for _, field := range slices.Sorted(maps.Keys(line.Fields)) {
 		name := influxName(line.Measurement, field)
 		switch number, isNumber := influxNumber(line.Fields[field]); {
+		case isNumber && mayRepeat && x.isRepeat(influxPoint{series, field, at}, number):
+			x.Repeats++
+			x.firstRepeat = cmp.Or(x.firstRepeat, line.Measurement)
 		case isNumber:
 			b.add(name, "", slices.Clone(labels), []Sample{{at, number}})
 		case name == "system_uptime_format": // Telegraf's default input repeats system_uptime in words
+		case isDescription(line, field):
+			x.Texts++
+			x.descriptions++
+			x.firstDescription = cmp.Or(x.firstDescription, name)
 		default:
 			x.Texts++
 			x.firstText = cmp.Or(x.firstText, name)
 		}
 	}
+}
+
+// isRepeat reports whether the request had another value for a point before.
+func (x *Influx) isRepeat(p influxPoint, number float64) bool {
+	if earlier, seen := x.values[p]; seen {
+		return math.Float64bits(earlier) != math.Float64bits(number)
+	}
+	if x.values == nil {
+		x.values = map[influxPoint]float64{}
+	}
+	x.values[p] = number
+	return false
 }
 
 // influxName names a field as Telegraf's own Prometheus outputs do.

@@ -17,6 +17,8 @@ var influxCases = []struct{ precision, lines, want string }{
 	{"s", "a b=1 1700000000000000000", "a_b [{0 1}]; 0"},
 	{"", "a b=\"open\nc d=1\n\ne", "c_d [{7 1}]; 2 unable to parse line 1"},
 	{"", "a b=1\n\na b=1 soon", "a_b [{7 1}]; 1 unable to parse line 3"},
+	{"", "redis role=\"x\"\na b=\"y\"", `2 the field "a_b" is a text`},
+	{"", "procstat cpu=1\nprocstat cpu=2", `procstat_cpu [{7 1}]; 1 two lines of "procstat"`},
 	{"", "a b=\"two\nlines\",c=1", `a_c [{7 1}]; 1 the field "a_b" is a text`},
 }
 
@@ -25,6 +27,22 @@ func TestInfluxFindsTheUnitOfATime(t *testing.T) {
 		b, _ := new(Influx).Decode([]byte("m v=1 1700000000" + strings.Repeat("0", zeros)))
 		if got := b.Series[0].Samples[0].Time; got != 1700000000_000 {
 			t.Errorf("with %d more zeros: %d", zeros, got)
+		}
+	}
+}
+
+func TestOnlyDescriptionsAreHarmless(t *testing.T) {
+	for lines, want := range map[string]int{
+		`docker_container_cpu container_id="a1",usage=1`:                               1,
+		`procstat user="www",status="sleep"`:                                           2,
+		`docker_log message="it failed"`:                                               0,
+		`systemic state="open"`:                                                        0,
+		`W,domain=sensor,entity_id=oven value=1,friendly_name_str="Oven"`:              1,
+		`light.hall,domain=light,entity_id=hall value=1,state="on"`:                    1,
+		`sensor.washer,domain=sensor,entity_id=washer state="spinning",icon_str="mdi"`: 1,
+	} {
+		if b, err := new(Influx).Decode([]byte(lines)); err != nil || b.Harmless != want {
+			t.Errorf("%s: %+v, %v", lines, b, err)
 		}
 	}
 }

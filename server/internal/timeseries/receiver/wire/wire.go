@@ -146,7 +146,8 @@ type Options struct {
 type Batch struct {
 	Series   []Series
 	Rejected int      // samples that cannot be stored
-	Reason   string   // of the first of them
+	Harmless int      // those of them whose loss raises no alert
+	Reason   string   // of the first of them, or of the most serious
 	Families []Metric // the metadata of remote write
 	Named    bool     // some series has a Naming
 
@@ -157,6 +158,7 @@ type Batch struct {
 	samples, keyBytes, sentBuckets int
 	restriction                    string // as in Options
 	hasPoints                      bool
+	tolerated                      int // rejected samples that do not fail the request
 }
 
 // NewBatch returns an empty batch.
@@ -164,8 +166,21 @@ func NewBatch(options Options) *Batch { return &Batch{restriction: options.Restr
 
 // Reject counts samples that cannot be stored.
 func (b *Batch) Reject(samples int, reason string) {
+	if samples <= 0 {
+		return
+	}
+	if b.Rejected == b.tolerated {
+		b.Reason = reason
+	}
+	b.Rejected += samples
+}
+
+// tolerate is Reject for samples that do not fail the request. Any other reason takes precedence.
+func (b *Batch) tolerate(samples int, reason string) {
 	if samples > 0 {
-		b.Rejected, b.Reason = b.Rejected+samples, cmp.Or(b.Reason, reason)
+		b.Reason = cmp.Or(b.Reason, reason)
+		b.Rejected += samples
+		b.tolerated += samples
 	}
 }
 
