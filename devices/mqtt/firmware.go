@@ -145,14 +145,6 @@ func (d *discovered) pointerOf(variable int) string {
 	return strings.TrimPrefix(d.variables[variable].Description, "/")
 }
 
-// fieldOf is pointerOf, but returns the field that a derived variable comes from.
-func (d *discovered) fieldOf(variable int) string {
-	if isDerived(d.variables[variable]) {
-		return sourceOf(d.pointerOf(variable))
-	}
-	return d.pointerOf(variable)
-}
-
 // annotate gives the variables their units. The next publish stores a change.
 func (d *discovered) annotate(message []jsonField) {
 	for i := 1; i < len(d.variables); i++ {

@@ -3,6 +3,7 @@ package mqtt
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,7 +27,7 @@ const (
 	maxElements = 16
 )
 
-// number is a number within a field. Its key is an index, "number" or "seconds".
+// number is a number within a field. Its key is "number", "seconds", or a pointer that begins with an index.
 type number struct {
 	key   string
 	value model.Value // no value for null
@@ -34,8 +35,32 @@ type number struct {
 
 func isDerived(v model.Variable) bool { return strings.HasPrefix(v.Description, derivedPrefix) }
 
-// sourceOf returns the field that a derived variable's pointer is in.
-func sourceOf(pointer string) string { return pointer[:max(0, strings.LastIndexByte(pointer, '/'))] }
+// sourceOf returns the field that a derived variable comes from, and its key within that.
+func (d *discovered) sourceOf(variable int) (field, key string) {
+	pointer := d.pointerOf(variable)
+	for end := len(pointer); end > 0; {
+		end = max(0, strings.LastIndexByte(pointer[:end], '/'))
+		if d.index[pointer[:end]] > 0 {
+			return pointer[:end], pointer[end+1:]
+		}
+	}
+	return pointer, ""
+}
+
+// fieldOf is pointerOf for looking up a unit. For a derived variable it leaves out the indexes, and
+// the ending that says how the number was written.
+func (d *discovered) fieldOf(variable int) string {
+	if !isDerived(d.variables[variable]) {
+		return d.pointerOf(variable)
+	}
+	field, key := d.sourceOf(variable)
+	for _, step := range strings.Split(key, "/")[1:] {
+		if withoutNumber(step) != "" {
+			field += "/" + step
+		}
+	}
+	return field
+}
 
 // tasmotaDuration is days, hours, minutes and seconds, as in 2T03:04:05.
 var tasmotaDuration = regexp.MustCompile(`^(\d{1,5})T(\d\d):(\d\d):(\d\d)$`)
@@ -71,20 +96,37 @@ func (d *discovered) numbersIn(f *jsonField, own model.Type) []number {
 	return nil
 }
 
-// elementsOf returns the elements of a short array of numbers and nulls, and nothing for any other text.
-func elementsOf(text []byte) (numbers []number) {
-	var elements []*float64
-	err := json.Unmarshal(text, &elements)
-	if err != nil || len(elements) > maxElements {
+// elementsOf returns the numbers in a short array, and in the objects and arrays that it holds.
+func elementsOf(text []byte) []number {
+	var elements []any
+	if err := json.Unmarshal(text, &elements); err != nil {
 		return nil
 	}
-	for i, element := range elements {
-		numbers = append(numbers, number{key: strconv.Itoa(i)})
-		if element != nil {
-			numbers[i].value = model.Float64(*element)
+	return appendNumbers(nil, "", elements)
+}
+
+// appendNumbers appends the numbers at and below a key, which is empty or ends in a slash.
+func appendNumbers(to []number, key string, content any) []number {
+	switch c := content.(type) {
+	case nil:
+		return append(to, number{key: strings.TrimSuffix(key, "/")})
+	case float64:
+		return append(to, number{strings.TrimSuffix(key, "/"), model.Float64(c)})
+	case []any:
+		for i := 0; i < len(c) && len(c) <= maxElements; i++ {
+			to = appendNumbers(to, key+strconv.Itoa(i)+"/", c[i])
+		}
+	case map[string]any:
+		if c[shellyValidity] == false {
+			return to
+		}
+		for _, name := range slices.Sorted(maps.Keys(c)) {
+			if isPlainKey([]byte(name)) && len(key+name) <= maxNameBytes {
+				to = appendNumbers(to, key+name+"/", c[name])
+			}
 		}
 	}
-	return numbers
+	return to
 }
 
 // derive adds the derived variables of the message to the batch, and withdraws those that it has replaced.
@@ -111,7 +153,8 @@ func (d *discovered) derive() {
 		if !isDerived(v) || given[i] {
 			continue
 		}
-		source := sourceOf(d.pointerOf(i)) + "/"
+		source, _ := d.sourceOf(i)
+		source += "/"
 		replaces := func(f jsonField) bool {
 			field := string(f.pointer) + "/"
 			return f.whole || strings.HasPrefix(source, field) || strings.HasPrefix(field, source)

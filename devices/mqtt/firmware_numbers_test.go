@@ -40,6 +40,9 @@ func TestNumbersOfTasmotaAndShellyHaveUnits(t *testing.T) {
 		`b/events/rpc {"params":{"pm1:0":{"ret_aenergy":{"by_minute":[7,8,9]}},"cover:0":{"slat_pos":4}}}`: {
 			"params.pm1_0.ret_aenergy.by_minute.2 9 mWh", "params.cover_0.slat_pos 4 %",
 		},
+		`shellies/c/info {"meters":[{"power":5,"counters":[1,2]}],"emeters":[{},{"total":7}],"thermostats":[{"tmp":{"value":19}}]}`: {
+			"meters.0.power 5 W", "meters.0.counters.1 2 Wmin", "emeters.1.total 7 Wh", "thermostats.0.tmp.value 19 ",
+		},
 		`shellies/c/ext_temperatures_f {"1":{"tF":12}}`: {"1.tF 12 °F"},
 		`shellies/c/adc/0 1.5`:                          {"value 1.5 V"},
 	} {
@@ -54,6 +57,17 @@ func TestNumbersOfTasmotaAndShellyHaveUnits(t *testing.T) {
 			s.tookAll()
 		})
 	}
+}
+
+func TestNumbersThatShellyDeclaresInvalidAreBad(t *testing.T) {
+	atSite(t, func(s *site) {
+		const info = "shellies/c/info"
+		for valid, want := range []string{"5 good", "- bad"} {
+			s.connect("a", "").says(fmt.Sprintf(`%s {"uptime":9,"tmp":{"tC":5,"is_valid":%v},"meters":[{"power":5,"is_valid":%[2]v}]}`, info, valid == 0))
+			s.shows(info+":meters.0.power "+want, info+":uptime 9 good")
+		}
+		s.shows(info + ":tmp.tC 5 bad")
+	})
 }
 
 func TestDerivedNumbersFollowTheirField(t *testing.T) {

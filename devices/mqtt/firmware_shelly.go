@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,6 +55,9 @@ var firstShellyFieldUnits = map[string]string{
 	"color/status:gain": "%", "color/status:temp": "K", "light/status:temp": "K", "color/status:power": "W", "white/status:power": "W",
 	"ext_temperatures:/tC": "°C", "ext_temperatures_f:/tF": "°F", "ext_humidities:/hum": "%", "status:bat": "%", "status:lux": "lx",
 	"info:tmp/tC": "°C", "info:tmp/tF": "°F", "info:bat/value": "%", "info:bat/voltage": "V", "info:wifi_sta/rssi": "dBm", "info:uptime": "s",
+	"info:meters/power": "W", "info:meters/overpower": "W", "info:meters/counters": "Wmin", "info:meters/total": "Wmin", "info:total_power": "W",
+	"info:emeters/power": "W", "info:emeters/reactive": "var", "info:emeters/voltage": "V", "info:emeters/current": "A",
+	"info:emeters/total": "Wh", "info:emeters/total_returned": "Wh",
 }
 
 func (s firstShelly) unit(field string, _ []jsonField) string {
@@ -72,11 +76,17 @@ var firstShellyInvalid = map[string]float64{
 	"ext_temperatures": 999, "ext_temperatures_f": 999, "ext_humidities": 999,
 }
 
-// markInvalid makes such a number bad.
+// shellyValidity is the field with which the first generation says whether the numbers beside it are readings.
+const shellyValidity = "is_valid"
+
+// markInvalid makes such a number bad, and those that the message declares as invalid.
 func (s firstShelly) markInvalid(d *discovered) {
 	invalid, has := firstShellyInvalid[s.what]
 	for i := range d.batch {
-		if u := &d.batch[i]; has && u.Value.Equal(model.Float64(invalid)) {
+		u := &d.batch[i]
+		validity := valueAt(d.fields, path.Join(path.Dir(d.pointerOf(u.Variable)), shellyValidity))
+		isDeclared := u.Value.Type() == model.TypeFloat64 && validity.Equal(model.Bool(false))
+		if isDeclared || has && u.Value.Equal(model.Float64(invalid)) {
 			u.Quality = mapping.Unsupported
 		}
 	}
