@@ -64,6 +64,7 @@ func fullRecord() *Record {
 	r.Worsened = 11
 	r.WorseAt = 12
 	r.Peak = Peak{Severity: model.SeverityCritical, Left: 13}
+	r.Levels = []Level{{Severity: model.SeverityCritical, Until: 13}}
 	r.Quiet = true
 	r.Recovered = "recovered"
 	r.Previous = End{ID: "previous", At: 14, Withdrawn: true, Reason: "reason"}
