@@ -285,7 +285,8 @@ func (p *contextSink) SeriesChild(segment, label string, schema *model.Schema, l
 		return nil, model.Errorf(model.KindConflict, "something is mounted at %s", path)
 	}
 	var changes []store.Change
-	if c.Schema.Hash != encoded.Hash {
+	// A stored schema has its defaults filled in, so encoding it again can give another hash.
+	if c.Schema != schema && c.Schema.Hash != encoded.Hash {
 		changes = append(changes, store.PutSchema{Schema: encoded}, store.Rebind{Target: controller.Target(&c), Schema: encoded.Hash})
 	}
 	if labels != "" && c.SettingNamed(devices.SettingSeriesLabels).Text() != labels {
