@@ -89,6 +89,9 @@ func (d *device) discover(s devices.Settings) error {
 	if m, err = m.WithPlainData(s[SettingPlainData].Text()); err != nil {
 		return err
 	}
+	if m, err = m.WithIgnored(s[SettingIgnore].Text()); err != nil {
+		return err
+	}
 
 	tell := func(topic string, payload []byte, qos byte, retain bool) error {
 		d.tell(send{topic, payload, qos, retain})

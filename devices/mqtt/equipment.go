@@ -12,6 +12,9 @@ const (
 	KindSparkplug  = Kind + ".sparkplug"  // an edge node, one of its devices, or a further page of their metrics
 )
 
+// KindRemoved is the kind of what is left of a device that a user has removed at its gateway. It has no variables.
+const KindRemoved = Kind + ".removed"
+
 // announcements begin the topics on which devices describe themselves to others.
 var announcements = []string{"tasmota/discovery/", "shellies/announce/"}
 

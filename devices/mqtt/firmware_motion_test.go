@@ -44,7 +44,7 @@ func TestSlowShutterIsStillMoving(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			atSite(t, func(s *site) {
 				p := s.connect("a", "").says(tasmota("tele/a/SENSOR", 10, 0, 10), `b/status/cover:1 {"current_pos":10}`,
-					roller+"/pos 10", blinds, `z/blind {"position":10}`)
+					roller+"/pos 10", blinds, infoOf(`"device_options":{"optimistic":false}`), `z/blind {"position":10}`)
 				for second, report := range c.reports {
 					defer time.AfterFunc(time.Duration(second)*time.Second, p.answers(report)).Stop()
 				}

@@ -4,16 +4,19 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"banyan/model"
 )
 
 // deviceList ends the topic on which Zigbee2MQTT describes its devices.
 const deviceList = "/bridge/devices"
+
+// tuyaDataPoints is the model that Tuya's devices give if they have data points in place of standard clusters.
+const tuyaDataPoints = "TS0601"
 
 // expose is one capability of a device. See zigbee2mqtt.io/guide/usage/exposes.html.
 type expose struct {
@@ -36,16 +39,25 @@ const (
 	accessSettable
 )
 
-// zigbeeDevice is a device behind Zigbee2MQTT. It is immutable.
+// zigbeeDevice is a device or a group behind Zigbee2MQTT. It is immutable.
 type zigbeeDevice struct {
 	base, key string
+	id        string // its address, or the number of a group
 	fields    map[string]*expose
+	// unacknowledged means that it is set through Tuya's data points, for which the gateway awaits no answer.
+	unacknowledged bool
+
+	isGroup bool
+	members []string // their addresses
 }
 
 // zigbeeDevices are the devices of all lists.
 type zigbeeDevices struct {
-	mu      sync.RWMutex // guards byTopic
+	mu      sync.RWMutex // guards the rest
 	byTopic map[string]*zigbeeDevice
+	groups  map[string]*zigbeeDevice // by topic
+	bridges map[string]*zigbeeBridge // by base topic
+	echoes  map[string]echo          // by topic
 }
 
 func (z *zigbeeDevices) device(topic string) *zigbeeDevice {
@@ -75,6 +87,8 @@ func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 	}
 	var list []struct {
 		Name       string `json:"friendly_name"`
+		Address    string `json:"ieee_address"`
+		Model      string `json:"model_id"`
 		Definition struct{ Exposes []expose }
 	}
 	var odd *json.UnmarshalTypeError // one odd field does not spoil the others
@@ -84,12 +98,24 @@ func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	maps.DeleteFunc(z.byTopic, func(_ string, d *zigbeeDevice) bool { return d.base == base })
+	z.bridge(base, limit).listed = true
+	before := map[string]string{} // topics by address
+	for own, d := range z.byTopic {
+		if d.base == base {
+			before[d.id] = own
+			delete(z.byTopic, own)
+		}
+	}
 	for _, entry := range list {
 		if own := base + "/" + entry.Name; len(z.byTopic) < limit && checkTopic(own) == nil {
-			d := &zigbeeDevice{base: base, key: keyOfTopic(own), fields: map[string]*expose{}}
+			d := &zigbeeDevice{base: base, key: keyOfTopic(own), id: entry.Address, fields: map[string]*expose{}}
+			d.unacknowledged = entry.Model == tuyaDataPoints
 			d.add("", entry.Definition.Exposes, "")
 			z.byTopic[own] = d
+			if old := before[d.id]; d.id != "" && old != "" && old != own { // its cache follows a new name
+				delete(z.echoes, old)
+				z.echoes[own] = echo{allFields, time.Now().Add(repeatWithin)}
+			}
 		}
 	}
 	return true

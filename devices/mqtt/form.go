@@ -8,6 +8,7 @@ var form = model.Form{
 	{Setting: "discover", Basic: true},
 	{Setting: "sleeping", Syntax: model.SyntaxCode, Example: "garden/#=1h"},
 	{Setting: "plain_data", Syntax: model.SyntaxCode, Example: "line1/status, ups:online"},
+	{Setting: "ignore_topics", Syntax: model.SyntaxCode, Example: "homeassistant/#"},
 	{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
 	{Setting: "user", Basic: true},
 	{Setting: "password", Basic: true},

@@ -18,7 +18,8 @@ type GatewayConfig struct {
 	Publisher devices.Publisher
 	// Send publishes a command, and fails if no client receives it. It must not call the gateway.
 	Send func(topic string, payload []byte, qos byte, retain bool) error
-	// MaxDevices bounds the devices, and the rows or Sparkplug devices of each.
+	// MaxDevices bounds the devices, and the rows or Sparkplug devices of each. The topics of Home
+	// Assistant's discovery are counted apart, against the same number.
 	MaxDevices int
 	// Expire is how long a discovered value stays good without a new message; 0 is for ever.
 	Expire time.Duration
@@ -53,7 +54,8 @@ type Gateway struct {
 	root      branch
 	unsettled map[string]*branch // those whose status must be published once they have no outage
 
-	mu      sync.RWMutex         // guards members and scopes
+	mu      sync.RWMutex         // guards the rest
+	configs int                  // how many members are topics of Home Assistant's discovery
 	members map[string]*member   // keyed by their path segments, joined with slashes
 	scopes  map[string][]*member // the members at and below each key, by member.scope
 }
@@ -79,6 +81,7 @@ type member struct {
 	isRequest bool
 	sleeps    atomic.Int64 // the duration that its firmware has announced
 	removed   atomic.Bool
+	isLive    atomic.Bool // it has had a message that was not retained
 
 	mu     sync.Mutex // guards the rest
 	view   memberView
@@ -123,7 +126,8 @@ type Sender struct {
 	restores        bool // it stands for the retained messages of an earlier run
 
 	members map[*member]bool
-	receipt receipt // of the message that is being taken
+	emptied []string // the topics of its latest empty messages
+	receipt receipt  // of the message that is being taken
 }
 
 var clientOnline = model.Variable{Name: "online", Type: model.TypeBool, Description: "False since the last will of the client that published here."}
@@ -134,7 +138,9 @@ func NewGateway(cfg GatewayConfig) *Gateway {
 		cfg: cfg, root: branch{to: cfg.Publisher}, unsettled: map[string]*branch{},
 		members: map[string]*member{}, scopes: map[string][]*member{},
 		outages: outages{byScope: map[string][]*outage{}, byMember: map[*member][]*outage{}, wills: map[lastWill]*Sender{}},
-		zigbee:  zigbeeDevices{byTopic: map[string]*zigbeeDevice{}},
+		zigbee: zigbeeDevices{
+			byTopic: map[string]*zigbeeDevice{}, groups: map[string]*zigbeeDevice{}, bridges: map[string]*zigbeeBridge{}, echoes: map[string]echo{},
+		},
 		targets: zigbeeTargets{bases: map[string]bool{}, byTopic: map[string]*zigbeeTarget{}},
 	}
 }
@@ -170,7 +176,7 @@ func (g *Gateway) Counts() GatewayCounts {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	last, _ := g.lastRefused.Load().(string)
-	return GatewayCounts{int64(len(g.members)), g.refused.Load(), g.leftOut.Load(), last}
+	return GatewayCounts{int64(len(g.members) - g.configs), g.refused.Load(), g.leftOut.Load(), last}
 }
 
 func (g *Gateway) lookup(key string) *member {

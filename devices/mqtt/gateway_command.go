@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -48,7 +49,10 @@ func (g *Gateway) command(ctx context.Context, at []string, variable string, val
 			return model.Errorf(model.KindUnavailable, "%w; if its report is only data, name the topic in %s", g.unsubscribed(err), SettingPlainData)
 		}
 	}
-	return o.issue(ctx, g.cfg.Strict, &m.mu, publish)
+	return o.issue(ctx, g.cfg.Strict, &m.mu, func(sent send) error {
+		g.expectEchoes(sent.topic, sent.payload)
+		return publish(sent)
+	})
 }
 
 // unsubscribed adds to a refusal that a subscription would have let the command pass.
@@ -121,6 +125,7 @@ func (d *discovered) write(at []string, variable string, _ int, value model.Valu
 		}
 	}
 	d.adapt(&o, d.pointerOf(i))
+	o.unverifiable = cmp.Or(o.unverifiable, d.zigbee.whyEchoed(d.topic, d.pointerOf(i)))
 	if _, is := d.firmware.(*zigbeeDevice); is {
 		d.completeColor(&o, d.pointerOf(i))
 	}

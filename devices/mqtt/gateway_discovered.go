@@ -42,6 +42,7 @@ type discovered struct {
 	firmware      firmware                  // nil if none is recognized
 	outputs       map[string]devices.Update // reported, and not yet shared with the device's other topics
 	motions       map[int]motion            // of the variables that are positions of shutters
+	zigbee        *zigbeeDevices            // nil for a series
 	missedReports int
 	inquiry       inquiry
 	declaredBy    *zigbeeDevice // whose settable fields have variables
@@ -134,6 +135,7 @@ func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
 
 // publish publishes the batch, apart from readings that are older than the live values.
 func (d *discovered) publish(m *message, when mapping.When) (result outcome) {
+	d.doubtUnconfirmed(m)
 	var readings []devices.Reading
 	live := d.batch[:0]
 	d.heard = m.at

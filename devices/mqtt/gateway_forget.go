@@ -105,11 +105,16 @@ func (g *Gateway) ForgetTopic(topic string) error {
 		return model.Errorf(model.KindInvalid, "there is no context for the topic %.80q", topic)
 	}
 
+	g.dropOutages(inside)
+	g.turnedAway.Store(nil)
+	return nil
+}
+
+// dropOutages ends outages without a recovery.
+func (g *Gateway) dropOutages(inside func(key string) bool) {
 	for _, o := range g.outages.find("", func(o *outage) bool { return inside(o.key) }) {
 		g.outages.remove(o)
 	}
-	g.turnedAway.Store(nil)
-	return nil
 }
 
 // removeBranch removes a context with its devices, and reports whether there was one.
@@ -123,11 +128,18 @@ func (g *Gateway) removeBranch(names []string, inside func(key string) bool) boo
 	above := g.existing(names[:last])
 	delete(above.below, segmentOf(names[last]))
 	above.keep()
+	g.dropMembers(inside)
+	return true
+}
+
+// dropMembers forgets devices, and leaves their contexts. The caller holds g.making.
+func (g *Gateway) dropMembers(inside func(key string) bool) {
 	maps.DeleteFunc(g.unsettled, func(key string, _ *branch) bool { return inside(key) })
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	clear(g.scopes)
+	g.configs = 0
 	for key, m := range g.members {
 		if inside(key) {
 			m.removed.Store(true)
@@ -136,5 +148,4 @@ func (g *Gateway) removeBranch(names []string, inside func(key string) bool) boo
 			g.index(m)
 		}
 	}
-	return true
 }

@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,15 @@ import (
 )
 
 var folderLabels = map[string]string{topicsFolder: "Topics", sparkplugFolder: "Sparkplug", profilesFolder: "Profiles"}
+
+// errTooManyConfigs is no loss, since these topics have no readings.
+var errTooManyConfigs = errors.New("too many topics of Home Assistant's discovery")
+
+func (g *Gateway) countConfigs() int {
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	return g.configs
+}
 
 // member finds the device of a place, or adds it.
 func (g *Gateway) member(p *Place) (*member, error) {
@@ -22,7 +32,11 @@ func (g *Gateway) member(p *Place) (*member, error) {
 	g.making.Lock()
 	defer g.making.Unlock()
 	known := g.lookup(key)
-	if known == nil && g.Counts().Devices >= int64(g.cfg.MaxDevices) {
+	switch isConfig := isHomeAssistantConfig(p.names[1:]); {
+	case known != nil:
+	case isConfig && g.countConfigs() >= g.cfg.MaxDevices:
+		return nil, errTooManyConfigs
+	case !isConfig && g.Counts().Devices >= int64(g.cfg.MaxDevices):
 		g.turnedAway.Store(&turnedAway{strings.Join(p.names[1:], "/"), time.Now()})
 		return nil, model.Errorf(model.KindExhausted, "the broker has %d devices, which is its max_devices", g.cfg.MaxDevices)
 	}
@@ -41,7 +55,7 @@ func (g *Gateway) member(p *Place) (*member, error) {
 		return known, nil
 	}
 	rebind := func(schema *model.Schema) (devices.Publisher, error) {
-		segment, label := segments[len(segments)-1], cmp.Or(at.name, "(empty)")
+		segment, label := segments[len(segments)-1], at.label()
 		if _, err := above.to.Child(segment, label, schema); err != nil {
 			return nil, err
 		}
@@ -54,6 +68,9 @@ func (g *Gateway) member(p *Place) (*member, error) {
 	if err := g.open(m, p, at.schema, rebind); err != nil {
 		return nil, err
 	}
+	if at.schema.Kind == KindRemoved { // it has returned
+		at.schema = devices.FolderSchema
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.members[key] = m
@@ -63,6 +80,9 @@ func (g *Gateway) member(p *Place) (*member, error) {
 
 // index adds a device to its scopes. The caller holds g.mu.
 func (g *Gateway) index(m *member) {
+	if isHomeAssistantConfig(m.names[1:]) {
+		g.configs++
+	}
 	for key := range upwards(m.scope) {
 		g.scopes[key] = append(g.scopes[key], m)
 	}
@@ -93,6 +113,7 @@ func (g *Gateway) open(m *member, p *Place, stored *model.Schema, rebind func(*m
 		d := &discovered{member: m, format: p.format, stamp: p.format.Stamp(nil), expire: g.cfg.Expire, to: m.to, rebind: rebind}
 		if !p.series {
 			d.topic = strings.Join(p.names[1:], "/")
+			d.zigbee = &g.zigbee
 			d.firmware = m.recognize()
 			if z := g.zigbee.device(d.topic); z != nil && d.firmware == nil {
 				d.firmware = z
@@ -137,6 +158,8 @@ func (b *branch) child(segment, name string, top bool) (*branch, error) {
 	b.below[segment] = next
 	return next, nil
 }
+
+func (b *branch) label() string { return cmp.Or(b.name, "(empty)") }
 
 // load lists the children from earlier runs.
 func (b *branch) load() {

@@ -15,13 +15,14 @@ func (g *Gateway) Restore(retained iter.Seq2[string, []byte]) {
 	sender := &Sender{Replays: true, restores: true}
 	for topic, payload := range retained {
 		g.zigbee.learn(topic, payload, g.cfg.MaxDevices)
+		g.zigbee.learnBridge(nil, topic, payload, g.cfg.MaxDevices)
 	}
 	g.LearnLocks(retained)
 
 	var offline []*outage
 	for topic, payload := range retained {
 		place, err := g.cfg.Mapping.Place(topic)
-		if err != nil || place.edge {
+		if err != nil || place.edge || scratch.isRemoved(place.availability.scope) {
 			continue
 		}
 		r := &Route{Topic: topic, Place: place}

@@ -134,7 +134,7 @@ func (g *Gateway) showStatuses(now time.Time) {
 	g.making.Lock()
 	defer g.making.Unlock()
 	for key, b := range g.unsettled {
-		if _, offline := statuses[key]; !offline {
+		if _, offline := statuses[key]; !offline && !g.hasVanished(key, b) {
 			b.status.why = ""
 			if b.show(b.status) == nil {
 				delete(g.unsettled, key)
@@ -151,7 +151,10 @@ func (g *Gateway) showStatus(key string, s scopeStatus) {
 	if b == nil {
 		b = g.existing(s.scope)
 	}
-	if b != nil && b.status != s.status && b.show(s.status) == nil {
+	if b == nil || b.schema.Kind == KindRemoved {
+		return
+	}
+	if b.status != s.status && b.show(s.status) == nil {
 		b.status = s.status
 		g.unsettled[key] = b
 	}

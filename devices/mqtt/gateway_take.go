@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 	"time"
 
@@ -27,10 +28,19 @@ func (g *Gateway) Take(from *Sender, r *Route, payload []byte) error {
 // its readings will not be in history; its kind is unavailable if sending it again can help.
 func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, payload []byte) (unstored, err error) {
 	if r.Place.concernsFirmware { // a lock stays one even if its gateway's topics are ignored
-		g.targets.learn(r.Topic, payload, g.cfg.MaxDevices)
+		g.hearZigbee(from, r.Topic, payload)
+	}
+	if from != nil && len(payload) == 0 {
+		from.noteEmptied(r.Topic)
+	}
+	if from != nil && from.Replays && g.isRemoved(r.Place.availability.scope) {
+		return nil, nil
 	}
 
 	m, err := g.memberOf(r, payload)
+	if errors.Is(err, errTooManyConfigs) {
+		return nil, nil
+	}
 	if err != nil {
 		g.leftOut.Add(1)
 		return nil, err
@@ -44,6 +54,9 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 	}
 
 	heard := from.message(strings.TrimPrefix(r.Topic, m.prefix), payload, delivery)
+	if heard.isLive() && !m.isLive.Load() {
+		m.isLive.Store(true)
+	}
 	said := unsaid
 	if !heard.restored {
 		said = g.hearPresence(from, r, payload)
@@ -57,6 +70,7 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 	if g.zigbee.learn(r.Topic, payload, g.cfg.MaxDevices) {
 		base := strings.TrimSuffix(r.Topic, deviceList)
 		if from != nil && !heard.restored {
+			g.readmit(base)
 			g.openListed(base, from)
 		}
 		g.describeZigbee(base)
@@ -123,6 +137,9 @@ func (g *Gateway) hand(m *member, from *Sender, r *Route, heard message) (unstor
 	if from != nil {
 		unstored = from.receipt.err
 		why = cmp.Or(unstored, from.receipt.unread)
+	}
+	if result != taken && unstored == nil && g.hasNoReadings(r.Topic, heard.retained) {
+		return nil
 	}
 	switch result {
 	case refused:

@@ -52,11 +52,7 @@ func (e *zigbeeEntry) isLock() bool {
 
 // learn notes a gateway's state or one of its lists, and ignores other messages.
 func (z *zigbeeTargets) learn(topic string, payload []byte, maxDevices int) {
-	at := strings.LastIndex(topic, "/bridge/")
-	if at < 0 {
-		return
-	}
-	base, leaf := topic[:at], topic[at+len("/bridge/"):]
+	base, leaf := cutBridge(topic)
 	var list []zigbeeEntry
 	if leaf == "devices" || leaf == "groups" {
 		_ = json.Unmarshal(payload, &list) // one odd field does not spoil the others

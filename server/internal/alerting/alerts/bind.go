@@ -436,6 +436,8 @@ func (e *engine) release(in *instance) {
 	case stale && in.onVariable() && d.selects(in):
 		in.Observe(step, lifecycle.Unknown, "its variable is behind a link that is down")
 		e.setBehind(in, in.path)
+	case e.wasRemovedAtGateway(in.path):
+		in.Retire(step, removedAtGateway)
 	case in.onVariable() && d.selects(in) && e.mayReappear(in):
 		in.Observe(step, lifecycle.Unknown, "its variable has not reappeared since a restart")
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/mqtt"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
@@ -50,6 +51,18 @@ func (e *engine) mayReappear(in *instance) bool {
 		in.lost = e.now
 	}
 	return in.lost != 0 && e.within(in.lost, rediscoverWithin)
+}
+
+const removedAtGateway = "a user removed its device at the gateway"
+
+// wasRemovedAtGateway reports whether a path is, or was a part of, an MQTT device that a user has removed there.
+func (e *engine) wasRemovedAtGateway(path model.Path) bool {
+	for ; !path.IsRoot(); path = path.Parent() {
+		if c, there := e.Tree.Lookup(path); there {
+			return c.Schema.Kind == mqtt.KindRemoved
+		}
+	}
+	return false
 }
 
 // staysDown reports whether an MQTT device was down before its broker was restarted, and has not been

@@ -1,0 +1,183 @@
+package mqtt
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+const (
+	availabilityLevel = "availability"
+	// maxEmptied is how many removals may be under way at once.
+	maxEmptied = 16
+)
+
+// removedSchema replaces the variables of a removed device. The context stays, since Zigbee2MQTT leaves the
+// device's availability retained, and that must not bring it back.
+var removedSchema = &model.Schema{Kind: KindRemoved, Description: "A device that a user has removed at its gateway."}
+
+// namesOf returns the names of the contexts down to a topic, or nil if it cannot have one.
+func namesOf(topic string) []string {
+	levels := strings.Split(topic, "/")
+	if checkTopic(topic) != nil || len(levels) > maxLevels {
+		return nil
+	}
+	return slices.Concat([]string{topicsFolder}, levels)
+}
+
+// speaksForAll reports whether a client may report each of some devices offline.
+func (s *Sender) speaksForAll(members []*member) bool {
+	return !slices.ContainsFunc(members, func(m *member) bool {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		return !m.isRequest && !s.speaksFor(m)
+	})
+}
+
+// hearLeave begins the outage of a device that has left the network. Zigbee2MQTT stops checking it, so its
+// availability would stay online.
+func (g *Gateway) hearLeave(from *Sender, base string, payload []byte) {
+	var event struct {
+		Type string
+		Data zigbeeEntry
+	}
+	if json.Unmarshal(payload, &event) != nil || event.Type != "device_leave" {
+		return
+	}
+	scope := namesOf(base + "/" + event.Data.Name)
+	if scope == nil {
+		return
+	}
+	if own := g.within(keyOf(scope), false); len(own) == 0 || !from.speaksForAll(own) {
+		return
+	}
+
+	o := g.add(&outage{scope: scope, topic: base + "/bridge/event", by: from, why: "it has left the Zigbee network", exact: true}, gatewayGrace)
+	g.markOffline(o, g.within(o.key, true), from.speaksFor)
+}
+
+// hearRemoval takes the answer to a request, which alone shows that a user has removed a device or a group.
+func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte) {
+	var answer struct {
+		Status string
+		Data   struct{ ID json.RawMessage }
+	}
+	if json.Unmarshal(payload, &answer) != nil || answer.Status != "ok" {
+		return
+	}
+	var id string
+	if json.Unmarshal(answer.Data.ID, &id) != nil {
+		id = string(answer.Data.ID) // the number of a group
+	}
+	found := g.targets.resolve(base + "/" + id)
+	names := namesOf(found.device)
+	if names == nil || !slices.Contains(from.emptied, found.device) || g.zigbee.isListed(found.device) {
+		return
+	}
+
+	top := keyOf(names)
+	inside := func(key string) bool { return key == top || key == top+"/"+availabilityLevel }
+	own := slices.DeleteFunc(g.within(top, false), func(m *member) bool { return !inside(m.scope) })
+	if !from.speaksForAll(own) {
+		return
+	}
+	for _, m := range own {
+		m.mu.Lock()
+		m.sender = nil // so that the end of the connection leaves the context alone
+		m.mu.Unlock()
+	}
+	g.dropOutages(inside)
+	g.markRemoved(names, inside)
+}
+
+// noteEmptied remembers the topic of an empty message. Zigbee2MQTT sends one for a device that it removes,
+// which shows that the client has rights there, and not only on the gateway's own topics.
+func (s *Sender) noteEmptied(topic string) {
+	if !isHomeAssistantConfig(strings.Split(topic, "/")) {
+		s.emptied = append(s.emptied[max(0, len(s.emptied)+1-maxEmptied):], topic)
+	}
+}
+
+// markRemoved marks a context first, so that the alert of its status finds the reason for its end. Other
+// children stay, since they may be devices whose names have a slash.
+func (g *Gateway) markRemoved(names []string, inside func(key string) bool) {
+	g.making.Lock()
+	defer g.making.Unlock()
+	b := g.existing(names)
+	if b == nil || g.setSchema(names, b, removedSchema) != nil {
+		return
+	}
+	g.dropMembers(inside)
+
+	b.load()
+	b.status = status{}
+	delete(b.stored, devices.SegmentAvailability)
+	delete(b.stored, availabilityLevel)
+	delete(b.below, availabilityLevel)
+	b.to.Keep(slices.AppendSeq(slices.Collect(maps.Keys(b.below)), maps.Keys(b.stored)))
+}
+
+// setSchema rebinds the context of a branch. The caller holds g.making.
+func (g *Gateway) setSchema(names []string, b *branch, schema *model.Schema) error {
+	last := len(names) - 1
+	_, err := g.existing(names[:last]).to.Child(segmentOf(names[last]), b.label(), schema)
+	if err == nil {
+		b.schema = schema
+	}
+	return err
+}
+
+// isRemoved reports whether a user has removed the device of a scope, which may be nil, and it has not returned.
+func (g *Gateway) isRemoved(scope []string) bool {
+	if scope == nil {
+		return false
+	}
+	g.making.Lock()
+	defer g.making.Unlock()
+	b := g.existing(scope)
+	return b != nil && b.schema.Kind == KindRemoved && !g.zigbee.isListed(strings.Join(scope[1:], "/"))
+}
+
+// readmit ends the departure of the devices that a gateway lists again.
+func (g *Gateway) readmit(base string) {
+	g.resolve(g.outages.find("", func(o *outage) bool {
+		return o.topic == base+"/bridge/event" && g.zigbee.isListed(strings.Join(o.scope[1:], "/"))
+	}))
+
+	g.zigbee.mu.RLock()
+	topics := slices.Collect(maps.Keys(g.zigbee.byTopic))
+	g.zigbee.mu.RUnlock()
+
+	g.making.Lock()
+	defer g.making.Unlock()
+	for _, topic := range topics {
+		if names := namesOf(topic); names != nil {
+			if b := g.existing(names); b != nil && b.schema.Kind == KindRemoved {
+				_ = g.setSchema(names, b, devices.FolderSchema) // otherwise its first message does that
+			}
+		}
+	}
+}
+
+// hasVanished reports whether only retained messages speak for a device that its gateway no longer lists.
+// They do not end its alert. The caller holds g.making.
+func (g *Gateway) hasVanished(key string, b *branch) bool {
+	if b.below[availabilityLevel] == nil || slices.ContainsFunc(g.within(key, false), func(m *member) bool { return m.isLive.Load() }) {
+		return false
+	}
+
+	z := &g.zigbee
+	z.mu.RLock()
+	defer z.mu.RUnlock()
+	for base, bridge := range z.bridges {
+		if bridge.listed && strings.HasPrefix(key, keyOfTopic(base)+"/") {
+			all := slices.AppendSeq(slices.Collect(maps.Values(z.byTopic)), maps.Values(z.groups))
+			return !slices.ContainsFunc(all, func(d *zigbeeDevice) bool { return d.key == key })
+		}
+	}
+	return false
+}
