@@ -102,8 +102,8 @@ peers-long:
 # tools/suites.yaml says which tests are in the gate, and which in each suite.
 TESTRUN := go run ./internal/testrun
 
-# npm packages: the TypeScript client's tools, an OPC UA server, a Sparkplug B edge node, a BACnet device and senders of metrics.
-SUITE_PACKAGES := $(addsuffix /node_modules/.package-lock.json,clients/typescript devices/opcua/testdata/server topologies/mqtt/edge topologies/testdata/bacnet topologies/testdata/senders)
+# npm packages: the TypeScript client's tools, an OPC UA server, a Sparkplug B edge node, Zigbee2MQTT, a BACnet device and senders of metrics.
+SUITE_PACKAGES := $(addsuffix /node_modules/.package-lock.json,clients/typescript devices/opcua/testdata/server topologies/mqtt/edge topologies/mqtt/zigbee topologies/testdata/bacnet topologies/testdata/senders)
 
 .PHONY: test test-long test-due test-race
 ifeq ($(filter-out 0,$(FULL)),)

@@ -15,10 +15,15 @@ import (
 
 // bridge starts a mosquitto with a bridge to the site.
 func (s *site) bridge(token, options string) (*site, *exec.Cmd) {
+	return s.startMosquitto(fmt.Sprintf("connection up\naddress %s\nremote_username any\nremote_password %s\nrestart_timeout 1\n%s",
+		s.addresses["mqtt"], token, options))
+}
+
+// startMosquitto starts a mosquitto that admits anybody, with further lines in its configuration.
+func (s *site) startMosquitto(lines string) (*site, *exec.Cmd) {
 	t := s.t
-	port, file := porttest.ReservePort(t), filepath.Join(t.TempDir(), "bridge.conf")
-	check(t, os.WriteFile(file, fmt.Appendf(nil, "listener %s 127.0.0.1\nallow_anonymous true\nconnection up\naddress %s\n"+
-		"remote_username any\nremote_password %s\nrestart_timeout 1\n%s\n", port, s.addresses["mqtt"], token, options), 0o600))
+	port, file := porttest.ReservePort(t), filepath.Join(t.TempDir(), "mosquitto.conf")
+	check(t, os.WriteFile(file, fmt.Appendf(nil, "listener %s 127.0.0.1\nallow_anonymous true\n%s\n", port, lines), 0o600))
 	bridge := exec.CommandContext(t.Context(), needs.Program(t, "mosquitto"), "-c", file)
 	check(t, bridge.Start())
 	t.Cleanup(func() { _ = bridge.Wait() })

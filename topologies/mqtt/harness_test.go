@@ -109,12 +109,12 @@ func (s *site) findBroker() {
 	}
 }
 
-// await waits until a value contains a text and has a quality, and returns the value.
+// await waits until a value contains a text and has a quality, if one is given, and returns the value.
 func (s *site) await(address, text, quality string) (value string) {
 	s.t.Helper()
 	waittest.Eventually(s.t, func() error {
 		r, err := s.Tree.Get(s.t.Context(), &apiv1.GetRequest{Address: address})
-		if value = fmt.Sprint(r.GetValue().AsInterface()); err == nil && (!strings.Contains(value, text) || r.GetQuality() != quality) {
+		if value = fmt.Sprint(r.GetValue().AsInterface()); err == nil && (!strings.Contains(value, text) || !strings.HasPrefix(r.GetQuality(), quality)) {
 			return fmt.Errorf("%s is %s and %s, want %s and %s", address, value, r.GetQuality(), text, quality)
 		}
 		return err
