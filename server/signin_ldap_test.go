@@ -22,20 +22,27 @@ import (
 // directoryNode is a node with a directory, in which alice is an operator.
 type directoryNode struct {
 	*signInNode
-	slapd *slapd
+	directory *ldapServer
 }
 
 func startDirectoryNode(t *testing.T) *directoryNode {
-	n := &directoryNode{startSignInNode(t, nil), startSlapd(t, true)}
-	n.slapd.addPerson("alice", "uid", "alice")
-	n.slapd.setMembers("ops", "alice")
+	return startNodeWithAlice(t, startSlapd(t, true))
+}
+
+func startNodeWithAlice(t *testing.T, d *ldapServer) *directoryNode {
+	d.addPerson("alice", "uid", "alice")
+	d.setMembers("ops", "alice")
+	return startNodeAt(t, d, "dc=test", dnOf("reader"), groupTable("CN=Ops, DC=test", "operators", dnOf("staff"), "viewers"))
+}
+
+func startNodeAt(t *testing.T, d *ldapServer, base, reader string, groups model.Value) *directoryNode {
+	n := &directoryNode{startSignInNode(t, nil), d}
 	for _, role := range []string{"operators", "viewers"} {
 		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/" + role), Kind: controller.KindRole})
 	}
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(providerPath), Kind: "ldap", Arguments: []model.Argument{
-		textArgument("url", n.slapd.tlsURL), textArgument("ca", n.slapd.ca), textArgument("base_dn", "dc=test"),
-		textArgument("bind_dn", dnOf("reader")), textArgument("bind_password", directoryPassword),
-		{Name: "groups", Value: groupTable("CN=Ops, DC=test", "operators", dnOf("staff"), "viewers")},
+		textArgument("url", d.tlsURL), textArgument("ca", d.ca), textArgument("base_dn", base),
+		textArgument("bind_dn", reader), textArgument("bind_password", directoryPassword), {Name: "groups", Value: groups},
 	}})
 	return n
 }
@@ -81,7 +88,7 @@ func TestHeavyLDAPMapsGroupsAndNeverTakesOverAUser(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	n := startDirectoryNode(t)
-	d := n.slapd
+	d := n.directory
 	d.addPerson("admin", "uid", AdminName)
 	d.addPerson("Bö, B (*)", "sAMAccountName", "Bob", "userPrincipalName", "b@example.org", "objectGUID", "\x00\xff\x10")
 	d.setMembers("staff", "alice", "admin", "Bö, B (*)")
@@ -143,8 +150,8 @@ func TestHeavyLDAPLimitsGuesses(t *testing.T) {
 	n.expectUser("alice", "alice", "operators")
 
 	// A namesake in the directory cannot clear the count of a local user.
-	n.slapd.addPerson("admin", "uid", AdminName)
-	n.slapd.setMembers("staff", "admin")
+	n.directory.addPerson("admin", "uid", AdminName)
+	n.directory.setMembers("staff", "admin")
 	for range auth.MostTries {
 		n.expectUser(AdminName, "admin.corp", "viewers")
 		n.expectRefusal(AdminName, "a guess", unknown)
@@ -157,12 +164,12 @@ func TestHeavyLDAPRequiresTLSAndSurvivesAnOutage(t *testing.T) {
 	t.Parallel()
 	n, other := startDirectoryNode(t), startSlapd(t, false)
 	set := func(name, text string) { n.must(setRequest(providerPath, name, model.String(text))) }
-	for _, url := range []string{n.slapd.tlsURL, n.slapd.plainURL} {
+	for _, url := range []string{n.directory.tlsURL, n.directory.plainURL} {
 		set("url", url)
 		set("ca", "")
 		n.expectTest("", "unknown authority")
 		n.expectRefusal("alice", directoryPassword, "cannot be reached")
-		set("ca", n.slapd.ca)
+		set("ca", n.directory.ca)
 		n.expectUser("alice", "alice", "operators")
 	}
 	set("bind_password", "outdated")
@@ -172,9 +179,9 @@ func TestHeavyLDAPRequiresTLSAndSurvivesAnOutage(t *testing.T) {
 	n.expectTest("", "starting TLS")
 
 	other.check(other.process.Signal(syscall.SIGSTOP))
-	set("url", other.plainURL+" "+n.slapd.tlsURL)
+	set("url", other.plainURL+" "+n.directory.tlsURL)
 	session := n.expectUser("alice", "alice", "operators")
-	n.slapd.check(n.slapd.process.Signal(syscall.SIGSTOP))
+	n.directory.check(n.directory.process.Signal(syscall.SIGSTOP))
 	if refusal := n.expectRefusal("alice", directoryPassword, "cannot be reached"); strings.Contains(refusal, "127.0.0.1") {
 		t.Errorf("an unauthenticated client is told: %s", refusal)
 	}
@@ -195,7 +202,7 @@ func TestLDAPSettings(t *testing.T) {
 		textArgument("url", ""), textArgument("url", "dc.test"), textArgument("url", "ldaps://a:b@dc.test"),
 		textArgument("url", "ldaps://a.test, ldaps://b.test"), textArgument("base_dn", "example.org"), textArgument("ca", "ca.pem"),
 		textArgument("user_filter", "(uid=%s)"), textArgument("user_filter", "(uid={name}"), textArgument("group_filter", "(cn=*)"),
-		{Name: "groups", Value: groupTable("ops", "viewers")}, {Name: "groups", Value: groupTable("cn=ops", "missing")},
+		{Name: "bind_timeout", Value: model.Duration(0)}, {Name: "groups", Value: groupTable("ops", "viewers")}, {Name: "groups", Value: groupTable("cn=ops", "missing")},
 	} {
 		if _, err := n.execute(n.admin(), setRequest(providerPath, bad.Name, bad.Value)); model.KindOf(err) != model.KindInvalid || !strings.Contains(err.Error(), bad.Name) {
 			t.Errorf("%v: %v", bad, err)

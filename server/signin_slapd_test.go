@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"banyan/internal/porttest"
@@ -22,11 +23,13 @@ const slapdConfig = `
 include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
+include /etc/ldap/schema/nis.schema
 attributetype ( 1.2.840.113556.1.4.221 NAME 'sAMAccountName' SUP name )
 attributetype ( 1.2.840.113556.1.4.656 NAME 'userPrincipalName' SUP name )
-attributetype ( 1.2.840.113556.1.4.2 NAME 'objectGUID' SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 )
+attributetype ( 1.2.840.113556.1.4.2 NAME 'objectGUID' EQUALITY octetStringMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 )
 modulepath /usr/lib/ldap
 moduleload back_mdb
+moduleload ppolicy
 allow bind_anon_dn
 %s
 database mdb
@@ -36,19 +39,21 @@ suffix dc=test
 rootdn cn=root,dc=test
 rootpw root
 access to * by dn=cn=reader,dc=test read by * auth
+overlay ppolicy
+ppolicy_default cn=policy,dc=test
 `
 
-// slapd is an OpenLDAP server of a test's own.
-type slapd struct {
+// ldapServer is a directory of a test's own. Its suffix is dc=test, and it has the account cn=reader.
+type ldapServer struct {
 	t                    *testing.T
 	process              *os.Process
 	plainURL, tlsURL, ca string
 	root                 *ldap.Conn
 }
 
-func startSlapd(t *testing.T, withTLS bool) *slapd {
+func startSlapd(t *testing.T, withTLS bool) *ldapServer {
 	t.Helper()
-	s := &slapd{t: t, plainURL: "ldap://" + porttest.Reserve(t)}
+	s := &ldapServer{t: t, plainURL: "ldap://" + porttest.Reserve(t)}
 	dir, tlsConfig := t.TempDir(), ""
 	if withTLS {
 		s.tlsURL = "ldaps://" + porttest.Reserve(t)
@@ -72,6 +77,7 @@ func startSlapd(t *testing.T, withTLS bool) *slapd {
 
 	s.check(s.root.Bind("cn=root,dc=test", "root"))
 	s.add("dc=test", "domain")
+	s.add(dnOf("policy"), "device pwdPolicy", "pwdAttribute", "userPassword", "pwdLockout", "TRUE")
 	s.addPerson("reader")
 	for _, group := range []string{"ops", "staff"} {
 		s.add(dnOf(group), "groupOfNames", "member", dnOf("root"))
@@ -80,7 +86,7 @@ func startSlapd(t *testing.T, withTLS bool) *slapd {
 }
 
 // writeCertificate borrows the certificate that package httptest has for 127.0.0.1.
-func (s *slapd) writeCertificate(dir string) {
+func (s *ldapServer) writeCertificate(dir string) {
 	lender := httptest.NewTLSServer(nil)
 	defer lender.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(lender.TLS.Certificates[0].PrivateKey)
@@ -90,7 +96,7 @@ func (s *slapd) writeCertificate(dir string) {
 	s.check(os.WriteFile(filepath.Join(dir, "key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600))
 }
 
-func (s *slapd) check(err error) {
+func (s *ldapServer) check(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -100,10 +106,10 @@ func (s *slapd) check(err error) {
 func dnOf(cn string) string { return "cn=" + ldap.EscapeDN(cn) + ",dc=test" }
 
 // add takes attributes as pairs of name and value.
-func (s *slapd) add(dn, class string, attributes ...string) {
+func (s *ldapServer) add(dn, class string, attributes ...string) {
 	s.t.Helper()
 	q := ldap.NewAddRequest(dn, nil)
-	q.Attribute("objectClass", []string{class, "extensibleObject"})
+	q.Attribute("objectClass", append(strings.Fields(class), "extensibleObject"))
 	for i := 0; i < len(attributes); i += 2 {
 		q.Attribute(attributes[i], attributes[i+1:i+2])
 	}
@@ -112,18 +118,24 @@ func (s *slapd) add(dn, class string, attributes ...string) {
 
 const directoryPassword = "in the directory"
 
-func (s *slapd) addPerson(cn string, attributes ...string) {
+func (s *ldapServer) addPerson(cn string, attributes ...string) {
 	s.t.Helper()
 	s.add(dnOf(cn), "inetOrgPerson", append(attributes, "sn", cn, "userPassword", directoryPassword)...)
 }
 
-func (s *slapd) setMembers(group string, people ...string) {
+// set replaces the values of an attribute.
+func (s *ldapServer) set(dn, attribute string, values ...string) {
+	s.t.Helper()
+	q := ldap.NewModifyRequest(dn, nil)
+	q.Replace(attribute, values)
+	s.check(s.root.Modify(q))
+}
+
+func (s *ldapServer) setMembers(group string, people ...string) {
 	s.t.Helper()
 	members := []string{dnOf("root")}
 	for _, cn := range people {
 		members = append(members, dnOf(cn))
 	}
-	q := ldap.NewModifyRequest(dnOf(group), nil)
-	q.Replace("member", members)
-	s.check(s.root.Modify(q))
+	s.set(dnOf(group), "member", members...)
 }

@@ -235,6 +235,7 @@ var topics = map[string]string{
 	"alert/device-alarm":            "reference/alerts#device-alarms",
 	"alert/device-down":             "reference/devices#device-states",
 	"alert/alerts-not-stored":       "reference/alerts#nodes-that-cannot-store-alerts",
+	"alert/directory-failing":       "reference/ldap#when-the-directory-fails",
 	"alert/disk-full":               "reference/events#retention",
 	"alert/events-lost":             "reference/events#replication",
 	"alert/external":                "reference/notifications#alertmanager",

@@ -15,6 +15,7 @@ import (
 var protective = map[string][]string{
 	"insecure_skip_verify": {"true"}, "legacy_tls": {"true"}, "any_community": {"true"}, "tls": {"false", "none"},
 	"security": {"sign", "none"}, "version": {"2c", "1"}, "check_transaction": {"false"}, "check_unit": {"false"},
+	"all_uids": {"true"},
 
 	"allow_doors": {"true"}, "allow_life_safety": {"true"}, "allow_schedules": {"true"}, "allow_drills": {"true"},
 	"operate_outputs": {"true"}, "strict_commands": {"false"}, "protect_commands": {"false"}, "shared": {"true"},

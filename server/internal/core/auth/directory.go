@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"banyan/model"
@@ -17,9 +18,21 @@ const refusalTime = 500 * time.Millisecond
 type Directories interface {
 	// HasDirectory reports whether one is enabled.
 	HasDirectory() bool
-	// Authenticate returns whose name and password these are, or nil. It tries the password only on
-	// identities that admit allows. An error means that a directory could not be asked.
-	Authenticate(ctx context.Context, name, password string, admit func(*Identity) bool) (*Identity, error)
+	// Authenticate asks them whose name and password these are. It tries the password only on
+	// identities that admit allows.
+	Authenticate(ctx context.Context, name, password string, admit func(*Identity) bool) Verdict
+}
+
+// Verdict is what the directories made of a name and a password. Only Cause may show that one of
+// them has the name.
+type Verdict struct {
+	Identity *Identity // nil if none has accepted
+	// Cause is for administrators. It is empty if the name or the password is wrong.
+	Cause string
+
+	Searched    bool // a directory has looked the name up
+	Skipped     bool // a directory has failed before that
+	Unavailable bool // a directory has failed before that, or after it accepted the password
 }
 
 // UseDirectories has logins that no local user matches checked by d. Call it before the node serves.
@@ -32,31 +45,21 @@ func (s *sessions) hasDirectory() bool {
 	return s.external != nil && s.external.directories.HasDirectory()
 }
 
-// login signs in a user of a directory. The attempt has been counted under typedKey(name).
-// sharesName says that a local user has this name and a password.
-func (e *External) login(ctx context.Context, name, password, address string, sharesName bool) (string, model.Time, error) {
-	s, earliest := e.sessions, time.After(refusalTime)
-	id, err := e.directories.Authenticate(ctx, name, password, s.Lockout.beginIdentity)
+// login signs in a user of a directory. sharesName says that a local user has this name and a password.
+func (e *External) login(ctx context.Context, a *attempt, name, password string, sharesName bool) (string, model.Time, error) {
+	s, address, earliest := e.sessions, a.address, time.After(refusalTime)
+	verdict := e.directories.Authenticate(ctx, name, password, s.Lockout.beginIdentity)
+	id := verdict.Identity
 	if id == nil {
-		refusal := wrongPassword()
-		if err != nil { // its text may name internal addresses
-			refusal.Detail += ", or the directory cannot be reached"
-			refusal.Remedy = "local users can still sign in, and an administrator finds the cause in the audit log"
-		}
-		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": "+refusal.Detail))
+		s.Lockout.attemptFailed(a, &verdict)
+		s.audit.Refused(ctx, loginRow(name, address, audit.Text(audit.OutcomeRefused+": "+a.cause(&verdict, sharesName))))
 		select {
 		case <-earliest:
 		case <-ctx.Done():
 		}
-		return "", 0, refusal
+		return "", 0, a.refusal(&verdict)
 	}
-
-	s.Lockout.identitySucceeded(id)
-	if sharesName { // clearing the count would allow unlimited guesses at the local user's password
-		s.Lockout.refund(typedKey(name), address)
-	} else {
-		s.Lockout.succeeded(typedKey(name), address)
-	}
+	s.Lockout.attemptSucceeded(a, id, sharesName)
 
 	token, expires, err := e.signInWithoutCode(ctx, id, address)
 	if err != nil {
@@ -67,10 +70,41 @@ func (e *External) login(ctx context.Context, name, password, address string, sh
 	return token, expires, err
 }
 
+// refusal is what the unauthenticated client learns of a failure.
+func (a *attempt) refusal(v *Verdict) error {
+	refusal := wrongPassword()
+	errors.As(a.locked, &refusal)
+	if v.Unavailable {
+		refusal.Detail += ", or the directory cannot be reached"
+	}
+	if v.Unavailable && a.locked == nil {
+		refusal.Remedy = "local users can still sign in, and an administrator finds the cause in the audit log"
+	}
+	return refusal
+}
+
+// cause is what the audit log says of a failure. The directories' own rows have the details.
+func (a *attempt) cause(v *Verdict, isLocal bool) string {
+	switch {
+	case isLocal && a.locked != nil:
+		return "locked after too many tries"
+	case v.Cause == "":
+		return wrongPassword().Detail
+	case isLocal:
+		return wrongPassword().Detail + " for the local user, and " + v.Cause
+	}
+	return v.Cause
+}
+
+// NeedsTOTP reports whether the node requires TOTP, which users of a directory do not have.
+func (e *External) NeedsTOTP() bool {
+	system, there := e.env.Tree.Lookup(controller.SystemPath)
+	return there && system.SettingNamed(settingRequireTOTP).Bool()
+}
+
 // signInWithoutCode keeps a directory from being an unnoticed way around require_totp.
 func (e *External) signInWithoutCode(ctx context.Context, id *Identity, address string) (string, model.Time, error) {
-	system, there := e.env.Tree.Lookup(controller.SystemPath)
-	if there && system.SettingNamed(settingRequireTOTP).Bool() && !id.TOTPExempt {
+	if e.NeedsTOTP() && !id.TOTPExempt {
 		return "", 0, &model.Error{
 			Kind: model.KindDenied, Detail: "this node requires two-factor authentication, which users of a directory do not have",
 			Remedy: "ask an administrator to set totp_exempt of the directory",

@@ -25,6 +25,7 @@ type Identity struct {
 	Provider        *tree.Context // as it was when its settings were read
 	Issuer, Subject string        // the permanent identifier
 	Name, Label     string        // preferred values for a new user; the user may control them
+	LatinName       string        // if not empty, names a new user in place of Name
 	Roles           []string      // empty means no access
 	Lifetime        time.Duration // of the session
 	TOTPExempt      bool          // lets a user of a directory sign in despite require_totp
@@ -162,7 +163,7 @@ func (e *External) update(ctx context.Context, user *tree.Context, id *Identity,
 }
 
 func (e *External) create(ctx context.Context, b binding, id *Identity, address string) (model.ContextID, string, error) {
-	for _, name := range namesFor(b, id.Name) {
+	for _, name := range namesFor(b, cmp.Or(id.LatinName, id.Name)) {
 		path, err := controller.UsersPath.Child(name)
 		if _, taken := e.env.Tree.Lookup(path); err != nil || taken {
 			continue

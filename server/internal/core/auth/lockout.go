@@ -30,6 +30,8 @@ type lockout struct {
 	mu      sync.Mutex // guards the fields below
 	names   tries
 	sources tries
+	// The attempts among those that a directory could not check; see attempt.
+	outageNames, outageSources tries
 }
 
 // tries holds the times of recent attempts, by name or source.
@@ -44,6 +46,7 @@ func (l *lockout) Begin(name, source string) error {
 	now := l.now()
 	if l.names == nil {
 		l.names, l.sources = tries{}, tries{}
+		l.outageNames, l.outageSources = tries{}, tries{}
 	}
 	if until := l.sources.locked(source, now, MostTriesOfSource); !until.IsZero() {
 		return locked(until.Sub(now))
@@ -93,12 +96,6 @@ func (l *lockout) beginIdentity(id *Identity) bool {
 	return true
 }
 
-func (l *lockout) identitySucceeded(id *Identity) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.names, identityKey(id))
-}
-
 func locked(wait time.Duration) error {
 	return &model.Error{
 		Kind: model.KindExhausted, Op: "login", Detail: "too many attempts with a wrong password", Remedy: "try again in " + wait.Round(time.Second).String(),
@@ -137,6 +134,8 @@ type lock struct {
 	name  bool
 	tries int
 	until time.Time
+	// localOnly says that the directories are still asked for the name.
+	localOnly bool
 }
 
 // Locks returns the current lockouts: names, then sources, each sorted.
@@ -148,7 +147,7 @@ func (l *lockout) Locks() []lock {
 		var found []lock
 		for what := range t {
 			if until := t.locked(what, now, most); !until.IsZero() {
-				found = append(found, lock{what, name, len(t[what]), until})
+				found = append(found, lock{what, name, len(t[what]), until, name && l.outageNames.count(what, now) > 0})
 			}
 		}
 		slices.SortFunc(found, func(a, b lock) int { return strings.Compare(a.What, b.What) })
@@ -165,6 +164,7 @@ func (l *lockout) unlock(what string) bool {
 	now := l.now()
 	was := !l.sources.locked(what, now, MostTriesOfSource).IsZero()
 	delete(l.sources, what)
+	delete(l.outageSources, what)
 
 	typed, account := typedKey(what), "/"+strings.ToLower(what)
 	for key := range l.names {
@@ -176,23 +176,28 @@ func (l *lockout) unlock(what string) bool {
 	return was
 }
 
-// locked returns when the lockout ends, or the zero time if another attempt is allowed. It drops
-// expired attempts.
-func (t tries) locked(what string, now time.Time, most int) time.Time {
+// count drops the expired attempts, and returns how many remain.
+func (t tries) count(what string, now time.Time) int {
 	recent := slices.DeleteFunc(t[what], func(at time.Time) bool { return now.Sub(at) >= lockoutWindow })
 	if len(recent) > 0 {
 		t[what] = recent
 	} else {
 		delete(t, what)
 	}
-	if len(recent) < most {
+	return len(recent)
+}
+
+// locked returns when the lockout ends, or the zero time if another attempt is allowed.
+func (t tries) locked(what string, now time.Time, most int) time.Time {
+	count := t.count(what, now)
+	if count < most {
 		return time.Time{}
 	}
-	return recent[len(recent)-most].Add(lockoutWindow)
+	return t[what][count-most].Add(lockoutWindow)
 }
 
 func (t tries) add(what string, now time.Time) {
-	if _, there := t[what]; !there && len(t) >= maxTracked {
+	if t.count(what, now) == 0 && len(t) >= maxTracked {
 		t.makeRoom(now)
 	}
 	t[what] = append(t[what], now)

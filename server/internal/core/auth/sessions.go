@@ -104,11 +104,13 @@ func NewSessions(node string, now func() time.Time, t *tree.Tree, s *store.Store
 // the name or the password was wrong, or the user is disabled. The login is in the audit log on
 // disk before the token is returned. Local users come first, so they never wait for a directory.
 func (s *sessions) Login(ctx context.Context, name, password, code, address string) (token string, expires model.Time, err error) {
-	key, hasDirectory := name, s.hasDirectory()
-	if hasDirectory {
-		key = typedKey(name)
+	var try *attempt // nil without a directory
+	if s.hasDirectory() {
+		try, err = s.Lockout.beginAttempt(typedKey(name), address)
+	} else {
+		err = s.Lockout.Begin(name, address)
 	}
-	if err := s.Lockout.Begin(key, address); err != nil {
+	if err != nil {
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": locked after too many tries"))
 		return "", 0, err
 	}
@@ -116,12 +118,15 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 	if err != nil {
 		return "", 0, err
 	}
-	good, err := s.passwords.verify(ctx, hash, password)
+	good := false
+	if try == nil || try.locked == nil {
+		good, err = s.passwords.verify(ctx, hash, password)
+	}
 	if err != nil {
 		return "", 0, err
 	}
-	if !good && hasDirectory {
-		return s.external.login(ctx, name, password, address, hash != "")
+	if !good && try != nil {
+		return s.external.login(ctx, try, name, password, hash != "")
 	}
 	if !good {
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": name or password is wrong"))

@@ -105,12 +105,19 @@ var lockColumns = []model.Column{
 	{Name: "what", Type: model.TypeString}, {Name: "kind", Type: model.TypeString}, {Name: "tries", Type: model.TypeInt64}, {Name: "until", Type: model.TypeTime},
 }
 
-func (a *Auth) listLocks(context.Context, access.Principal, controller.Arguments) ([]model.Argument, error) {
+func (a *Auth) listLocks(ctx context.Context, _ access.Principal, _ controller.Arguments) ([]model.Argument, error) {
 	table := &model.Table{Columns: lockColumns}
 	for _, l := range a.Sessions.Lockout.Locks() {
 		if len(table.Rows) == MostTold {
 			break
 		}
+		if l.localOnly {
+			_, hash, err := a.Sessions.find(ctx, l.What)
+			if err == nil && hash == "" {
+				continue // it keeps nobody out
+			}
+		}
+
 		kind := "address"
 		if l.name {
 			kind = "name"

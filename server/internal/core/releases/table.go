@@ -42,6 +42,7 @@ const (
 	ChangeLog
 	ExportedChanges
 	StagedAssignments
+	DirectoryAlert
 )
 
 var (
@@ -191,6 +192,10 @@ var table = []Row{
 	ExportedChanges: {
 		Release: v060, Effect: KeptByContext, Kinds: []string{"export"}, Settings: []string{"allow_changes"}, Old: off,
 		Sentence: "An export [shares no changes of settings](reference/changes.md#who-sees-a-change) until you agree.",
+	},
+	DirectoryAlert: {
+		Release: v060, Effect: NewFindings, Alerts: []string{"directory-failing"},
+		Sentence: "The built-in alert [`directory-failing`](reference/ldap.md#when-the-directory-fails) is new.",
 	},
 	StagedAssignments: {
 		Release: v060, Effect: NeedsAllMembers,

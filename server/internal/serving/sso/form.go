@@ -21,5 +21,6 @@ var ldapForm = model.Form{
 	{Setting: settingCA, Basic: true, Syntax: model.SyntaxLines},
 	{Setting: settingUserFilter, Syntax: model.SyntaxCode},
 	{Setting: settingGroupFilter, Syntax: model.SyntaxCode},
+	{Setting: settingBindTimeout, Min: "1s", Max: "2m"},
 	{Setting: settingLifetime, Min: "1m", Max: "168h"},
 }

@@ -110,7 +110,7 @@ func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
 // decisive lists the settings of each kind that decide who may sign in, besides groups and enabled.
 var decisive = map[string][]string{
 	kindOIDC: {settingIssuer, settingClientID, settingGroupsClaim},
-	kindLDAP: {settingURL, settingBaseDN, settingUserFilter, settingGroupFilter, settingTOTPExempt},
+	kindLDAP: {settingURL, settingBaseDN, settingUserFilter, settingGroupFilter, settingAllUIDs, settingTOTPExempt},
 }
 
 // revokes reports whether a change may take access away from someone who is signed in.
@@ -214,6 +214,9 @@ func rolesFor(view controller.View, provider *tree.Context, groups []string) (ro
 func (s *SSO) Call(ctx context.Context, at *tree.Context, _ string, arguments []model.Argument, _ access.Principal) ([]model.Argument, error) {
 	if at.Schema.Kind == kindLDAP {
 		results, err := s.testDirectory(ctx, at, controller.ArgumentsOf(arguments).Text("user", ""))
+		if err == nil {
+			controller.Signal(s.wake) // clears the alert now
+		}
 		if errors.Is(err, errNoUser) {
 			return nil, model.Errorf(model.KindInvalid, "%w", err)
 		}

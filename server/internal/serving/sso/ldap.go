@@ -1,14 +1,13 @@
 package sso
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
-	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/tree"
 )
@@ -22,30 +21,21 @@ func (s *SSO) HasDirectory() bool { return len(s.enabled(kindLDAP)) > 0 }
 
 // Authenticate implements auth.Directories. It asks each directory until one accepts, and writes to
 // the audit log why the others did not.
-func (s *SSO) Authenticate(ctx context.Context, name, password string, admit func(*auth.Identity) bool) (*auth.Identity, error) {
+func (s *SSO) Authenticate(ctx context.Context, name, password string, admit func(*auth.Identity) bool) auth.Verdict {
 	if !sendable(name) || !sendable(password) {
-		return nil, nil
+		return auth.Verdict{}
 	}
+	l := &login{SSO: s, name: name, password: password, admit: admit, lookupTime: providerTimeout}
 	directories := s.enabled(kindLDAP)
-	deadline := time.Now().Add(providerTimeout)
-	var failure error
 	for i := range directories {
 		at := &directories[i]
-		var id *auth.Identity
-		d, err := s.openDirectory(ctx, at, time.Until(deadline)/time.Duration(len(directories)-i))
+		dn, err := l.ask(ctx, at, l.lookupTime/time.Duration(len(directories)-i))
 		if err == nil {
-			id, err = s.verify(ctx, d, name, password, admit)
-			_ = d.conn.Close()
+			break
 		}
-		if id != nil {
-			return id, nil
-		}
-		if err != nil {
-			s.record(ctx, at, "", err)
-			failure = err
-		}
+		s.record(ctx, at, dn, err)
 	}
-	return nil, failure
+	return l.verdict
 }
 
 // sendable refuses what a server may take for an empty text. A bind with an empty password is
@@ -54,76 +44,89 @@ func sendable(credential string) bool {
 	return credential != "" && len(credential) <= maxCredentialBytes && !strings.ContainsRune(credential, 0)
 }
 
-// verify returns nil if the directory refuses. Until the password is accepted, it returns only errors
-// that any name would get, so that none shows who exists.
-func (s *SSO) verify(ctx context.Context, d *directory, name, password string, admit func(*auth.Identity) bool) (*auth.Identity, error) {
-	refuseUntried := func(dn string, cause error) (*auth.Identity, error) {
-		_ = d.conn.Bind("cn="+rand.Text()+","+d.setting(settingBaseDN), rand.Text()) // the round trip of a wrong password
-		s.record(ctx, d.at, dn, cause)
-		return nil, nil
+// login is a name and a password on their way through the directories.
+type login struct {
+	*SSO
+	name, password string
+	admit          func(*auth.Identity) bool
+	lookupTime     time.Duration // what the remaining directories have to find the name
+	verdict        auth.Verdict
+}
+
+// ask adds a directory's answer to the verdict. Unless that accepts, it returns why, and the user's
+// entry if there is one.
+func (l *login) ask(ctx context.Context, at *tree.Context, timeout time.Duration) (dn string, err error) {
+	began := time.Now()
+	var user *entry
+	d, err := l.openDirectory(ctx, at, timeout)
+	if err == nil {
+		defer d.close()
+		user, err = d.findTyped(l.name)
 	}
-	user, err := d.find(name)
-	if errors.Is(err, errNoUser) {
-		return refuseUntried("", err)
-	}
-	if err != nil {
-		return nil, err
+	l.lookupTime -= time.Since(began)
+	if err != nil && !errors.Is(err, errNoUser) {
+		l.verdict.Skipped = true
+		return "", l.unavailable(err)
 	}
 
+	l.verdict.Searched = true
+	if errors.Is(err, errUnusable) {
+		l.blame(errUnusable.Error())
+	}
+	if err != nil {
+		return "", l.refuseUntried(d, err)
+	}
+	return user.dn, l.verify(d, user)
+}
+
+// verify tries the password on an entry, and then reads the entry's groups. Until the password is
+// accepted, only the verdict's cause tells a failure from a wrong password: other names do not get here.
+func (l *login) verify(d *directory, user *entry) error {
 	id := &auth.Identity{
-		Provider: d.at, Issuer: kindLDAP, Subject: user.subject, Name: user.name, Label: user.label,
+		Provider: d.at, Issuer: kindLDAP, Subject: user.subject, Name: user.name, LatinName: latinName(user), Label: user.label,
 		Lifetime: d.at.SettingNamed(settingLifetime).Duration(), TOTPExempt: d.at.SettingNamed(settingTOTPExempt).Bool(),
 	}
-	if !admit(id) {
-		return refuseUntried(user.dn, errors.New("locked after too many tries"))
-	}
-	if err := d.conn.Bind(user.dn, password); err != nil {
-		s.record(ctx, d.at, user.dn, err)
-		return nil, nil
+	if !l.admit(id) {
+		const locked = "locked after too many tries"
+		l.blame(locked)
+		return l.refuseUntried(d, errors.New(locked))
 	}
 
-	if err := d.bindReader(); err != nil {
-		return nil, err
+	d.allow(d.at.SettingNamed(settingBindTimeout).Duration())
+	cause, err := d.bind(user.dn, l.password)
+	if err != nil && d.timedOut() {
+		cause = causeSlow
+	}
+	if err != nil {
+		l.blame(cause)
+		return fmt.Errorf("%s: %w", cmp.Or(cause, "the password is wrong"), err)
+	}
+
+	d.allow(providerTimeout)
+	err = d.bindReader()
+	if err != nil {
+		return l.unavailable(err)
 	}
 	groups, err := d.groupsOf(user)
 	if err != nil {
-		return nil, err
+		return l.unavailable(err)
 	}
-	id.Roles = rolesFor(s.cfg.Tree, d.at, groups)
-	return id, nil
+	id.Roles = rolesFor(l.cfg.Tree, d.at, groups)
+	l.verdict.Identity = id
+	return nil
 }
 
-// testDirectory does all that a sign-in does, except for trying a password. The name is optional.
-func (s *SSO) testDirectory(ctx context.Context, at *tree.Context, name string) ([]model.Argument, error) {
-	d, err := s.openDirectory(ctx, at, providerTimeout)
-	if err != nil {
-		return nil, err
-	}
-	defer d.conn.Close()
-	for _, dn := range append([]string{d.setting(settingBaseDN)}, d.mappedGroups()...) {
-		there, err := d.matches(dn, "(objectClass=*)")
-		if err != nil {
-			return nil, err
-		}
-		if !there {
-			return nil, fmt.Errorf("%s does not exist, or bind_dn may not read it", dn)
-		}
-	}
-	results := []model.Argument{{Name: "server", Value: model.String(d.server.String())}}
-	if name == "" {
-		return results, nil
-	}
-
-	user, err := d.find(name)
-	if err != nil {
-		return nil, err
-	}
-	groups, err := d.groupsOf(user)
-	if err != nil {
-		return nil, err
-	}
-	return append(results,
-		model.Argument{Name: "entry", Value: model.String(user.dn)},
-		model.Argument{Name: "roles", Value: model.String(strings.Join(rolesFor(s.cfg.Tree, at, groups), ","))},
-	), nil
+// refuseUntried makes the round trip of a wrong password, so that the refusal does not show who exists.
+func (l *login) refuseUntried(d *directory, cause error) error {
+	d.allow(d.at.SettingNamed(settingBindTimeout).Duration())
+	_, _ = d.bind("cn="+madeUp()+","+d.setting(settingBaseDN), madeUp())
+	return cause
 }
+
+func (l *login) unavailable(err error) error {
+	l.verdict.Unavailable = true
+	l.blame("the directory cannot be reached or read")
+	return err
+}
+
+func (l *login) blame(cause string) { l.verdict.Cause = cmp.Or(l.verdict.Cause, cause) }

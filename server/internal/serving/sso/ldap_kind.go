@@ -3,6 +3,7 @@ package sso
 import (
 	"net/url"
 	"strings"
+	"time"
 
 	"banyan/internal/invalid"
 	"banyan/model"
@@ -21,13 +22,21 @@ const (
 	settingUserFilter   = "user_filter"
 	settingGroupFilter  = "group_filter"
 	settingTOTPExempt   = "totp_exempt"
+	settingBindTimeout  = "bind_timeout"
+	settingAllUIDs      = "all_uids"
 
-	// A directory ignores the attributes and matching rules that it does not know, so these suit both
-	// OpenLDAP and Active Directory. The OID is Active Directory's rule for nested groups.
+	variableProblem = "problem"
+
+	// A directory ignores the attributes that it does not know. The OID is Active Directory's rule for
+	// nested groups. OpenLDAP ignores it too, but 389 Directory Server refuses it, and gets directGroupFilter.
 	defaultUserFilter  = "(&(objectClass=person)(|(uid={name})(sAMAccountName={name})(userPrincipalName={name})))"
 	defaultGroupFilter = "(|(member={dn})(uniqueMember={dn})(member:1.2.840.113556.1.4.1941:={dn}))"
+	directGroupFilter  = "(|(member={dn})(uniqueMember={dn}))"
 
 	maxServers = 4 // they share providerTimeout
+
+	defaultBindTimeout = 20 * time.Second // with the searches, it stays within the CLI's --timeout
+	maxBindTimeout     = 2 * time.Minute
 )
 
 var ldapSchema = model.Schema{
@@ -47,15 +56,19 @@ var ldapSchema = model.Schema{
 		lifetimeSetting,
 		setting(settingTOTPExempt, model.Bool(false), "Whether its users, who have no TOTP, may sign in although the node requires it."),
 		enabledSetting,
+		setting(settingBindTimeout, model.Duration(defaultBindTimeout), "How long the directory may take to check a user's password and second factor, 1s to 2m."),
+		setting(settingAllUIDs, model.Bool(false), "Whether {name} in group_filter stands for every uid of an entry, and not only the first."),
 	},
+	Variables: []model.Variable{{Name: variableProblem, Type: model.TypeString, Description: "Why the directory fails its periodic check; otherwise empty."}},
 	Functions: []model.Function{{
 		Name: "test", Right: model.RightAdminister, Local: true, Idempotent: true,
-		Description: "Connects to the directory and reads the base and the groups, or says why that fails.",
+		Description: "Makes the searches of a sign-in, or says why that fails.",
 		Parameters:  []model.Field{{Name: "user", Type: model.TypeString, Optional: true, Description: "A name to look up, as it is typed to sign in."}},
 		Results: []model.Field{
 			{Name: "server", Type: model.TypeString, Description: "The server that answered."},
 			{Name: "entry", Type: model.TypeString, Description: "The user's distinguished name."},
 			{Name: "roles", Type: model.TypeString, Description: "The roles that the user would get."},
+			{Name: "warning", Type: model.TypeString, Description: "What else would keep users from signing in."},
 		},
 	}},
 }
@@ -95,6 +108,10 @@ func checkLDAP(p *controller.Proposal) error {
 	}
 	if !isDN(p.After(settingBaseDN).Text()) {
 		return invalid.Setting(settingBaseDN, "", "expected a distinguished name, such as dc=example,dc=org")
+	}
+
+	if d := p.After(settingBindTimeout).Duration(); d < time.Second || d > maxBindTimeout {
+		return invalid.Setting(settingBindTimeout, "", "expected 1s to 2m, not %s", d)
 	}
 
 	if filter := p.After(settingUserFilter).Text(); !strings.Contains(filter, "{name}") || strings.Contains(filter, "{dn}") {

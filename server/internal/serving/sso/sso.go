@@ -59,14 +59,15 @@ type SSO struct {
 	controller.Passive
 	cfg     Config
 	log     hclog.Logger
-	clients sync.Map // *client by the provider's path
+	clients sync.Map      // *client by the provider's path
+	wake    chan struct{} // capacity 1: has the directories checked now
 }
 
 var _ apiv1connect.SsoServiceHandler = (*SSO)(nil)
 
 // New makes the module, and has logins checked by its directories.
 func New(cfg Config) *SSO {
-	s := &SSO{cfg: cfg, log: cfg.Log.Named("sso")}
+	s := &SSO{cfg: cfg, log: cfg.Log.Named("sso"), wake: make(chan struct{}, 1)}
 	cfg.Auth.External.UseDirectories(s)
 	return s
 }
@@ -76,8 +77,10 @@ func (s *SSO) Module() controller.Module {
 	public := access.Requirement{Who: access.Public}
 	kind := controller.Kind{Controller: s, Folder: folder, Whole: true}
 	return controller.Module{
-		Name:  "sso",
-		Kinds: []controller.Declaration{{Schema: schema, Kind: kind}, {Schema: ldapSchema, Kind: kind}},
+		Name:    "sso",
+		Kinds:   []controller.Declaration{{Schema: schema, Kind: kind}, {Schema: ldapSchema, Kind: kind}},
+		Observe: s.observe,
+		Tasks:   []controller.Task{{Name: "directories", Run: s.monitor}},
 		Services: []controller.Service{{
 			Name: apiv1connect.SsoServiceName,
 			Methods: access.Methods{

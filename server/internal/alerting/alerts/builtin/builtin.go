@@ -193,6 +193,11 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("error"), "message": model.String("the desk {path} does not work: {vars.detail}"),
 		"delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
 	},
+	"directory-failing": {
+		"watch": model.String("/system/sso/*:problem"), "when": model.String(`kind == "ldap" && value != ""`),
+		"severity": model.String("error"), "message": model.String("the directory {path} does not work: {value}"),
+		"delay": model.Duration(90 * time.Second), "close_after": model.Duration(0), // it outlasts one failed check
+	},
 	"pagerduty-failing": {
 		"watch": model.String("/**:api_problem"), "when": model.String(`kind == "webhook" && value != ""`),
 		"message": model.String("{path} gets no acknowledgements from PagerDuty: {value}"), "delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),

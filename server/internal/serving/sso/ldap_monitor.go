@@ -1,0 +1,178 @@
+package sso
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+const (
+	checkEvery  = time.Minute
+	reviewEvery = 10 * time.Minute // of the users who are signed in
+	// retryReaderAfter keeps the checks from locking an account whose password has changed.
+	retryReaderAfter = 15 * time.Minute
+	monitorTick      = 5 * time.Second
+)
+
+// Values of the variable problem. More users see it than see the settings, so it quotes nothing.
+const (
+	problemConnect = "no server can be reached and bound to"
+	problemReader  = "bind_dn and bind_password are refused"
+	problemSearch  = "users or groups cannot be searched"
+	problemGroup   = "a mapped group cannot be read"
+)
+
+// schedule says when a directory is next checked, and when its users are next reviewed. Both are
+// due at first, so neither a restart nor a failover puts them off.
+type schedule struct {
+	check, review time.Time
+}
+
+// after returns the schedule that follows a check. A review that has failed stays due.
+func (d schedule) after(now time.Time, problem string) schedule {
+	d.check = now.Add(checkEvery)
+	if problem == problemReader {
+		d.check = now.Add(retryReaderAfter)
+	}
+	worked := problem == "" || problem == problemGroup
+	if worked && !now.Before(d.review) {
+		d.review = now.Add(reviewEvery)
+	}
+	return d
+}
+
+func (s *SSO) observe(changed []tree.Context, _ []tree.Tombstone) {
+	if slices.ContainsFunc(changed, func(c tree.Context) bool { return c.Schema.Kind == kindLDAP }) {
+		controller.Signal(s.wake)
+	}
+}
+
+// monitor publishes the problems of directories, and signs out those who have left, until ctx ends.
+func (s *SSO) monitor(ctx context.Context) error {
+	schedules := map[model.ContextID]schedule{}
+	for {
+		schedules = s.checkDue(ctx, schedules)
+		var tick <-chan time.Time
+		if len(schedules) > 0 {
+			tick = time.After(monitorTick)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-s.wake:
+			clear(schedules)
+		case <-tick:
+		}
+	}
+}
+
+func (s *SSO) checkDue(ctx context.Context, before map[model.ContextID]schedule) map[model.ContextID]schedule {
+	after := map[model.ContextID]schedule{}
+	for _, at := range controller.DirectlyBelow(s.cfg.Tree, folder) {
+		if at.Schema.Kind != kindLDAP {
+			continue
+		}
+		if !at.SettingNamed(settingEnabled).Bool() {
+			s.cfg.PublishText(&at, variableProblem, "")
+			continue
+		}
+
+		due, now := before[at.ID], s.cfg.Now()
+		if !now.Before(due.check) {
+			problem, err := s.checkDirectory(ctx, &at, !now.Before(due.review))
+			if ctx.Err() != nil {
+				break
+			}
+			if err != nil && s.cfg.Variable(at.Path, variableProblem).Text() != problem {
+				s.log.Warn("a directory does not work", "path", at.Path, "error", err)
+			}
+			s.cfg.PublishText(&at, variableProblem, problem)
+			due = due.after(now, problem)
+		}
+		after[at.ID] = due
+	}
+	return after
+}
+
+// checkDirectory returns a directory's problem with its cause. It reviews users only at a directory
+// that has passed the check: one that hides its entries would seem to have lost them all.
+func (s *SSO) checkDirectory(ctx context.Context, at *tree.Context, review bool) (problem string, err error) {
+	d, err := s.openDirectory(ctx, at, providerTimeout)
+	if errors.Is(err, errReaderRefused) {
+		return problemReader, err
+	}
+	if err != nil {
+		return problemConnect, err
+	}
+	defer d.close()
+
+	unreadable, err := d.check()
+	if err == nil && review {
+		err = s.reviewUsers(ctx, d, unreadable)
+	}
+	switch {
+	case err != nil:
+		return problemSearch, err
+	case len(unreadable) > 0:
+		return problemGroup, cannotRead(unreadable[0])
+	}
+	return "", nil
+}
+
+// reviewUsers ends the sessions of those whom a sign-in would now refuse, or give fewer roles.
+func (s *SSO) reviewUsers(ctx context.Context, d *directory, unreadable []string) (failure error) {
+	users, err := s.cfg.Auth.External.SignedInThrough(ctx, d.at)
+	if err != nil {
+		return err
+	}
+	for i := range users {
+		d.allow(providerTimeout)
+		reason, err := s.reasonToSignOut(d, &users[i], unreadable)
+		if err != nil {
+			failure = err
+		}
+		if reason == "" {
+			continue
+		}
+
+		err = s.cfg.Auth.External.SignOut(ctx, d.at, &users[i], reason)
+		if err != nil {
+			s.log.Error("the end of a user's sessions was not recorded", "user", users[i].Name, "error", err)
+		}
+	}
+	return failure
+}
+
+// reasonToSignOut returns "" unless the directory has given a definite answer against a user.
+func (s *SSO) reasonToSignOut(d *directory, who *auth.SignedIn, unreadable []string) (string, error) {
+	user, err := d.findSubject(who.Subject, who.Name)
+	switch {
+	case isAbsent(err):
+		return "the user has left the directory", nil
+	case err != nil:
+		return "", err
+	case user.isDisabled(s.cfg.Reached()):
+		return "the account is disabled in the directory", nil
+	}
+
+	groups, err := d.groupsOf(user)
+	if err != nil {
+		return "", err
+	}
+	kept := rolesFor(s.cfg.Tree, d.at, append(groups, unreadable...))
+	mapped := rolesFor(s.cfg.Tree, d.at, d.mappedGroups())
+	for _, role := range who.Roles {
+		role = strings.TrimSpace(role)
+		if slices.Contains(mapped, role) && !slices.Contains(kept, role) {
+			return "the user has left the groups of the role " + role, nil
+		}
+	}
+	return "", nil
+}
