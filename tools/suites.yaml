@@ -28,6 +28,7 @@ trials:
 
 gate:
   - topologies TestIncidentIsOneStoryAfterACut # in virtual time
+  - topologies TestAlertsSeries.* # in virtual time
   - topologies TestNeverSilentSample # a fault reaches a person
   - topologies TestBlindLimitReachesThePeopleOfItsLimit
   - cmd/banyan TestGettingStarted
