@@ -49,7 +49,7 @@ func (s *selector) aliasOf(schema *model.Schema, listed string) string {
 // noteOwnName finds the names that a symbol in ASCII has become. Such a name does not also select the
 // metrics whose variables merely have it: __value means Home Assistant's %, and not its € as well. A
 // query that mentions a built-in label still finds those variables. Other names with underscores keep
-// selecting all metrics that share them, as in release 0.4.0.
+// selecting all metrics that share them, because older queries rely on that.
 func (s *selector) noteOwnName(found []variable, sees func(*variable) bool) {
 	if s.aware || !s.named {
 		return

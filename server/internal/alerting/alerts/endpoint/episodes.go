@@ -1,7 +1,6 @@
 package endpoint
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -91,20 +90,8 @@ func (s *Server) addEnded(ctx context.Context, all []Episode, h *history, nodes 
 		}
 	}
 
-	// An end that release 0.5.0 or an earlier one has logged names neither the severity nor the labels.
-	if err := s.complete(ctx, older, h); err != nil {
-		return nil, nil, err
-	}
-	var doubts []Doubt
-	for _, o := range older {
-		one := Episode{Alert: reconstruct(o.id, o.events, nodes), Until: cmp.Or(o.at(lifecycle.Cleared), o.at(lifecycle.Withdrawn))}
-		all = append(all, one)
-		doubts = append(doubts, Doubt{
-			Node: one.Node, Reason: doubtLabels, From: one.Since, Until: one.Until,
-			Text: "an earlier release logged alerts of node " + one.Node + " without their own labels, and with only their highest severity",
-		})
-	}
-	return all, doubts, nil
+	ended, doubts, err := s.olderEpisodes(ctx, older, h, nodes)
+	return append(all, ended...), doubts, err
 }
 
 // isLocalElsewhere reports whether a transition is of an alert that only another node lists.
