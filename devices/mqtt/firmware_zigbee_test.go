@@ -128,15 +128,20 @@ func TestOnlyAUserRemovesAZigbeeDevice(t *testing.T) {
 		s.downAfter(gatewayGrace, "z/a")
 
 		p.says(removal)
-		s.downAfter(gatewayGrace)
-		if a := s.record.At("topics", "z", "a"); a.Schema().Kind != KindRemoved || !slices.Equal(a.Children(), []string{"b"}) {
-			t.Errorf("%s is left, with %q", a.Schema().Kind, a.Children())
+		isGone := func() {
+			t.Helper()
+			s.downAfter(reconnectGrace)
+			a, outages := s.record.At("topics", "z", "a"), s.outages.count.Load()
+			if a.Schema().Kind != KindRemoved || !slices.Equal(a.Children(), []string{"b"}) || outages != 0 {
+				t.Errorf("%s is left, with %q and %d outages", a.Schema().Kind, a.Children(), outages)
+			}
 		}
+		isGone()
 		p.leaves()
 		s.restart(offline)
-		s.downAfter(reconnectGrace)
+		isGone()
 		p = s.reconnect(offline, listOf("a/b"))
-		s.downAfter(gatewayGrace)
+		isGone()
 
 		p.says(listOf("a"))
 		s.reconnect(offline)
