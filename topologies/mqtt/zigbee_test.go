@@ -114,12 +114,14 @@ func needZigbee(t *testing.T) {
 }
 
 func TestHeavyZigbee2MQTTAtTheBroker(t *testing.T) {
+	needs.Time(t)
 	needZigbee(t)
 	s := single(t, "listen=127.0.0.1:"+porttest.ReservePort(t), "max_devices=40")
 	s.useZigbee("/devices/broker", s, s.token("admin"), "unreadable")
 }
 
 func TestHeavyZigbee2MQTTBehindMosquitto(t *testing.T) {
+	needs.Time(t)
 	needZigbee(t)
 	s := single(t)
 	far, _ := s.startMosquitto("")
