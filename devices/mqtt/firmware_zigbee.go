@@ -15,9 +15,6 @@ import (
 // deviceList ends the topic on which Zigbee2MQTT describes its devices.
 const deviceList = "/bridge/devices"
 
-// tuyaDataPoints is the model that Tuya's devices give if they have data points in place of standard clusters.
-const tuyaDataPoints = "TS0601"
-
 // expose is one capability of a device. See zigbee2mqtt.io/guide/usage/exposes.html.
 type expose struct {
 	Type, Name, Property, Unit string
@@ -44,8 +41,8 @@ type zigbeeDevice struct {
 	base, key string
 	id        string // its address, or the number of a group
 	fields    map[string]*expose
-	// unacknowledged means that it is set through Tuya's data points, for which the gateway awaits no answer.
-	unacknowledged bool
+	modelID   string // as the device gives it
+	model     string // the name of its definition
 
 	isGroup bool
 	members []string // their addresses
@@ -89,7 +86,10 @@ func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 		Name       string `json:"friendly_name"`
 		Address    string `json:"ieee_address"`
 		Model      string `json:"model_id"`
-		Definition struct{ Exposes []expose }
+		Definition struct {
+			Model   string
+			Exposes []expose
+		}
 	}
 	var odd *json.UnmarshalTypeError // one odd field does not spoil the others
 	if err := json.Unmarshal(payload, &list); list == nil || err != nil && !errors.As(err, &odd) {
@@ -109,7 +109,8 @@ func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 	for _, entry := range list {
 		if own := base + "/" + entry.Name; len(z.byTopic) < limit && checkTopic(own) == nil {
 			d := &zigbeeDevice{base: base, key: keyOfTopic(own), id: entry.Address, fields: map[string]*expose{}}
-			d.unacknowledged = entry.Model == tuyaDataPoints
+			d.modelID = entry.Model
+			d.model = entry.Definition.Model
 			d.add("", entry.Definition.Exposes, "")
 			z.byTopic[own] = d
 			if old := before[d.id]; d.id != "" && old != "" && old != own { // its cache follows a new name

@@ -66,8 +66,8 @@ func (z *zigbeeDevices) whyEchoed(topic, field string) string {
 	case d.isGroup:
 		return "no member of a Zigbee group acknowledges its commands"
 	case !z.isOptimistic(d, field):
-	case d.unacknowledged:
-		return "the gateway reports the value without asking this Tuya device to acknowledge it" + remedy
+	case !d.acknowledges(field):
+		return "the gateway reports the value without asking this device to acknowledge it" + remedy
 	case d.fields[field].isCoverTarget():
 		return "the gateway reports the position before the cover has moved" + remedy
 	}

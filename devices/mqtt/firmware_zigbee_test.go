@@ -168,3 +168,14 @@ func TestZigbeeDeviceThatLeavesIsDown(t *testing.T) {
 		s.downAfter(time.Second)
 	})
 }
+
+func TestZigbeeModelsThatAcknowledgeNothing(t *testing.T) {
+	for model, want := range map[string]string{"TS0003": "=> sent", "TS0301_cover_1": "=> sent", "TS0002": "=> confirmed"} {
+		atSite(t, func(s *site) {
+			list := `z/bridge/devices [{"friendly_name":"lamp","definition":{"model":"` + model + `","exposes":[
+				{"type":"switch","features":[{"type":"binary","name":"state","property":"state","value_on":"ON","access":7}]}]}}]`
+			p := s.connect("z", zigbeeWill).says(zigbeeOnline, list, lampHeard)
+			s.set("z/lamp:state", "ON", want, p.answers(`z/lamp {"state":"ON","linkquality":9}`))
+		})
+	}
+}

@@ -107,7 +107,6 @@ func (s *site) awaitRemoval(id string) {
 
 func needZigbee(t *testing.T) {
 	t.Helper()
-	needs.Time(t)
 	if _, err := os.Stat("zigbee/node_modules/zigbee2mqtt"); err != nil {
 		t.Fatalf("run npm ci in topologies/mqtt/zigbee: %v", err)
 	}
