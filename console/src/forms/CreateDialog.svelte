@@ -64,7 +64,13 @@
   let label = $state(untrack(() => start.label ?? ''));
   let typedName = $state(untrack(() => start.name));
   /** Safer than the defaults, which suit older programs. Only a kind that has such a setting gets it. */
-  const recommended: Record<string, Draft> = { protect_commands: true, fit_memory: true, staged: true };
+  const recommended: Record<string, Draft> = {
+    protect_commands: true,
+    fit_memory: true,
+    staged: true,
+    ignore_topics:
+      'homeassistant/+/+/config, homeassistant/+/+/+/config, zigbee2mqtt/bridge/info, zigbee2mqtt/bridge/definitions',
+  };
   /** A channel gives times as the user reads them here. */
   const local = (): Record<string, Draft> => (place === '/channels' ? { timezone: zone.name } : {});
   let drafts = $state(untrack(() => ({ ...recommended, ...local(), ...preset })));
