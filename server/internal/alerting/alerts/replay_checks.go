@@ -20,9 +20,7 @@ func (r *replayer) testedChecks(at *tree.Context, given controller.Arguments) (*
 	name := given.Text("check", "")
 	var proposed *checks.Proposed
 	var err error
-	if name == "" {
-		at, err = replay.Changed(at, given)
-	} else {
+	if name != "" {
 		proposed, err = r.proposeForTest(at.Path, name, given)
 	}
 	if err != nil {

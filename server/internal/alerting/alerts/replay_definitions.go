@@ -33,15 +33,22 @@ func (d definitions) Call(ctx context.Context, at *tree.Context, _ string, argum
 	r, given := d.engine.replayer(by), controller.ArgumentsOf(arguments)
 	var replayed *replay.Definition
 	var err error
+
+	// The form for a new definition tries its settings on any that exists, and clears builtin for that.
+	namesCheck := given.Text("check", "") != ""
+	if !namesCheck {
+		if at, err = replay.Changed(at, given); err != nil {
+			return nil, err
+		}
+	}
+
 	switch {
 	case at.SettingNamed(settingBuiltin).Text() == builtinChecks:
 		replayed, err = r.testedChecks(at, given)
-	case given.Text("check", "") != "":
+	case namesCheck:
 		err = invalid.Input("test "+checks.Beside(at.Path, checks.DefinitionPath).String()+" instead", "this definition has no checks")
 	default:
-		if at, err = replay.Changed(at, given); err == nil {
-			replayed, err = r.definition(at)
-		}
+		replayed, err = r.definition(at)
 	}
 	if err != nil {
 		return nil, err
