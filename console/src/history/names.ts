@@ -6,9 +6,9 @@ import type { Labels } from './prometheus';
 
 /** Names series by what tells them apart: variable, device, site and other labels. */
 export function namesOf(all: Labels[], sites: Sites): string[] {
-  const parts = all.map(({ __name__: name, path, node, ...others }) => [
+  const parts = all.map(({ __name__: name, path, node, alertname, ...others }) => [
     path ? labelOf(path) : '',
-    name ? caption(name) : '',
+    alertname ?? (name ? caption(name) : ''),
     path ? sites.title(sites.of(path)) : node ? sites.titleOf(node) : '',
     // The other labels of a context follow from its path.
     Object.entries(others)
