@@ -6,9 +6,11 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 )
 
@@ -50,11 +52,14 @@ func (r *Receivers) influxHealth(w http.ResponseWriter, _ *http.Request) {
 // influxQuery answers the statements with which clients begin. Any database can be written to without them.
 func (r *Receivers) influxQuery(w http.ResponseWriter, q *http.Request) {
 	result := map[string]any{"statement_id": 0}
-	words := strings.Fields(strings.TrimRight(strings.ToUpper(q.FormValue("q")), "; \t\r\n"))
+	statement := strings.TrimRight(q.FormValue("q"), "; \t\r\n")
+	words := strings.Fields(strings.ToUpper(statement))
+	user := auth.CallerOf(q.Context()).Principal.Chain.Person.Name
 	switch {
 	case len(words) > 2 && words[0] == "CREATE" && words[1] == "DATABASE":
+		r.created.add(user, strings.Trim(strings.Fields(statement)[2], `"`))
 	case slices.Equal(words, []string{"SHOW", "DATABASES"}):
-		names, err := r.databases(q.Context(), q.FormValue("db"))
+		names, err := r.databases(q.Context(), append(r.created.of(user), q.FormValue("db")))
 		if err != nil {
 			refuseInflux(w, err)
 			return
@@ -72,8 +77,8 @@ func (r *Receivers) influxQuery(w http.ResponseWriter, q *http.Request) {
 }
 
 // databases returns the names of the receivers that the caller may write to. With the default one, they
-// include the database that the client is set up for, since writes to any name arrive there.
-func (r *Receivers) databases(ctx context.Context, own string) (names []string, err error) {
+// include the client's own databases, since writes to any name arrive there.
+func (r *Receivers) databases(ctx context.Context, own []string) (names []string, err error) {
 	children, more := r.cfg.Tree.Children(folder, "", maxDatabases)
 	if more {
 		return nil, model.Errorf(model.KindInvalid, "SHOW DATABASES lists at most %d receivers", maxDatabases)
@@ -84,12 +89,41 @@ func (r *Receivers) databases(ctx context.Context, own string) (names []string, 
 			continue
 		}
 		names = append(names, child.Path.Base())
-		if own != "" && child.Path.String() == defaultPath {
-			names = append(names, own)
+		if child.Path.String() == defaultPath {
+			names = append(names, own...)
 		}
 	}
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
 	slices.Sort(names)
 	return slices.Compact(names), nil
+}
+
+// createdDatabases remembers the latest names that each user has created, until the node stops. Clients
+// look for such a name before they use it, and create it again if it is missing.
+type createdDatabases struct {
+	mu     sync.Mutex // guards byUser
+	byUser map[string][]string
+}
+
+const maxCreated, maxCreatedBytes = 16, 255
+
+func (c *createdDatabases) add(user, name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	names := c.byUser[user]
+	if len(name) > maxCreatedBytes || slices.Contains(names, name) {
+		return
+	}
+	if c.byUser == nil {
+		c.byUser = map[string][]string{}
+	}
+	c.byUser[user] = append(names[max(0, len(names)+1-maxCreated):], strings.Clone(name))
+}
+
+func (c *createdDatabases) of(user string) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.byUser[user])
 }
 
 func answerInflux(w http.ResponseWriter, status int, answer any) {

@@ -87,6 +87,7 @@ func (cfg *Config) optionsOf(receiver *tree.Context) wire.Options {
 
 // Receivers is the module.
 type Receivers struct {
+	created createdDatabases
 	controller.Passive
 	cfg      Config
 	decoding chan struct{}

@@ -10,9 +10,12 @@ import (
 // telegrafInputs are measurements of Telegraf's inputs whose texts describe or repeat the numbers beside
 // them, such as a container's ID or a result in words. Each also stands for the names that continue it
 // with an underscore. Inputs for logs are not among them: their texts are the data.
-var telegrafInputs = strings.Fields(`bcache bond consul_health_checks docker_container dovecot ecs_container haproxy
-	http_response internet_speed kubernetes libvirt mongodb monit mysql net_response nginx_plus nginx_upstream_check
-	phpfpm postgresql procstat proxmox rabbitmq redis smartctl system uwsgi wireguard zookeeper`)
+var telegrafInputs = strings.Fields(`amd_rocm_smi apcupsd bcache bond ceph clickhouse consul_health_checks couchbase dns_query
+	docker_container dovecot dpdk ecs_container elasticsearch fritzbox haproxy http_response interface internet_speed
+	ipmi_sensor jenkins kibana kubernetes libvirt logstash mdstat mongodb monit mysql net_response nginx_plus
+	nginx_upstream_check nvidia_smi openstack pgbouncer phpfpm postgresql procstat proxmox puppetagent
+	rabbitmq radius ravendb redfish redis sip slurm smart_device smartctl sqlserver supervisor system tacacs
+	upsd uwsgi vsphere weather whois win_services wireguard x509_cert zfs zookeeper`)
 
 func isTelegrafInput(measurement string) bool {
 	return slices.ContainsFunc(telegrafInputs, func(input string) bool {
@@ -27,5 +30,6 @@ func isDescription(line *lineprotocol.Line, field string) bool {
 		_, hasNumber := line.Fields["value"]
 		return strings.HasSuffix(field, "_str") || field == "state" && hasNumber
 	}
-	return isTelegrafInput(line.Measurement)
+	isSNMPTable := line.Tags["agent_host"] != "" // its name is the user's choice
+	return isSNMPTable || isTelegrafInput(line.Measurement)
 }

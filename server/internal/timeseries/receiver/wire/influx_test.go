@@ -36,6 +36,8 @@ func TestOnlyDescriptionsAreHarmless(t *testing.T) {
 		`docker_container_cpu container_id="a1",usage=1`:                               1,
 		`procstat user="www",status="sleep"`:                                           2,
 		`docker_log message="it failed"`:                                               0,
+		`upsd ups_status="OL",load=1`:                                                  1,
+		`ports,agent_host=sw1 ifDescr="eth0",in=1`:                                     1,
 		`systemic state="open"`:                                                        0,
 		`W,domain=sensor,entity_id=oven value=1,friendly_name_str="Oven"`:              1,
 		`light.hall,domain=light,entity_id=hall value=1,state="on"`:                    1,
