@@ -84,6 +84,7 @@ func TestInfluxClientsCheckTheConnection(t *testing.T) {
 	n.user("pia", rule("/metrics/plant", model.RightOperate), rule("/metrics/default", model.RightView))
 	admin, pia := n.senderToken("admin", "all"), n.senderToken("pia", "one")
 
+	n.answersWith("200", "Token "+admin, "/query?q=create+database+%22Shop%22", "")
 	const show = "/query?db=home&q=show++databases%3B"
 	for _, c := range []struct {
 		token, target string
@@ -92,7 +93,7 @@ func TestInfluxClientsCheckTheConnection(t *testing.T) {
 	}{
 		{"", "/health", http.StatusOK, `{"checks":[],"message":"ready for writes","name":"influxdb","status":"pass","version":"1.8.10"}`},
 		{"", show, http.StatusUnauthorized, ""},
-		{admin, show, http.StatusOK, `"values":[["default"],["home"],["plant"],["secret"]]`},
+		{admin, show, http.StatusOK, `"values":[["Shop"],["default"],["home"],["plant"],["secret"]]`},
 		{pia, show, http.StatusOK, `"values":[["plant"]]`},
 	} {
 		if got := n.expectStatus(c.target, c.status, c.token, c.target); !strings.Contains(got, c.want) {
@@ -120,7 +121,7 @@ func TestInfluxLinesOfCommonClients(t *testing.T) {
 
 	n.answersWith("204", token, "/write", "%,entity_id=hall value=40\n€,entity_id=bill value=7")
 	awaitResults(t, n.Node, `{"€_value"}`, `{__name__=€_value,entity_id=bill} 7`)
-	awaitResults(t, n.Node, `sum(__value)`, `{} 40`)
+	awaitResults(t, n.Node, `sum(__value)`, `{} 40`, `__value{entity_id="bill"}`, ``)
 	awaitResults(t, n.Node, `sum(__value{path=~".+"})`, `{} 47`)
 }
 

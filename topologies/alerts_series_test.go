@@ -95,7 +95,8 @@ func TestAlertsSeriesWarnsOfWhatIsNotKnown(t *testing.T) {
 		n.flood("berlin", "pump")
 		n.defineQueries("10s", map[string]string{"loop": "count(ALERTS) > 0"})
 		time.Sleep(time.Minute)
-		n.omits("a healthy network", n.expectCounts("hq", `count(ALERTS{node="berlin"})`, "1"), "incomplete")
+		n.omits("a healthy network", n.expectCounts("hq", `count(ALERTS{node="berlin",alertstate="firing"})`, "1"), "incomplete")
+		n.contains("any state", n.expectCounts("hq", `count(ALERTS{node="berlin"})`, "1"), "only those that are pending now")
 		n.expectCounts("hq", `ALERTS{alertname="q-loop"}`, "--")
 		n.contains("pending alerts", n.expectCounts("hq", `ALERTS{alertstate="pending"}`, "-"), "only those that are pending now")
 
@@ -104,5 +105,22 @@ func TestAlertsSeriesWarnsOfWhatIsNotKnown(t *testing.T) {
 		n.contains("now", n.expectCounts("hq", `count(ALERTS{node="berlin"})`, "1"), "node berlin is unreachable")
 		n.contains("the past", n.expectCounts("hq", `count(ALERTS{node="berlin"})`, "111"), "node berlin did not answer")
 		n.omits("another node", n.expectCounts("hq", `count(ALERTS{node="hq"})`, "-"), "berlin")
+		n.expectCounts("hq", `time() - timestamp(ALERTS{node="berlin"}) <= bool 60`, "111")
+	})
+}
+
+func TestAlertsSeriesYieldsToAVariableWhileThatExists(t *testing.T) {
+	needs.Time(t)
+	inIncidentNetwork(t, func(n *alertNetwork) {
+		n.flood("berlin", "pump")
+		n.create("berlin", "/devices/panel", "push", "offline_after=0s")
+		n.push("/devices/panel", `{"ALERTS": 7}`)
+		time.Sleep(90 * time.Second)
+		n.contains("the warning", n.expectCounts("hq", "sum(ALERTS)", "7"), "the alerts of this network are left out")
+
+		n.remove("berlin", "/devices/panel")
+		time.Sleep(45 * time.Second)
+		n.expectCounts("hq", "sum(ALERTS)", "1")
+		n.expectCounts("hq", "sum(ALERTS offset 1m)", "7")
 	})
 }

@@ -71,7 +71,6 @@ func addFiring(to *query.Alerts, e endpoint.Episode, who access.Principal) {
 
 // addPending adds the alerts of one of this node's rules whose delay is running.
 func addPending(to *query.Alerts, rule *series.Status, node string) {
-	to.Delays = to.Delays || rule.For > 0
 	for _, a := range rule.Alerts {
 		if !a.Firing {
 			labels := map[string]string{labelNode: node}

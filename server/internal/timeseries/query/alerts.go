@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/timeseries/history/archive"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/model/value"
@@ -33,7 +35,9 @@ const (
 	// evaluation interval, in milliseconds.
 	alertInterval = 60_000
 
-	warningPending  = "incomplete: ALERTS has pending alerts only of this node's definitions on queries, and only those that are pending now"
+	warningPending = "incomplete: ALERTS has pending alerts only of this node's definitions on queries, and only those that are pending now; " +
+		`add alertstate="firing" for a complete answer`
+	warningStored   = "ALERTS selects only the stored series of that name, such as %s: the alerts of this network are left out"
 	warningNoAlerts = "ALERTS has no series here: alerts are generated only for the queries of dashboards and API clients"
 )
 
@@ -43,9 +47,8 @@ type AlertSource func(ctx context.Context, who access.Principal, from time.Time)
 
 // Alerts is what the series ALERTS is generated from.
 type Alerts struct {
-	Spans  []AlertSpan
-	Gaps   []AlertGap
-	Delays bool // a rule has a delay, so alerts may have been pending in the past
+	Spans []AlertSpan
+	Gaps  []AlertGap
 }
 
 // AlertSpan is a time in which an alert had the same labels, in Unix milliseconds.
@@ -64,10 +67,13 @@ type AlertGap struct {
 
 // alertReader generates the series ALERTS for one request.
 type alertReader struct {
-	engine *Engine
-	who    access.Principal
+	engine    *Engine
+	who       access.Principal
+	since     int64 // the earliest time that the request reads
+	forClient bool
 
-	checked, stored bool // whether the user sees stored series of that name
+	checked bool
+	stored  *variable // a stored series of that name that the user sees
 
 	found    *Alerts
 	readFrom int64 // where found begins
@@ -77,8 +83,7 @@ type alertReader struct {
 }
 
 // selects reports whether a selector means the generated series: it has exactly that name, and no
-// stored series has it. Those that were removed count too, since Prometheus sends its own only
-// while an alert is active.
+// stored series has it.
 func (r *alertReader) selects(ctx context.Context, matchers []*labels.Matcher) (bool, error) {
 	i := slices.IndexFunc(matchers, func(m *labels.Matcher) bool {
 		return m.Name == labelName && m.Type == labels.MatchEqual && m.Value == metricAlerts
@@ -87,17 +92,42 @@ func (r *alertReader) selects(ctx context.Context, matchers []*labels.Matcher) (
 		return false, nil
 	}
 
-	for _, s := range r.engine.selectorsOf(matchers[i : i+1]) {
-		if r.checked || r.stored {
-			break
-		}
-		r.stored = r.engine.eachLive(r.who, s, func(*variable) bool { return false })
-		if err := r.engine.eachRemoved(ctx, r.who, s, 1, lastTime, func(*variable, bool) { r.stored = true }); err != nil {
+	if !r.checked {
+		r.checked = true
+		if err := r.findStored(ctx, matchers[i:i+1]); err != nil {
 			return false, err
 		}
 	}
-	r.checked = true
-	return !r.stored, nil
+	return r.stored == nil, nil
+}
+
+// findStored looks for a stored series of the name. One that was removed counts if the request reads its
+// time, and always if it was pushed: Prometheus sends its own only while an alert is active, and a
+// dashboard must not show other alerts in between.
+func (r *alertReader) findStored(ctx context.Context, name []*labels.Matcher) error {
+	take := func(v *variable, _ bool) { r.stored = new(*v) }
+	takePushed := func(v *variable, doubtful bool) {
+		if v.kind == archive.KindReceived {
+			take(v, doubtful)
+		}
+	}
+
+	for _, s := range r.engine.selectorsOf(name) {
+		r.engine.eachLive(r.who, s, func(v *variable) bool {
+			take(v, false)
+			return false
+		})
+		if err := r.engine.eachRemoved(ctx, r.who, s, r.since, lastTime, take); err != nil {
+			return err
+		}
+		if err := r.engine.eachRemoved(ctx, r.who, s, 1, lastTime, takePushed); err != nil {
+			return err
+		}
+	}
+	if r.stored != nil && r.forClient {
+		r.warn(fmt.Sprintf(warningStored, r.stored.path))
+	}
+	return nil
 }
 
 // alertSeries is the spans with the same labels, in order and without overlaps.
@@ -125,9 +155,7 @@ func (r *alertReader) read(ctx context.Context, matchers []*labels.Matcher, from
 	}
 	r.noteGaps(matchers, from, until)
 
-	wantsPending := allows(matchers, LabelAlertState, AlertPending)
-	wantsFiring := allows(matchers, LabelAlertState, AlertFiring)
-	if wantsPending && (!wantsFiring || isPast && r.found.Delays) {
+	if allows(matchers, LabelAlertState, AlertPending) {
 		r.warn(warningPending)
 	}
 
@@ -237,13 +265,13 @@ func (s *source) selectAlerts(ctx context.Context, w window, matchers []*labels.
 	return all, s.admitSeries(ctx, len(all))
 }
 
-// appendSpan appends a 1 where a span begins, and a stale marker where it ends. For a range selector
-// it adds samples between them, often enough that no range is empty.
+// appendSpan appends a 1 where a span begins, and a stale marker where it ends. Where the times of
+// samples matter, it adds some between them, often enough that no range is empty.
 func (s *source) appendSpan(to []promql.FPoint, span AlertSpan, w window, now int64) ([]promql.FPoint, error) {
 	var first, step, repeats int64
-	if w.length > 0 {
-		step = min(alertInterval, w.length)
-		first = (max(span.From, w.from-1)/step + 1) * step
+	if w.length > 0 || w.function == "timestamp" {
+		step = min(alertInterval, cmp.Or(w.length, alertInterval))
+		first = (max(span.From, w.from-step)/step + 1) * step
 		if end := min(span.Until, w.until, now+queryDelay); first < end {
 			repeats = (end-1-first)/step + 1
 		}
@@ -279,6 +307,7 @@ func (l *listing) generated(ctx context.Context) (all []labels.Labels, err error
 	if !l.timed {
 		from = l.engine.cfg.Now().UnixMilli()
 	}
+	l.alerts.since = from
 	for _, matchers := range l.selectors {
 		selects, err := l.alerts.selects(ctx, matchers)
 		if err != nil {

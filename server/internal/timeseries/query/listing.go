@@ -67,7 +67,7 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 	}
 	l := &listing{engine: e, who: auth.CallerOf(ctx).Principal, selectors: selectors, timed: startText+endText != "", from: start, until: end + 1}
 	l.unanswered = map[string]bool{}
-	l.alerts = alertReader{engine: e, who: l.who}
+	l.alerts = alertReader{engine: e, who: l.who, forClient: true}
 	err = e.guarded(ctx, func(ctx context.Context) error {
 		leave, err := e.admit(ctx)
 		if err != nil {

@@ -82,6 +82,7 @@ func (s *source) plan(ctx context.Context, prepared promql.Query) (written parse
 	s.cost, s.aggregations = costOf(written, q), map[*labels.Matcher]*aggregation{}
 	s.naming = namingOf(written)
 	s.mentions = s.naming.mentions()
+	s.alerts.since, _ = promql.FindMinMaxTime(&parser.EvalStmt{Expr: statement.Expr, Start: q.start, End: q.end, Interval: q.step, LookbackDelta: time.Millisecond})
 	planned, err := s.engine.parser.ParseExpr(q.text)
 	if err != nil {
 		return nil, err

@@ -186,7 +186,7 @@ func (s *source) run(ctx context.Context) (out *outcome, err error) {
 	s.units = map[posrange.Pos][]measure{}
 	s.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
 	s.lacks.tracer = q.tracer
-	s.alerts = alertReader{engine: e, who: who}
+	s.alerts = alertReader{engine: e, who: who, forClient: q.remote}
 	prepared, err := e.parseQuery(ctx, s, q)
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "%w", err)

@@ -151,6 +151,7 @@ func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit fu
 
 // eachLive is each for one way to read the matchers. It reports whether it found anything.
 func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variable) bool) (some bool) {
+	e.learnOwnNames(who, s)
 	decider := e.cfg.Policies.Decider()
 	reader := tags.NewReader(e.cfg.Tree, decider, who)
 	var found []variable

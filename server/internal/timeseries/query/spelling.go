@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
@@ -56,14 +57,29 @@ func (s *selector) noteOwnName(found []variable, sees func(*variable) bool) {
 	}
 	for i := range found {
 		v := &found[i]
-		isSymbol := strings.HasPrefix(v.Name, "__") && !strings.HasPrefix(v.Name, "___")
-		if !isSymbol || s.ownNames[v.Name] || v.metric == nil {
+		if !beginsWithSymbol(v.Name) || s.ownNames[v.Name] || v.metric == nil {
 			continue
 		}
 		if v.metric.name == v.Name && sees(v) {
 			s.ownNames[v.Name] = true
 		}
 	}
+}
+
+func beginsWithSymbol(name string) bool {
+	return strings.HasPrefix(name, "__") && !strings.HasPrefix(name, "___")
+}
+
+// learnOwnNames applies noteOwnName to the series that the selector's labels rule out, so that a further
+// matcher never adds a series.
+func (e *Engine) learnOwnNames(who access.Principal, s *selector) {
+	if s.aware || len(s.tags) == 0 || !slices.ContainsFunc(slices.Collect(maps.Keys(s.listed)), beginsWithSymbol) {
+		return
+	}
+	byName := selectorOf(s.name)
+	byName.mode = s.mode
+	e.eachLive(who, &byName, func(*variable) bool { return false })
+	maps.Copy(s.ownNames, byName.ownNames)
 }
 
 // hasPlainName reports whether a metric was selected by its name without the unit, and is listed under another.
