@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { namesOf } from '../src/history/names';
 
+vi.mock('../src/api/tree', () => ({}));
 vi.mock('../src/state/labels.svelte', () => ({ labelOf: (path) => path }));
 
 test('two alerts of one device are named by their definitions', () => {
