@@ -29,6 +29,7 @@ type Conn struct {
 	// Guarded by the listener's mutex.
 	pending, counted bool   // counted as unauthenticated, or as authenticated
 	crowd            string // the source that it is counted against
+	holds            int    // calls of Hold that have not been released
 
 	// Used only by the reader.
 	left   int           // bytes that may still be read before LetIn
@@ -76,6 +77,32 @@ func (c *Conn) lift() {
 	c.releaseSlot() // its first response may take long, as when it waits for the disk
 	if c.outer != nil {
 		c.outer.lift()
+	}
+}
+
+// afterHold is the time left to send a response once the time limit has passed during a Hold.
+const afterHold = 2 * time.Second
+
+// Hold suspends the time limit until release is called, while the server itself keeps the client
+// waiting. The connection is still counted and may be evicted. Once the limit has passed, Hold does
+// nothing, so that a client cannot stay by overlapping its requests.
+func (c *Conn) Hold() (release func()) {
+	l := c.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c.Left() <= 0 {
+		return func() {}
+	}
+	c.holds++
+	c.timer.Stop()
+
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		c.holds--
+		if c.holds == 0 && c.pending {
+			c.timer.Reset(max(c.Left(), afterHold))
+		}
 	}
 }
 

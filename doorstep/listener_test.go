@@ -81,6 +81,36 @@ func (c *Conn) isGone() bool {
 	}
 }
 
+func TestHoldSuspendsOnlyTheTimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse(t, Config{})
+		_, brief := h.visit("192.0.2.1", 1)
+		_, held := h.visit("192.0.2.1", 2)
+		brief.Hold()()
+		release := held.Hold()
+		held.Hold()()
+		time.Sleep(Within - time.Millisecond)
+		if brief.isGone() {
+			t.Error("a hold has shortened the time")
+		}
+		time.Sleep(2 * time.Minute)
+		if !brief.isGone() || held.isGone() || h.listener.Stats().Standing != 1 {
+			t.Fatalf("brief gone %v, held gone %v, %+v", brief.isGone(), held.isGone(), h.listener.Stats())
+		}
+
+		held.Hold() // too late to count
+		release()
+		time.Sleep(afterHold - time.Millisecond)
+		if held.isGone() {
+			t.Error("no time for the response")
+		}
+		time.Sleep(2 * time.Millisecond)
+		if !held.isGone() {
+			t.Error("it stays after its hold")
+		}
+	})
+}
+
 // TestTimeIsOver: whoever proves nothing goes after 10 s, and whoever has proved who they are stays.
 func TestTimeIsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -2,12 +2,15 @@ package server
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -15,6 +18,7 @@ import (
 	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
+	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -270,9 +274,54 @@ func TestHeavyLDAPWaitsForASlowBind(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	n := startDirectoryNode(t)
-	n.must(setRequest(providerPath, "url", model.String(n.directory.delayBinds(6*time.Second))))
+	n.must(setRequest(providerPath, "url", model.String(n.directory.delayBinds(32*time.Second)))) // beyond the time to send a request
 	n.must(setRequest(providerPath, "bind_timeout", model.Duration(time.Second)))
 	n.expectCause("alice", "within bind_timeout")
-	n.must(setRequest(providerPath, "bind_timeout", model.Duration(20*time.Second)))
-	n.expectUser("alice", "alice", "operators")
+
+	// Each request has a new connection, which has not authenticated.
+	post := func(ctx context.Context, path string, http2 bool) (status int, closes bool) {
+		transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: http2}
+		defer transport.CloseIdleConnections()
+		request, _ := http.NewRequestWithContext(ctx, http.MethodPost, n.url()+path, strings.NewReader(`{"name":"alice","password":"`+directoryPassword+`"}`))
+		request.Header = http.Header{"Content-Type": {"application/json"}, "Origin": {n.url()}, "Sec-Fetch-Site": {"same-origin"}}
+		response, err := transport.RoundTrip(request)
+		if err != nil {
+			t.Log(path, err)
+			return 0, false
+		}
+		defer response.Body.Close()
+		return response.StatusCode, response.Close
+	}
+	n.must(setRequest(providerPath, "bind_timeout", model.Duration(11*time.Second)))
+	var logins sync.WaitGroup
+	logins.Go(func() {
+		status, closes := post(t.Context(), "/api/v1/session", false)
+		if status != http.StatusUnauthorized || !closes {
+			t.Errorf("a late refusal has the status %d, and closes its connection: %v", status, closes)
+		}
+	})
+	impatient, cancel := context.WithCancel(t.Context())
+	time.AfterFunc(4*time.Second, cancel)
+	post(impatient, "/api/v1/session", true)
+	logins.Wait()
+	rows := strings.Join(n.audited(0), "\n")
+	if strings.Count(rows, "the client hung up") != 2 || strings.Contains(rows, "connection to the directory") {
+		t.Errorf("after a client has hung up:\n%s", rows)
+	}
+
+	n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: "unlock", Arguments: []model.Argument{textArgument("what", "alice")}})
+	n.must(setRequest(providerPath, "bind_timeout", model.Duration(2*time.Minute)))
+	for i, way := range []struct {
+		path  string
+		http2 bool
+	}{{apiv1connect.SessionServiceLoginProcedure, true}, {"/api/v1/session", false}, {"/console/session", false}, {"/console/session", true}} {
+		logins.Go(func() {
+			time.Sleep(time.Duration(i) * time.Second) // the first creates the user
+			status, _ := post(t.Context(), way.path, way.http2)
+			if status/100 != 2 {
+				t.Errorf("%+v: status %d", way, status)
+			}
+		})
+	}
+	logins.Wait()
 }

@@ -35,7 +35,8 @@ type fakeNode struct {
 	mu       sync.Mutex // guards the rest
 	sessions map[string]bool
 	logins   int
-	asked    []string // what was set, called, created and removed
+	loginBy  time.Time // the deadline of the last login
+	asked    []string  // what was set, called, created and removed
 }
 
 func startFake(t testing.TB) *fakeNode {
@@ -90,13 +91,14 @@ func (f *fakeNode) note(format string, args ...any) {
 
 type fakeSessions struct{ *fakeNode }
 
-func (f fakeSessions) Login(_ context.Context, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
+func (f fakeSessions) Login(ctx context.Context, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
 	if q.GetPassword() != fakePassword {
 		return nil, apiError(&model.Error{Kind: model.KindUnauthenticated, Op: "login", Detail: "name or password is wrong"})
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.logins++
+	f.loginBy, _ = ctx.Deadline()
 	token := fmt.Sprintf("bsn_%s_%d", q.GetName(), f.logins)
 	f.sessions[token] = true
 	return &apiv1.LoginResponse{Token: token, Expires: "2030-01-02T03:04:05Z"}, nil

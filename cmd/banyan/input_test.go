@@ -27,6 +27,24 @@ func (w waitedFor) Read([]byte) (int, error) {
 	select {}
 }
 
+func TestLoginWaitsForTheLongestBind(t *testing.T) {
+	f := startFake(t)
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(ca, f.ca(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("BANYAN_CONFIG", t.TempDir())
+	for flag, want := range map[string]time.Duration{"--json": 150 * time.Second, "--timeout=40s": 40 * time.Second} {
+		code := run(t.Context(), []string{"login", f.server.URL, "--ca", ca, "--name", "alice", flag}, strings.NewReader(fakePassword), io.Discard, io.Discard)
+		f.mu.Lock()
+		left := time.Until(f.loginBy)
+		f.mu.Unlock()
+		if code != cli.ExitOK || (want-left).Abs() > 15*time.Second {
+			t.Errorf("with %s, login ends with %d and would wait for %s", flag, code, left)
+		}
+	}
+}
+
 // TestInterruptedInput: a command that waits for its standard input ends when it is interrupted.
 func TestInterruptedInput(t *testing.T) {
 	f := startFake(t)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"time"
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
@@ -15,6 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 )
+
+// passwordTimeout covers a directory's longest bind_timeout, and its searches.
+const passwordTimeout = 150 * time.Second
 
 func newLogin(c *cli.Invocation) *cobra.Command {
 	var caFile, name, code, provider string
@@ -26,7 +30,8 @@ func newLogin(c *cli.Invocation) *cobra.Command {
 password is prompted for, or read from standard input. With --token, an API token from
 "banyan tokens add" is read instead. A user with TOTP is also asked for a one-time code;
 without a terminal, give it with --code. Users of LDAP or Active Directory give the name and
-password that they have there.
+password that they have there. A directory may wait for a second factor, so with a password
+--timeout defaults to 150s.
 
 With --sso you sign in at the node's identity provider, in a browser on any machine, and
 paste its response.
@@ -85,6 +90,9 @@ func login(c *cli.Invocation, cmd *cobra.Command, p *cli.Profile, asToken bool, 
 	}
 	if _, err := cli.ProfileFile(name); err != nil {
 		return cli.Usagef(cmd, "%v", err)
+	}
+	if !asToken && !p.SSO && !cmd.Flags().Changed("timeout") {
+		c.Timeout = passwordTimeout
 	}
 	at, err := c.Dial(p.Target(name))
 	if err != nil {

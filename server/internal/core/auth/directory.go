@@ -45,8 +45,21 @@ func (s *sessions) hasDirectory() bool {
 	return s.external != nil && s.external.directories.HasDirectory()
 }
 
+type holdKey struct{}
+
+// WithHold gives a login the means to keep its client's connection open while it waits for directories.
+func WithHold(ctx context.Context, hold func() (release func())) context.Context {
+	return context.WithValue(ctx, holdKey{}, hold)
+}
+
 // login signs in a user of a directory. sharesName says that a local user has this name and a password.
 func (e *External) login(ctx context.Context, a *attempt, name, password string, sharesName bool) (string, model.Time, error) {
+	// The hold comes before the lookup, so that it does not show which names exist.
+	if hold, given := ctx.Value(holdKey{}).(func() func()); given {
+		release := hold()
+		defer release()
+	}
+
 	s, address, earliest := e.sessions, a.address, time.After(refusalTime)
 	verdict := e.directories.Authenticate(ctx, name, password, s.Lockout.beginIdentity)
 	id := verdict.Identity

@@ -8,6 +8,7 @@ import (
 
 	"banyan/doorstep"
 	"banyan/model"
+	"banyan/server/internal/core/auth"
 )
 
 type connKey struct{}
@@ -58,6 +59,29 @@ func (a *API) admitConnection(ctx context.Context) error {
 		header.Del("Connection")
 	}
 	return nil
+}
+
+// holdForDirectory lets a login outlast its connection's time limit while it waits for a directory.
+// A late response ends the connection, so that another attempt gets a new one.
+func holdForDirectory(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		c := connOf(r.Context())
+		if c == nil || c.Inside() {
+			next.ServeHTTP(w, r)
+			return
+		}
+
+		hold := func() func() {
+			release := c.Hold()
+			return func() {
+				release()
+				if c.Left() < doorstep.Within/2 {
+					w.Header().Set("Connection", "close")
+				}
+			}
+		}
+		next.ServeHTTP(w, r.WithContext(auth.WithHold(r.Context(), hold)))
+	})
 }
 
 // closeUnauthenticated closes an unauthenticated connection after a response once half of its time is used,

@@ -84,7 +84,7 @@ func (a *API) httpServer(ctx context.Context) *http.Server {
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // the listener has already terminated TLS
 	return &http.Server{
-		Handler:   withLargeStack(a.withClient(closeUnauthenticated(limitBody(a.counts.counted(a.Routes()))))),
+		Handler:   withLargeStack(a.withClient(closeUnauthenticated(holdForDirectory(limitBody(a.counts.counted(a.Routes())))))),
 		Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleConnection,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: streamsPerConnection, SendPingTimeout: pingIdle, PingTimeout: pingTimeout, WriteByteTimeout: writeStallLimit,

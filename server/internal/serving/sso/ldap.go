@@ -29,8 +29,14 @@ func (s *SSO) Authenticate(ctx context.Context, name, password string, admit fun
 	directories := s.enabled(kindLDAP)
 	for i := range directories {
 		at := &directories[i]
+		earlierCause := l.verdict.Cause
 		dn, err := l.ask(ctx, at, l.lookupTime/time.Duration(len(directories)-i))
 		if err == nil {
+			break
+		}
+		if ctx.Err() != nil {
+			l.verdict.Cause = cmp.Or(earlierCause, causeAbandoned)
+			s.record(ctx, at, dn, errors.New(causeAbandoned))
 			break
 		}
 		s.record(ctx, at, dn, err)

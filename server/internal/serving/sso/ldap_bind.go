@@ -17,6 +17,7 @@ const (
 	causeRefused    = "the directory refuses the bind"
 	causeSlow       = "the directory did not answer the bind within bind_timeout"
 	causeBroken     = "the connection to the directory failed during the bind"
+	causeAbandoned  = "the client hung up, or the node stopped, before the sign-in was complete"
 )
 
 // Active Directory answers "invalid credentials" whatever the cause, and has a code for that in its message.
