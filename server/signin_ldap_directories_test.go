@@ -91,7 +91,8 @@ func (n *directoryNode) testLeavers(attribute, value string) {
 	d.set(dnOf("renamed"), "uid", "married")
 	d.setMembers("ops", "alice", "renamed")
 	n.awaitSignOut(leavers...)
-	n.expectTest("disabled", "the account is disabled")
+	n.expectTest("disabled", "locked or disabled")
+	n.expectCause("disabled", "locked or disabled")
 	n.expectSessions(alice, renamed)
 	if user, _ := auth.EnabledUser(n.Tree(), "renamed"); user.SettingNamed(auth.SettingRoles).Text() != "viewers" {
 		n.t.Error("a review has given a role")
@@ -131,6 +132,31 @@ func TestHeavyLDAPWithOpenLDAP(t *testing.T) {
 	n.expectCause("alice", "must be changed")
 }
 
+func TestHeavyLDAPFollowsOpenLDAPsValidity(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := startDirectoryNode(t)
+	d := n.directory
+	d.addPerson("late", "uid", "late")
+	d.addPerson("early", "uid", "early")
+	d.setMembers("staff", "late", "early")
+	d.set(dnOf("alice"), "pwdStartTime", "20200101000000Z")
+	d.set(dnOf("alice"), "pwdEndTime", "20990101000000Z")
+	alice, late, early := n.expectUser("alice", "alice", "operators"), n.expectUser("late", "late", "viewers"), n.expectUser("early", "early", "viewers")
+
+	d.set(dnOf("late"), "pwdEndTime", "20200101000000.5Z")
+	d.set(dnOf("early"), "pwdStartTime", "209901010000+0100")
+	for _, lockout := range []string{"TRUE", "FALSE"} {
+		d.set(dnOf("policy"), "pwdLockout", lockout)
+		for name, cause := range map[string]string{"late": "has expired", "early": "not yet valid"} {
+			n.expectTest(name, cause)
+			n.expectCause(name, cause)
+		}
+	}
+	n.awaitSignOut(late, early)
+	n.expectSessions(alice)
+}
+
 func TestHeavyLDAPWith389DirectoryServer(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -139,7 +165,6 @@ func TestHeavyLDAPWith389DirectoryServer(t *testing.T) {
 	n.expectTest("alice", "operators")
 	n.expectUser(`ANY\alice`, "alice", "operators")
 	n.testLeavers("nsAccountLock", "true")
-	n.expectCause("disabled", "locked or disabled")
 
 	d.set("cn=config", "passwordExp", "on")
 	d.set(dnOf("alice"), "passwordExpirationTime", "20200101000000Z")

@@ -104,6 +104,7 @@ func (l *login) verify(d *directory, user *entry) error {
 		cause = causeSlow
 	}
 	if err != nil {
+		cause = cmp.Or(cause, user.whyClosed(l.cfg.Reached())) // OpenLDAP answers as for a wrong password
 		l.blame(cause)
 		return fmt.Errorf("%s: %w", cmp.Or(cause, "the password is wrong"), err)
 	}

@@ -14,6 +14,7 @@ const (
 	causeMustChange = "the password must be changed in the directory"
 	causeLocked     = "the account is locked or disabled in the directory"
 	causeExpired    = "the account has expired in the directory"
+	causeNotYet     = "the account is not yet valid in the directory"
 	causeRefused    = "the directory refuses the bind"
 	causeSlow       = "the directory did not answer the bind within bind_timeout"
 	causeBroken     = "the connection to the directory failed during the bind"

@@ -118,8 +118,8 @@ func (s *SSO) testUser(d *directory, name string, results []model.Argument) (_ [
 		return nil, nil, err
 	}
 
-	if user.isDisabled(s.cfg.Reached()) {
-		warnings = append(warnings, "the account is disabled or has expired")
+	if cause := user.whyClosed(s.cfg.Reached()); cause != "" {
+		warnings = append(warnings, cause)
 	}
 	return append(results,
 		model.Argument{Name: "entry", Value: model.String(user.dn)},

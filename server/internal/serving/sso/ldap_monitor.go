@@ -158,8 +158,9 @@ func (s *SSO) reasonToSignOut(d *directory, who *auth.SignedIn, unreadable []str
 		return "the user has left the directory", nil
 	case err != nil:
 		return "", err
-	case user.isDisabled(s.cfg.Reached()):
-		return "the account is disabled in the directory", nil
+	}
+	if cause := user.whyClosed(s.cfg.Reached()); cause != "" {
+		return cause, nil
 	}
 
 	groups, err := d.groupsOf(user)

@@ -21,7 +21,7 @@ type entry struct {
 
 var entryAttributes = []string{
 	"objectGUID", "nsUniqueId", "entryUUID", "sAMAccountName", "uid", "displayName", "cn",
-	"userAccountControl", "accountExpires", "nsAccountLock", "pwdAccountLockedTime",
+	"userAccountControl", "accountExpires", "nsAccountLock", "pwdAccountLockedTime", "pwdStartTime", "pwdEndTime",
 }
 
 var (
@@ -146,9 +146,9 @@ func entryOf(found *ldap.Entry) (*entry, error) {
 	return e, nil
 }
 
-// isDisabled reports whether an administrator has closed the account. A lock after wrong passwords
-// does not count, because anyone can cause it.
-func (e *entry) isDisabled(now time.Time) bool {
+// whyClosed says how an administrator has closed the account, or returns "". A lock after wrong
+// passwords does not count, because anyone can cause it.
+func (e *entry) whyClosed(now time.Time) string {
 	const (
 		disabledFlag  = 2
 		ticksInSecond = 10_000_000
@@ -160,7 +160,30 @@ func (e *entry) isDisabled(now time.Time) bool {
 	expires, _ := strconv.ParseInt(value("accountExpires"), 10, 64)
 	hasExpired := expires > 0 && expires/ticksInSecond-unixEpoch < now.Unix()
 	isLocked := strings.EqualFold(value("nsAccountLock"), "true") || value("pwdAccountLockedTime") == forever
-	return flags&disabledFlag != 0 || hasExpired || isLocked
+	start, hasStart := generalizedTime(value("pwdStartTime"))
+	end, hasEnd := generalizedTime(value("pwdEndTime"))
+	switch {
+	case flags&disabledFlag != 0 || isLocked:
+		return causeLocked
+	case hasExpired || hasEnd && !now.Before(end):
+		return causeExpired
+	case hasStart && now.Before(start):
+		return causeNotYet
+	}
+	return ""
+}
+
+// generalizedTime parses a time of RFC 4517, section 3.3.13, which may omit the seconds and minutes.
+func generalizedTime(text string) (_ time.Time, valid bool) {
+	for _, clock := range []string{"150405", "1504", "15"} {
+		for _, zone := range []string{"Z0700", "Z07"} {
+			parsed, err := time.Parse("20060102"+clock+zone, text)
+			if err == nil {
+				return parsed, true
+			}
+		}
+	}
+	return time.Time{}, false
 }
 
 const anyEntry = "(objectClass=*)"
