@@ -146,6 +146,8 @@ func TestHeavyLDAPFollowsOpenLDAPsValidity(t *testing.T) {
 
 	d.set(dnOf("late"), "pwdEndTime", "20200101000000.5Z")
 	d.set(dnOf("early"), "pwdStartTime", "209901010000+0100")
+	n.awaitSignOut(late, early)
+	n.expectSessions(alice)
 	for _, lockout := range []string{"TRUE", "FALSE"} {
 		d.set(dnOf("policy"), "pwdLockout", lockout)
 		for name, cause := range map[string]string{"late": "has expired", "early": "not yet valid"} {
@@ -153,8 +155,6 @@ func TestHeavyLDAPFollowsOpenLDAPsValidity(t *testing.T) {
 			n.expectCause(name, cause)
 		}
 	}
-	n.awaitSignOut(late, early)
-	n.expectSessions(alice)
 }
 
 func TestHeavyLDAPWith389DirectoryServer(t *testing.T) {
@@ -349,4 +349,32 @@ func TestHeavyLDAPWaitsForASlowBind(t *testing.T) {
 		})
 	}
 	logins.Wait()
+}
+
+func TestHeavyLDAPMovesOnToTheNextDirectory(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := startDirectoryNode(t)
+	d := n.directory
+	slow := d.delayBinds(6 * time.Second)
+	n.must(setRequest(providerPath, "url", model.String(slow)))
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/system/sso/second"), Kind: "ldap", Arguments: []model.Argument{
+		textArgument("url", slow), textArgument("ca", d.ca), textArgument("base_dn", "dc=test"), textArgument("bind_dn", dnOf("reader")),
+		textArgument("bind_password", directoryPassword), {Name: "groups", Value: groupTable(dnOf("ops"), "viewers")},
+	}})
+	expectPassedOver := func(want int) {
+		t.Helper()
+		before := len(n.audited(0))
+		_, err := n.signIn("alice", directoryPassword)
+		rows := strings.Join(n.audited(0)[before:], "\n")
+		if err != nil || strings.Count(rows, "did not answer the bind") != want {
+			t.Errorf("want %d directories passed over: %v\n%s", want, err, rows)
+		}
+	}
+	expectPassedOver(1)
+
+	for _, path := range []string{providerPath, "/system/sso/second"} {
+		n.must(setRequest(path, "bind_timeout", model.Duration(20*time.Second))) // the default, but now set
+	}
+	expectPassedOver(0)
 }

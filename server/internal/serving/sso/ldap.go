@@ -29,6 +29,7 @@ func (s *SSO) Authenticate(ctx context.Context, name, password string, admit fun
 	directories := s.enabled(kindLDAP)
 	for i := range directories {
 		at := &directories[i]
+		l.hurried = i < len(directories)-1 && !hasBindTimeout(at)
 		earlierCause := l.verdict.Cause
 		dn, err := l.ask(ctx, at, l.lookupTime/time.Duration(len(directories)-i))
 		if err == nil {
@@ -56,6 +57,7 @@ type login struct {
 	name, password string
 	admit          func(*auth.Identity) bool
 	lookupTime     time.Duration // what the remaining directories have to find the name
+	hurried        bool          // the current directory's share of lookupTime must also cover the bind
 	verdict        auth.Verdict
 }
 
@@ -98,11 +100,7 @@ func (l *login) verify(d *directory, user *entry) error {
 		return l.refuseUntried(d, errors.New(locked))
 	}
 
-	d.allow(d.at.SettingNamed(settingBindTimeout).Duration())
-	cause, err := d.bind(user.dn, l.password)
-	if err != nil && d.timedOut() {
-		cause = causeSlow
-	}
+	cause, err := l.bind(d, user.dn, l.password)
 	if err != nil {
 		cause = cmp.Or(cause, user.whyClosed(l.cfg.Reached())) // OpenLDAP answers as for a wrong password
 		l.blame(cause)
@@ -123,10 +121,32 @@ func (l *login) verify(d *directory, user *entry) error {
 	return nil
 }
 
+// bind is directory.bind within the time that a user's password has.
+func (l *login) bind(d *directory, dn, password string) (cause string, err error) {
+	began, slow := time.Now(), causeHurried
+	if !l.hurried {
+		slow = causeSlow
+		d.allow(d.at.SettingNamed(settingBindTimeout).Duration())
+	}
+	cause, err = d.bind(dn, password)
+	if l.hurried {
+		l.lookupTime -= time.Since(began)
+	}
+	if err != nil && d.timedOut() {
+		cause = slow
+	}
+	return cause, err
+}
+
+// hasBindTimeout reports whether bind_timeout is set. Its default must not delay the users of a later directory.
+func hasBindTimeout(at *tree.Context) bool {
+	i := at.Schema.SettingIndex(settingBindTimeout)
+	return i < len(at.Settings) && !at.Settings[i].IsNone()
+}
+
 // refuseUntried makes the round trip of a wrong password, so that the refusal does not show who exists.
 func (l *login) refuseUntried(d *directory, cause error) error {
-	d.allow(d.at.SettingNamed(settingBindTimeout).Duration())
-	_, _ = d.bind("cn="+madeUp()+","+d.setting(settingBaseDN), madeUp())
+	_, _ = l.bind(d, "cn="+madeUp()+","+d.setting(settingBaseDN), madeUp())
 	return cause
 }
 

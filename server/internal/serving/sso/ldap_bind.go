@@ -17,6 +17,7 @@ const (
 	causeNotYet     = "the account is not yet valid in the directory"
 	causeRefused    = "the directory refuses the bind"
 	causeSlow       = "the directory did not answer the bind within bind_timeout"
+	causeHurried    = "the directory did not answer the bind before the next one's turn; set bind_timeout to wait longer"
 	causeBroken     = "the connection to the directory failed during the bind"
 	causeAbandoned  = "the client hung up, or the node stopped, before the sign-in was complete"
 )

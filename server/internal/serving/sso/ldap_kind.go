@@ -35,8 +35,8 @@ const (
 
 	maxServers = 4 // they share providerTimeout
 
-	defaultBindTimeout = 20 * time.Second // with the searches, it stays within the CLI's --timeout
-	maxBindTimeout     = 2 * time.Minute
+	defaultBindTimeout = 20 * time.Second
+	maxBindTimeout     = 2 * time.Minute // banyan login waits a little longer
 )
 
 var ldapSchema = model.Schema{
@@ -56,7 +56,7 @@ var ldapSchema = model.Schema{
 		lifetimeSetting,
 		setting(settingTOTPExempt, model.Bool(false), "Whether its users, who have no TOTP, may sign in although the node requires it."),
 		enabledSetting,
-		setting(settingBindTimeout, model.Duration(defaultBindTimeout), "How long the directory may take to check a user's password and second factor, 1s to 2m."),
+		setting(settingBindTimeout, model.Duration(defaultBindTimeout), "How long the directory may take to check a user's password and second factor, 1s to 2m. The default applies only to the last directory."),
 		setting(settingAllUIDs, model.Bool(false), "Whether {name} in group_filter stands for every uid of an entry, and not only the first."),
 	},
 	Variables: []model.Variable{{Name: variableProblem, Type: model.TypeString, Description: "Why the directory fails its periodic check; otherwise empty."}},
