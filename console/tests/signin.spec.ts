@@ -188,6 +188,12 @@ test('add a directory, and sign in through it in the browser and the terminal', 
   await signIn(erin, 'erin', password);
   await expect(erin.getByText('Through plant')).toBeVisible();
   expect(await office.cli([...office.login('erin'), '--name', 'Erin'], password)).toContain('logged in as erin');
+
+  const listed = admin.getByRole('region', { name: 'Providers' }).getByRole('row', { name: /Plant/ });
+  await expect(listed).not.toContainText('Failing');
+  await office.cli(['set', '/system/sso/plant:base_dn', 'o=elsewhere']);
+  await expect(listed).toContainText(/Failing.*users or groups cannot be searched/s);
+  await office.cli(['set', '/system/sso/plant:base_dn', 'o=office']);
 });
 
 // Keep it last: it locks the command line's session out too.

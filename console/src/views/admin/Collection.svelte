@@ -100,6 +100,8 @@
                 </span>
                 {#if child.kind === 'alert' && listing.get(child.path, 'warning')?.value}
                   <Status word="warning" text="Matches nothing" />
+                {:else if child.kind === 'ldap' && listing.get(child.path, 'problem')?.value}
+                  <Status word="warning" text="Failing" />
                 {:else if ofSinks && Number(listing.get(child.path, 'set_aside')?.value) > 0}
                   <Status word="warning" text="Has refused records" />
                 {:else if ofSinks && Number(listing.get(child.path, 'dropped')?.value) > 0}

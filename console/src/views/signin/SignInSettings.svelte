@@ -14,7 +14,7 @@
     folder: PROVIDERS,
     noun: 'provider',
     icon: 'lock',
-    columns: ['enabled', 'issuer', 'url', 'groups'],
+    columns: ['enabled', 'problem', 'issuer', 'url', 'groups'],
     empty:
       'Add Active Directory, LDAP or an OpenID Connect provider to let people sign in with their company account. Their groups decide their roles.',
   };
