@@ -304,11 +304,14 @@ func TestHeavyLDAPWaitsForASlowBind(t *testing.T) {
 	n.expectCause("alice", "within bind_timeout")
 
 	// Each request has a new connection, which has not authenticated.
-	post := func(ctx context.Context, path string, http2 bool) (status int, closes bool) {
+	post := func(ctx context.Context, path string, http2 bool, header ...string) (status int, closes bool) {
 		transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: http2}
 		defer transport.CloseIdleConnections()
 		request, _ := http.NewRequestWithContext(ctx, http.MethodPost, n.url()+path, strings.NewReader(`{"name":"alice","password":"`+directoryPassword+`"}`))
 		request.Header = http.Header{"Content-Type": {"application/json"}, "Origin": {n.url()}, "Sec-Fetch-Site": {"same-origin"}}
+		if len(header) > 0 {
+			request.Header.Set(header[0], header[1])
+		}
 		response, err := transport.RoundTrip(request)
 		if err != nil {
 			t.Log(path, err)
@@ -332,6 +335,10 @@ func TestHeavyLDAPWaitsForASlowBind(t *testing.T) {
 	rows := strings.Join(n.audited(0), "\n")
 	if strings.Count(rows, "the client hung up") != 2 || strings.Contains(rows, "connection to the directory") {
 		t.Errorf("after a client has hung up:\n%s", rows)
+	}
+	status, _ := post(t.Context(), apiv1connect.SessionServiceLoginProcedure, true, "Connect-Timeout-Ms", "3000")
+	if status != http.StatusGatewayTimeout {
+		t.Errorf("after the client's own timeout, the status is %d", status)
 	}
 
 	n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: "unlock", Arguments: []model.Argument{textArgument("what", "alice")}})

@@ -70,6 +70,9 @@ func (e *External) login(ctx context.Context, a *attempt, name, password string,
 		case <-earliest:
 		case <-ctx.Done():
 		}
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) { // after the wait, so that it is the same for all names
+			return "", 0, &model.Error{Kind: model.KindTimeout, Op: "login", Detail: "the password was not checked in time", Remedy: "try again with a longer timeout"}
+		}
 		return "", 0, a.refusal(&verdict)
 	}
 	s.Lockout.attemptSucceeded(a, id, sharesName)
