@@ -184,6 +184,9 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		if err := checkTopic(topic); err != nil {
 			return nil, err
 		}
+		if v, discovers := d.view.(*discovery); discovers {
+			v.sending(topic, []byte(payload))
+		}
 		if err := d.broker.publish(ctx, send{topic, []byte(payload), 1, devices.Argument(arguments, "retain").Bool()}); err != nil {
 			return nil, err
 		}

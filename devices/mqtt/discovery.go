@@ -24,6 +24,7 @@ func (v *discovery) filters() []string { return v.wanted }
 
 func (v *discovery) begin(publish devices.Publisher) {
 	v.cfg.Publisher = publish
+	v.cfg.hearsItself = true
 	v.sender = &Sender{}
 	v.gateway.Store(NewGateway(v.cfg))
 }
@@ -67,6 +68,12 @@ func (v *discovery) command(ctx context.Context, at []string, variable string, v
 		return g.command(ctx, at, variable, value, publish)
 	}
 	return errNotConnected()
+}
+
+func (v *discovery) sending(topic string, payload []byte) {
+	if g := v.gateway.Load(); g != nil {
+		g.Sending(topic, payload)
+	}
 }
 
 func (v *discovery) forget(devices.Publisher) error {

@@ -54,7 +54,7 @@ type zigbeeDevices struct {
 	byTopic map[string]*zigbeeDevice
 	groups  map[string]*zigbeeDevice // by topic
 	bridges map[string]*zigbeeBridge // by base topic
-	echoes  map[string]echo          // by topic
+	echoes  map[string]echoes        // by topic
 }
 
 func (z *zigbeeDevices) device(topic string) *zigbeeDevice {
@@ -115,7 +115,7 @@ func (z *zigbeeDevices) learn(topic string, payload []byte, limit int) bool {
 			z.byTopic[own] = d
 			if old := before[d.id]; d.id != "" && old != "" && old != own { // its cache follows a new name
 				delete(z.echoes, old)
-				z.echoes[own] = echo{allFields, time.Now().Add(repeatWithin)}
+				z.echoes[own] = echoes{cache: true, until: time.Now().Add(repeatWithin)}
 			}
 		}
 	}

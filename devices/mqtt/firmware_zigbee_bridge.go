@@ -138,7 +138,7 @@ func (g *Gateway) hearZigbee(from *Sender, topic string, payload []byte) {
 	case "event":
 		g.hearLeave(from, base, payload)
 	default:
-		g.expectEchoes(topic, payload)
+		g.expectEchoes(topic, payload, false)
 	}
 }
 

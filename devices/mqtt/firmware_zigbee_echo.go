@@ -1,13 +1,11 @@
 package mqtt
 
 import (
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"banyan/devices"
-	"banyan/model"
 )
 
 // Zigbee2MQTT publishes two kinds of states that no device has confirmed, and marks neither: a copy of its
@@ -20,6 +18,11 @@ const (
 
 	// linkQuality is not cached, and so has no value until the gateway has heard the device since its start.
 	linkQuality = "linkquality"
+
+	// maxEchoes bounds the echoes that are stored for one device.
+	maxEchoes = 256
+	// maxEchoedBytes is the size of the largest command whose fields are stored. A larger one may set any.
+	maxEchoedBytes = 1024
 )
 
 // allFields has the beginning of every name.
@@ -29,17 +32,26 @@ var allFields = []string{""}
 var groupFields = []string{"state", "brightness", "color"}
 
 func reachesMembers(field string) bool {
-	return field == "scene_recall" || beginsWithAny(field, groupFields)
+	return field == "" || field == "scene_recall" || beginsWithAny(field, groupFields)
 }
 
 func beginsWithAny(field string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(field, prefix) })
 }
 
-// echo is the next message of a device, which will show a command's values whether or not it has them.
+// echo is a coming message of a device, which will show a command's values whether or not it has them.
 type echo struct {
-	fields []string // how their names begin
-	until  time.Time
+	fields []string          // how their names begin
+	values map[string]string // the command's plain values, in lower case
+	unseen string            // identifies this node's own command until another broker has delivered it back
+}
+
+// echoes are the messages of a device that are expected until a time, and are not its own.
+type echoes struct {
+	pending  []echo
+	overflow int  // how many follow those, and may set any field
+	cache    bool // the next message is the cache, under a new name
+	until    time.Time
 }
 
 // listed returns the device or group of a topic, or nil. The caller holds z.mu.
@@ -78,8 +90,11 @@ func (e *expose) isCoverTarget() bool {
 	return e != nil && e.group == "cover" && (e.Name == "position" || e.Name == "tilt")
 }
 
+// Sending notes a message that this node is about to publish, since a command causes echoes.
+func (g *Gateway) Sending(topic string, payload []byte) { g.expectEchoes(topic, payload, true) }
+
 // expectEchoes notes the echoes that a message causes if it is a command, whoever has sent it.
-func (g *Gateway) expectEchoes(topic string, payload []byte) {
+func (g *Gateway) expectEchoes(topic string, payload []byte, isOwn bool) {
 	for _, base := range g.targets.basesOf(topic) {
 		c, is := zigbeeCommandOf(strings.Split(topic, "/"), strings.Count(base, "/")+1, payload)
 		if !is {
@@ -89,47 +104,112 @@ func (g *Gateway) expectEchoes(topic string, payload []byte) {
 		fields := slices.DeleteFunc(slices.Collect(maps.Keys(c.attributes)), func(field string) bool {
 			return g.zigbee.whyEchoed(found.device, field) == "" && g.zigbee.whyEchoed(found.device, field+"_"+found.endpoint) == ""
 		})
-		if len(fields) > 0 {
-			g.zigbee.expect(found.device, fields)
+		if len(fields) == 0 {
+			continue
 		}
+
+		e := echo{fields: allFields}
+		if len(payload) <= maxEchoedBytes {
+			e = echo{fields: fields, values: plainValues(c.attributes, found.endpoint)}
+		}
+		if g.cfg.hearsItself {
+			e.unseen = hashOf(topic+" "+string(payload), 0)
+		}
+		g.zigbee.expect(found.device, e, isOwn)
 	}
 }
 
+// plainValues returns those values of a command that its echo repeats, by the names that they have there.
+func plainValues(attributes map[string]json.RawMessage, endpoint string) map[string]string {
+	values := map[string]string{}
+	for field, value := range attributes {
+		if word := wordOf(value); word != "toggle" {
+			values[strings.TrimSuffix(field+"_"+endpoint, "_")] = word
+		}
+	}
+	return values
+}
+
 // expect notes the echo of a command to a device, or those of a group's members.
-func (z *zigbeeDevices) expect(topic string, fields []string) {
+func (z *zigbeeDevices) expect(topic string, e echo, isOwn bool) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(z.echoes, func(_ string, e echo) bool { return now.After(e.until) })
+	maps.DeleteFunc(z.echoes, func(_ string, e echoes) bool { return now.After(e.until) })
 
 	switch target := z.listed(topic); {
 	case target == nil:
 	case !target.isGroup:
-		z.echoes[topic] = echo{fields, now.Add(echoWithin)}
-	case z.isOptimistic(target, "") && slices.ContainsFunc(fields, reachesMembers):
+		if slices.ContainsFunc(e.fields, func(field string) bool { return beginsWithAny(field, groupFields[1:]) }) {
+			e.fields = slices.Concat(e.fields, groupFields) // a brightness also sets the state
+		}
+		z.echoes[topic] = z.echoes[topic].with(e, isOwn)
+	case z.isOptimistic(target, "") && slices.ContainsFunc(e.fields, reachesMembers):
+		e.fields = groupFields
 		for own, d := range z.byTopic {
-			if d.base == target.base && slices.Contains(target.members, d.id) {
-				z.echoes[own] = echo{groupFields, now.Add(echoWithin)}
+			for _, id := range target.members { // a device is listed, and echoed, once for each of its endpoints
+				if d.base == target.base && d.id == id {
+					z.echoes[own] = z.echoes[own].with(e, isOwn)
+				}
 			}
 		}
 	}
 }
 
-// unconfirmed returns how those fields of a topic's message begin that its device has not confirmed. The
-// topic's previous message came at a time.
-func (z *zigbeeDevices) unconfirmed(topic string, previous time.Time, hasLinkQuality bool) []string {
+// with adds an echo, unless its command was counted when this node sent it.
+func (all echoes) with(e echo, isOwn bool) echoes {
+	all.until = time.Now().Add(echoWithin)
+	if !isOwn {
+		at := slices.IndexFunc(all.pending, func(sent echo) bool { return sent.unseen != "" && sent.unseen == e.unseen })
+		if at >= 0 {
+			all.pending[at].unseen = ""
+			return all
+		}
+		e.unseen = ""
+	}
+
+	if len(all.pending) < maxEchoes {
+		all.pending = append(all.pending, e)
+	} else {
+		all.overflow++
+	}
+	return all
+}
+
+// expected returns how the fields begin that a topic's message may only echo, and whether all of it is a
+// copy of the cache. The topic's previous message came at a time.
+func (z *zigbeeDevices) expected(topic string, previous time.Time, hasLinkQuality bool) (fields []string, isCache bool) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	expected := z.echoes[topic]
-	delete(z.echoes, topic)
-
-	switch d := z.listed(topic); {
-	case d != nil && z.isCached(d, previous, hasLinkQuality):
-		return allFields
-	case time.Now().Before(expected.until):
-		return expected.fields
+	if all := z.echoes[topic]; time.Now().Before(all.until) {
+		for _, e := range all.pending {
+			fields = append(fields, e.fields...)
+		}
+		isCache = all.cache
+		all.cache = false
+		z.echoes[topic] = all
 	}
-	return nil
+	d := z.listed(topic)
+	return fields, isCache || d != nil && z.isCached(d, previous, hasLinkQuality)
+}
+
+// countEcho ends the wait for the oldest echo that a message can be. That renews the time of the others,
+// since the radio sends a burst of commands one by one.
+func (z *zigbeeDevices) countEcho(topic string, canBe func(echo) bool) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	all := z.echoes[topic]
+	at := slices.IndexFunc(all.pending, canBe)
+	if at < 0 {
+		return
+	}
+	all.pending = slices.Delete(all.pending, at, at+1)
+	if all.overflow > 0 {
+		all.overflow--
+		all.pending = append(all.pending, echo{fields: allFields})
+	}
+	all.until = time.Now().Add(echoWithin)
+	z.echoes[topic] = all
 }
 
 // isCached reports whether a whole message is a copy of the gateway's cache. The caller holds z.mu.
@@ -161,28 +241,4 @@ func (z *zigbeeDevices) isListed(topic string) bool {
 	z.mu.RLock()
 	defer z.mu.RUnlock()
 	return z.listed(topic) != nil
-}
-
-// doubtUnconfirmed makes the batch's unconfirmed values stale. One that repeats a good value is dropped,
-// which leaves that value its time.
-func (d *discovered) doubtUnconfirmed(m *message) {
-	if d.zigbee == nil || m.replayed || !d.zigbee.isListed(d.topic) {
-		return
-	}
-	hasLinkQuality := slices.ContainsFunc(d.batch, func(u devices.Update) bool {
-		return u.Variable == d.index[linkQuality] && !u.Value.IsNone()
-	})
-	prefixes := d.zigbee.unconfirmed(d.topic, d.heard.Std(), hasLinkQuality)
-
-	rest := d.batch[:0]
-	for _, u := range d.batch {
-		if beginsWithAny(d.pointerOf(u.Variable), prefixes) {
-			if d.isCurrent(u.Variable) && d.last[u.Variable].Value.Equal(u.Value) {
-				continue
-			}
-			u.Quality = u.Quality.Worse(model.QualityStale)
-		}
-		rest = append(rest, u)
-	}
-	d.batch = rest
 }

@@ -34,6 +34,8 @@ type GatewayConfig struct {
 	// Listeners returns the subscriptions that would receive a topic. If it is nil, a device takes no
 	// command while it is reported offline, or before it has published.
 	Listeners func(topic string) []Listener
+
+	hearsItself bool // it reads another broker, which may deliver this node's own commands back
 }
 
 // Gateway turns the messages that clients publish at the node's own broker into contexts below the
@@ -139,7 +141,7 @@ func NewGateway(cfg GatewayConfig) *Gateway {
 		members: map[string]*member{}, scopes: map[string][]*member{},
 		outages: outages{byScope: map[string][]*outage{}, byMember: map[*member][]*outage{}, wills: map[lastWill]*Sender{}},
 		zigbee: zigbeeDevices{
-			byTopic: map[string]*zigbeeDevice{}, groups: map[string]*zigbeeDevice{}, bridges: map[string]*zigbeeBridge{}, echoes: map[string]echo{},
+			byTopic: map[string]*zigbeeDevice{}, groups: map[string]*zigbeeDevice{}, bridges: map[string]*zigbeeBridge{}, echoes: map[string]echoes{},
 		},
 		targets: zigbeeTargets{bases: map[string]bool{}, byTopic: map[string]*zigbeeTarget{}},
 	}

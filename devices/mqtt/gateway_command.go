@@ -50,7 +50,7 @@ func (g *Gateway) command(ctx context.Context, at []string, variable string, val
 		}
 	}
 	return o.issue(ctx, g.cfg.Strict, &m.mu, func(sent send) error {
-		g.expectEchoes(sent.topic, sent.payload)
+		g.Sending(sent.topic, sent.payload)
 		return publish(sent)
 	})
 }

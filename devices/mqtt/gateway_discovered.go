@@ -43,6 +43,7 @@ type discovered struct {
 	outputs       map[string]devices.Update // reported, and not yet shared with the device's other topics
 	motions       map[int]motion            // of the variables that are positions of shutters
 	zigbee        *zigbeeDevices            // nil for a series
+	echoed        map[int]bool              // the variables whose values are only echoes of commands
 	missedReports int
 	inquiry       inquiry
 	declaredBy    *zigbeeDevice // whose settable fields have variables

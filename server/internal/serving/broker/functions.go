@@ -85,6 +85,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	if _, _, err := b.place(text("topic")); err != nil {
 		return nil, err
 	}
+	b.gateway.Sending(text("topic"), []byte(text("payload")))
 	err = b.server.Publish(ctx, sessions.Message{Topic: text("topic"), Payload: []byte(text("payload")), QoS: 1, Retain: devices.Argument(arguments, "retain").Bool()})
 	if err == nil {
 		command.Unverifiable(ctx, "no variable shows the effect of a message")
