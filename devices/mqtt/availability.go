@@ -121,11 +121,17 @@ var sleeperSchema = &model.Schema{
 		model.Variable{Name: "wake_by", Type: model.TypeTime, Description: "When the device counts as down unless it has woken."}),
 }
 
+// leftSchema records, across restarts, that a device has left. It is recognized by its description.
+var leftSchema = &model.Schema{
+	Kind: devices.KindAvailability, Description: "Whether a device that has left its Zigbee network is down.", Variables: statusSchema.Variables,
+}
+
 // status is what the context that device-down watches says about a device.
 type status struct {
 	label  string
 	why    string     // empty unless it is down
 	steady bool       // see outage
+	left   bool       // see outage
 	wakeBy model.Time // 0 unless it sleeps
 }
 
@@ -141,7 +147,9 @@ func (s status) show(device devices.Publisher) error {
 	if s.why != "" {
 		updates[len(updates)-1].Value = model.String(devices.StateNoResponse)
 	}
-	if s.wakeBy != 0 {
+	if s.left {
+		schema = leftSchema
+	} else if s.wakeBy != 0 {
 		schema = sleeperSchema
 		updates = append(updates, devices.Update{Variable: statusWakeBy, Value: model.Instant(s.wakeBy), Source: now})
 	}
@@ -161,6 +169,7 @@ func storedStatus(device devices.Publisher) (s status, found bool) {
 				s.wakeBy = model.TimeOf(time.Now().Add(overdueAfter(defaultSleep)))
 			}
 			s.label = child.Label
+			s.left = child.Schema.Description == leftSchema.Description
 			return s, true
 		}
 	}

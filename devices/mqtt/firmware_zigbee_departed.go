@@ -52,12 +52,66 @@ func (g *Gateway) hearLeave(from *Sender, base string, payload []byte) {
 	if scope == nil {
 		return
 	}
-	if own := g.within(keyOf(scope), false); len(own) == 0 || !from.speaksForAll(own) {
+	own := g.within(keyOf(scope), false)
+	isKnown := len(own) > 0 || g.hasContext(scope) && !g.zigbee.isListed(base+"/"+event.Data.Name)
+	if !isKnown || !from.speaksForAll(own) {
 		return
 	}
 
-	o := g.add(&outage{scope: scope, topic: base + "/bridge/event", by: from, why: "it has left the Zigbee network", exact: true}, gatewayGrace)
+	o := g.addLeave(from, base, scope)
 	g.markOffline(o, g.within(o.key, true), from.speaksFor)
+}
+
+func (g *Gateway) hasContext(names []string) bool {
+	g.making.Lock()
+	defer g.making.Unlock()
+	return g.existing(names) != nil
+}
+
+// addLeave adds the outage of a device that has left. The sender is nil if that was in an earlier run.
+func (g *Gateway) addLeave(from *Sender, base string, scope []string) *outage {
+	return g.add(&outage{scope: scope, topic: base + "/bridge/event", by: from, why: "it has left the Zigbee network", exact: true, left: true}, 0)
+}
+
+// recallLeaves resumes the outages of the devices that left in an earlier run, and are still not listed.
+// The gateway reports a leave only once.
+func (g *Gateway) recallLeaves(base string) {
+	top := namesOf(base)
+	if top == nil {
+		return
+	}
+	var left [][]string
+	g.making.Lock()
+	if b := g.existing(top); b != nil && !b.recalled {
+		b.recalled = true
+		left = b.leftBelow(top)
+	}
+	g.making.Unlock()
+
+	for _, scope := range left {
+		if !g.zigbee.isListed(strings.Join(scope[1:], "/")) {
+			g.addLeave(nil, base, scope)
+		}
+	}
+}
+
+// leftBelow returns the names of the contexts whose status says that they have left. The caller holds g.making.
+func (b *branch) leftBelow(names []string) (left [][]string) {
+	for _, child := range devices.StoredChildren(b.to) {
+		if child.Schema.Kind == devices.KindAvailability || segmentOf(child.Label) != child.Segment {
+			continue
+		}
+		next, err := b.child(child.Segment, child.Label, false)
+		if err != nil {
+			continue
+		}
+		scope := append(slices.Clip(names), child.Label)
+		if next.status.left {
+			left = append(left, scope)
+		}
+		left = append(left, next.leftBelow(scope)...)
+	}
+	return left
 }
 
 // hearRemoval takes the answer to a request, which alone shows that a user has removed a device or a group.

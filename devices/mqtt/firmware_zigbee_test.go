@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/devices"
+	"banyan/model"
 )
 
 const (
@@ -166,6 +169,29 @@ func TestZigbeeDeviceThatLeavesIsDown(t *testing.T) {
 		s.downAfter(time.Second, "z/lamp")
 		p.says(listOf("lamp"))
 		s.downAfter(time.Second)
+	})
+}
+
+func TestAZigbeeLeaveOutlastsARestart(t *testing.T) {
+	atSite(t, func(s *site) {
+		const state = "z/a/b/_availability:state "
+		s.startZigbee("", "a/b").says(`z/a/b {"state":"ON"}`, "z/a/b/availability online")
+		s.restart(listOf("a/b"))
+		s.connect("z", zigbeeWill).says(zigbeeOnline, listOf(), `z/bridge/event {"type":"device_leave","data":{"friendly_name":"a/b"}}`)
+		s.downAfter(time.Second, "z/a/b")
+
+		for _, restart := range []func(...string){s.restart, func(retained ...string) { s.reconnect(retained...) }} {
+			// A restart makes the stored status stale, which raises no alert.
+			s.record.At("topics", "z", "a", "b", "_availability").Publish([]devices.Update{{Variable: statusState, Value: model.String(devices.StateNoResponse), Quality: model.QualityStale, Source: 1}})
+			restart(listOf(), "z/a/b/availability online")
+			s.downAfter(time.Second, "z/a/b")
+			s.shows(state + "no-response good")
+		}
+
+		s.reconnect(listOf("a/b"), "z/a/b/availability online")
+		s.downAfter(time.Second)
+		s.restart(listOf())
+		s.downAfter(reconnectGrace)
 	})
 }
 

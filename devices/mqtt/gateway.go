@@ -70,6 +70,8 @@ type branch struct {
 	below  map[string]*branch
 	stored map[string]*model.Schema // schemas of the children stored before this run; nil until needed
 	status status                   // what its status context shows; no label if it has none
+
+	recalled bool // see Gateway.recallLeaves
 }
 
 // member is one device: a discovered topic, a device with a profile, or a Sparkplug edge node.

@@ -20,6 +20,7 @@ type outage struct {
 	ofClient   bool // it concerns all that one connection has published
 	steady     bool // the device was working until now, and is unlikely to have gone to sleep
 	sleeps     bool // the device is offline by design until it is due
+	left       bool // the device has left its Zigbee network
 
 	// outages.mu guards the rest.
 	by      *Sender   // nil if it was retained from an earlier run

@@ -25,7 +25,7 @@ const (
 func (g *Gateway) add(o *outage, grace time.Duration) *outage {
 	o.key = keyOf(o.scope)
 	o.label = cmp.Or(o.label, strings.Join(o.scope[1:], "/"))
-	if period := g.sleepOf(o); period > 0 {
+	if period := g.sleepOf(o); period > 0 && !o.left {
 		grace = max(grace, overdueAfter(period))
 		o.sleeps = true
 		o.why = "it sleeps, and has not woken in time"

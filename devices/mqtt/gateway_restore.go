@@ -38,6 +38,11 @@ func (g *Gateway) Restore(retained iter.Seq2[string, []byte]) {
 	for _, o := range offline {
 		g.add(o, reconnectGrace)
 	}
+	for base, bridge := range g.zigbee.bridges {
+		if bridge.listed {
+			g.recallLeaves(base)
+		}
+	}
 }
 
 // Await takes the last wills, by topic, of the clients that were connected when the previous run ended.

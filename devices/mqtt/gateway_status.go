@@ -103,6 +103,7 @@ func (s *outages) advance(now time.Time) (statuses map[string]scopeStatus, overs
 				sum.label = o.label
 				sum.why = o.why
 				sum.steady = o.steady
+				sum.left = sum.left || o.left
 			}
 			if o.sleeps && (o.down || o.by != nil) { // a restart does not show that it has woken
 				sum.label = o.label
@@ -136,6 +137,7 @@ func (g *Gateway) showStatuses(now time.Time) {
 	for key, b := range g.unsettled {
 		if _, offline := statuses[key]; !offline && !g.hasVanished(key, b) {
 			b.status.why = ""
+			b.status.left = false
 			if b.show(b.status) == nil {
 				delete(g.unsettled, key)
 			}

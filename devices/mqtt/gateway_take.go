@@ -70,6 +70,7 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 	if g.zigbee.learn(r.Topic, payload, g.cfg.MaxDevices) {
 		base := strings.TrimSuffix(r.Topic, deviceList)
 		if from != nil && !heard.restored {
+			g.recallLeaves(base)
 			g.readmit(base)
 			g.openListed(base, from)
 		}
