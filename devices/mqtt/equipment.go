@@ -15,6 +15,10 @@ const (
 // KindRemoved is the kind of what is left of a device that a user has removed at its gateway. It has no variables.
 const KindRemoved = Kind + ".removed"
 
+// KindRenamed is the kind of the old name of a device that a user has renamed at its gateway. Its values stay
+// stale, and no alert watches them.
+const KindRenamed = Kind + ".renamed"
+
 // announcements begin the topics on which devices describe themselves to others.
 var announcements = []string{"tasmota/discovery/", "shellies/announce/"}
 

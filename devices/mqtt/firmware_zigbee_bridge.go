@@ -134,7 +134,9 @@ func (g *Gateway) hearZigbee(from *Sender, topic string, payload []byte) {
 
 	switch base, leaf := cutBridge(topic); strings.ToLower(leaf) {
 	case "response/device/remove", "response/group/remove":
-		g.hearRemoval(from, base, payload)
+		g.hearRemoval(from, base, payload, false)
+	case "response/device/rename", "response/group/rename":
+		g.hearRemoval(from, base, payload, true)
 	case "event":
 		g.hearLeave(from, base, payload)
 	default:

@@ -20,6 +20,9 @@ const (
 // device's availability retained, and that must not bring it back.
 var removedSchema = &model.Schema{Kind: KindRemoved, Description: "A device that a user has removed at its gateway."}
 
+// isRetired reports whether a context is what a removal or a renaming has left.
+func isRetired(s *model.Schema) bool { return s.Kind == KindRemoved || s.Kind == KindRenamed }
+
 // namesOf returns the names of the contexts down to a topic, or nil if it cannot have one.
 func namesOf(topic string) []string {
 	levels := strings.Split(topic, "/")
@@ -114,22 +117,29 @@ func (b *branch) leftBelow(names []string) (left [][]string) {
 	return left
 }
 
-// hearRemoval takes the answer to a request, which alone shows that a user has removed a device or a group.
-func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte) {
+// hearRemoval takes the answer to a request, which alone shows that a user has removed or renamed a device
+// or a group.
+func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte, isRenaming bool) {
 	var answer struct {
 		Status string
-		Data   struct{ ID json.RawMessage }
+		Data   struct {
+			ID   json.RawMessage
+			From string
+		}
 	}
 	if json.Unmarshal(payload, &answer) != nil || answer.Status != "ok" {
 		return
 	}
-	var id string
-	if json.Unmarshal(answer.Data.ID, &id) != nil {
-		id = string(answer.Data.ID) // the number of a group
+	topic := base + "/" + answer.Data.From
+	if !isRenaming {
+		var id string
+		if json.Unmarshal(answer.Data.ID, &id) != nil {
+			id = string(answer.Data.ID) // the number of a group
+		}
+		topic = g.targets.resolve(base + "/" + id).device
 	}
-	found := g.targets.resolve(base + "/" + id)
-	names := namesOf(found.device)
-	if names == nil || !slices.Contains(from.emptied, found.device) || g.zigbee.isListed(found.device) {
+	names := namesOf(topic)
+	if names == nil || !slices.Contains(from.emptied, topic) || g.zigbee.isListed(topic) {
 		return
 	}
 
@@ -145,11 +155,45 @@ func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte) {
 		m.mu.Unlock()
 	}
 	g.dropOutages(inside)
-	g.markRemoved(names, inside)
+	if !isRenaming {
+		g.markRemoved(names, removedSchema, inside)
+		return
+	}
+	g.markRenamed(names, inside)
 }
 
-// noteEmptied remembers the topic of an empty message. Zigbee2MQTT sends one for a device that it removes,
-// which shows that the client has rights there, and not only on the gateway's own topics.
+// markRenamed is markRemoved for an old name, which keeps its values.
+func (g *Gateway) markRenamed(names []string, inside func(key string) bool) {
+	schema := &model.Schema{Kind: KindRenamed, Description: "The old name of a device that a user has renamed at its gateway."}
+	g.making.Lock()
+	b := g.existing(names)
+	if b != nil {
+		schema.Variables = b.schema.Variables
+	}
+	g.making.Unlock()
+
+	if m := g.lookup(keyOf(names)); m != nil {
+		d, is := m.view.(*discovered)
+		if is {
+			m.mu.Lock()
+			schema.Variables = d.stored
+			d.last[unitOnline].Quality = model.QualityStale
+			d.mark(model.QualityStale)
+			m.mu.Unlock()
+		}
+	}
+	g.markRemoved(names, schema, inside)
+}
+
+// isRenaming reports whether a client has emptied the topic of a device that is still listed. Zigbee2MQTT then
+// empties its availability too, which is no recovery.
+func (g *Gateway) isRenaming(from *Sender, scope []string) bool {
+	topic := strings.Join(scope[1:], "/")
+	return slices.Contains(from.emptied, topic) && g.zigbee.isListed(topic)
+}
+
+// noteEmptied remembers the topic of an empty message. Zigbee2MQTT sends one for a device that it removes
+// or renames, which shows that the client has rights there, and not only on the gateway's own topics.
 func (s *Sender) noteEmptied(topic string) {
 	if !isHomeAssistantConfig(strings.Split(topic, "/")) {
 		s.emptied = append(s.emptied[max(0, len(s.emptied)+1-maxEmptied):], topic)
@@ -158,11 +202,11 @@ func (s *Sender) noteEmptied(topic string) {
 
 // markRemoved marks a context first, so that the alert of its status finds the reason for its end. Other
 // children stay, since they may be devices whose names have a slash.
-func (g *Gateway) markRemoved(names []string, inside func(key string) bool) {
+func (g *Gateway) markRemoved(names []string, schema *model.Schema, inside func(key string) bool) {
 	g.making.Lock()
 	defer g.making.Unlock()
 	b := g.existing(names)
-	if b == nil || g.setSchema(names, b, removedSchema) != nil {
+	if b == nil || g.setSchema(names, b, schema) != nil {
 		return
 	}
 	g.dropMembers(inside)
@@ -185,7 +229,7 @@ func (g *Gateway) setSchema(names []string, b *branch, schema *model.Schema) err
 	return err
 }
 
-// isRemoved reports whether a user has removed the device of a scope, which may be nil, and it has not returned.
+// isRemoved reports whether a user has removed or renamed the device of a scope, which may be nil, and it has not returned.
 func (g *Gateway) isRemoved(scope []string) bool {
 	if scope == nil {
 		return false
@@ -193,7 +237,7 @@ func (g *Gateway) isRemoved(scope []string) bool {
 	g.making.Lock()
 	defer g.making.Unlock()
 	b := g.existing(scope)
-	return b != nil && b.schema.Kind == KindRemoved && !g.zigbee.isListed(strings.Join(scope[1:], "/"))
+	return b != nil && isRetired(b.schema) && !g.zigbee.isListed(strings.Join(scope[1:], "/"))
 }
 
 // readmit ends the departure of the devices that a gateway lists again.
@@ -210,7 +254,7 @@ func (g *Gateway) readmit(base string) {
 	defer g.making.Unlock()
 	for _, topic := range topics {
 		if names := namesOf(topic); names != nil {
-			if b := g.existing(names); b != nil && b.schema.Kind == KindRemoved {
+			if b := g.existing(names); b != nil && isRetired(b.schema) {
 				_ = g.setSchema(names, b, devices.FolderSchema) // otherwise its first message does that
 			}
 		}

@@ -152,6 +152,41 @@ func TestOnlyAUserRemovesAZigbeeDevice(t *testing.T) {
 	})
 }
 
+func TestRenamingAZigbeeDeviceIsNoRecovery(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		atSite(t, func(s *site) {
+			const (
+				offline = "z/a/availability offline"
+				answer  = `z/bridge/response/device/rename {"data":{"from":"a","to":"b"},"status":"ok"}`
+			)
+			renamed := strings.Replace(listOf("a"), `"a"`, `"b"`, 1)
+			p := s.startZigbee("", "a").says(`z/a {"state":"ON","linkquality":9}`, offline)
+			s.downAfter(gatewayGrace, "z/a")
+			if restarts {
+				s.restart(listOf("a"), offline)
+				p = s.connect("z", zigbeeWill)
+			}
+
+			p.says("z/a ", "z/a/availability ")
+			s.downAfter(time.Second, "z/a")
+			p.says("z/b/availability offline", renamed)
+			s.connect("other", "").says(answer)
+			s.downAfter(gatewayGrace, "z/a", "z/b")
+
+			p.says(answer)
+			s.downAfter(time.Second, "z/b")
+			s.restart(renamed)
+			old := s.record.At("topics", "z", "a")
+			if old.Schema().Kind != KindRenamed || old.Schema().VariableIndex("state") < 0 || len(old.Children()) > 0 {
+				t.Errorf("%+v is left, with %q", old.Schema(), old.Children())
+			}
+
+			s.connect("z", zigbeeWill).says(listOf("a"), `z/a {"state":"OFF","linkquality":9}`)
+			s.shows("z/a:state OFF good")
+		})
+	}
+}
+
 func TestZigbeeDeviceThatLeavesIsDown(t *testing.T) {
 	atSite(t, func(s *site) {
 		const (

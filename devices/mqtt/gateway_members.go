@@ -68,7 +68,7 @@ func (g *Gateway) member(p *Place) (*member, error) {
 	if err := g.open(m, p, at.schema, rebind); err != nil {
 		return nil, err
 	}
-	if at.schema.Kind == KindRemoved { // it has returned
+	if isRetired(at.schema) { // it has returned
 		at.schema = devices.FolderSchema
 	}
 	g.mu.Lock()

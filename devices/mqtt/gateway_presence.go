@@ -63,7 +63,7 @@ func (g *Gateway) hearPresence(from *Sender, r *Route, payload []byte) presence 
 	case said == saysOffline:
 		g.reportOffline(from, r, scope)
 	case g.outages.count.Load() == 0:
-	case said == saysOnline, withdrawn:
+	case said == saysOnline, withdrawn && !g.isRenaming(from, scope):
 		key := keyOf(scope)
 		if r.Topic == from.will.topic {
 			key = "" // it may be shown elsewhere

@@ -153,7 +153,7 @@ func (g *Gateway) showStatus(key string, s scopeStatus) {
 	if b == nil {
 		b = g.existing(s.scope)
 	}
-	if b == nil || b.schema.Kind == KindRemoved {
+	if b == nil || isRetired(b.schema) {
 		return
 	}
 	if b.status != s.status && b.show(s.status) == nil {

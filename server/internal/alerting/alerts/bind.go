@@ -279,7 +279,7 @@ func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
 func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check *checked) {
 	v, in := &c.Schema.Variables[i], d.instances[key]
 	switch {
-	case in != nil && in.bound:
+	case in != nil && in.bound, endsAtGateway[c.Schema.Kind] != "":
 		return
 	case e.watched >= maxWatched:
 		d.limited = true
@@ -436,8 +436,8 @@ func (e *engine) release(in *instance) {
 	case stale && in.onVariable() && d.selects(in):
 		in.Observe(step, lifecycle.Unknown, "its variable is behind a link that is down")
 		e.setBehind(in, in.path)
-	case e.wasRemovedAtGateway(in.path):
-		in.Retire(step, removedAtGateway)
+	case e.endAtGateway(in.path) != "":
+		in.Retire(step, e.endAtGateway(in.path))
 	case in.onVariable() && d.selects(in) && e.mayReappear(in):
 		in.Observe(step, lifecycle.Unknown, "its variable has not reappeared since a restart")
 

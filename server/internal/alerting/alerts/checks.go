@@ -213,8 +213,8 @@ func (e *engine) releaseCheck(in *instance) (done bool) {
 	})
 	gone := at >= 0 && !there
 	switch step := e.step(in, nil); {
-	case e.wasRemovedAtGateway(in.path):
-		in.Retire(step, removedAtGateway)
+	case e.endAtGateway(in.path) != "":
+		in.Retire(step, e.endAtGateway(in.path))
 	case availability == checks.Awaited:
 		e.pause(in, "the checks of its device are not known until it answers")
 	case availability == checks.SwitchedOff:

@@ -53,16 +53,20 @@ func (e *engine) mayReappear(in *instance) bool {
 	return in.lost != 0 && e.within(in.lost, rediscoverWithin)
 }
 
-const removedAtGateway = "a user removed its device at the gateway"
+// endsAtGateway are the reasons for withdrawing the alerts of an MQTT device, by the kind of what is left of it.
+var endsAtGateway = map[string]string{
+	mqtt.KindRemoved: "a user removed its device at the gateway",
+	mqtt.KindRenamed: "a user renamed its device at the gateway",
+}
 
-// wasRemovedAtGateway reports whether a path is, or was a part of, an MQTT device that a user has removed there.
-func (e *engine) wasRemovedAtGateway(path model.Path) bool {
+// endAtGateway says what a user has done at a gateway to the MQTT device that a path is or was a part of, or is empty.
+func (e *engine) endAtGateway(path model.Path) string {
 	for ; !path.IsRoot(); path = path.Parent() {
 		if c, there := e.Tree.Lookup(path); there {
-			return c.Schema.Kind == mqtt.KindRemoved
+			return endsAtGateway[c.Schema.Kind]
 		}
 	}
-	return false
+	return ""
 }
 
 // staysDown reports whether an MQTT device was down before its broker was restarted, and has not been
