@@ -63,14 +63,16 @@ func (z *zigbeeDevices) device(topic string) *zigbeeDevice {
 	return z.byTopic[topic]
 }
 
-// topicAt returns the topics of the gateway and the device at these segments, or nothing.
+// topicAt returns the topics of the gateway and the device or group at these segments, or nothing.
 func (z *zigbeeDevices) topicAt(at []string) (base, topic string) {
 	key := strings.Join(at, "/")
 	z.mu.RLock()
 	defer z.mu.RUnlock()
-	for topic, d := range z.byTopic {
-		if d.key == key {
-			return d.base, topic
+	for _, listed := range []map[string]*zigbeeDevice{z.byTopic, z.groups} {
+		for topic, d := range listed {
+			if d.key == key {
+				return d.base, topic
+			}
 		}
 	}
 	return "", ""

@@ -87,6 +87,16 @@ func TestZigbeeEchoConfirmsNothing(t *testing.T) {
 	})
 }
 
+func TestAZigbeeGroupTakesCommandsAfterARestart(t *testing.T) {
+	atSite(t, func(s *site) {
+		s.startZigbee("", "lamp").says(`z/hall {"state":"OFF"}`)
+		s.restart(listOf("lamp"), hallGroup)
+		s.set("z/hall:state", "ON", notSent)
+		s.connect("z", zigbeeWill).says(zigbeeOnline)
+		s.set("z/hall:state", "ON", `z/hall/set {"state":"ON"} => sent`)
+	})
+}
+
 func TestZigbeeDocumentsAreNoLoss(t *testing.T) {
 	atSite(t, func(s *site) {
 		var fields []string
