@@ -65,10 +65,12 @@ func (g *Gateway) hearLeave(from *Sender, base string, payload []byte) {
 	g.markOffline(o, g.within(o.key, true), from.speaksFor)
 }
 
+// hasContext reports whether a device is in the tree, and was not removed or renamed.
 func (g *Gateway) hasContext(names []string) bool {
 	g.making.Lock()
 	defer g.making.Unlock()
-	return g.existing(names) != nil
+	b := g.existing(names)
+	return b != nil && !isRetired(b.schema)
 }
 
 // addLeave adds the outage of a device that has left. The sender is nil if that was in an earlier run.
@@ -100,8 +102,10 @@ func (g *Gateway) recallLeaves(base string) {
 
 // leftBelow returns the names of the contexts whose status says that they have left. The caller holds g.making.
 func (b *branch) leftBelow(names []string) (left [][]string) {
+	b.load()
 	for _, child := range devices.StoredChildren(b.to) {
-		if child.Schema.Kind == devices.KindAvailability || segmentOf(child.Label) != child.Segment {
+		isBranch := b.below[child.Segment] != nil || b.stored[child.Segment] != nil
+		if !isBranch || child.Schema.Kind == devices.KindAvailability || segmentOf(child.Label) != child.Segment {
 			continue
 		}
 		next, err := b.child(child.Segment, child.Label, false)
@@ -162,7 +166,7 @@ func (g *Gateway) hearRemoval(from *Sender, base string, payload []byte, isRenam
 	g.markRenamed(names, inside)
 }
 
-// markRenamed is markRemoved for an old name, which keeps its values.
+// markRenamed is markRemoved for an old name, which keeps its variables and the values from this run.
 func (g *Gateway) markRenamed(names []string, inside func(key string) bool) {
 	schema := &model.Schema{Kind: KindRenamed, Description: "The old name of a device that a user has renamed at its gateway."}
 	g.making.Lock()
@@ -172,17 +176,19 @@ func (g *Gateway) markRenamed(names []string, inside func(key string) bool) {
 	}
 	g.making.Unlock()
 
+	var values []devices.Update // a new schema drops them
 	if m := g.lookup(keyOf(names)); m != nil {
-		d, is := m.view.(*discovered)
-		if is {
-			m.mu.Lock()
+		m.mu.Lock()
+		if d, is := m.view.(*discovered); is {
 			schema.Variables = d.stored
-			d.last[unitOnline].Quality = model.QualityStale
-			d.mark(model.QualityStale)
-			m.mu.Unlock()
+			values = slices.DeleteFunc(d.known(), func(u devices.Update) bool { return u.Variable >= len(d.stored) })
 		}
+		m.mu.Unlock()
 	}
 	g.markRemoved(names, schema, inside)
+	if b != nil && len(values) > 0 {
+		b.to.Publish(marked(values, model.QualityStale))
+	}
 }
 
 // isRenaming reports whether a client has emptied the topic of a device that is still listed. Zigbee2MQTT then

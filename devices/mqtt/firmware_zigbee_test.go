@@ -185,13 +185,16 @@ func TestRenamingAZigbeeDeviceIsNoRecovery(t *testing.T) {
 
 			p.says(answer)
 			s.downAfter(time.Second, "z/b")
+			if !restarts {
+				s.shows("z/a:state ON bad/no-response", "z/a:online false uncertain/stale")
+			}
 			s.restart(renamed)
 			old := s.record.At("topics", "z", "a")
 			if old.Schema().Kind != KindRenamed || old.Schema().VariableIndex("state") < 0 || len(old.Children()) > 0 {
 				t.Errorf("%+v is left, with %q", old.Schema(), old.Children())
 			}
 
-			s.connect("z", zigbeeWill).says(listOf("a"), `z/a {"state":"OFF","linkquality":9}`)
+			s.connect("z", zigbeeWill).says(listOf("a"), `z/a {"state":"ON","linkquality":9}`, `z/a {"state":"OFF","linkquality":9}`)
 			s.shows("z/a:state OFF good")
 		})
 	}

@@ -91,13 +91,20 @@ func (s *site) awaitAlerts(below string, want ...string) (ids map[string]string)
 	return ids
 }
 
-// awaitRemoval waits until an alert is withdrawn because its device was removed.
-func (s *site) awaitRemoval(id string) {
+// publishAt calls the function publish of a broker or of its client.
+func (s *site) publishAt(device, topic, payload string) {
+	s.t.Helper()
+	_, err := s.Tree.Call(s.t.Context(), &apiv1.CallRequest{Path: device, Function: "publish", Texts: map[string]string{"topic": topic, "payload": payload}})
+	check(s.t, err)
+}
+
+// awaitWithdrawal waits until an alert is withdrawn because its device was removed or renamed.
+func (s *site) awaitWithdrawal(id, action string) {
 	s.t.Helper()
 	waittest.Eventually(s.t, func() error {
 		ended, err := s.Alerts.GetAlert(s.t.Context(), &apiv1.GetAlertRequest{Id: id})
 		for _, entry := range ended.GetTimeline() {
-			if entry.GetKind() == "withdrawn" && strings.Contains(entry.GetText(), "removed its device at the gateway") {
+			if entry.GetKind() == "withdrawn" && strings.Contains(entry.GetText(), action+" its device at the gateway") {
 				return nil
 			}
 		}
@@ -133,7 +140,7 @@ func TestHeavyZigbee2MQTTBehindMosquitto(t *testing.T) {
 func (s *site) useZigbee(device string, broker *site, token, unreadable string) {
 	t, folder := s.t, s.t.TempDir()
 	z := device + "/topics/zigbee2mqtt/"
-	const attic, window = "attic/_availability", "window/_availability"
+	const attic, loft, window = "attic/_availability", "loft/_availability", "window/_availability"
 	gateway := startZigbee(t, folder, broker.addresses["mqtt"], token)
 
 	// Only what a device has acknowledged is confirmed.
@@ -145,17 +152,27 @@ func (s *site) useZigbee(device string, broker *site, token, unreadable string) 
 	s.await(z+"hall:state", "ON", "")
 	s.command(z+"hall:state", "OFF", "sent")
 	s.await(z+"lamp:state", "OFF", "uncertain")
+	for _, brightness := range []string{"10", "20", "30"} {
+		s.publishAt(device, "zigbee2mqtt/hall/set", `{"brightness":`+brightness+`}`)
+	}
+	s.await(z+"lamp:brightness", "30", "uncertain")
 	s.command(z+"relay:state", "ON", "sent")
 	s.await(z+"relay:state", "ON", "uncertain")
 	s.command(z+"blind:position", "30", "sent")
 	s.await(z+"blind:position", "30", "uncertain")
 
-	// One device leaves, and a user removes one that is down.
+	// One device leaves, and a user renames and removes one that is down.
+	rename := func(from, to string) {
+		s.publishAt(device, "zigbee2mqtt/bridge/request/device/rename", fmt.Sprintf(`{"from":%q,"to":%q}`, from, to))
+	}
 	gateway.do("leave", "window", 0)
 	alerts := s.awaitAlerts(z, attic, window)
-	broker.connect(token).publish("zigbee2mqtt/bridge/request/device/remove", `{"id":"attic"}`)
+	rename("attic", "loft")
+	s.awaitWithdrawal(alerts[attic], "renamed")
+	alerts = s.awaitAlerts(z, loft, window)
+	broker.connect(token).publish("zigbee2mqtt/bridge/request/device/remove", `{"id":"loft"}`)
 	s.awaitAlerts(z, window)
-	s.awaitRemoval(alerts[attic])
+	s.awaitWithdrawal(alerts[loft], "removed")
 	for _, counter := range []string{"left_out", unreadable} {
 		if count := s.await(device+":"+counter, "", "good"); count != "0" {
 			t.Errorf("%s is %s", counter, count)
@@ -166,6 +183,12 @@ func (s *site) useZigbee(device string, broker *site, token, unreadable string) 
 	s = s.restart()
 	s.await(z+"door:contact", "true", "uncertain")
 	s.await(device+":state", "ok", "good")
+	if token != "" { // at another broker the gateway has stayed connected
+		s.await(z+"bridge/state:state", "online", "good")
+	}
+	s.await(z+"bridge/state:state", "online", "")
+	s.command(z+"hall:state", "OFF", "sent")
+	s.await(z+"lamp:state", "OFF", "uncertain")
 	gateway.stop()
 	gateway = startZigbee(t, folder, broker.addresses["mqtt"], token)
 	gateway.do("reportOnOff", "lamp", 1)
@@ -180,6 +203,18 @@ func (s *site) useZigbee(device string, broker *site, token, unreadable string) 
 	// The alerts on a device's values end too, although they wait for their variables after a restart.
 	s.create("/alerts/bright", "alert", "watch="+z+"door:linkquality", "warning_at=100")
 	alerts = s.awaitAlerts(z, "door", window)
-	broker.connect(token).publish("zigbee2mqtt/bridge/request/device/remove", "door")
-	s.awaitRemoval(alerts["door"])
+	rename("door", "gate")
+	s.awaitWithdrawal(alerts["door"], "renamed")
+	s.await(z+"door:contact", "true", "uncertain")
+	gateway.do("reportOnOff", "door", 0)
+	s.create("/alerts/bright-gate", "alert", "watch="+z+"gate:linkquality", "warning_at=100")
+	alerts = s.awaitAlerts(z, "gate", window)
+	broker.connect(token).publish("zigbee2mqtt/bridge/request/device/remove", "gate")
+	s.awaitWithdrawal(alerts["gate"], "removed")
+
+	// A leave raises its alert although the node restarts first.
+	gateway.do("leave", "relay", 0)
+	s.await(z+"relay/_availability:state", "no-response", "good")
+	s = s.restart()
+	s.awaitAlerts(z, "relay/_availability", window)
 }
