@@ -13,6 +13,7 @@ mqtt_version: auto
 discover: false
 sleeping: ""
 plain_data: ""
+ignore_topics: ""
 operate_outputs: false
 strict_commands: false
 client_certificate: ""
