@@ -55,7 +55,9 @@ func (t tasmota) unit(field string, message []jsonField) string {
 	switch kind := withoutNumber(sensor); {
 	case field == "" && withoutNumber(t.leaf) == "SHUTTER":
 		return "%"
-	case kind == "Shutter" && below == "Target", below == "" && (kind == "Dimmer" || kind == "Channel"):
+	case kind == "Shutter" && below == "Target":
+		return "%"
+	case below == "" && (kind == "Dimmer" || kind == "Channel"):
 		return "%"
 	case kind == "Shutter" && below == "Tilt":
 		return "°"

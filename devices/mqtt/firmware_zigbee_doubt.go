@@ -40,7 +40,8 @@ func (d *discovered) doubtUnconfirmed(m *message) {
 		hasChanged := !isSame && last.Source != 0
 		isNewReception := hasChanged && slices.Contains(receptionFields, field)
 		isExpected := beginsWithAny(field, expected)
-		isDoubted := isCache || !isNewReception && (mayBeEcho || isExpected)
+		isInEcho := !isNewReception && (mayBeEcho || isExpected)
+		isDoubted := isCache || isInEcho
 
 		switch {
 		case isDoubted && isSame && d.isCurrent(u.Variable):

@@ -87,13 +87,14 @@ func (z *zigbeeDevices) whyEchoed(topic, field string) string {
 }
 
 func (e *expose) isCoverTarget() bool {
-	return e != nil && e.group == "cover" && (e.Name == "position" || e.Name == "tilt")
+	isOfCover := e != nil && e.group == "cover"
+	return isOfCover && (e.Name == "position" || e.Name == "tilt")
 }
 
 // Sending notes a message that this node is about to publish, since a command causes echoes.
 func (g *Gateway) Sending(topic string, payload []byte) { g.expectEchoes(topic, payload, true) }
 
-// expectEchoes notes the echoes that a message causes if it is a command, whoever has sent it.
+// expectEchoes notes the echoes that a message causes if it is a command, from any client.
 func (g *Gateway) expectEchoes(topic string, payload []byte, isOwn bool) {
 	for _, base := range g.targets.basesOf(topic) {
 		c, is := zigbeeCommandOf(strings.Split(topic, "/"), strings.Count(base, "/")+1, payload)

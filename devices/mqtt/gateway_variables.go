@@ -50,8 +50,11 @@ func (d *discovered) variableOf(f *jsonField) int {
 	if !f.whole {
 		at = d.index[string(f.pointer)]
 	}
-	if at > 0 || f.value.IsNone() || len(f.pointer) > maxNameBytes || d.countFields() >= maxFields {
+	if at > 0 || f.value.IsNone() {
 		return at
+	}
+	if len(f.pointer) > maxNameBytes || d.countFields() >= maxFields {
+		return 0
 	}
 	fields := slices.DeleteFunc(slices.Clone(d.variables), isDerived)
 	at = len(d.variables)

@@ -46,7 +46,8 @@ func (s *Server) Episodes(ctx context.Context, from model.Time) ([]Episode, []Do
 
 	var all []Episode
 	for _, a := range s.Index.List(ctx) {
-		if f.selects(a) && (a.Active || from != 0 && a.ClearedAt >= from) {
+		clearedSince := from != 0 && a.ClearedAt >= from
+		if f.selects(a) && (a.Active || clearedSince) {
 			all = append(all, Episode{Alert: a, Until: a.ClearedAt})
 		}
 	}
