@@ -241,7 +241,7 @@ func TestDamage(t *testing.T) {
 		}
 	}
 	kindIs(t, "something follows", try("something follows", append(bytes.Clone(whole), 0)), model.KindCorrupt)
-	kindIs(t, "a newer form", try("a newer form", bytes.Replace(whole, []byte(magic+"1 "), []byte(magic+"2 "), 1)), model.KindUnsupported)
+	kindIs(t, "a newer form", try("a newer form", bytes.Replace(whole, []byte(magic+"1 "), []byte(magic+"3 "), 1)), model.KindUnsupported)
 	kindIs(t, "another file", try("another file", []byte("PK\x03\x04 something else\n")), model.KindInvalid)
 	err = try("another header", bytes.Replace(whole, []byte(`"name":"berlin"`), []byte(`"name":"munich"`), 1))
 	if kindIs(t, "another header", err, model.KindCorrupt); !strings.Contains(err.Error(), "header was changed") {

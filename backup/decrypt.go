@@ -41,7 +41,7 @@ func open(ctx context.Context, from io.Reader, identity age.Identity, take func(
 		return m, unreadable(ctx, err)
 	}
 	archive := tar.NewReader(unpacked)
-	if m, err = readManifest(archive); err != nil {
+	if m, err = readManifest(archive, maxManifest+int64(header.BlockFiles)*maxBlockEntry); err != nil {
 		return m, unreadable(ctx, err)
 	}
 	if m.Header != header || m.Front != front {
@@ -63,16 +63,16 @@ func open(ctx context.Context, from io.Reader, identity age.Identity, take func(
 	return m, nil
 }
 
-func readManifest(archive *tar.Reader) (Manifest, error) {
+func readManifest(archive *tar.Reader, maxSize int64) (Manifest, error) {
 	var m Manifest
 	entry, err := archive.Next()
 	if err != nil {
 		return m, err
 	}
-	if entry.Name != manifestName || entry.Size > maxManifest {
+	if entry.Name != manifestName || entry.Size > maxSize {
 		return m, damaged("it does not begin with its manifest")
 	}
-	encoded, err := io.ReadAll(io.LimitReader(archive, maxManifest+1))
+	encoded, err := io.ReadAll(io.LimitReader(archive, maxSize+1))
 	if err != nil {
 		return m, err
 	}

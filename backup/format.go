@@ -23,10 +23,16 @@ import (
 // so that a modified header is detected.
 const (
 	magic          = "banyan-backup "
-	formatVersion  = 1
 	maxHeaderBytes = 4 << 10
-	maxManifest    = 1 << 20
-	maxParts       = 4096
+	maxManifest    = 1 << 20 // without the entries of block files
+	maxParts       = 4096    // likewise
+)
+
+// The versions of the format. A backup has the lowest that can hold it, so that a program that knows
+// no block files reads every backup without them, and refuses the others by their first line.
+const (
+	formatPlain  = 1
+	formatBlocks = 2
 )
 
 // Header identifies a backup. It is not encrypted, and is authenticated only by decrypting the
@@ -41,6 +47,9 @@ type Header struct {
 	Bytes     int64          `json:"bytes"`     // size of all parts, before compression and encryption
 	Program   string         `json:"program"`   // version of the program that made it
 	Recipient string         `json:"recipient"` // public half of the recovery key
+	// BlockFiles and BlockBytes are the number and the size of history's block files. Bytes includes them.
+	BlockFiles int   `json:"block_files,omitempty"`
+	BlockBytes int64 `json:"block_bytes,omitempty"`
 }
 
 // Manifest lists a backup's contents. It is in the encrypted part.
@@ -85,7 +94,6 @@ const (
 	partSecret   = "secret.key"
 	partConfig   = "node.yaml"
 	partDatabase = "node.db"
-	partHistory  = "history.db" // optional
 	profileDir   = "profiles"
 )
 
@@ -99,7 +107,7 @@ var required = []string{partRoot, partSecret, partConfig, partDatabase}
 // maxPartBytes is the size limit of a part. Databases are in effect limited only by the disk.
 func maxPartBytes(name string) int64 {
 	switch {
-	case name == partDatabase, name == partHistory, eventFile.MatchString(name):
+	case name == partDatabase, name == partHistory, eventFile.MatchString(name), blockFile.MatchString(name):
 		return 1 << 42
 	case strings.HasPrefix(name, profileDir+"/"):
 		return 1 << 20
@@ -110,7 +118,8 @@ func maxPartBytes(name string) int64 {
 // checkName refuses a part that does not belong in a node's directory. The name becomes a file
 // path, and is untrusted input from the backup.
 func checkName(name string) error {
-	if slices.Contains(required, name) || name == partHistory || eventFile.MatchString(name) {
+	history := name == partHistory || blockFile.MatchString(name)
+	if slices.Contains(required, name) || history || eventFile.MatchString(name) {
 		return nil
 	}
 	file, profile := strings.CutPrefix(name, profileDir+"/")
@@ -130,8 +139,18 @@ func (h *Header) check() error {
 		return damaged("its header does not say whose key opens it")
 	case h.Bytes < 0 || h.Contexts < 0 || len(h.Program) > 128:
 		return damaged("its header has numbers that cannot be")
+	case h.BlockFiles < 0, h.BlockFiles > maxBlockFiles, h.BlockBytes < 0, h.BlockBytes > h.Bytes:
+		return damaged("its header has an impossible number or size of block files")
 	}
 	return nil
+}
+
+// format returns the version of the format that a backup needs.
+func (h *Header) format() uint64 {
+	if h.BlockFiles > 0 {
+		return formatBlocks
+	}
+	return formatPlain
 }
 
 func (m *Manifest) check() error {
@@ -157,10 +176,10 @@ func (m *Manifest) check() error {
 			return damaged("it holds no " + name)
 		}
 	}
-	if len(m.Parts) > maxParts || total != m.Bytes {
+	if len(m.Parts) > maxParts+m.BlockFiles || total != m.Bytes {
 		return damaged("its manifest does not count what it lists")
 	}
-	return nil
+	return m.checkBlocks()
 }
 
 // line encodes the header line.
@@ -169,7 +188,7 @@ func (h *Header) line() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	line := fmt.Appendf(nil, "%s%d %s\n", magic, formatVersion, encoded)
+	line := fmt.Appendf(nil, "%s%d %s\n", magic, h.format(), encoded)
 	if len(line) > maxHeaderBytes {
 		return nil, model.Errorf(model.KindInternal, "the header of a backup has %d bytes", len(line))
 	}
@@ -195,13 +214,13 @@ func readHeader(from *bufio.Reader) (h Header, front Sum, err error) {
 	switch {
 	case err != nil || version == 0:
 		return h, front, damaged("its header cannot be read")
-	case version > formatVersion:
+	case version > formatBlocks:
 		return h, front, &model.Error{
-			Kind: model.KindUnsupported, Detail: fmt.Sprintf("the backup has the form %d, this version knows forms up to %d", version, formatVersion),
+			Kind: model.KindUnsupported, Detail: fmt.Sprintf("the backup has the form %d, this version knows forms up to %d", version, formatBlocks),
 			Remedy: "use the version of the program that made it, or a newer one",
 		}
 	}
-	if err := json.Unmarshal(encoded, &h); err != nil {
+	if err := json.Unmarshal(encoded, &h); err != nil || version != h.format() {
 		return h, front, damaged("its header cannot be read")
 	}
 	return h, front, h.check()

@@ -34,7 +34,9 @@ type Source struct {
 	// Events puts the files of the event logs into a directory, laid out as in a node's directory.
 	// Nil leaves them out.
 	Events func(ctx context.Context, dir string) error
-	// History writes a consistent copy of history.db to a new file, or none if there is no history. Nil leaves it out.
+	// History writes a consistent copy of history.db to a new file, or none if there is no history.
+	// It hard-links the block files of that copy, if any, into the new directory file+"-blocks". Nil
+	// leaves history out.
 	History func(ctx context.Context, file string) error
 	// LeftOut is called for each profile that is skipped, with the reason. It may be nil.
 	LeftOut func(name string, why error)
@@ -69,8 +71,8 @@ func Tidy(dir string) {
 
 // Make writes a backup to file. The file gets its name once it is complete and verified; an
 // existing one stays until then. The node's directory needs free space for a copy of the databases,
-// which the file takes over as it grows. A disk that is down to its reserve gives an error of kind
-// exhausted.
+// which the file takes over as it grows. Events and history's block files take space only in the
+// file. A disk that is down to its reserve gives an error of kind exhausted.
 func Make(ctx context.Context, s Source, file string, tell Tell) (Manifest, error) {
 	if s.Recipient == "" {
 		return Manifest{}, NoRecipient()
@@ -122,12 +124,17 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 		}
 		parts = append(parts, eventParts(scratch)...)
 	}
-	if file := filepath.Join(scratch, partHistory); s.History != nil {
-		if err := s.History(ctx, file); err != nil {
+	if s.History != nil {
+		history, err := s.historyParts(ctx, scratch, &m.Header)
+		if err != nil {
 			return Manifest{}, err
 		}
-		if _, err := os.Stat(file); err == nil {
-			parts = append(parts, origin{name: partHistory, file: file, copied: true})
+		parts = append(parts, history...)
+	}
+	if m.BlockBytes > 0 && diskspace.Same(s.Dir, filepath.Dir(file)) {
+		// Refuse before reading gigabytes. Blocks are compressed already, and hardly shrink by half.
+		if err := diskspace.Check(s.Dir, m.BlockBytes/2, floor); err != nil {
+			return Manifest{}, err
 		}
 	}
 	for _, p := range parts {
@@ -185,6 +192,9 @@ type origin struct {
 	bytes  []byte
 	file   string
 	copied bool // the file is not needed once it is encrypted
+	// linked marks a hard link to a file that the node uses. It must not be changed, and is removed
+	// once it is read, so that the backup does not hold space that retention has freed meanwhile.
+	linked bool
 }
 
 // parts lists the files of every backup. Small ones are read only once, so that they cannot change
@@ -304,6 +314,9 @@ func writePart(ctx context.Context, archive *tar.Writer, o *origin, size int64, 
 	}
 	defer from.Close()
 	_, err = io.Copy(archive, &progressReader{from: &contextReader{ctx: ctx, from: from}, tell: tell})
+	if err == nil && o.linked {
+		return os.Remove(o.file)
+	}
 	return err
 }
 

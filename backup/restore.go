@@ -58,10 +58,7 @@ func Restore(ctx context.Context, file string, r Restoring) (Restored, error) {
 	if err != nil {
 		return Restored{}, err
 	}
-	if _, err := readThrough(ctx, file, r.Key, "checking", r.Tell, func(_ Part, from io.Reader) error {
-		_, err := io.Copy(io.Discard, from)
-		return err
-	}); err != nil {
+	if _, err := readThrough(ctx, file, r.Key, "checking", r.Tell, discard); err != nil {
 		return Restored{}, err
 	}
 	work := workDir(dir, there)
@@ -168,10 +165,14 @@ func cannotWrite(dir string, err error) error {
 
 // fill extracts and prepares a node in the staging directory.
 func (r *Restoring) fill(ctx context.Context, file, work string) (Restored, error) {
-	if err := checkRoom(file, filepath.Dir(work), diskspace.ForEvents); err != nil {
+	header, err := ReadHeader(file)
+	if err != nil {
 		return Restored{}, err
 	}
-	m, err := extract(ctx, file, r.Key, work, "writing", r.Tell)
+	if err := diskspace.Check(filepath.Dir(work), header.Bytes, diskspace.ForEvents); err != nil {
+		return Restored{}, err
+	}
+	m, err := readThrough(ctx, file, r.Key, "writing", r.Tell, func(p Part, from io.Reader) error { return extract(work, p, from) })
 	if err != nil {
 		return Restored{}, err
 	}

@@ -42,52 +42,58 @@ func openFile(file string) (*os.File, error) {
 }
 
 // Verify decrypts a backup and runs all checks of a restore. It extracts the backup below scratch,
-// which needs the free space, and removes it afterwards.
+// which needs the free space, and removes it afterwards. History's block files are only compared with
+// their checksums, and need no space.
 func Verify(ctx context.Context, file string, key Key, scratch string, tell Tell) (Manifest, error) {
 	dir, err := os.MkdirTemp(scratch, ScratchPrefix+"*")
 	if err != nil {
 		return Manifest{}, err
 	}
 	defer os.RemoveAll(dir)
-	if err := checkRoom(file, scratch, diskspace.Nothing); err != nil {
+
+	header, err := ReadHeader(file)
+	if err != nil {
 		return Manifest{}, err
 	}
-	m, err := extract(ctx, file, key, dir, "verifying", tell)
+	if err := diskspace.Check(scratch, header.Bytes-header.BlockBytes, diskspace.Nothing); err != nil {
+		return Manifest{}, err
+	}
+
+	m, err := readThrough(ctx, file, key, "verifying", tell, func(p Part, from io.Reader) error {
+		if blockFile.MatchString(p.Name) {
+			return discard(p, from)
+		}
+		return extract(dir, p, from)
+	})
 	if err != nil {
 		return m, err
 	}
 	return m, inspect(ctx, dir, &m)
 }
 
-// checkRoom refuses to extract a backup below a directory that lacks the space.
-func checkRoom(file, dir string, floor diskspace.Floor) error {
-	header, err := ReadHeader(file)
+func discard(_ Part, from io.Reader) error {
+	_, err := io.Copy(io.Discard, from)
+	return err
+}
+
+// extract writes a part to its place below a directory.
+func extract(dir string, p Part, from io.Reader) error {
+	name := filepath.Join(dir, filepath.FromSlash(p.Name))
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	return diskspace.Check(dir, header.Bytes, floor)
-}
-
-// extract writes a backup's parts to a directory.
-func extract(ctx context.Context, file string, key Key, dir, doing string, tell Tell) (Manifest, error) {
-	return readThrough(ctx, file, key, doing, tell, func(p Part, from io.Reader) error {
-		name := filepath.Join(dir, filepath.FromSlash(p.Name))
-		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-			return err
-		}
-		f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-		if err != nil {
-			return err
-		}
-		_, err = io.Copy(f, from)
-		if err == nil {
-			err = durable.Sync(f)
-		}
-		if closed := f.Close(); err == nil {
-			err = closed
-		}
-		return err
-	})
+	_, err = io.Copy(f, from)
+	if err == nil {
+		err = durable.Sync(f)
+	}
+	if closed := f.Close(); err == nil {
+		err = closed
+	}
+	return err
 }
 
 // readThrough decrypts a backup file. It first compares the key with the header, to tell a wrong

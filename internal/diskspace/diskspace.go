@@ -42,6 +42,12 @@ func Of(dir string) Disk {
 	return Disk{Free: int64(system.Bavail) * block, Size: int64(system.Blocks) * block}
 }
 
+// Same reports whether two paths exist, and are on one file system.
+func Same(one, other string) bool {
+	var a, b syscall.Stat_t
+	return syscall.Stat(one, &a) == nil && syscall.Stat(other, &b) == nil && a.Dev == b.Dev
+}
+
 // Reserve returns the free space below which events are refused.
 func (d Disk) Reserve() int64 { return min(d.Size/reserveShare, maxReserve) }
 

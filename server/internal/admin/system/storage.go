@@ -39,6 +39,9 @@ func (n *System) storage() storage {
 func measureFiles(dir string) storage {
 	var s storage
 	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && strings.HasSuffix(path, ".db-blocks") {
+			return fs.SkipDir // history measures its own files, which can be tens of thousands
+		}
 		if err != nil || entry.IsDir() {
 			return nil //nolint:nilerr // a file that was just deleted takes no space
 		}

@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"banyan/access"
 	"banyan/durable"
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 )
@@ -32,7 +32,7 @@ func (b *Backups) Plan(context.Context, access.Principal, controller.Arguments) 
 	dir := b.Config.SystemSetting(SettingBackupDir).Text()
 	return []model.Argument{
 		{Name: "own_dir", Value: model.String(b.ownDir())},
-		{Name: "same_disk", Value: model.Bool(b.isOwnDir(dir) || sameFileSystem(dir, b.Config.Dir))},
+		{Name: "same_disk", Value: model.Bool(b.isOwnDir(dir) || diskspace.Same(dir, b.Config.Dir))},
 		{Name: "history", Value: model.Bool(b.Config.HistoryScheduled())},
 	}, nil
 }
@@ -55,9 +55,4 @@ func (b *Backups) prepare(dir string) error {
 		return err
 	}
 	return durable.SyncDir(b.Config.Dir)
-}
-
-func sameFileSystem(one, other string) bool {
-	var a, b syscall.Stat_t
-	return syscall.Stat(one, &a) == nil && syscall.Stat(other, &b) == nil && a.Dev == b.Dev
 }

@@ -20,7 +20,7 @@ type Config struct {
 	Authority *pki.Authority
 	Policies  *auth.Policies
 	Logs      *eventlog.Logs
-	// History copies history.db to a new file, and HistoryScheduled says whether backup_dir gets it.
+	// History is backup.Source.History, and HistoryScheduled says whether backup_dir gets it.
 	History          func(ctx context.Context, file string) error
 	HistoryScheduled func() bool
 	// Changed is called when the variables that describe backups have changed.

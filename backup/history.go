@@ -1,0 +1,71 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+)
+
+// History is history.db, and the immutable block files in a folder beside it.
+const (
+	partHistory = "history.db"
+	blockDir    = partHistory + "-blocks"
+
+	maxBlockFiles = 1 << 18
+	// maxBlockEntry bounds the bytes that a block file adds to the manifest.
+	maxBlockEntry = 160
+)
+
+var blockFile = regexp.MustCompile(`^history\.db-blocks/[0-9a-f]{16}\.seg$`)
+
+// historyParts has the node put its history into scratch, lists the files, and counts the block files
+// in the header. A file with a wrong name is listed too, so that the backup fails instead of lacking it.
+func (s *Source) historyParts(ctx context.Context, scratch string, h *Header) ([]origin, error) {
+	database := filepath.Join(scratch, partHistory)
+	if err := s.History(ctx, database); err != nil {
+		return nil, err
+	}
+	var parts []origin
+	if _, err := os.Stat(database); err == nil {
+		parts = append(parts, origin{name: partHistory, file: database, copied: true})
+	}
+
+	entries, err := os.ReadDir(filepath.Join(scratch, blockDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, entry := range entries {
+		info, err := entry.Info()
+		if err != nil {
+			return nil, err
+		}
+		name := blockDir + "/" + entry.Name()
+		parts = append(parts, origin{name: name, file: filepath.Join(scratch, name), linked: true})
+		h.BlockFiles++
+		h.BlockBytes += info.Size()
+	}
+	return parts, nil
+}
+
+// checkBlocks compares the block files of a manifest with its header.
+func (m *Manifest) checkBlocks() error {
+	files, size, database := 0, int64(0), false
+	for _, p := range m.Parts {
+		database = database || p.Name == partHistory
+		if blockFile.MatchString(p.Name) {
+			files++
+			size += p.Size
+		}
+	}
+
+	switch {
+	case files != m.BlockFiles || size != m.BlockBytes:
+		return damaged("its header does not match the block files that it lists")
+	case files > 0 && !database:
+		return damaged("it has block files, but no " + partHistory)
+	}
+	return nil
+}
