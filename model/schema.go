@@ -46,6 +46,9 @@ type Variable struct {
 	Description string
 	Writable    bool  // writes are passed to the controller
 	Right       Right // needed to set it
+	// Rate marks a float that the driver derives from a counter and the time between two polls, so that
+	// history may round it. It is not in a schema's bytes or hash, so only the driver's own schema has it.
+	Rate bool
 }
 
 // Function declares something that can be called.

@@ -102,7 +102,7 @@ func variables(points []Point) []model.Variable {
 	list := make([]model.Variable, len(points))
 	for i := range points {
 		p := &points[i]
-		list[i] = model.Variable{Name: p.Name, Type: p.Type, Unit: p.Unit, Description: p.Description, Writable: p.Writable, Right: p.Right}
+		list[i] = model.Variable{Name: p.Name, Type: p.Type, Unit: p.Unit, Description: p.Description, Writable: p.Writable, Right: p.Right, Rate: p.Rate}
 	}
 	return list
 }

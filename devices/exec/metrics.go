@@ -65,7 +65,7 @@ func newMetricSchema(unit string) *model.Schema {
 		metricMax:      {Name: "max", Type: model.TypeFloat64, Unit: unit, Description: "The highest possible value."},
 	}}
 	if counter {
-		s.Variables = append(s.Variables, model.Variable{Name: "rate", Type: model.TypeFloat64, Unit: "1/s", Description: "Increase of the counter per second."})
+		s.Variables = append(s.Variables, model.Variable{Name: "rate", Type: model.TypeFloat64, Unit: "1/s", Rate: true, Description: "Increase of the counter per second."})
 	}
 	return s
 }

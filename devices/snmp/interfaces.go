@@ -30,8 +30,8 @@ func withUsage(p *profiles.Profile) *profiles.Profile {
 	usage.in, usage.out, usage.changes = usage.speed+1, usage.speed+2, usage.speed+3
 	kept.schema.Variables = append(kept.schema.Variables,
 		model.Variable{Name: "speed", Type: model.TypeInt64, Unit: "bit/s", Description: "Interface speed, including speeds above the limit of ifSpeed."},
-		model.Variable{Name: "in_utilization", Type: model.TypeFloat64, Unit: "%", Description: "Inbound traffic as a percentage of the interface speed."},
-		model.Variable{Name: "out_utilization", Type: model.TypeFloat64, Unit: "%", Description: "Outbound traffic as a percentage of the interface speed."},
+		model.Variable{Name: "in_utilization", Type: model.TypeFloat64, Unit: "%", Rate: true, Description: "Inbound traffic as a percentage of the interface speed."},
+		model.Variable{Name: "out_utilization", Type: model.TypeFloat64, Unit: "%", Rate: true, Description: "Outbound traffic as a percentage of the interface speed."},
 		model.Variable{Name: "recent_changes", Type: model.TypeInt64, Description: "Times that the link went up or down in the last 10 minutes, as far as polls can tell."},
 	)
 	return p

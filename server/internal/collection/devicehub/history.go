@@ -13,6 +13,16 @@ type history interface {
 	// BeginScrape makes all that a device publishes until end is called visible at once.
 	BeginScrape(device model.Path) (at model.Time, end func(grew bool))
 	WasReplaced(c *tree.Context, u *devices.Update) bool
+	// DeclareRates says which variables of a schema are rates that a driver derives.
+	DeclareRates(schema model.SchemaHash, declared []model.Variable)
+}
+
+// declareRates tells history what a driver's schema loses in its encoding. A driver may also hand back
+// a stored schema, which has lost that already.
+func (h *Hub) declareRates(declared, encoded *model.Schema) {
+	if h.history != nil && declared.Raw == "" {
+		h.history.DeclareRates(encoded.Hash, declared.Variables)
+	}
 }
 
 var _ devices.Historian = (*contextSink)(nil)

@@ -196,7 +196,9 @@ func (p *contextSink) Rebind(ctx context.Context, schema *model.Schema) error {
 	if !there {
 		return nil
 	}
-	if encoded = p.hub.keepDefaults(before.Schema, encoded); before.Schema.Hash == encoded.Hash {
+	encoded = p.hub.keepDefaults(before.Schema, encoded)
+	p.hub.declareRates(schema, encoded)
+	if before.Schema.Hash == encoded.Hash {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
@@ -333,6 +335,7 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 		clear(h.schemas) // bounds memory if a driver keeps making new schemas
 	}
 	h.schemas[schema] = encoded
+	h.declareRates(schema, encoded)
 	return encoded, nil
 }
 

@@ -14,6 +14,7 @@ var selectionForm = model.Form{
 var policyForm = slices.Concat(selectionForm, model.Form{
 	{Setting: "record", Basic: true},
 	{Setting: "retention", Basic: true},
+	{Setting: settingRoundRates, Basic: true},
 	{Setting: "same_time", Choices: []string{"replace", "keep"}},
 	{Setting: "expected_interval", Choices: []string{"auto", "none", "15m", "1h"}, Open: true},
 })

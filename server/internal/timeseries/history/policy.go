@@ -47,6 +47,7 @@ var policySchema = model.Schema{
 		setting(settingSameTime, model.String(sameTimeReplace), "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks."),
 		setting("expect_corrections", model.Bool(false), "Whether senders replace their readings within seconds on purpose, so that this raises no alert."),
 		setting("expected_interval", model.String("auto"), "How often a reading is due, like 15m, so that sums can tell when one is missing; auto learns it, and none is for irregular readings."),
+		setting(settingRoundRates, model.Bool(false), "Whether the rates that the node derives from counters are recorded with four significant digits, which saves disk space and writes. Counters, readings and live values stay exact."),
 	},
 }
 
@@ -106,6 +107,9 @@ func policyOf(setting func(string) model.Value) (p policy, err error) {
 	}
 	if p.Expected, err = parseExpected(setting("expected_interval").Text()); err != nil {
 		return p, err
+	}
+	if setting(settingRoundRates).Bool() {
+		p.RateDigits = rateDigits
 	}
 	sameTime := setting(settingSameTime).Text()
 	p.KeepsSameTime = sameTime == sameTimeKeep

@@ -68,6 +68,8 @@ type Rule struct {
 	ExpectsCorrections bool
 	// Expected is the interval of readings, as in cadence.Question.
 	Expected int64
+	// RateDigits is how many significant digits of a derived rate are recorded; 0 for all.
+	RateDigits int
 }
 
 // Archive is the history of one node's own variables, and its copies of mounted ones.

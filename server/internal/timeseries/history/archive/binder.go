@@ -29,6 +29,9 @@ type binder struct {
 	retired   []retiredBinding
 	retiredAt uint64
 	former    map[model.ContextID]*binding // the retired ones, to notice a move
+
+	rates      rateTable
+	exactRules map[Rule]*Rule // see ruleFor
 }
 
 // reserveFor is how long after a start a series keeps its place without its variable, which a
@@ -83,6 +86,7 @@ func (r *recorder) follow() {
 	wanted := func(c *tree.Context) bool {
 		return len(c.Route) == 0 && (r.bound.Get(c.ID) != nil || r.leftOut[c.ID].variables > 0 || settings.Reaches(c.Path))
 	}
+	defer r.followRates()
 	if settings == r.applied {
 		defer r.admit()
 		if t.ChangeHead() == r.seen {
@@ -132,6 +136,7 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 		}
 	}
 	clear(r.leftOut)
+	clear(r.exactRules)
 	r.status.LeftOut, r.status.Full, r.excess = 0, false, max(0, staying-r.applied.MaxSeries)
 	if r.excess > 0 { // the newest contexts give way
 		slices.SortFunc(contexts, func(a, b tree.Context) int {
@@ -239,7 +244,7 @@ func (r *recorder) bind(c *tree.Context) {
 			if s = r.seriesOf(KeyOf(c, v)); s == nil {
 				left.variables++
 			} else {
-				s.rule, s.ringSlot = rule, slot
+				s.rule, s.ringSlot = r.ruleFor(rule, c.Schema, i), slot
 				s.setUnit(v.Unit)
 				b.series = append(append(b.series, make([]*series, i-len(b.series))...), s)
 			}
@@ -255,7 +260,7 @@ func (r *recorder) bind(c *tree.Context) {
 	latest := r.cfg.Tree.Latest([]tree.SlotRun{c.Slots})
 	for i, slot := range latest.Slots {
 		if s := r.slots.at(slot); s != nil && s.since == 0 && latest.Versions[i] > s.taken && latest.Versions[i] <= r.unread {
-			r.record(s, pointAt(&latest, i, s.key.Type), 0, r.now())
+			r.record(s, s.rounded(pointAt(&latest, i, s.key.Type)), 0, r.now())
 		}
 	}
 }

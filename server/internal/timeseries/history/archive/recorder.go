@@ -44,6 +44,8 @@ func (r *recorder) init(a *Archive) {
 	r.reader = a.cfg.Tree.NewReaderOn(r.wake)
 	_, r.jumped = a.cfg.LastJump()
 	r.leftOut = map[model.ContextID]leftOut{}
+	r.rates.bySchema = map[model.SchemaHash][]int{}
+	r.exactRules = map[Rule]*Rule{}
 	// Opening the file, binding a site's variables or a busy CPU can stall it for seconds, and devices
 	// are polled meanwhile.
 	r.reader.Hold()
@@ -145,10 +147,11 @@ func (r *recorder) recordRun(run *tree.Run) {
 			r.lose(s, min(r.through, published-1), GapOverload)
 		}
 		s.formerUnit = slot != s.ringSlot
+		p := s.rounded(pointAt(run, i, s.key.Type))
 		if s.key.scraped {
-			r.recordScraped(s, pointAt(run, i, s.key.Type), run.Source[i], millis(run.Owner[i]), positionAt(run, i))
+			r.recordScraped(s, p, run.Source[i], millis(run.Owner[i]), positionAt(run, i))
 		} else {
-			r.record(s, pointAt(run, i, s.key.Type), run.Source[i], millis(run.Owner[i]))
+			r.record(s, p, run.Source[i], millis(run.Owner[i]))
 		}
 		s.formerUnit = false
 	}
