@@ -78,7 +78,32 @@ func (r *footprintResult) measurePrometheus(ctx context.Context, dir string, sit
 	if err := r.countPrometheus(ctx, server, exporter, &sent); err != nil {
 		return err
 	}
-	return r.countScrapes(ctx, address)
+	if r.scrapes, err = queryNumber(ctx, address, fmt.Sprintf("sum(sum_over_time(up[%dms]))", r.Milliseconds())); err != nil {
+		return err
+	}
+	return r.countCompactions(ctx, dir, address, site)
+}
+
+// countCompactions replays the window of the last switch, and scales its compactions to all series.
+func (r *footprintResult) countCompactions(ctx context.Context, dir, address string, site *refsite.Site) error {
+	var instance string
+	for _, d := range site.Devices() {
+		if d.Kind == refsite.Switch {
+			instance = d.Address()
+		}
+	}
+	series, err := querySeries(ctx, address, fmt.Sprintf("{instance=%q}[%dms]", instance, r.Milliseconds()))
+	if err != nil {
+		return err
+	}
+	all, err := queryNumber(ctx, address, `count({job="snmp"})`)
+	if err != nil {
+		return err
+	}
+
+	daily, err := compactionWrites(ctx, dir, series, r.every)
+	r.compactions = daily / 1e9 * all / float64(len(series))
+	return err
 }
 
 func (r *footprintResult) countPrometheus(ctx context.Context, server, exporter *process, sent *atomic.Int64) error {
@@ -102,18 +127,16 @@ func (r *footprintResult) countPrometheus(ctx context.Context, server, exporter 
 	return errors.Join(err, exporterErr)
 }
 
-// countScrapes asks how many scrapes in the window have succeeded.
-func (r *footprintResult) countScrapes(ctx context.Context, address string) error {
-	query := fmt.Sprintf("sum(sum_over_time(up[%dms]))", r.Milliseconds())
+// queryNumber returns the result of a query that counts something, which must be there.
+func queryNumber(ctx context.Context, address, query string) (float64, error) {
 	text, err := fetch(ctx, http.DefaultClient, "http://"+address+"/api/v1/query?query="+url.QueryEscape(query), http.Header{})
 	if err != nil {
-		return err
+		return 0, err
 	}
 
 	count := regexp.MustCompile(`"([1-9]\d*)"]`).FindStringSubmatch(text)
 	if count == nil {
-		return fmt.Errorf("no scrape by Prometheus has succeeded: %.200s", text)
+		return 0, fmt.Errorf("no scrape by Prometheus has succeeded: %.200s", text)
 	}
-	r.scrapes, err = strconv.ParseFloat(count[1], 64)
-	return err
+	return strconv.ParseFloat(count[1], 64)
 }

@@ -8,12 +8,22 @@ func (r *footprintResult) writes() (probe, hq float64) {
 }
 
 func (r *footprintResult) report() {
+	r.day.report("exact")
+	r.roundedDay.report("rounded")
+	fmt.Printf("P16 in virtual time, HQ writes %.3f GB a day for its recent copy\n", r.day.hq)
+	if r.Duration == 0 {
+		return
+	}
+
 	fmt.Printf("P16 %d switches and %d other devices, polled every %s, in GB a day from a window of %s; checkpoints come every %d minutes\n",
 		r.switches, r.devices-r.switches, r.every, r.Duration, checkpointMinutes)
 	r.reportPair("this checkout", &r.ours)
-	fmt.Printf("P16 this checkout, from a day of history in virtual time: the probe writes %.3f more, and HQ %.3f\n", r.day.probe, r.day.hq)
+	r.reportPair("with rounded rates", &r.rounded)
 
 	probe, hq := r.writes()
+	rounded := r.daily(r.rounded.probe.written) + r.roundedDay.probe
+	fmt.Printf("P16 the probe writes %.3f in all (target: at most %.1f): %s; with rounded rates %.3f (target: at most %.1f): %s\n",
+		probe, wantedProbeWrites, r.verdict(probe <= wantedProbeWrites), rounded, wantedRoundedWrites, r.verdict(rounded <= wantedRoundedWrites))
 	fmt.Printf("P16 sizing of the probe: %.0f MiB at most; files %.0f MB; growth of history %.3f; writes %.3f; traffic %.3f\n",
 		mebibytes(r.ours.probe.peak), float64(r.ours.probeFiles)/1e6, r.day.growth, probe, r.daily(r.ours.probe.traffic()))
 	fmt.Printf("P16 sizing of HQ: %.0f MiB at most; files %.0f MB; writes %.3f\n", mebibytes(r.ours.hq.peak), float64(r.ours.hqFiles)/1e6, hq)
@@ -21,12 +31,13 @@ func (r *footprintResult) report() {
 		return
 	}
 
-	fmt.Println("P16 the writes of 0.3.0 and Prometheus are those of the window alone, which favours them")
+	fmt.Println("P16 the writes of 0.3.0 are those of the window alone, which favours it")
 	r.reportPair("0.3.0", &r.release)
 	remote := r.daily(r.prometheus.sent)
-	written := r.daily(r.prometheus.written)
-	fmt.Printf("P16 Prometheus: %.0f scrapes; remote write %.3f in request bodies; writes %.3f; %.0f MiB at most with snmp_exporter\n",
-		r.scrapes, remote, written, mebibytes(r.prometheus.peak))
+	log := r.daily(r.prometheus.written)
+	written := log + r.compactions
+	fmt.Printf("P16 Prometheus: %.0f scrapes; remote write %.3f in request bodies; writes %.3f: %.3f of log, and %.3f of chunks and compactions; %.0f MiB at most with snmp_exporter\n",
+		r.scrapes, remote, written, log, r.compactions, mebibytes(r.prometheus.peak))
 
 	r.compare("on the link", r.daily(r.ours.probe.traffic()), r.daily(r.release.probe.traffic()), remote, wantedLinkShare)
 	r.compare("written at the probe", probe, r.daily(r.release.probe.written), written, wantedProbeShare)

@@ -93,7 +93,7 @@ func run() error {
 	flag.DurationVar(&o.lasts, "for", 3*time.Second, "how long each rate is held")
 	flag.StringVar(&o.profile, "profile", "", "directory for a CPU profile of each process")
 	flag.IntVar(&o.variables, "variables", 100_000, "how many variables there are")
-	flag.Float64Var(&o.minutes, "minutes", 10, "the window of P16 to P19 and OPTIONS, a multiple of 10; how long P15 runs each node, at least 2.5, or 0 to leave the nodes out; how long SMALL runs (20)")
+	flag.Float64Var(&o.minutes, "minutes", 10, "the window of P16 to P19 and OPTIONS, a multiple of 10; how long P15 runs each node, at least 2.5; 0 leaves the nodes of P15 and P16 out; how long SMALL runs (20)")
 	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 and P19 (10), P18 (50) or SMALL (25) has; how many P15 records for 24 days of virtual time (1), or 0 to leave that out")
 	flag.IntVar(&o.sites, "sites", hqSites, "how many sites P18 has")
 	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 and P19 (10s) and P18 (1m)")

@@ -15,12 +15,16 @@ import (
 
 // Targets and sizes of P16.
 const (
-	footprintRelease  = "d471d61f" // 0.3.0, the baseline of P18 too
-	footprintSwitches = 10
-	wantedLinkShare   = 0.25 // of Prometheus's figure, as are the next two
-	wantedProbeShare  = 1
-	wantedHQShare     = 0.5
-	wantedReduction   = 5 // against the release
+	footprintRelease     = "d471d61f" // 0.3.0, the baseline of P18 too
+	footprintSwitches    = 10
+	footprintVariables   = 2600 // for each switch, with its share of the other devices
+	wantedProbeWrites    = 0.8  // GB a day
+	wantedRoundedWrites  = 0.5
+	wantedFreeingMinutes = 60
+	wantedLinkShare      = 0.25 // of Prometheus's figure, as are the next two
+	wantedProbeShare     = 1
+	wantedHQShare        = 0.5
+	wantedReduction      = 5 // against the release
 	// footprintWarmUp lets the first polls pass. It puts the compaction of HQ's own history, which comes
 	// every 15 minutes, into the window.
 	footprintWarmUp = 330 * time.Second
@@ -69,14 +73,32 @@ type footprintResult struct {
 	devices int
 	alone   bool
 
-	ours, release footprint
-	day           virtualDay // of this checkout
-	prometheus    usage      // sent is remote write, and peak includes snmp_exporter
-	scrapes       float64
+	ours, rounded, release footprint  // rounded is this checkout with rounded rates
+	day, roundedDay        virtualDay // of this checkout
+	prometheus             usage      // sent is remote write, and peak includes snmp_exporter
+	compactions            float64    // of Prometheus, in GB a day
+	scrapes                float64
 }
 
-// measureFootprint runs all three at the same time on the same agents, so that they see the same traffic.
+// measureVirtualFootprint is the part of P16 that needs no nodes.
+func measureVirtualFootprint(ctx context.Context, o *options) (*footprintResult, error) {
+	withWindow := *o
+	withWindow.minutes = checkpointMinutes
+	load, err := siteLoadOf(&withWindow)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &footprintResult{siteLoad: load}
+	r.Duration = 0
+	return r, r.measureDays(ctx, float64(r.switches*footprintVariables))
+}
+
+// measureFootprint runs all probes at the same time on the same agents, so that they see the same traffic.
 func measureFootprint(ctx context.Context, o *options) (*footprintResult, error) {
+	if o.minutes == 0 {
+		return measureVirtualFootprint(ctx, o)
+	}
 	load, err := siteLoadOf(o)
 	if err != nil {
 		return nil, err
@@ -101,6 +123,7 @@ func measureFootprint(ctx context.Context, o *options) (*footprintResult, error)
 
 		all, ctx := errgroup.WithContext(ctx)
 		all.Go(func() error { return r.measurePair(ctx, current, site, &r.ours) })
+		all.Go(func() error { return r.measurePair(ctx, current, site, &r.rounded) })
 		if !r.alone {
 			all.Go(func() error { return r.measurePair(ctx, release, site, &r.release) })
 			all.Go(func() error { return r.measurePrometheus(ctx, dir, site) })
@@ -131,6 +154,12 @@ func withProbe(ctx context.Context, program string, site *refsite.Site, every ti
 
 func (r *footprintResult) measurePair(ctx context.Context, program string, site *refsite.Site, f *footprint) error {
 	return withProbe(ctx, program, site, r.every, func(c *chain) error {
+		if f == &r.rounded {
+			policy := &apiv1.CreateRequest{Path: "/history/rates", Kind: "history-policy", Texts: map[string]string{"round_rates": "true"}}
+			if _, err := c.edge().trees.Create(ctx, policy); err != nil {
+				return err
+			}
+		}
 		if err := f.warmUp(ctx, c.edge()); err != nil {
 			return err
 		}
@@ -138,7 +167,7 @@ func (r *footprintResult) measurePair(ctx context.Context, program string, site 
 		both, ctx := errgroup.WithContext(ctx)
 		both.Go(func() error { return r.measureWindow(ctx, c, f) })
 		if f == &r.ours {
-			both.Go(func() error { return r.day.measure(ctx, f.series, r.every) })
+			both.Go(func() error { return r.measureDays(ctx, f.series) })
 		}
 		if err := both.Wait(); err != nil {
 			return fmt.Errorf("%s: %w", program, err)

@@ -46,7 +46,8 @@ func portSchema() *model.Schema {
 		{4, model.TypeInt64}, {portStatics - 4, model.TypeString},
 	} {
 		for range part.n {
-			schema.Variables = append(schema.Variables, model.Variable{Name: fmt.Sprint("variable_", len(schema.Variables)), Type: part.t})
+			v := model.Variable{Name: fmt.Sprint("variable_", len(schema.Variables)), Type: part.t, Rate: part.t == model.TypeFloat64}
+			schema.Variables = append(schema.Variables, v)
 		}
 	}
 	return schema
@@ -90,6 +91,10 @@ func (p *sitePort) poll(batch *tree.Batch, rng *rand.Rand, now time.Time, static
 // site is a running archive of switches, in virtual time.
 type site struct {
 	*Archive
+	file string
+	live *tree.Tree
+	stop func() // ends the archive
+
 	t     *testing.T
 	rng   *rand.Rand
 	ports []sitePort
@@ -98,25 +103,41 @@ type site struct {
 	polls int
 }
 
-func startSite(t *testing.T, switches int, every time.Duration) *site {
+// newSite makes the ports of a site. Its archive has yet to be started.
+func newSite(t *testing.T, switches int, every time.Duration) *site {
 	s := &site{t: t, rng: rand.New(rand.NewPCG(1, 2)), ports: make([]sitePort, switches*switchPorts), began: time.Now(), every: every}
-	live, rule := tree.New(tree.Config{FirstChange: 1}), &Rule{Record: true}
-	s.Archive = New(Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger(), Writable: func() error { return nil }},
-		&Settings{MaxBytes: siteBudget, MaxSeries: 1e6, MaxRate: 1e6, RuleOf: func(Key) *Rule { return rule }, Reaches: func(model.Path) bool { return true }})
+	s.file = filepath.Join(t.TempDir(), "history.db")
+	s.live = tree.New(tree.Config{FirstChange: 1})
 
 	schema := portSchema()
 	for i := range s.ports {
 		path := model.MustPath(fmt.Sprintf("/devices/access-%03d/interfaces/Gi1-0-%d", i/switchPorts, i%switchPorts))
-		live.Apply([]tree.Put{{ID: contextID(uint64(i + 1)), Path: path, Schema: schema}}, nil)
-		if s.ports[i].Context, _ = live.Lookup(path); i%2 == 0 {
+		s.live.Apply([]tree.Put{{ID: contextID(uint64(i + 1)), Path: path, Schema: schema}}, nil)
+		if s.ports[i].Context, _ = s.live.Lookup(path); i%2 == 0 {
 			s.ports[i].speeds = [2]float64{1e4 * math.Pow(1000, s.rng.Float64()), 1e4 * math.Pow(1000, s.rng.Float64())}
 		}
 	}
-
-	var running sync.WaitGroup
-	running.Go(func() { _ = s.Run(t.Context()) })
-	t.Cleanup(running.Wait)
 	return s
+}
+
+func siteSettings(budget int64, rule Rule) *Settings {
+	return &Settings{MaxBytes: budget, MaxSeries: 1e6, MaxRate: 1e6, RuleOf: func(Key) *Rule { return &rule }, Reaches: func(model.Path) bool { return true }}
+}
+
+// start runs an archive on the site's files. With 0, it flushes as often as a node does.
+func (s *site) start(flushEvery time.Duration, settings *Settings) {
+	a := New(Config{File: s.file, Tree: s.live, Now: time.Now, Log: hclog.NewNullLogger(), Writable: func() error { return nil }, FlushEvery: flushEvery}, settings)
+	a.DeclareRates(s.ports[0].Schema.Hash, s.ports[0].Schema.Variables)
+
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = a.Run(ctx) })
+	s.Archive = a
+	s.stop = func() {
+		cancel()
+		running.Wait()
+	}
+	s.t.Cleanup(s.stop)
 }
 
 // pollFor polls the switches in turn. Each poll takes up to a fifth of a second longer.
@@ -131,7 +152,7 @@ func (s *site) pollFor(lasts time.Duration) {
 			for i := range switchPorts {
 				s.ports[n*switchPorts+i].poll(&batch, s.rng, time.Now(), s.polls%staticPolls == 0)
 			}
-			s.cfg.Tree.Publish(&batch)
+			s.live.Publish(&batch)
 		}
 		s.polls++
 	}
@@ -153,7 +174,8 @@ func TestGrowthOfASite(t *testing.T) {
 		t.Skip("make bench ONLY=P15 runs it")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		s := startSite(t, switches, time.Minute)
+		s := newSite(t, switches, time.Minute)
+		s.start(0, siteSettings(siteBudget, Rule{Record: true}))
 		var sizes [2][2]float64 // of samples and hourly rollups, before and after the days that count
 		for day := range settlingDays + growthDays {
 			s.pollFor(24 * time.Hour)
