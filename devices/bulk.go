@@ -10,6 +10,7 @@ type ChildUpdates struct {
 // it through PublishAll.
 type BulkPublisher interface {
 	// PublishAll has the effect of publishing each batch in turn. It may overwrite their field To.
+	// Contexts whose creation was deferred are created together.
 	PublishAll(batches []ChildUpdates)
 }
 
@@ -22,6 +23,18 @@ func PublishAll(p Publisher, batches []ChildUpdates) {
 	}
 	for _, b := range batches {
 		b.To.Publish(b.Updates)
+	}
+}
+
+// CreateAll creates those of some descendants of p whose creation was deferred, together even if they
+// have different parents. A failure has the same effect as in Publish.
+func CreateAll(p Publisher, descendants []Publisher) {
+	batches := make([]ChildUpdates, len(descendants))
+	for i, to := range descendants {
+		batches[i].To = to
+	}
+	if bulk, ok := p.(BulkPublisher); ok {
+		bulk.PublishAll(batches)
 	}
 }
 

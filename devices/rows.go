@@ -78,11 +78,8 @@ func (p packedRow) is(row Row) bool {
 // Place creates missing children, removes those that are not listed, and returns each row's
 // publisher in the order of rows. Rows with the same name share one child.
 func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
-	if r.folder == nil {
-		if err := r.open(publish); err != nil {
-			return nil, err
-		}
-		r.namer.Restore(r.folder)
+	if err := r.Open(publish); err != nil {
+		return nil, err
 	}
 
 	to := make([]Publisher, len(rows))
@@ -115,6 +112,20 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 		r.pack(rows, segments)
 	}
 	return to, nil
+}
+
+// Open asks for the folder, as the first Place does. Folders that are all opened before the first of
+// them is placed are created together.
+func (r *Rows) Open(publish Publisher) error {
+	if r.folder != nil {
+		return nil
+	}
+
+	if err := r.open(publish); err != nil {
+		return err
+	}
+	r.namer.Restore(r.folder)
+	return nil
 }
 
 func (r *Rows) open(publish Publisher) error {

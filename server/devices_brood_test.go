@@ -18,10 +18,11 @@ import (
 type moody struct {
 	controller.Committer
 	refuses, dawdles atomic.Bool
+	refusesJoint     atomic.Bool // only commits below several parents
 }
 
 func (m *moody) Submit(ctx context.Context, commit store.Commit) (store.Result, error) {
-	if m.refuses.Load() {
+	if m.refuses.Load() || m.refusesJoint.Load() && len(commit.Conditions) > 1 {
 		return store.Result{}, model.Errorf(model.KindExhausted, "the disk is full")
 	}
 	result, err := m.Committer.Submit(ctx, commit)

@@ -189,6 +189,9 @@ func (p *placement) place(o *object, above devices.Publisher, stored *model.Sche
 			return err
 		}
 	}
+	if stored == nil && len(o.children) == 0 {
+		return nil // it has nothing to remove, and Keep would commit each new object on its own
+	}
 	return p.placeChildren(o, to, more)
 }
 

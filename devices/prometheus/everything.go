@@ -59,9 +59,12 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 	if len(e.shown) == 0 {
 		e.namer.Restore(publish)
 	}
-	left := omitted{target: e.target}
 	room, present := e.most, map[string]bool{}
-	storeTime := max(minStoreTime, devices.PaceOf(ctx).Interval()*4/5)
+	left := omitted{target: e.target}
+	batch := metricBatch{
+		everything: e, publisher: publish, values: all.values, now: now, left: &left,
+		storeTime: max(minStoreTime, devices.PaceOf(ctx).Interval()*4/5),
+	}
 	for _, segment := range taken {
 		present[segment] = true
 		e.namer.Segment(segment)
@@ -85,26 +88,12 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 		e.unsettled = e.unsettled || present[name] // two metrics share the folder
 		present[name] = true
 		e.folders = append(e.folders, e.namer.Segment(name)) // it may exist from an earlier run
-		began, isNew := time.Now(), e.shown[name] == nil
-		if isNew && storeTime <= 0 {
-			left.add(f, list)
-			left.postponed += len(list)
-			e.unsettled = true
-			continue
-		} else if isNew {
-			e.shown[name] = &shownFamily{rows: devices.Rows{Segment: e.namer.Segment(name), Label: name, Compact: true}}
-		}
-		unnamed, err := e.shown[name].place(publish, e.target, f, list)
-		if err != nil {
+		if err := batch.add(name, f, list); err != nil {
 			return err
 		}
-		e.publish(publish, all.values, now, e.shown[name])
-		e.families = append(e.families, e.shown[name])
-		e.unsettled = e.unsettled || slices.ContainsFunc(e.shown[name].series, hasLostSteps)
-		left.add(f, unnamed)
-		if isNew {
-			storeTime -= time.Since(began)
-		}
+	}
+	if err := batch.flush(); err != nil {
+		return err
 	}
 
 	e.leftOut = left.count

@@ -9,6 +9,8 @@ var _ devices.BulkPublisher = (*contextSink)(nil)
 
 // PublishAll publishes to many contexts with one lock of the tree and one wake-up of its readers.
 func (p *contextSink) PublishAll(all []devices.ChildUpdates) {
+	all = all[p.hub.publishReady(all):]
+	p.hub.createTogether(pendingAmong(all))
 	for len(all) > 0 {
 		if all = all[p.hub.publishReady(all):]; len(all) > 0 {
 			all[0].To.Publish(all[0].Updates)

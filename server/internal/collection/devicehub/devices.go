@@ -58,6 +58,8 @@ type Hub struct {
 	wanted atomic.Uint64 // counts changes
 	done   atomic.Uint64 // how many of them are reconciled
 
+	creating sync.Mutex // held by createTogether, so that its timeout does not include the wait for others
+
 	running sync.Mutex                       // one reconciliation at a time; guards specs
 	specs   map[model.ContextID]devices.Spec // each device's spec at the last reconciliation
 

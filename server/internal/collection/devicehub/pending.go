@@ -89,10 +89,10 @@ func (b *pendingChildren) add(path model.Path, label string, schema *model.Schem
 func (b *pendingChildren) commit() error {
 	b.Making.Lock()
 	defer b.Making.Unlock()
-	if b.failure != nil && time.Since(b.Failed) < commitRetryDelay {
+	if b.resting() {
 		return b.failure
 	}
-	b.failure = b.hub.commitChild(b.parent, b.changes())
+	b.failure = b.hub.commitChildren(b.appendChanges(nil), b.parent)
 	if b.failure != nil {
 		b.Failed = time.Now()
 		b.hub.log.Warn("cannot store a device's discovered contexts now", "device", b.parent, "error", b.failure)
@@ -100,17 +100,22 @@ func (b *pendingChildren) commit() error {
 	return b.failure
 }
 
-// changes returns the changes that create the pending children below the device's current path.
-func (b *pendingChildren) changes() []store.Change {
+// resting reports whether it is too early to retry a failed commit. The caller holds Making.
+func (b *pendingChildren) resting() bool {
+	return b.failure != nil && time.Since(b.Failed) < commitRetryDelay
+}
+
+// appendChanges appends the changes that create the pending children below the device's current path.
+func (b *pendingChildren) appendChanges(changes []store.Change) []store.Change {
 	h := b.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	parent := h.sinkLocked(b.parent).slots.Load()
 	if parent == nil {
 		b.forget(nil)
-		return nil
+		return changes
 	}
-	var changes []store.Change
+	var stored *model.Schema // siblings nearly always have the same
 	for _, segment := range slices.SortedFunc(maps.Keys(b.pendingChild), func(x, y string) int {
 		return cmp.Compare(b.pendingChild[x].contextSink.id.Number, b.pendingChild[y].contextSink.id.Number)
 	}) {
@@ -124,7 +129,10 @@ func (b *pendingChildren) changes() []store.Change {
 			delete(b.pendingChild, segment)
 			h.sinks.Delete(u.contextSink.id)
 		default:
-			changes = append(changes, store.PutSchema{Schema: u.schema}, store.Create{ID: u.contextSink.id, Path: path, Label: u.label, Schema: u.schema.Hash, Settings: u.settings})
+			if u.schema != stored {
+				changes, stored = append(changes, store.PutSchema{Schema: u.schema}), u.schema
+			}
+			changes = append(changes, store.Create{ID: u.contextSink.id, Path: path, Label: u.label, Schema: u.schema.Hash, Settings: u.settings})
 		}
 	}
 	return changes

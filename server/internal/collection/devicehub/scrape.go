@@ -81,7 +81,7 @@ func (p *contextSink) storeLeftOut(device model.Path, at model.Time) (changed bo
 	if err != nil {
 		return false, err
 	}
-	return len(changes) > 0, p.hub.commitChild(p.id, changes)
+	return len(changes) > 0, p.hub.commitChildren(changes, p.id)
 }
 
 func (h *Hub) endScrape(t *scrapeTarget) (grew bool, due []model.Path) {
@@ -197,7 +197,7 @@ func (p *contextSink) remove(paths []model.Path) error {
 	}
 
 	for some := range slices.Chunk(changes, 1000) {
-		if err := p.hub.commitChild(p.id, some); err != nil {
+		if err := p.hub.commitChildren(some, p.id); err != nil {
 			return err
 		}
 	}

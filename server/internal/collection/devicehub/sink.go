@@ -297,22 +297,26 @@ func (p *contextSink) SeriesChild(segment, label string, schema *model.Schema, l
 	if c.Label != label {
 		changes = append(changes, store.Move{Target: controller.Target(&c), Label: &label})
 	}
-	if err := p.hub.commitChild(p.id, changes); err != nil {
+	if err := p.hub.commitChildren(changes, p.id); err != nil {
 		return nil, err
 	}
 	return p.hub.contextSink(c.ID), nil
 }
 
-// commitChild commits changes to a device's children, on condition that their parent still exists.
-func (h *Hub) commitChild(parent model.ContextID, changes []store.Change) error {
+// commitChildren commits changes to a device's children, on condition that their parents still exist.
+func (h *Hub) commitChildren(changes []store.Change, parents ...model.ContextID) error {
 	if len(changes) == 0 {
 		return nil
 	}
+
+	commit := store.Commit{Class: store.ClassSettings, Changes: changes}
+	for _, parent := range parents {
+		commit.Conditions = append(commit.Conditions, store.Condition{Target: store.ByID(parent)})
+	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), commitTimeout)
 	defer cancel()
-	_, err := h.commits.Do(ctx, store.Commit{
-		Class: store.ClassSettings, Changes: changes, Conditions: []store.Condition{{Target: store.ByID(parent)}},
-	})
+	_, err := h.commits.Do(ctx, commit)
 	return err
 }
 
