@@ -239,7 +239,7 @@ func (t *Tree) clear(i Index) {
 // remove removes a context and returns its slots.
 func (t *Tree) remove(m *Removal) SlotRun {
 	c := &t.contexts
-	i, there := c.byPath[m.Path]
+	i, there := c.at(m.Path)
 	if !there || c.records[i].schema == nil {
 		return SlotRun{}
 	}

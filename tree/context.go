@@ -92,8 +92,8 @@ type contextTable struct {
 	records []record
 	free    []Index
 	count   int // records that are not placeholders
-	byPath  map[model.Path]Index
-	byID    map[idKey]Index // the first record with an ID; see record.twin
+	byPath  hashIndex
+	byID    hashIndex // the first record with an ID; see record.twin
 
 	origins   interned[origin]
 	epochs    interned[model.Epoch]
@@ -106,10 +106,11 @@ type contextTable struct {
 }
 
 func newContextTable() contextTable {
+	var byPath hashIndex
+	byPath.add(hashOf(model.Root), root)
 	return contextTable{
 		records:   make([]record, 2),
-		byPath:    map[model.Path]Index{model.Root: root},
-		byID:      make(map[idKey]Index),
+		byPath:    byPath,
 		origins:   newInterned[origin](),
 		epochs:    newInterned[model.Epoch](),
 		routes:    []Route{nil},
@@ -176,7 +177,7 @@ func (c *contextTable) releaseSchema(s *model.Schema) {
 
 // place returns the record at path, creating it and its ancestors as placeholders if needed.
 func (c *contextTable) place(path model.Path) Index {
-	if i, there := c.byPath[path]; there {
+	if i, there := c.at(path); there {
 		return i
 	}
 	parent := c.place(path.Parent())
@@ -193,7 +194,7 @@ func (c *contextTable) place(path model.Path) Index {
 		c.records[first].previous = i
 	}
 	c.records[parent].child = i
-	c.byPath[path] = i
+	c.byPath.add(hashOf(path), i)
 	return i
 }
 
@@ -213,7 +214,7 @@ func (c *contextTable) prune(i Index) {
 		if r.next != none {
 			c.records[r.next].previous = r.previous
 		}
-		delete(c.byPath, r.path)
+		c.byPath.remove(hashOf(r.path), i)
 		c.records[i] = record{}
 		c.free = append(c.free, i)
 		i = parent
@@ -222,9 +223,9 @@ func (c *contextTable) prune(i Index) {
 
 // addID makes a record the last of those with an ID.
 func (c *contextTable) addID(key idKey, i Index) {
-	last := c.byID[key]
+	last := c.firstWith(key)
 	if last == none {
-		c.byID[key] = i
+		c.byID.add(hashOf(key), i)
 		return
 	}
 
@@ -238,16 +239,17 @@ func (c *contextTable) addID(key idKey, i Index) {
 func (c *contextTable) removeID(i Index) {
 	r := &c.records[i]
 	key := idKey{r.origin, r.number}
-	switch before := c.byID[key]; {
-	case before != i:
+	if before := c.firstWith(key); before != i {
 		for c.records[before].twin != i {
 			before = c.records[before].twin
 		}
 		c.records[before].twin = r.twin
-	case r.twin != none:
-		c.byID[key] = r.twin
-	default:
-		delete(c.byID, key)
+		return
+	}
+
+	c.byID.remove(hashOf(key), i)
+	if r.twin != none {
+		c.byID.add(hashOf(key), r.twin)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 func (t *Tree) Lookup(path model.Path) (Context, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	i, there := t.contexts.byPath[path]
+	i, there := t.contexts.at(path)
 	if !there || t.contexts.records[i].schema == nil {
 		return Context{}, false
 	}
@@ -28,7 +28,7 @@ func (t *Tree) ByID(id model.ContextID) []model.Path {
 		return nil
 	}
 	var paths []model.Path
-	for i := c.byID[idKey{o, id.Number}]; i != none; i = c.records[i].twin {
+	for i := c.firstWith(idKey{o, id.Number}); i != none; i = c.records[i].twin {
 		paths = append(paths, c.records[i].path)
 	}
 	return paths
@@ -49,7 +49,7 @@ func (t *Tree) Removed(id model.ContextID) (Tombstone, bool) {
 func (t *Tree) Count() (contexts, identities int) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return t.contexts.count, len(t.contexts.byID)
+	return t.contexts.count, t.contexts.byID.count
 }
 
 // Schema is the schema with that hash, where some context has it.
@@ -73,7 +73,7 @@ func (t *Tree) Children(path model.Path, after string, most int) (children []Chi
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	c := &t.contexts
-	i, there := c.byPath[path]
+	i, there := c.at(path)
 	if !there {
 		return nil, false
 	}
@@ -105,7 +105,7 @@ func (t *Tree) Walk(path model.Path, descend func(model.Path) bool, visit func(*
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	defer t.mu.walk()()
-	if i, there := t.contexts.byPath[path]; there {
+	if i, there := t.contexts.at(path); there {
 		t.walk(i, descend, visit, new(Context))
 	}
 }
@@ -115,7 +115,7 @@ func (t *Tree) Walk(path model.Path, descend func(model.Path) bool, visit func(*
 func (t *Tree) Snapshot(path model.Path) (contexts []Context, head uint64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if i, there := t.contexts.byPath[path]; there {
+	if i, there := t.contexts.at(path); there {
 		t.walk(i, nil, func(c *Context) bool {
 			contexts = append(contexts, *c)
 			return true
@@ -147,7 +147,7 @@ func (t *Tree) walk(i Index, descend func(model.Path) bool, visit func(*Context)
 func (t *Tree) Read(address model.Address) (model.Reading, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	i, there := t.contexts.byPath[address.Path]
+	i, there := t.contexts.at(address.Path)
 	if !there || t.contexts.records[i].schema == nil {
 		return model.Reading{}, false
 	}
@@ -205,7 +205,7 @@ func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 	defer t.mu.RUnlock()
 	rule := t.overlays.ruleAt(path)
 	f.Stale = rule.since
-	i, there := t.contexts.byPath[path]
+	i, there := t.contexts.at(path)
 	if !there || t.contexts.records[i].schema == nil {
 		return f, 0
 	}

@@ -136,9 +136,9 @@ func (t *Tree) WithdrawTombstones(changes map[uint64]bool) (last uint64) {
 // inUse reports whether a context has the path or the ID of a tombstone. The caller holds Tree.mu.
 func (t *Tree) inUse(stone *Tombstone) bool {
 	c := &t.contexts
-	if i, there := c.byPath[stone.Path]; there && c.records[i].schema != nil {
+	if i, there := c.at(stone.Path); there && c.records[i].schema != nil {
 		return true
 	}
 	o, known := c.origins.of[origin{stone.ID.Node, stone.ID.Epoch}]
-	return known && c.byID[idKey{o, stone.ID.Number}] != none
+	return known && c.firstWith(idKey{o, stone.ID.Number}) != none
 }
