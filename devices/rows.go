@@ -2,6 +2,7 @@ package devices
 
 import (
 	"cmp"
+	"hash/maphash"
 	"slices"
 
 	"banyan/model"
@@ -37,20 +38,34 @@ type Rows struct {
 }
 
 type placedRow struct {
-	Row
-	to Publisher
+	look rowLook
+	to   Publisher
+}
+
+// rowLook tells whether a row's child must be changed. It has a digest of the texts, since the node
+// has its own copy of them.
+type rowLook struct {
+	schema *model.Schema
+	texts  uint64
+}
+
+// lookSeed is random, so that a device cannot choose two texts with the same digest.
+var lookSeed = maphash.MakeSeed()
+
+func (r Row) look() rowLook {
+	return rowLook{r.Schema, maphash.Comparable(lookSeed, [2]string{cmp.Or(r.Label, r.Name), r.Labels})}
 }
 
 type packedRow struct {
 	placedRow
-	segment string
+	name, segment string
 }
 
 // pack replaces the indexes by a list of the rows that were just placed.
 func (r *Rows) pack(rows []Row, segments []string) {
 	r.packed = make([]packedRow, len(rows))
 	for i, row := range rows {
-		r.packed[i] = packedRow{r.placed[row.Name], segments[i]}
+		r.packed[i] = packedRow{r.placed[row.Name], row.Name, segments[i]}
 	}
 	r.namer = Namer{}
 	r.placed = nil
@@ -64,16 +79,13 @@ func (r *Rows) unpack() {
 
 	r.placed = make(map[string]placedRow, len(r.packed))
 	for _, row := range r.packed {
-		r.placed[row.Name] = row.placedRow
-		r.namer.assign(row.Name, row.segment)
+		r.placed[row.name] = row.placedRow
+		r.namer.assign(row.name, row.segment)
 	}
 	r.packed = nil
 }
 
-func (p packedRow) is(row Row) bool {
-	row.Label = cmp.Or(row.Label, row.Name)
-	return p.Row == row
-}
+func (p packedRow) is(row Row) bool { return p.name == row.Name && p.look == row.look() }
 
 // Place creates missing children, removes those that are not listed, and returns each row's
 // publisher in the order of rows. Rows with the same name share one child.
@@ -93,16 +105,13 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 	r.unpack()
 	segments := r.clear(rows)
 	for i, row := range rows {
-		if row.Label == "" {
-			row.Label = row.Name
-		}
 		known, there := r.placed[row.Name]
-		if !there || known.Label != row.Label || known.Schema != row.Schema || known.Labels != row.Labels {
-			child, err := SeriesChild(r.folder, segments[i], row.Label, row.Schema, row.Labels)
+		if look := row.look(); !there || known.look != look {
+			child, err := SeriesChild(r.folder, segments[i], cmp.Or(row.Label, row.Name), row.Schema, row.Labels)
 			if err != nil {
 				return nil, err
 			}
-			known = placedRow{row, child}
+			known = placedRow{look, child}
 			r.placed[row.Name] = known
 		}
 		to[i] = known.to

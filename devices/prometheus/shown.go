@@ -16,6 +16,7 @@ import (
 type shownFamily struct {
 	rows    devices.Rows
 	shape   shapeOf
+	placed  bool // rows has exactly these series; an error leaves that open
 	schemas []keyedSchema
 	repeats repeats
 	series  []shownSeries // ordered by name
@@ -29,9 +30,10 @@ type keyedSchema struct {
 // shownSeries is a series that has a context.
 type shownSeries struct {
 	name   string
-	labels string // in JSON
+	schema *model.Schema
 	to     devices.Publisher
 	from   positions
+	named  bool // its context has its labels, so they are not kept here
 	// countless is set if relabeling may have dropped the count, for which no bucket must then stand in.
 	countless bool
 	counter   counterReading
@@ -81,54 +83,71 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 		*f = shownFamily{rows: f.rows, shape: metric.shape}
 	}
 
-	rows := make([]devices.Row, len(list))
 	shown := make([]shownSeries, len(list))
 	stepNames := make([][]string, len(list))
+	encoded := make([]string, len(list)) // the labels of those that were not named yet
 	stores := devices.StoresSeries(publish)
 	for i, s := range list {
 		one, before := f.successor(s)
-		if stores && one.labels == "" {
-			one.labels = t.labelsOf(s.labels)
+		if stores && !one.named {
+			encoded[i], one.named = t.labelsOf(s.labels), true
 		}
-		if len(one.labels) > maxSeriesLabelBytes || len(metric.name) > model.MaxPathBytes || len(s.steps) > maxSteps {
-			one.labels = ""
+		if len(encoded[i]) > maxSeriesLabelBytes || len(metric.name) > model.MaxPathBytes || len(s.steps) > maxSteps {
+			encoded[i], one.named = "", false
 			leftOut = append(leftOut, s)
 		}
-		if one.labels != "" && one.steps != nil {
+		if one.named && one.steps != nil {
 			one.steps.named, stepNames[i] = s.namedSteps(f.shape)
 			stepNames[i] = one.steps.keepLost(before, f.shape, stepNames[i])
 		}
 
 		one.countless = stores && len(t.rules) > 0 && s.from.value == absent
 		shown[i] = one
-		rows[i] = devices.Row{Name: cmp.Or(one.name, "value"), Labels: one.labels}
-		if one.name == "" {
-			rows[i].Label = metric.name
-		}
 	}
-	f.assignSchemas(metric, rows, stepNames)
+	f.assignSchemas(metric, shown, stepNames)
 
-	to, err := f.rows.Place(publish, rows)
-	if err != nil {
-		return nil, err
-	}
-	for i := range shown {
-		shown[i].to = to[i]
+	if !f.placed || !slices.EqualFunc(f.series, shown, sameContext) {
+		for i, s := range list {
+			if shown[i].named && encoded[i] == "" {
+				encoded[i] = t.labelsOf(s.labels)
+			}
+		}
+		if err := f.placeRows(publish, metric, shown, encoded); err != nil {
+			return nil, err
+		}
 	}
 	f.series = shown
 	f.repeats = metric.repeats
 	return leftOut, nil
 }
 
-// successor returns a series of a new layout, with its labels and its counter from the last one.
+func sameContext(a, b shownSeries) bool { return a.name == b.name && a.schema == b.schema }
+
+// placeRows makes the folder hold these series, with their labels in JSON, and sets their publishers.
+func (f *shownFamily) placeRows(publish devices.Publisher, metric *family, shown []shownSeries, encoded []string) error {
+	rows := make([]devices.Row, len(shown))
+	for i := range shown {
+		one := &shown[i]
+		rows[i] = devices.Row{Name: cmp.Or(one.name, "value"), Label: cmp.Or(one.name, metric.name), Schema: one.schema, Labels: encoded[i]}
+	}
+
+	to, err := f.rows.Place(publish, rows)
+	f.placed = err == nil
+	for i := range to {
+		shown[i].to = to[i]
+	}
+	return err
+}
+
+// successor returns a series of a new layout, with its context and its counter from the last one.
 // before is the steps that it had as variables, or nil.
 func (f *shownFamily) successor(s *series) (next shownSeries, before *shownSteps) {
 	next = shownSeries{name: s.name}
 	byName := func(last shownSeries, name string) int { return strings.Compare(last.name, name) }
 	if i, known := slices.BinarySearchFunc(f.series, s.name, byName); known {
 		last := &f.series[i]
-		next = shownSeries{name: last.name, labels: last.labels, counter: last.counter, published: last.published}
-		if last.labels != "" {
+		next = shownSeries{name: last.name, to: last.to, named: last.named, counter: last.counter, published: last.published}
+		if last.named {
 			before = last.steps
 		}
 	}
@@ -140,8 +159,8 @@ func (f *shownFamily) successor(s *series) (next shownSeries, before *shownSteps
 	return next, before
 }
 
-// assignSchemas gives rows with the same buckets or quantiles one schema, which stays while it is used.
-func (f *shownFamily) assignSchemas(metric *family, rows []devices.Row, stepNames [][]string) {
+// assignSchemas gives series with the same buckets or quantiles one schema, which stays while it is used.
+func (f *shownFamily) assignSchemas(metric *family, shown []shownSeries, stepNames [][]string) {
 	before := map[string]*model.Schema{}
 	for _, s := range f.schemas {
 		before[s.key] = s.schema
@@ -149,8 +168,8 @@ func (f *shownFamily) assignSchemas(metric *family, rows []devices.Row, stepName
 
 	f.schemas = nil
 	used := map[string]*model.Schema{}
-	for i := range rows {
-		named := rows[i].Labels != ""
+	for i := range shown {
+		named := shown[i].named
 		key := "unnamed"
 		if named {
 			key = strings.Join(stepNames[i], " ")
@@ -161,7 +180,7 @@ func (f *shownFamily) assignSchemas(metric *family, rows []devices.Row, stepName
 			}
 			f.schemas = append(f.schemas, keyedSchema{key, used[key]})
 		}
-		rows[i].Schema = used[key]
+		shown[i].schema = used[key]
 	}
 }
 
@@ -227,7 +246,7 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 
 // markAbsent keeps a count or a sum that the scrape lacks from being taken for NaN in PromQL.
 func (one *shownSeries) markAbsent(updates []devices.Update) {
-	if one.labels == "" {
+	if !one.named {
 		return
 	}
 
