@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"banyan/model"
 )
@@ -50,13 +51,21 @@ func (n *Namer) Forget(keep func(name string) bool) {
 	}
 }
 
+// inSegment has the characters that a segment may contain. Asking the model allocates an error for each other one.
+var inSegment = func() (allowed [utf8.RuneSelf]bool) {
+	for r := range rune(utf8.RuneSelf) {
+		allowed[r] = model.CheckSegment("x"+string(r)) == nil
+	}
+	return allowed
+}()
+
 // sanitise makes a segment of at most 180 bytes, which leaves space for a hash suffix.
 func sanitise(name string) string {
 	if name == "/" {
 		return "root"
 	}
 	safe := strings.Map(func(r rune) rune {
-		if r < 0x80 && model.CheckSegment("x"+string(r)) == nil {
+		if r < utf8.RuneSelf && inSegment[r] {
 			return r
 		}
 		return '-'

@@ -359,9 +359,12 @@ func (t *Tree) ChangesOf(number uint64, most int, keep func(*Context) bool, gone
 		}
 		if e.tombstone != nil {
 			d.Tombstones = append(d.Tombstones, *e.tombstone)
-		} else {
-			d.Contexts = append(d.Contexts, c)
+			continue
 		}
+		if n := len(d.Contexts); n == cap(d.Contexts) { // append's small steps would allocate five times the result
+			d.Contexts = slices.Grow(d.Contexts, min(n, len(l.entries)-at))
+		}
+		d.Contexts = append(d.Contexts, c)
 	}
 	return d
 }

@@ -221,6 +221,17 @@ func (c *contextTable) prune(i Index) {
 	}
 }
 
+// countFrom returns the number of contexts at and below a record.
+func (c *contextTable) countFrom(i Index) (count int) {
+	if c.records[i].schema != nil {
+		count++
+	}
+	for child := c.records[i].child; child != none; child = c.records[child].next {
+		count += c.countFrom(child)
+	}
+	return count
+}
+
 // addID makes a record the last of those with an ID.
 func (c *contextTable) addID(key idKey, i Index) {
 	last := c.firstWith(key)

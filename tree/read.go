@@ -116,6 +116,7 @@ func (t *Tree) Snapshot(path model.Path) (contexts []Context, head uint64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	if i, there := t.contexts.at(path); there {
+		contexts = slices.Grow(contexts, t.contexts.countFrom(i))
 		t.walk(i, nil, func(c *Context) bool {
 			contexts = append(contexts, *c)
 			return true

@@ -243,9 +243,10 @@ func (e *engine) rebindDefinition(d *definition) {
 	}
 	for i := 0; i < len(d.watches) && d.running(); i++ {
 		w := &d.watches[i]
+		watched := func(v model.Variable) bool { return w.names(v.Name) }
 		var found []tree.Context
 		e.Tree.Walk(w.pattern.Prefix(), w.pattern.MayMatchBelow, func(c *tree.Context) bool {
-			if len(c.Schema.Variables) > 0 && d.covers(c) && w.pattern.Matches(c.Path) {
+			if d.covers(c) && w.pattern.Matches(c.Path) && slices.ContainsFunc(c.Schema.Variables, watched) {
 				found = append(found, *c)
 			}
 			return true
