@@ -36,6 +36,10 @@ const (
 	floodApart   = 500 * time.Millisecond
 	floodBytes   = 96 << 20
 	floodPercent = 400
+	// After a start, history is recovered and all devices are opened at once. If a large heap doubled for
+	// that, a node would need more memory to start than to run. It grows by startBytes, or by thriftLeast.
+	startLasts = time.Minute
+	startBytes = 48 << 20
 )
 
 // What thrift looks at.
@@ -62,7 +66,7 @@ func KeepThrift(ctx context.Context) {
 	defer debug.SetGCPercent(thriftMost)
 	collected := make(chan struct{}, 1)
 	watchCollector(ctx, collected)
-	var t thrift
+	t := thrift{started: time.Now()}
 	percent, back := thriftMost, time.Now()
 	for {
 		now := time.Now()
@@ -110,9 +114,10 @@ func watchCollector(ctx context.Context, collected chan<- struct{}) {
 
 // thrift works out by how much the heap may grow before it is collected.
 type thrift struct {
-	made  uint64 // bytes, since the start
-	at    time.Time
-	rates []madeRate // of the newest looks
+	started time.Time
+	made    uint64 // bytes, since the start
+	at      time.Time
+	rates   []madeRate // of the newest looks
 }
 
 // madeRate is how many bytes were made in a second until a moment.
@@ -142,5 +147,8 @@ func (t *thrift) look(now time.Time, made, live uint64) int {
 	percent := max(most/thriftBytes, 100*most*thriftApart.Seconds()/float64(max(live, 1)))
 	flood := 100 * min(most*floodApart.Seconds(), floodBytes) / float64(max(live, 1))
 	percent = max(min(percent, thriftMost), min(flood, floodPercent))
+	if now.Sub(t.started) < startLasts {
+		percent = min(percent, max(100*startBytes/float64(max(live, 1)), min(flood, floodPercent)))
+	}
 	return max(thriftLeast, int(math.Ceil(percent/10))*10)
 }

@@ -46,6 +46,22 @@ func TestSmallHeapGrowsDuringAFlood(t *testing.T) {
 	}
 }
 
+func TestLargeHeapDoesNotDoubleAfterAStart(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		after time.Duration
+		live  uint64 // MiB
+		want  int
+	}{{10 * time.Second, 300, thriftLeast}, {10 * time.Second, 40, thriftMost}, {startLasts, 300, thriftMost}} {
+		started := time.Unix(0, 0)
+		now := started.Add(c.after)
+		to := thrift{started: started, at: now.Add(-5 * time.Second)}
+		if got := to.look(now, 5*50<<20, c.live<<20); got != c.want {
+			t.Errorf("after %s with %d MiB live: %d percent, want %d", c.after, c.live, got, c.want)
+		}
+	}
+}
+
 // TestCollectorIsNoticed: each run of the collector is, not only the first.
 func TestCollectorIsNoticed(t *testing.T) {
 	// Not parallel: it watches the garbage collector of the process.
