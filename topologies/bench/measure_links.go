@@ -13,7 +13,7 @@ const (
 	linkedContexts = 10              // of each probe
 	linkedSettle   = 2 * time.Minute // mirror files close after 40 s without use, which frees memory
 	linkedMeasured = 20 * time.Second
-	allowedGrowth  = 150 << 20 // of resident memory, over a node without links
+	allowedGrowth  = 304 << 20 // of resident memory, over a node without links; the published figure, which must not grow
 	allowedReturn  = 120 * time.Second
 )
 

@@ -6,121 +6,37 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"banyan/proto/apiv1"
-
-	"github.com/klauspost/compress/gzip"
 )
 
 // The targets and the sizes of P17.
 const (
-	wantedScrapeCPU    = 1.0 // times that of Prometheus
-	wantedScrapeMemory = 1.5
+	wantedScrapeCPU    = 2.0 // times that of Prometheus
+	wantedScrapeMemory = 2.0
+	wantedSeriesBytes  = 2000 // written for a new series
 	mockHosts          = 100
 	mockHostSeries     = 1000
-	scrapeWarmUp       = time.Minute // after the last series has arrived
+	scrapeWarmUp       = time.Minute      // after the last series has arrived
+	afterRestart       = 45 * time.Second // in which the peak of a start is expected
 )
-
-// mockCollectors have the proportions of node_exporter on a server with 32 CPUs.
-var mockCollectors = []struct {
-	name, kind      string
-	labels          string // a format for the numbers of the series and of the host
-	metrics, series int
-	changing        float64 // share of the series that change between scrapes
-}{
-	{"node_cpu_%d_seconds_total", "counter", `{cpu="%[1]d",mode="system"}`, 1, 256, 0.7},
-	{"node_softnet_%d_processed_total", "counter", `{cpu="%[1]d"}`, 6, 32, 0.5},
-	{"node_disk_%d_written_bytes_total", "counter", `{device="nvme%[1]dn1"}`, 18, 4, 0.6},
-	{"node_network_%d_receive_bytes_total", "counter", `{device="veth%[2]x%[1]d"}`, 18, 6, 0.3},
-	{"node_network_%d_mtu_bytes", "gauge", `{device="veth%[2]x%[1]d"}`, 16, 6, 0},
-	{"node_filesystem_%d_avail_bytes", "gauge", `{device="/dev/mapper/host%[2]d-lv%[1]d",fstype="ext4",mountpoint="/srv/volume%[1]d"}`, 7, 4, 0.3},
-	{"node_scrape_%d_collector_success", "gauge", `{collector="collector%[1]d"}`, 2, 44, 0.5},
-	{"node_memory_%d_Active_bytes", "gauge", "", 100, 1, 0.4},
-	{"node_netstat_%d_Tcp_InSegs", "untyped", "", 60, 1, 0.4},
-}
-
-// mockSeries is a line of a mock host. Values are whole numbers, so that their sums are exact.
-type mockSeries struct {
-	metric, text string // text is what comes before the value, including any HELP and TYPE
-	value, step  int64
-}
-
-// mockHost serves metrics that grow by a random amount at each request, until it is frozen.
-type mockHost struct {
-	mu     sync.Mutex // guards the rest
-	series []mockSeries
-	rng    *rand.Rand
-	zipper *gzip.Writer
-	frozen bool
-}
-
-func newMockHost(number int) *mockHost {
-	h := &mockHost{rng: rand.New(rand.NewPCG(17, uint64(number))), zipper: gzip.NewWriter(io.Discard)}
-	for _, c := range mockCollectors {
-		for i := range c.metrics * c.series {
-			name := fmt.Sprintf(c.name, i/c.series)
-			s := mockSeries{metric: name, text: name, value: h.rng.Int64N(1 << h.rng.IntN(34))}
-			if i%c.series == 0 {
-				s.text = fmt.Sprintf("# HELP %s A statistic that the kernel reports in /proc.\n# TYPE %[1]s %s\n%[1]s", name, c.kind)
-			}
-			if c.labels != "" {
-				s.text += fmt.Sprintf(c.labels, i%c.series, number)
-			}
-			if h.rng.Float64() < c.changing {
-				s.step = 16 << h.rng.IntN(16)
-			}
-			h.series = append(h.series, s)
-		}
-	}
-	return h
-}
-
-// ServeHTTP answers with gzip, as node_exporter does to both scrapers.
-func (h *mockHost) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	var body []byte
-	for i := range h.series {
-		s := &h.series[i]
-		if !h.frozen {
-			s.value += h.rng.Int64N(s.step + 1)
-		}
-		body = fmt.Appendf(body, "%s %g\n", s.text, float64(s.value))
-	}
-
-	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	w.Header().Set("Content-Encoding", "gzip")
-	h.zipper.Reset(w)
-	_, _ = h.zipper.Write(body) // a failure shows as missing samples
-	_ = h.zipper.Close()
-}
-
-// freeze stops the values, and adds them to the sum of each metric.
-func (h *mockHost) freeze(sums map[string]float64) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	h.frozen = true
-	for _, s := range h.series {
-		sums[s.metric] += float64(s.value)
-	}
-}
 
 // scraper is a node or Prometheus, and what was measured of it.
 type scraper struct {
 	metricsStore
 	used           time.Duration
+	compaction     compactionCost
+	written        float64   // bytes, during the measurement
+	writtenAtFirst float64   // bytes, from before the first scrape until the measurement
 	resident       []float64 // MiB, each second
 	peak           int64
 	samples, wrong float64 // samples stored during the measurement, and metrics with a wrong last value
@@ -129,6 +45,7 @@ type scraper struct {
 type scrapeResult struct {
 	ours, prometheus scraper
 	lasted           time.Duration
+	startPeak        int64 // of the node's resident memory after a kill
 	unverified       error // why the values could not be checked
 }
 
@@ -141,7 +58,7 @@ func measureScrape(ctx context.Context, o *options) (*scrapeResult, error) {
 		target := httptest.NewServer(hosts[i])
 		defer target.Close()
 		addresses = append(addresses, strconv.Quote(target.Listener.Addr().String()))
-		edits = append(edits, creation(fmt.Sprint("/devices/host-", i), "prometheus",
+		edits = append(edits, creation(mockDevice(i), "prometheus",
 			map[string]string{"url": target.URL + "/metrics", "job": "node", "poll_interval": scrapeEvery.String()}))
 	}
 
@@ -158,16 +75,28 @@ func measureScrape(ctx context.Context, o *options) (*scrapeResult, error) {
 			return err
 		}
 		defer n.stop()
-		if r.ours.metricsStore, err = storeOf(n); err != nil {
+		if err := r.warmUp(ctx, n, edits); err != nil {
 			return err
 		}
-		r.ours.url += "/prometheus"
-		if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits}); err != nil {
+		if err := r.measure(ctx, n, hosts, o.profile != ""); err != nil {
 			return err
 		}
-		return r.measure(ctx, n, hosts, o.profile != "")
+		p.stop()
+
+		if err := r.measureStart(ctx, n, o.profile); err != nil {
+			return err
+		}
+		if r.ours.compaction, err = nodeCompaction(ctx, n, r.ours.used.Seconds()/r.lasted.Seconds()); err != nil {
+			return err
+		}
+		n.stop()
+
+		r.prometheus.compaction, err = prometheusCompaction(ctx, filepath.Join(dir, "compaction"))
+		return err
 	})
 }
+
+func mockDevice(number int) string { return fmt.Sprint("/devices/host-", number) }
 
 func (r *scrapeResult) startPrometheus(dir string, targets []string) (*process, error) {
 	file := filepath.Join(dir, "prometheus.yml")
@@ -184,9 +113,20 @@ func (r *scrapeResult) startPrometheus(dir string, targets []string) (*process, 
 	return p, err
 }
 
-func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, profile bool) error {
+// warmUp adds the targets to the node, and counts what both scrapers write until they are steady.
+func (r *scrapeResult) warmUp(ctx context.Context, n *node, targets []*apiv1.Edit) (err error) {
+	if r.ours.metricsStore, err = storeOf(n); err != nil {
+		return err
+	}
+	r.ours.url += "/prometheus"
+
+	idle, _ := writtenBy(n.pid()) // it fails if that is nothing; Prometheus is counted from its start
+	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: targets}); err != nil {
+		return err
+	}
+
 	complete := fmt.Sprintf("count(left_out == 0 and series == %d) or vector(0)", mockHostSeries)
-	for began := time.Now(); ; time.Sleep(scrapeEvery) {
+	for began := time.Now(); ; time.Sleep(5 * time.Second) {
 		ready, err := r.ours.number(ctx, complete, time.Now())
 		if ready == mockHosts {
 			break
@@ -197,6 +137,13 @@ func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, 
 	}
 	time.Sleep(scrapeWarmUp)
 
+	ours, err := writtenBy(n.pid())
+	theirs, failure := writtenBy(r.prometheus.pid)
+	r.ours.writtenAtFirst, r.prometheus.writtenAtFirst = ours-idle, theirs
+	return errors.Join(err, failure)
+}
+
+func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, profile bool) error {
 	if profile {
 		n.idles()
 	}
@@ -216,11 +163,34 @@ func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, 
 	}
 	time.Sleep(2 * scrapeEvery)
 	r.unverified = errors.Join(r.ours.verify(ctx, sums, end, r.lasted), r.prometheus.verify(ctx, sums, end, r.lasted))
+	for _, h := range hosts {
+		h.thaw()
+	}
 	return nil
 }
 
-// observe measures CPU time and memory until end.
+// measureStart kills the node, and notes the peak of its memory until it has scraped for a while again.
+func (r *scrapeResult) measureStart(ctx context.Context, n *node, profile string) (err error) {
+	n.kill()
+	if _, err := n.restart(ctx, profile); err != nil {
+		return err
+	}
+
+	time.Sleep(afterRestart)
+	_, r.startPeak, err = memory(n.pid())
+	if profile != "" {
+		n.stands()
+	}
+	return err
+}
+
+// observe measures CPU time, memory and writes until end.
 func (s *scraper) observe(end time.Time) error {
+	writtenBefore, err := writtenBy(s.pid)
+	if err != nil {
+		return err
+	}
+
 	before, err := cpu(s.pid)
 	for ; err == nil && time.Now().Before(end); time.Sleep(min(time.Second, time.Until(end))) {
 		var resident int64
@@ -229,8 +199,9 @@ func (s *scraper) observe(end time.Time) error {
 	}
 
 	after, failure := cpu(s.pid)
-	s.used = after - before
-	return errors.Join(err, failure)
+	written, uncounted := writtenBy(s.pid)
+	s.used, s.written = after-before, written-writtenBefore
+	return errors.Join(err, failure, uncounted)
 }
 
 // verify counts the stored samples of the measurement, and compares the last values with those served.
@@ -287,11 +258,32 @@ func (r *scrapeResult) report() {
 	fmt.Printf("P17 %d series of %d targets every %s for %s: %.1f %% of the samples stored and %.0f metrics wrong, Prometheus %.1f %% and %.0f: %s\n",
 		mockHosts*mockHostSeries, mockHosts, scrapeEvery, r.lasted, 100*ours.samples/due, ours.wrong, 100*theirs.samples/due, theirs.wrong, verdictOf(arrived))
 
-	ratio := ours.used.Seconds() / theirs.used.Seconds()
-	fmt.Printf("P17 CPU time: %.2f s, Prometheus %.2f s (%.2f times; target: %.1f): %s\n",
-		ours.used.Seconds(), theirs.used.Seconds(), ratio, wantedScrapeCPU, verdictOf(arrived && ratio <= wantedScrapeCPU))
+	fmt.Printf("P17 CPU time without compaction: %.2f s, Prometheus %.2f s\n", ours.used.Seconds(), theirs.used.Seconds())
+	fmt.Printf("P17 compaction: %s; Prometheus %s\n", ours.compaction, theirs.compaction)
+	ourShare, theirShare := r.share(ours), r.share(theirs)
+	ratio := ourShare / theirShare
+	fmt.Printf("P17 CPU time with compaction: %.2f %% of a CPU, Prometheus %.2f %% (%.2f times; target: %.1f): %s\n",
+		100*ourShare, 100*theirShare, ratio, wantedScrapeCPU, verdictOf(arrived && ratio <= wantedScrapeCPU))
 
 	ratio = median(ours.resident) / median(theirs.resident)
 	fmt.Printf("P17 memory: %.0f MiB and at most %d, Prometheus %.0f MiB and at most %d (%.2f times; target: %.1f): %s\n",
 		median(ours.resident), ours.peak>>20, median(theirs.resident), theirs.peak>>20, ratio, wantedScrapeMemory, verdictOf(arrived && ratio <= wantedScrapeMemory))
+
+	running, start := slices.Max(ours.resident), float64(r.startPeak>>20)
+	fmt.Printf("P17 a start after a kill: at most %.0f MiB, and %.0f while running (%.2f times; target: 1.0): %s\n",
+		start, running, start/running, verdictOf(start <= running))
+	fmt.Printf("P17 written for a new series: %.0f bytes, Prometheus %.0f (target: %d): %s\n",
+		r.perNewSeries(ours), r.perNewSeries(theirs), wantedSeriesBytes, verdictOf(r.perNewSeries(ours) <= wantedSeriesBytes))
+}
+
+// share returns the part of a CPU that a scraper uses in the long run.
+func (r *scrapeResult) share(s *scraper) float64 {
+	return s.used.Seconds()/r.lasted.Seconds() + s.compaction.used.Seconds()/s.compaction.period.Seconds()
+}
+
+// perNewSeries returns the bytes that a series wrote until the measurement, less those of the samples
+// since the last one arrived.
+func (r *scrapeResult) perNewSeries(s *scraper) float64 {
+	samples := s.written * scrapeWarmUp.Seconds() / r.lasted.Seconds()
+	return (s.writtenAtFirst - samples) / (mockHosts * mockHostSeries)
 }

@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
 	"strings"
 	"time"
 
-	"github.com/klauspost/compress/snappy"
 	"github.com/prometheus/prometheus/prompb"
 )
 
@@ -29,9 +29,16 @@ const (
 var weekQueries = []string{`1 - free_bytes{%[1]s} / size_bytes{%[1]s}`, `avg_over_time(free_bytes{%[1]s}[10m])`}
 
 type weekResult struct {
-	// Milliseconds, for each of weekQueries.
-	ours, prometheus, atHQ, manyAtHQ [][]float64
+	ours, prometheus, atHQ, manyAtHQ []weekTimes // for each of weekQueries
 }
+
+type weekTimes struct {
+	took []float64     // milliseconds
+	used time.Duration // CPU time of the server that was asked, for all of them
+}
+
+// meanCPU is in milliseconds. The kernel counts in steps of ten, so a median would be coarse.
+func (t weekTimes) meanCPU() float64 { return t.used.Seconds() * 1000 / float64(len(t.took)) }
 
 func measureWeek(ctx context.Context, o *options) (*weekResult, error) {
 	r, end := &weekResult{}, time.Now().Add(-time.Minute).Truncate(scrapeEvery)
@@ -85,11 +92,16 @@ func (r *weekResult) measureNodes(ctx context.Context, dir string, o *options, e
 
 // settle waits until the process has been nearly idle for a while, and so has compacted what it got.
 func (s metricsStore) settle() error {
-	const quiet = 15 * time.Second
+	_, err := s.quietFor(15 * time.Second)
+	return err
+}
+
+// quietFor waits until the process has been nearly idle for so long, and returns its CPU time.
+func (s metricsStore) quietFor(quiet time.Duration) (time.Duration, error) {
 	for before := -quiet; ; time.Sleep(quiet) {
 		used, err := cpu(s.pid)
 		if err != nil || used-before < quiet/30 {
-			return err
+			return used, err
 		}
 		before = used
 	}
@@ -99,7 +111,7 @@ func (s metricsStore) settle() error {
 func (s metricsStore) writeWeek(ctx context.Context, firstHost int, end time.Time) error {
 	rng, free := rand.New(rand.NewPCG(1, uint64(firstHost))), make([]int, weekHosts)
 	for from := end.Add(-week); from.Before(end); from = from.Add(weekPart) {
-		var request prompb.WriteRequest
+		var series []prompb.TimeSeries
 		for i := range free {
 			var frees, sizes []prompb.Sample
 			for at := from; at.Before(from.Add(weekPart)); at = at.Add(scrapeEvery) {
@@ -108,14 +120,10 @@ func (s metricsStore) writeWeek(ctx context.Context, firstHost int, end time.Tim
 				frees = append(frees, prompb.Sample{Timestamp: scraped, Value: float64(4<<30 + free[i])})
 				sizes = append(sizes, prompb.Sample{Timestamp: scraped, Value: 16 << 30})
 			}
-			request.Timeseries = append(request.Timeseries, hostSeries("free_bytes", firstHost+i, frees), hostSeries("size_bytes", firstHost+i, sizes))
+			series = append(series, hostSeries("free_bytes", firstHost+i, frees), hostSeries("size_bytes", firstHost+i, sizes))
 		}
 
-		encoded, err := request.Marshal()
-		if err != nil {
-			return err
-		}
-		if _, err := s.do(ctx, "/api/v1/write", snappy.Encode(nil, encoded)); err != nil {
+		if err := s.write(ctx, series); err != nil {
 			return err
 		}
 	}
@@ -133,7 +141,7 @@ type weekChart struct {
 	at      metricsStore
 	matcher string
 	hosts   int
-	took    *[][]float64 // for each of weekQueries
+	times   *[]weekTimes // for each of weekQueries
 }
 
 // timeInTurns times each of weekQueries for some charts. They take turns, because the speed of a
@@ -142,14 +150,14 @@ func timeInTurns(ctx context.Context, end time.Time, charts ...weekChart) error 
 	for i, text := range weekQueries {
 		for round := range 1 + historyRepeats {
 			for _, c := range charts {
-				took, err := c.time(ctx, text, end)
-				if err != nil {
-					return err
-				}
+				into := &weekTimes{}
 				if round == 0 {
-					*c.took = append(*c.took, nil)
+					*c.times = append(*c.times, weekTimes{})
 				} else {
-					(*c.took)[i] = append((*c.took)[i], took)
+					into = &(*c.times)[i]
+				}
+				if err := c.time(ctx, text, end, into); err != nil {
+					return err
 				}
 			}
 		}
@@ -157,11 +165,16 @@ func timeInTurns(ctx context.Context, end time.Time, charts ...weekChart) error 
 	return nil
 }
 
-func (c weekChart) time(ctx context.Context, text string, end time.Time) (milliseconds float64, err error) {
+func (c weekChart) time(ctx context.Context, text string, end time.Time, into *weekTimes) error {
 	path := "/api/v1/query_range?" + url.Values{
 		"query": {fmt.Sprintf(text, c.matcher)}, "start": {fmt.Sprint(end.Add(-week).Unix())}, "end": {fmt.Sprint(end.Unix())},
 		"step": {fmt.Sprint(week.Seconds() / weekSteps)},
 	}.Encode()
+
+	before, err := cpu(c.at.pid)
+	if err != nil {
+		return err
+	}
 
 	const pointBytes = 25 // at least
 	began := time.Now()
@@ -169,12 +182,16 @@ func (c weekChart) time(ctx context.Context, text string, end time.Time) (millis
 	if err == nil && size < c.hosts*weekSteps*pointBytes {
 		err = fmt.Errorf("%s: the answer has only %d bytes", text, size)
 	}
-	return time.Since(began).Seconds() * 1000, err
+	into.took = append(into.took, time.Since(began).Seconds()*1000)
+
+	after, failure := cpu(c.at.pid)
+	into.used += after - before
+	return errors.Join(err, failure)
 }
 
 func (r *weekResult) report() {
 	for i, text := range weekQueries {
-		ours, theirs, few, many := median(r.ours[i]), median(r.prometheus[i]), median(r.atHQ[i]), median(r.manyAtHQ[i])
+		ours, theirs, few, many := median(r.ours[i].took), median(r.prometheus[i].took), median(r.atHQ[i].took), median(r.manyAtHQ[i].took)
 		text = strings.ReplaceAll(text, "{%[1]s}", "")
 		share, scale := "", ""
 		if i == 0 {
@@ -182,6 +199,8 @@ func (r *weekResult) report() {
 			scale = fmt.Sprintf("; target: %d: %s", wantedWeekScale, verdictOf(many <= wantedWeekScale*few))
 		}
 		fmt.Printf("P20 a week of %s for %d hosts: %.0f ms, Prometheus %.0f ms, %.2f times%s\n", text, weekHosts, ours, theirs, ours/theirs, share)
+		ourCPU, theirCPU := r.ours[i].meanCPU(), r.prometheus[i].meanCPU()
+		fmt.Printf("P20 its CPU time: %.0f ms, Prometheus %.0f ms, %.2f times\n", ourCPU, theirCPU, ourCPU/theirCPU)
 		fmt.Printf("P20 the same at HQ: %.0f ms, and for %d hosts %.0f ms, %.1f times%s\n", few, manyWeekHosts, many, many/few, scale)
 	}
 }
