@@ -108,7 +108,7 @@ func (r *hqResult) measureRestarts(ctx context.Context) error {
 			return err
 		}
 		hq.outages -= float64(r.sites)
-		if hq.pages, err = hq.node.linkAlertsSince(ctx, began); err != nil {
+		if hq.pages, err = hq.node.alertsSince(ctx, began, "/alerts/link-down"); err != nil {
 			return err
 		}
 		r.printProblems(ctx, hq, "its own restart")
@@ -131,9 +131,9 @@ func (r *hqResult) printProblems(ctx context.Context, hq *hqRun, after string) {
 	}
 }
 
-// linkAlertsSince counts the link-down alerts that a node has raised since a time. They stay open,
+// alertsSince counts the alerts that some definitions have raised since a time. They stay open,
 // since nobody acknowledges them.
-func (n *node) linkAlertsSince(ctx context.Context, since time.Time) (count int, err error) {
+func (n *node) alertsSince(ctx context.Context, since time.Time, definitions ...string) (count int, err error) {
 	s, err := storeOf(n)
 	if err != nil {
 		return 0, err
@@ -141,11 +141,16 @@ func (n *node) linkAlertsSince(ctx context.Context, since time.Time) (count int,
 	defer s.client.CloseIdleConnections()
 
 	client := apiv1connect.NewAlertServiceClient(s.client, s.url, bearerOf(s.token))
-	listed, err := client.ListAlerts(ctx, &apiv1.ListAlertsRequest{Path: "/alerts/link-down"})
-	if err != nil {
-		return 0, err
+	var alerts []*apiv1.Alert
+	for _, definition := range definitions {
+		listed, err := client.ListAlerts(ctx, &apiv1.ListAlertsRequest{Path: definition})
+		if err != nil {
+			return 0, err
+		}
+		alerts = append(alerts, listed.GetAlerts()...)
 	}
-	for _, alert := range listed.GetAlerts() {
+
+	for _, alert := range alerts {
 		raised, err := time.Parse(time.RFC3339Nano, alert.GetSince())
 		if err != nil {
 			return 0, err

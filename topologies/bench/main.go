@@ -37,6 +37,7 @@ type options struct {
 	minutes   float64
 	switches  int // negative for the default of each target
 	sites     int
+	probes    int
 	poll      time.Duration
 	alone     bool
 
@@ -96,6 +97,7 @@ func run() error {
 	flag.Float64Var(&o.minutes, "minutes", 10, "the window of P16 to P19 and OPTIONS, a multiple of 10; how long P15 runs each node, at least 2.5; 0 leaves the nodes of P15 and P16 out; how long SMALL runs (20)")
 	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 and P19 (10), P18 (50) or SMALL (25) has; how many P15 records for 24 days of virtual time (1), or 0 to leave that out")
 	flag.IntVar(&o.sites, "sites", hqSites, "how many sites P18 has")
+	flag.IntVar(&o.probes, "probes", manyProbes, "how many probes P21 has, a multiple of 10")
 	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 and P19 (10s) and P18 (1m)")
 	flag.BoolVar(&o.alone, "alone", false, "measure P16 without the release and Prometheus, for sizing")
 	flag.StringVar(&o.dir, "dir", "", "directory, of a role")

@@ -85,7 +85,7 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 	if _, r.peak, err = memory(f.centre.pid()); err != nil {
 		return nil, err
 	}
-	if r.pages, err = f.centre.linkAlertsSince(ctx, began); err != nil {
+	if r.pages, err = f.centre.alertsSince(ctx, began, "/alerts/link-down"); err != nil {
 		return nil, err
 	}
 	r.after, err = f.idle()

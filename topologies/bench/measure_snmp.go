@@ -153,6 +153,8 @@ func metricOf(ctx context.Context, n *node, name string) (number float64, err er
 	if err != nil {
 		return 0, err
 	}
+	defer s.client.CloseIdleConnections()
+
 	text, err := fetch(ctx, s.client, s.url+"/metrics", http.Header{"Authorization": {"Bearer " + s.token}})
 	if err == nil {
 		_, value, _ := strings.Cut(text, "\n"+name+" ")

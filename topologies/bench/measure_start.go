@@ -138,6 +138,11 @@ func (n *node) profileStart(ctx context.Context, address, profile string) error 
 
 // startProduct makes a node and runs the product's program for it.
 func startProduct(ctx context.Context, parent, name, program string) (*node, error) {
+	return startLogging(ctx, parent, name, program, "warn")
+}
+
+// startLogging is startProduct with a log level.
+func startLogging(ctx context.Context, parent, name, program, level string) (*node, error) {
 	n := &node{name: name, dir: filepath.Join(parent, name), program: program}
 	// The program makes the directory itself: a release cannot open one of a later version.
 	initialise := exec.CommandContext(ctx, program, "init", "--dir", n.dir, "--name", name, "--json")
@@ -156,7 +161,7 @@ func startProduct(ctx context.Context, parent, name, program string) (*node, err
 			return nil, err
 		}
 	}
-	config := fmt.Sprintf("name: %s\ndata: .\nlisteners: {api: %q, links: %q}\nlog: {level: warn}\n", name, n.at.API, n.at.Links)
+	config := fmt.Sprintf("name: %s\ndata: .\nlisteners: {api: %q, links: %q}\nlog: {level: %s}\n", name, n.at.API, n.at.Links, level)
 	if err := os.WriteFile(filepath.Join(n.dir, "node.yaml"), []byte(config), 0o600); err != nil {
 		return nil, err
 	}

@@ -57,6 +57,7 @@ var targets = []target{
 	{"P18", "an HQ above 20 sites of 50 switches, beside 0.3.0", measuredBy(measureHQ)},
 	{"P19", "throughput and traffic of a link over a WebSocket through nginx, beside a direct link", measuredBy(measureWebSocket)},
 	{"P20", "a week's chart of 70 hosts beside Prometheus, and of 700 at HQ", measuredBy(measureWeek)},
+	{"P21", "an HQ above 200 polling probes: stale links, the delay of alerts, and memory", measuredBy(measureSites)},
 	{"R3", "a link beside a noisy one", measuredBy(measureNoise)},
 }
 
