@@ -196,7 +196,18 @@ func (x *Index) putMount(c *tree.Context) {
 	}
 }
 
-// pointOf returns this node's mount point at or above a path, or the root.
+// PointOf returns this node's mount point at or above a path, or the root. Its cost does not grow
+// with the number of mounts.
+func (x *Index) PointOf(path model.Path) model.Path {
+	if x == nil {
+		return model.Root
+	}
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.pointOf(path)
+}
+
+// pointOf is PointOf. mu is held.
 func (x *Index) pointOf(path model.Path) model.Path {
 	for !path.IsRoot() && x.points[path] == 0 {
 		path = path.Parent()

@@ -41,7 +41,6 @@ type Index struct {
 	ends        map[string]*stored     // by the ID of an occurrence whose end the record tells
 	drills      map[model.Path]*stored // the entries that are
 	gaps        map[model.Path]gap
-	mounts      controller.Mounts // nil until a refresh needs them
 	queued      queuedActions
 	open        map[string]*Alert
 	sorted      []*Alert // nil after a change
@@ -130,7 +129,6 @@ func (x *Index) refresh(ctx context.Context) {
 	x.noteGaps(now)
 	all := current != x.basis || x.expiry != 0 && now >= x.expiry
 	x.basis = current
-	x.mounts = nil
 
 	touched := map[string]bool{}
 	replace := func(path model.Path, next *stored) {
@@ -215,11 +213,8 @@ func (x *Index) load(c *tree.Context) *stored {
 		return s
 	}
 	// The settings tell the mount point. The running links do not: they start after the mirrors are loaded.
-	if x.mounts == nil {
-		x.mounts = controller.MountPoints(x.Tree)
-	}
-	point, mounted := x.mounts.At(c.Path)
-	if !mounted {
+	point := x.Subjects.PointOf(c.Path)
+	if point.IsRoot() {
 		return nil // its mount was removed, and the mirror is about to go
 	}
 	s.translate(subjects.Confined(point, c.Path, len(c.Route)))
