@@ -48,7 +48,7 @@ func New(env controller.Env, stores [model.Logs]*store.EventLog) *Logs {
 	}
 	l.All[model.LogEvent].alerts = l.All[model.LogAlert]
 	l.systemEvents = &systemEvents{
-		events: l.All[model.LogEvent], tree: env.Tree, node: env.Name, now: env.Now, log: env.Log.Named("events"),
+		events: l.All[model.LogEvent], tree: env.Tree, subjects: env.Subjects, node: env.Name, now: env.Now, log: env.Log.Named("events"),
 		wake: make(chan struct{}, 1), acts: make(chan store.Audit, maxQueuedActions),
 	}
 	return l

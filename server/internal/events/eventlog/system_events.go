@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/subjects"
 	"banyan/store"
 	"banyan/tree"
 
@@ -34,6 +35,7 @@ const (
 type systemEvents struct {
 	events    *Log
 	tree      *tree.Tree
+	subjects  *subjects.Index
 	node      string // the node's name
 	now       func() time.Time
 	log       hclog.Logger
@@ -202,8 +204,10 @@ func (w *systemEvents) store(ctx context.Context, events []model.Event) {
 // resolve finds the state variables to watch.
 func (w *systemEvents) resolve() {
 	states := map[tree.Slot]*stateOf{}
+	// Nearly all contexts below the tenants are those of their probes, and each new probe causes a walk.
+	isOwn := func(path model.Path) bool { return w.subjects.PointOf(path).IsRoot() }
 	for _, root := range []model.Path{controller.DevicesPath, controller.LinksPath, isolation.Root} {
-		w.tree.Walk(root, nil, func(c *tree.Context) bool {
+		w.tree.Walk(root, isOwn, func(c *tree.Context) bool {
 			i := c.Schema.VariableIndex(controller.VariableStateName)
 			if i < 0 || c.Path == root || !controller.Own(c) || c.Schema.Variables[i].Type != model.TypeString {
 				return true
