@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
+	"banyan/settings"
 	"banyan/tree"
 )
 
@@ -37,6 +38,9 @@ type Fleet struct {
 	describeNow chan struct{} // /system has changed
 	replays     atomic.Int32  // running calls of the function try
 	resumptions chan resumption
+	// siteKinds returns the kinds that all plans share and none modifies. Each link that joins
+	// changes the rights, which has every site planned again.
+	siteKinds func() map[string]*settings.Kind
 
 	mu      sync.Mutex                     // guards the fields below
 	reports map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
@@ -54,10 +58,12 @@ type target struct {
 // New makes the module.
 func New(cfg Config) *Fleet {
 	cfg.Log = cfg.Log.Named("fleet")
-	return &Fleet{
+	f := &Fleet{
 		cfg: cfg, wake: make(chan struct{}, 1), describeNow: make(chan struct{}, 1), resumptions: make(chan resumption), forced: map[target]bool{},
 		dropped: map[model.ContextID]bool{},
 	}
+	f.siteKinds = sync.OnceValue(func() map[string]*settings.Kind { return f.kinds(notLocal) })
+	return f
 }
 
 // Module registers the fleet with a node.

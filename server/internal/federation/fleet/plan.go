@@ -62,15 +62,20 @@ func kindOf(s *model.Schema, keep func(*model.Setting) bool) *settings.Kind {
 	return kind
 }
 
+// kinds describes the kinds of this node, with the settings that keep selects.
+func (f *Fleet) kinds(keep func(*model.Setting) bool) map[string]*settings.Kind {
+	all := map[string]*settings.Kind{}
+	for name, k := range f.cfg.Kinds {
+		all[name] = kindOf(k.Schema, keep)
+		all[name].Creatable = all[name].Creatable && !k.Fixed
+	}
+	return all
+}
+
 // newState describes a node without contexts. A link carries only the kinds that are in use, so
 // those of this node stand in for the others; the site has the last word.
-func (f *Fleet) newState(keep func(*model.Setting) bool) *settings.State {
-	state := &settings.State{Kinds: map[string]*settings.Kind{}, Contexts: map[model.Path]*settings.Context{}}
-	for name, k := range f.cfg.Kinds {
-		state.Kinds[name] = kindOf(k.Schema, keep)
-		state.Kinds[name].Creatable = state.Kinds[name].Creatable && !k.Fixed
-	}
-	return state
+func newState(kinds map[string]*settings.Kind) *settings.State {
+	return &settings.State{Kinds: kinds, Contexts: map[model.Path]*settings.Context{}}
 }
 
 func (a *assignment) plan(file *source, state *settings.State, renewSecrets bool) ([]*settings.Edit, error) {
@@ -90,7 +95,7 @@ func (a *assignment) plan(file *source, state *settings.State, renewSecrets bool
 
 // checkFile plans the file for a node that has only what every node has.
 func (f *Fleet) checkFile(t controller.View, a *assignment) error {
-	file, state := &a.files[len(a.files)-1], f.newState(func(*model.Setting) bool { return true })
+	file, state := &a.files[len(a.files)-1], newState(f.kinds(func(*model.Setting) bool { return true }))
 	for _, path := range file.paths {
 		c, there := t.Lookup(path)
 		if !there || !controller.Own(&c) {
@@ -152,7 +157,7 @@ func (f *Fleet) mirrored(a *assignment, s *site) (map[model.Path]tree.Context, e
 
 // planSite compares an assignment with the mirror of a site.
 func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Context, renewSecrets bool) (*plan, error) {
-	state := f.newState(notLocal)
+	state := newState(f.siteKinds())
 	for path, c := range contexts {
 		state.Contexts[path] = f.describe(a, s, path, &c)
 	}

@@ -96,7 +96,7 @@ func (r *replay) changesAt(s *site) (*model.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	state := r.newState(notLocal)
+	state := newState(r.siteKinds())
 	for path, c := range contexts {
 		state.Contexts[path] = r.describe(r.assignment, s, path, &c)
 	}
