@@ -69,9 +69,9 @@ type Links struct {
 
 	Mu          sync.RWMutex // guards all below
 	Running     map[model.ContextID]*Mount
-	points      []router.MountPoint
-	below       map[string][]model.Path   // mounts by their link
-	mounted     map[string][]access.Mount // their mount points; replaced, never changed
+	points      map[model.Path]router.MountPoint // of Running
+	below       map[string][]model.Path          // mounts by their link
+	mounted     map[string][]access.Mount        // their mount points; replaced, never changed
 	PinnedRoots map[model.NodeID][]*x509.Certificate
 	views       map[uint64]*follow.View
 

@@ -169,7 +169,7 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 	l.Mu.Lock()
 	defer l.Mu.Unlock()
 	l.Running[id] = m
-	l.points = append(l.points, at)
+	l.points[at.Path] = at
 	return m, nil
 }
 
@@ -184,9 +184,9 @@ func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 			delete(l.Running, id)
 		}
 	}
-	l.points = nil
+	clear(l.points)
 	for _, m := range l.Running {
-		l.points = append(l.points, m.MountPoint)
+		l.points[m.Path] = m.MountPoint
 	}
 	l.Mu.Unlock()
 	if len(dropped) == 0 {

@@ -69,6 +69,7 @@ func New(cfg Config) (*Links, error) {
 		Log: cfg.Log.Named("links"), Leaf: leaf, wake: make(chan struct{}, 1), settled: make(chan chan struct{}),
 		Purged: make(chan struct{}, 1),
 		kept:   make(map[model.ContextID][]peering.Row), Running: make(map[model.ContextID]*Mount), Permits: make(map[string]peering.Permitted),
+		points:      make(map[model.Path]router.MountPoint),
 		PinnedRoots: make(map[model.NodeID][]*x509.Certificate), views: make(map[uint64]*follow.View), reaches: make(map[uint64][]model.Path),
 		Readmitted: make(map[string]time.Time),
 	}

@@ -16,8 +16,8 @@ import (
 func (l *Links) PointOf(path model.Path) (router.MountPoint, bool) {
 	l.Mu.RLock()
 	defer l.Mu.RUnlock()
-	for _, p := range l.points {
-		if p.Path.Contains(path) {
+	for ; !path.IsRoot(); path = path.Parent() {
+		if p, there := l.points[path]; there {
 			return p, true
 		}
 	}
