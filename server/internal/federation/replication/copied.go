@@ -156,7 +156,7 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 	failures, size, quickest := 0, firstFetch, requestTimeout
 	var last pendingWrite
 	for {
-		linked, news := l.Links.Copies.linked.Next(), l.news.Next()
+		linked, news := l.linked.Next(), l.news.Next()
 		wanted, waiting, err := l.Missing(ctx, slices.Concat(last.pieces, l.Passed.current()))
 		if err == nil && len(wanted) > 0 {
 			var took time.Duration

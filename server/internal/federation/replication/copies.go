@@ -55,16 +55,24 @@ type copies struct {
 	Shown   atomic.Pointer[[]*Copying] // lock-free snapshot of Running
 	sets    atomic.Uint64              // generates owner set numbers; see search.Owners
 
-	linked controller.Bell // rings when a link comes up
-	ups    sync.Map        // since when each link is up, by name
+	ups sync.Map // since when each link is up, by name
 }
 
-// Hear receives a link's status. When the link comes up, pending retries run at once.
+// Hear receives a link's status. When the link comes up, its pending retries run at once. Those of
+// other links would only fail again, once for each link that returns after a restart.
 func (c *copies) Hear(link string, status *peering.Status) {
 	if status.State != peering.StateUp && status.State != peering.StatePartial {
 		c.ups.Delete(link)
-	} else if before, _ := c.ups.Swap(link, status.Since); before != status.Since {
-		c.linked.Ring()
+		return
+	}
+	if before, _ := c.ups.Swap(link, status.Since); before == status.Since {
+		return
+	}
+
+	for _, r := range c.all() {
+		if r.Point.Link == link {
+			r.linked.Ring()
+		}
 	}
 }
 
@@ -86,7 +94,7 @@ func (c *copies) show() {
 func (c *copies) Settle(ctx context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	defer c.show()
+	var starts []func()
 	wanted := map[model.ContextID]bool{}
 	for _, at := range controller.DirectlyBelow(c.links.Tree, controller.MountsPath) {
 		least, on, err := CopiedFrom(at.SettingNamed(SettingCopyEvents))
@@ -109,13 +117,20 @@ func (c *copies) Settle(ctx context.Context) {
 			}
 			r.end()
 		}
-		c.Running[at.ID] = c.start(ctx, at.ID, point, peer, wish)
+		r, run := c.prepare(ctx, at.ID, point, peer, wish)
+		c.Running[at.ID] = r
+		starts = append(starts, run)
 	}
 	for id, r := range c.Running {
 		if !wanted[id] {
 			r.end()
 			delete(c.Running, id)
 		}
+	}
+
+	c.show() // first, so that Hear finds each one that waits for its link
+	for _, run := range starts {
+		go run()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/search"
 	"banyan/store"
@@ -54,6 +55,8 @@ type Copying struct {
 	stop  context.CancelFunc
 	done  chan struct{}
 
+	linked controller.Bell // rings when its link comes up
+
 	ofTenant bool // the provider is a tenant's probe
 
 	demanded time.Time // when transitions last noted a demand for this mount
@@ -63,7 +66,8 @@ type Copying struct {
 	Logs    [model.Logs]*CopiedLog
 }
 
-func (c *copies) start(ctx context.Context, mount model.ContextID, point router.MountPoint, peer model.NodeID, wish store.Wish) *Copying {
+// prepare makes a replication, and the function that runs it.
+func (c *copies) prepare(ctx context.Context, mount model.ContextID, point router.MountPoint, peer model.NodeID, wish store.Wish) (*Copying, func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &Copying{Links: c.links, mount: mount, Point: point, peer: peer, wish: wish, stop: cancel, done: make(chan struct{})}
 	r.ofTenant = c.links.InTenant(point.Path)
@@ -72,8 +76,7 @@ func (c *copies) start(ctx context.Context, mount model.ContextID, point router.
 		r.Logs[of] = &CopiedLog{Copying: r, To: to, Offers: map[model.EventSource][]model.CountedRange{}}
 	}
 	r.Logs[model.LogEvent].Wish = wish
-	go r.run(ctx)
-	return r
+	return r, func() { r.run(ctx) }
 }
 
 func (r *Copying) end() {
@@ -86,7 +89,7 @@ func (r *Copying) run(ctx context.Context) {
 	defer close(r.done)
 	defer r.fetches.Wait()
 	for failures := 1; ctx.Err() == nil; failures++ {
-		began, linked := time.Now(), r.Links.Copies.linked.Next()
+		began, linked := time.Now(), r.linked.Next()
 		err := r.follow(ctx)
 		for _, log := range r.Logs {
 			log.Lose()
