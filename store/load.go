@@ -201,32 +201,25 @@ func merge(sources []*remembered, into Tree) (contexts int) {
 		contexts += len(puts)
 		puts, stones = puts[:0], nil // the tree keeps pointers to tombstones
 	}
-	for {
-		var least *remembered
-		number, stone := uint64(0), false
-		for _, source := range sources {
-			if n, isStone, any := source.head(); any && (least == nil || n < number) {
-				least, number, stone = source, n, isStone
-			}
-		}
-		switch {
-		case least == nil:
-			hand()
-			return contexts
-		case stone:
+	for order := newChangeOrder(sources); order.Len() > 0; order.advance() {
+		source := (*order)[0]
+		if source.stone {
 			if len(puts) > 0 {
 				hand()
 			}
-			stones = append(stones, least.stones[0])
-			least.stones = least.stones[1:]
-		default:
-			if len(stones) > 0 || len(puts) == loadChunk {
-				hand()
-			}
-			puts = append(puts, least.puts[0])
-			least.puts = least.puts[1:]
+			stones = append(stones, source.stones[0])
+			source.stones = source.stones[1:]
+			continue
 		}
+
+		if len(stones) > 0 || len(puts) == loadChunk {
+			hand()
+		}
+		puts = append(puts, source.puts[0])
+		source.puts = source.puts[1:]
 	}
+	hand()
+	return contexts
 }
 
 func (s *Store) ownTombstones(ctx context.Context) ([]tree.Tombstone, error) {
