@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,6 +23,7 @@ const (
 	headBlock       = 2 * time.Hour
 	compactionCycle = 18 * time.Hour
 	replayLead      = 24 * time.Hour // until the first block of 18 h is written
+	replayedSeries  = 2000
 	walPageBytes    = 32 << 10
 )
 
@@ -29,6 +31,7 @@ const (
 type scrapedSeries struct {
 	labels []prompb.Label
 	values []float64
+	jitter []int64 // milliseconds by which each sample is off the schedule, which costs bits in a chunk
 }
 
 // at continues the series for ever by repeating it. A counter repeats its increments.
@@ -42,7 +45,7 @@ func (s *scrapedSeries) at(scrape int, counts bool) float64 {
 }
 
 // querySeries returns the series with at least two samples that a range selector finds.
-func querySeries(ctx context.Context, address, selector string) (all []scrapedSeries, err error) {
+func querySeries(ctx context.Context, address, selector string, every time.Duration) (all []scrapedSeries, err error) {
 	text, err := fetch(ctx, http.DefaultClient, "http://"+address+"/api/v1/query?query="+url.QueryEscape(selector), http.Header{})
 	if err != nil {
 		return nil, err
@@ -51,7 +54,7 @@ func querySeries(ctx context.Context, address, selector string) (all []scrapedSe
 		Data struct {
 			Result []struct {
 				Metric map[string]string
-				Values [][2]any
+				Values [][2]any // seconds as a number, and the value as text
 			}
 		}
 	}
@@ -65,6 +68,10 @@ func querySeries(ctx context.Context, address, selector string) (all []scrapedSe
 			s.labels = append(s.labels, prompb.Label{Name: name, Value: found.Metric[name]})
 		}
 		for _, sample := range found.Values {
+			first, _ := found.Values[0][0].(float64)
+			at, _ := sample[0].(float64)
+			s.jitter = append(s.jitter, int64(math.Round(1000*math.Remainder(at-first, every.Seconds()))))
+
 			v, err := strconv.ParseFloat(fmt.Sprint(sample[1]), 64)
 			if err != nil {
 				return nil, err
@@ -76,7 +83,7 @@ func querySeries(ctx context.Context, address, selector string) (all []scrapedSe
 		}
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("Prometheus has no samples of %s", selector) //nolint:staticcheck // a name
+		return nil, fmt.Errorf("no samples of %s were scraped", selector)
 	}
 	return all, nil
 }
@@ -133,7 +140,8 @@ func (r *replay) send(ctx context.Context, scrapes int) error {
 		samples, counts := make([]prompb.Sample, scrapes), slices.IsSorted(s.values)
 		for i := range samples {
 			scrape := r.scrapes + i
-			samples[i] = prompb.Sample{Timestamp: r.began.Add(time.Duration(scrape) * r.every).UnixMilli(), Value: s.at(scrape, counts)}
+			due := r.began.Add(time.Duration(scrape) * r.every).UnixMilli()
+			samples[i] = prompb.Sample{Timestamp: due + s.jitter[scrape%len(s.jitter)], Value: s.at(scrape, counts)}
 		}
 		request.Timeseries = append(request.Timeseries, prompb.TimeSeries{Labels: s.labels, Samples: samples})
 	}

@@ -20,6 +20,7 @@ func TestReplayCountsEveryLevelOfCompaction(t *testing.T) {
 	series := make([]scrapedSeries, 100)
 	for i := range series {
 		series[i].labels = []prompb.Label{{Name: "__name__", Value: fmt.Sprint("noise_", i)}}
+		series[i].jitter = []int64{0}
 		for range 60 {
 			series[i].values = append(series[i].values, rand.Float64())
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -81,28 +82,20 @@ func (r *footprintResult) measurePrometheus(ctx context.Context, dir string, sit
 	if r.scrapes, err = queryNumber(ctx, address, fmt.Sprintf("sum(sum_over_time(up[%dms]))", r.Milliseconds())); err != nil {
 		return err
 	}
-	return r.countCompactions(ctx, dir, address, site)
+	return r.countCompactions(ctx, dir, address)
 }
 
-// countCompactions replays the window of the last switch, and scales its compactions to all series.
-func (r *footprintResult) countCompactions(ctx context.Context, dir, address string, site *refsite.Site) error {
-	var instance string
-	for _, d := range site.Devices() {
-		if d.Kind == refsite.Switch {
-			instance = d.Address()
-		}
-	}
-	series, err := querySeries(ctx, address, fmt.Sprintf("{instance=%q}[%dms]", instance, r.Milliseconds()))
+// countCompactions replays the window of a sample of the series, and scales its compactions to all.
+func (r *footprintResult) countCompactions(ctx context.Context, dir, address string) error {
+	all, err := querySeries(ctx, address, fmt.Sprintf(`{job="snmp"}[%dms]`, r.Milliseconds()), r.every)
 	if err != nil {
 		return err
 	}
-	all, err := queryNumber(ctx, address, `count({job="snmp"})`)
-	if err != nil {
-		return err
-	}
+	rand.New(rand.NewPCG(1, 2)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	sample := all[:min(len(all), replayedSeries)]
 
-	daily, err := compactionWrites(ctx, dir, series, r.every)
-	r.compactions = daily / 1e9 * all / float64(len(series))
+	daily, err := compactionWrites(ctx, dir, sample, r.every)
+	r.compactions = daily / 1e9 * float64(len(all)) / float64(len(sample))
 	return err
 }
 
