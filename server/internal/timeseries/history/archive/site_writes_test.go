@@ -72,7 +72,7 @@ func (s *site) fillBudget(rule Rule) (budget int64, growth float64) {
 	s.Configure(siteSettings(budget, rule))
 	for first, hours := s.oldestSample(), 0; s.oldestSample() == first; hours++ {
 		if hours == 7*24 {
-			s.t.Fatal("the budget does not fill")
+			s.t.Fatal("the model is too small to fill the smallest budget; raise BANYAN_SITE_SWITCHES")
 		}
 		s.pollFor(time.Hour)
 	}
