@@ -27,7 +27,7 @@ const (
 	prometheusBlocks = 4
 	compactedHosts   = 10 // of mockHosts; the cost is scaled to all
 
-	compactionTimeout = 3 * time.Minute
+	compactionTimeout = 10 * time.Minute
 )
 
 // compactionCost is what compacting the samples of a period takes.
