@@ -7,13 +7,14 @@ import (
 
 	"banyan/failover"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 )
 
 // The members' host names are a record, so that the API's certificate still has them after a member
 // was recovered as a single node.
 const (
-	recordSpace = "cluster"
+	recordSpace = releases.VersionSpace
 	recordHosts = "hosts"
 	maxHosts    = 32
 )

@@ -15,7 +15,7 @@ import (
 	"banyan/tree"
 )
 
-const recordVersion = "version"
+const recordVersion = releases.VersionKey
 
 // ownVersion returns what becomes the cluster version once all members run this program. Users can
 // store no other kinds and settings than those of the cluster version, so that any member can take over

@@ -2,6 +2,7 @@ package releases
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -79,6 +80,23 @@ func (n *Node) NewSince(c Change) time.Time {
 func (n *Node) AllCan(c Change) bool {
 	v := n.Shared()
 	return v == nil || v.release() >= table[c].Release
+}
+
+// The record in which a cluster stores its Version.
+const (
+	VersionSpace = "cluster"
+	VersionKey   = "version"
+)
+
+// ClusterCan is AllCan for any member of a cluster, from its store. It is false until the cluster has
+// stored a version, and during a trial.
+func ClusterCan(ctx context.Context, s *store.Store, c Change) bool {
+	var v Version
+	raw, found, err := s.Record(ctx, VersionSpace, VersionKey)
+	if err != nil || !found || json.Unmarshal(raw, &v) != nil {
+		return false
+	}
+	return formats.Held() == nil && v.release() >= table[c].Release
 }
 
 // CanStore is AllCan for a setting that the node is about to store by itself. What users store is

@@ -43,6 +43,7 @@ const (
 	ExportedChanges
 	StagedAssignments
 	DirectoryAlert
+	HistorySegments
 )
 
 var (
@@ -196,6 +197,10 @@ var table = []Row{
 	DirectoryAlert: {
 		Release: v060, Effect: NewFindings, Alerts: []string{"directory-failing"},
 		Sentence: "The built-in alert [`directory-failing`](reference/ldap.md#when-the-directory-fails) is new.",
+	},
+	HistorySegments: {
+		Release: v060, Effect: NeedsAllMembers,
+		Sentence: "History [writes finished blocks once](reference/history.md#files), into files of their own. Earlier releases cannot open it from then on.",
 	},
 	StagedAssignments: {
 		Release: v060, Effect: NeedsAllMembers,

@@ -38,7 +38,7 @@ func NewFollower(env controller.Env) *Follower {
 	env.Tree = tree.New(tree.Config{Now: env.Now})
 	return &Follower{env: env, archive: archive.New(archive.Config{
 		File: filepath.Join(env.Dir, "history.db"), Tree: env.Tree, Now: env.Now, Log: env.Log.Named("history"), Role: ship.Follower,
-		Writable: (&History{cfg: Config{Env: env}}).writable, Cutoff: env.Cutoff,
+		Writable: (&History{cfg: Config{Env: env}}).writable, Cutoff: env.Cutoff, OldFormat: oldFormat(&env, true),
 	}, followerSettings(nil))}
 }
 

@@ -107,6 +107,7 @@ func New(cfg Config) *History {
 		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
 		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump, SetBackFrom: cfg.ClockSetBackFrom,
 		NoCursorLog: func() bool { return !cfg.Releases.AllCan(releases.CursorLog) },
+		OldFormat:   oldFormat(&cfg.Env, cfg.Cluster != nil),
 	}, settings)
 	h.listing = make(chan struct{}, 1)
 	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{
@@ -207,7 +208,7 @@ func (h *History) metrics() []prometheus.Collector {
 	return []prometheus.Collector{
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts("series", "Variables being recorded.")),
 			func() float64 { return float64(status().Series) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts("bytes", "Size of history.db with its write-ahead log.")),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts("bytes", "Size of history.db with its write-ahead log and its files of blocks.")),
 			func() float64 { return float64(status().Bytes) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("samples_total", "Samples recorded.")),
 			func() float64 { return float64(status().Samples) }),

@@ -118,7 +118,7 @@ func warning(remedy, format string, args ...any) doctor.Finding {
 func (h *History) limits() (found []doctor.Finding) {
 	status := h.archive.Status()
 	if status.WriteErr != nil {
-		found = append(found, warning("free disk space; if history.db is damaged, stop the node and move it away", "history cannot be written: %v", status.WriteErr))
+		found = append(found, warning("free disk space; if history.db is damaged, stop the node and move history.db* away", "history cannot be written: %v", status.WriteErr))
 	}
 	if status.Full {
 		others := "others"
@@ -131,6 +131,15 @@ func (h *History) limits() (found []doctor.Finding) {
 	if status.Gaps > 0 && time.Since(status.LastGap) < time.Hour {
 		found = append(found, warning("add a history-policy with an interval for fast variables, or raise max_rate of /history/storage",
 			"samples were shed within the last hour, and show as gaps"))
+	}
+	files := h.archive.FileProblems()
+	if n := len(files.Damaged); n > 0 {
+		found = append(found, warning("check the disk; to close the gaps, stop the node and put the files back from a backup",
+			"%d of the files in history.db-blocks are missing or damaged, and show as gaps: %s", n, strings.Join(files.Damaged[:min(n, 3)], ", ")))
+	}
+	if files.Unknown > 0 {
+		found = append(found, warning("put their history.db back, or delete that folder",
+			"%d files of another history.db were set aside in %s", files.Unknown, files.AsideDir))
 	}
 	if _, cramped := h.archive.Pressure(); cramped {
 		found = append(found, warning("raise max_bytes of /history/storage",

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"math"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -88,14 +87,17 @@ func (a *Archive) Tail(ctx context.Context, key Key) (tail Tail, err error) {
 }
 
 // CopyTo writes a consistent copy of everything recorded so far to a new file, while recording goes
-// on. It writes none if there is no history.
+// on. It writes none if there is no history. Its segments are linked into the new directory file+"-blocks".
 func (a *Archive) CopyTo(ctx context.Context, file string) error {
 	if err := a.journal(ctx, true); err != nil {
 		return err
 	}
-	if _, err := os.Stat(a.cfg.File); errors.Is(err, os.ErrNotExist) {
+	db := a.opened.Load()
+	if db == nil {
 		return nil
 	}
+	defer db.Pin()()
+
 	reader, err := sql.Open("sqlite3", disk.DataSource(a.cfg.File))
 	if err != nil {
 		return err
@@ -108,7 +110,9 @@ func (a *Archive) CopyTo(ctx context.Context, file string) error {
 	}
 	// The copy is smaller, since its pages are full.
 	return diskspace.Write(ctx, filepath.Dir(file), usage.Used/2, diskspace.ForEvents, func(ctx context.Context) error {
-		_, err := reader.ExecContext(ctx, "VACUUM INTO ?", file)
-		return err
+		if _, err := reader.ExecContext(ctx, "VACUUM INTO ?", file); err != nil {
+			return err
+		}
+		return db.LinkSegments(ctx, file)
 	})
 }

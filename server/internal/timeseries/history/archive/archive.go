@@ -10,8 +10,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unique"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/tree"
 
@@ -37,11 +39,14 @@ type Config struct {
 	// NoCursorLog reports whether a release that does not read the cursor log may yet open this file,
 	// or that of another member. It may be nil.
 	NoCursorLog func() bool
+	// OldFormat is the same for a release that does not read segments. Once it is false, the file's
+	// format is raised for good.
+	OldFormat func(context.Context) bool
 }
 
 // Settings say what is recorded, and within which limits. They are immutable.
 type Settings struct {
-	MaxBytes  int64 // of the file and its write-ahead log, at least MinBytes
+	MaxBytes  int64 // of the database, its write-ahead log and its segments, at least MinBytes
 	MaxSeries int   // variables that are recorded at a time
 	MaxRate   int   // samples a second
 	// Memory returns the memory limit of the process in bytes. It may be nil.
@@ -87,8 +92,11 @@ type Archive struct {
 	scrapes   scrapeLog
 	snapshots remoteSnapshots
 	cursorLog cursorLog
+	filing    filing
 
 	opened atomic.Pointer[disk.DB] // db, for those who do not take the disk lock
+	// segmented is set once the file has the format with segments, and with differences in the journal.
+	segmented atomic.Bool
 	// filling is set during the first compaction since the start, when only some series may have blocks.
 	filling atomic.Bool
 	// scrubs is how many more times the writer has to remove the remains of erased series from the files.
@@ -119,6 +127,8 @@ type Archive struct {
 	bursts    map[Key]replacements
 	compared  []byte // for repeat
 	status    Status
+
+	formerUnit bool // the sample being recorded was published before the unit of its series changed
 }
 
 // series is a variable that is being recorded, or whose buffer is not empty yet. A large node has
@@ -128,18 +138,18 @@ type series struct {
 	number  int64  // stands for the key in the journal; 0 until it is there. The disk lock guards it too.
 	buffer  []byte // points that are not in blocks
 	through int64  // as in Addition; 0 if the stored one applies
-	changed uint64 // see changes
+	trail   codec.Trail
 
 	pulse    *pulse
 	until    int64 // time of the point that was buffered last
 	runsFrom int64 // no run in the buffer begins before this time; 0 if there is none
 
 	rule     *Rule
-	unit     string
-	since    int64      // time of its first point since it was bound; 0 before that
-	last     Point      // the newest
-	source   model.Time // of the newest sample that was seen
-	withheld *Point     // the newest sample, if the interval kept it out; else nil, or its time is 0
+	unit     unique.Handle[string] // the zero value before it has one
+	since    int64                 // time of its first point since it was bound; 0 before that
+	last     Point                 // the newest
+	source   model.Time            // of the newest sample that was seen
+	withheld *Point                // the newest sample, if the interval kept it out; else nil, or its time is 0
 
 	taken uint64 // Take has dealt with its samples before this position of the ring
 	fence int64  // late readings may still change it up to this time, so nothing is appended before
@@ -147,22 +157,30 @@ type series struct {
 
 	journaled int32     // how much of the buffer is in the journal
 	base      int32     // where the code and the value of the buffer's last point begin; 0 if it cannot be repeated
-	bindings  int32     // contexts that record into it: two while one replaces the other
-	ringSlot  tree.Slot // of the newest of them
+	changed   uint32    // see changes
+	ringSlot  tree.Slot // of its newest binding
 	arrival   arrival
+	bindings  int16 // contexts that record into it: two while one replaces the other
+	transit   transit
 
 	dirty, named bool // it is in Archive.dirty; the journal has its key and its pulse
 	repeating    bool // the buffer's last point repeats up to until, and no mark says so yet
-	storing      bool // a transaction is moving the buffer into blocks
 	displaced    bool // another series has taken its slot
 	reserved     bool // it was recorded in the previous run, and keeps its place for a while
 	waiting      bool // it is in recorder.withholding
 	untimed      bool // a reading was stamped on arrival
 	noted        bool // it is in Archive.unbound
-	// unitDue means that the buffer lacks a mark for the unit, and formerUnit that the sample being
-	// recorded was published before the unit changed.
-	hasUnit, unitDue, formerUnit bool
+	unitDue      bool // the buffer lacks a mark for the unit
 }
+
+// transit is how far a buffer is on its way into blocks.
+type transit uint8
+
+const (
+	resting transit = iota
+	sealing         // a segment is being written with its beginning
+	storing         // a transaction is moving it, so reads cannot tell where its points are
+)
 
 // placed reports whether a series counts against MaxSeries.
 func (s *series) placed() bool { return s.bindings > 0 || s.reserved }
@@ -201,6 +219,9 @@ func New(cfg Config, settings *Settings) *Archive {
 	cfg.FlushEvery = cmp.Or(cfg.FlushEvery, 10*time.Second)
 	a := &Archive{cfg: cfg, crowded: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1
+	a.filing.turn = make(chan struct{}, 1)
+	a.filing.untidy.Store(true)
+	a.filing.undeleted.Store(true)
 	a.cursorLog.encoders = map[string]*disk.CursorEncoder{}
 	a.settings.Store(settings)
 	a.expected = func(key Key) int64 { return a.settings.Load().RuleOf(key).Expected }
@@ -237,6 +258,8 @@ func (a *Archive) Status() Status {
 	a.mu.Lock()
 	status := a.status
 	a.mu.Unlock()
+
+	status.Bytes = a.segmentBytes()
 	for _, suffix := range []string{"", "-wal", "-shm"} {
 		if info, err := os.Stat(a.cfg.File + suffix); err == nil {
 			status.Bytes += info.Size()
@@ -272,6 +295,8 @@ func (a *Archive) open(ctx context.Context) error {
 		return err
 	}
 	db.Expected = a.expected
+	_ = a.raiseFormat(ctx, db) // history can be read without it, and the writer tries again
+
 	continues, err := a.openReplica(ctx, db)
 	if err == nil {
 		err = a.recoverFrom(ctx, db, continues)
@@ -281,6 +306,7 @@ func (a *Archive) open(ctx context.Context) error {
 	}
 	a.db = db
 	a.opened.Store(db)
+	a.segmented.Store(db.IsSegmented())
 	return nil
 }
 
@@ -308,10 +334,12 @@ func (s *Settings) bufferLimit() int {
 }
 
 // isCrowded reports whether the buffers are large enough for compaction to pay. mu is held.
-func (a *Archive) isCrowded() bool {
+func (a *Archive) isCrowded() bool { return a.buffered >= a.crowdedAt() }
+
+func (a *Archive) crowdedAt() int {
 	// Appended samples often come in bulk.
 	appended := max(0, len(a.series)-a.status.Series)
-	return a.buffered >= min(2<<20+1024*a.status.Series+4096*appended, a.settings.Load().compactLimit())
+	return min(2<<20+1024*a.status.Series+4096*appended, a.settings.Load().compactLimit())
 }
 
 func signal(wake chan struct{}) {

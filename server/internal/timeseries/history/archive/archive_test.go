@@ -31,6 +31,7 @@ type rig struct {
 	at    tree.Context
 	rule  Rule
 	full  error
+	old   bool // it keeps to the format of earlier releases
 }
 
 func newRig(t *testing.T) *rig {
@@ -50,7 +51,9 @@ func (r *rig) start() {
 	live := tree.New(tree.Config{Now: now, FirstChange: 1})
 	live.Apply([]tree.Put{{ID: contextID(1), Path: device, Schema: schema}}, nil)
 	r.at, _ = live.Lookup(device)
-	r.Archive = New(Config{File: r.file, Tree: live, Now: now, Log: hclog.NewNullLogger(), Writable: func() error { return r.full }}, &Settings{
+	cfg := Config{File: r.file, Tree: live, Now: now, Log: hclog.NewNullLogger(), Writable: func() error { return r.full }}
+	cfg.OldFormat = func(context.Context) bool { return r.old }
+	r.Archive = New(cfg, &Settings{
 		MaxBytes: MinBytes, MaxSeries: 100, MaxRate: 1_000_000,
 		RuleOf: func(Key) *Rule { return &r.rule }, Reaches: func(model.Path) bool { return true },
 	})

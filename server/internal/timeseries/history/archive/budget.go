@@ -10,7 +10,6 @@ import (
 
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/timeseries/history/archive/disk"
-	"banyan/server/internal/timeseries/history/archive/plan"
 )
 
 const (
@@ -18,8 +17,6 @@ const (
 	MinBytes = 16 << 20
 	// FollowDisk as Settings.MaxBytes makes the budget follow the size of the disk.
 	FollowDisk = math.MaxInt64
-	// maxEvicted bounds the blocks that one transaction deletes for the budget.
-	maxEvicted = 2048
 )
 
 // keeper is what the budget and retention remember between writes.
@@ -27,8 +24,7 @@ type keeper struct {
 	mu       sync.Mutex // guards the fields below
 	breach   Breach
 	breached *Settings // under which the breach happened
-	cramped  bool      // the budget is exceeded, and nothing more can be deleted
-	pending  bool      // the budget is exceeded, and more has to be deleted
+	excess   excess
 
 	swept     *Settings
 	nextSweep time.Time
@@ -47,9 +43,9 @@ func (a *Archive) Budget() int64 {
 	if budget := a.settings.Load().MaxBytes; budget != FollowDisk {
 		return budget
 	}
-	var own int64
+	own := a.segmentBytes()
 	if info, err := os.Stat(a.cfg.File); err == nil {
-		own = info.Size()
+		own += info.Size()
 	}
 	free, size, reserve := eventlog.DiskRoom(filepath.Dir(a.cfg.File))
 	return budgetOfDisk(size, free-2*reserve, own)
@@ -82,46 +78,16 @@ func (a *Archive) write(ctx context.Context, db *disk.DB, change func(context.Co
 		if err := change(ctx, tx); err != nil {
 			return err
 		}
-		return a.evict(ctx, tx, targetOf(budget))
-	})
-}
+		left, err := a.evict(ctx, tx, targetOf(budget))
 
-// evict makes the oldest blocks give way until the database has at most target bytes, and then
-// shrinks a file that is too large.
-func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) error {
-	var cramped, pending bool
-	defer func() {
 		a.keeper.mu.Lock()
 		defer a.keeper.mu.Unlock()
-		a.keeper.cramped, a.keeper.pending = cramped, pending
-	}()
-	for evicted := 0; ; {
-		u, err := disk.UsageOf(ctx, tx)
-		if err != nil || u.Size <= target {
-			return err
+		if len(left.segments) > 0 && !a.keeper.excess.pending {
+			signal(a.crowded)
 		}
-		if pending = u.Used > target && evicted >= maxEvicted; pending || u.Used <= target {
-			// Each step of the statement returns one page to the file system.
-			return disk.EachRow(ctx, tx, "PRAGMA incremental_vacuum", nil, nil, func() error { return nil })
-		}
-		tx.KeepsRows = false
-		if err := u.Age(ctx, tx, a.now()); err != nil {
-			return err
-		}
-		level := plan.Next(target, u.Levels)
-		if cramped = level < 0; cramped {
-			return nil
-		}
-		// A little at a time, because the levels take turns.
-		blocks, err := disk.OldestBlocks(ctx, tx, min(u.Used-target, target/128), "level = ?", level)
-		for i := 0; i < len(blocks) && err == nil; i++ {
-			a.noteBreach(blocks[i])
-			err = tx.Shorten(ctx, blocks[i].Series, level, blocks[i].Through)
-		}
-		if evicted += len(blocks); err != nil || len(blocks) == 0 {
-			return err
-		}
-	}
+		a.keeper.excess = left
+		return err
+	})
 }
 
 // noteBreach remembers it if a block gives way before its retention ends.
@@ -151,5 +117,5 @@ func (a *Archive) Pressure() (breach Breach, cramped bool) {
 	if a.keeper.breached == a.settings.Load() {
 		breach = a.keeper.breach
 	}
-	return breach, a.keeper.cramped
+	return breach, a.keeper.excess.cramped
 }

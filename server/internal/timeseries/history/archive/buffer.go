@@ -12,39 +12,52 @@ import (
 // buffer appends a point or a mark to the buffer of a series. A value that is the same as at the
 // beat before takes no room. mu is held.
 func (a *Archive) buffer(s *series, p Point) {
-	if s.unitDue && !s.formerUnit && p.HasValue() {
+	if s.unitDue && !a.formerUnit && p.HasValue() {
 		s.unitDue = false
-		a.buffer(s, Point{Time: p.Time, Code: codec.MarkUnit, Text: s.unit})
+		a.buffer(s, Point{Time: p.Time, Code: codec.MarkUnit, Text: s.unitText()})
 	}
 	a.shipPoint(s, p)
 	a.markDirty(s)
-	if s.changed = a.changes.tick; p.Code == codec.MarkThrough {
+	if s.changed = uint32(a.changes.tick); p.Code == codec.MarkThrough {
 		s.through = p.Time
 		return
 	}
 	a.behind.note(s, p)
 	if !a.repeat(s, p) {
-		a.endRun(s)
+		a.markRun(s)
 		before := len(s.buffer)
-		s.buffer = codec.AppendLoose(s.buffer, s.key.Type, p)
+		a.appendItem(s, p)
 		// Until the journal is read, its pulses are unknown. A received series is alone in its context.
-		if a.buffered += len(s.buffer) - before; a.recovered && !p.IsGap() && !s.key.received {
-			s.base = int32(before + codec.TimeSize(p.Time))
+		if a.recovered && !p.IsGap() && !s.key.received {
+			s.base = int32(before + codec.WholeTimeSize(p.Time))
 		}
 	}
 	s.until = p.Time
 }
 
+// appendItem writes a point or a mark out, as a difference if the journal's format has those.
+func (a *Archive) appendItem(s *series, p Point) {
+	before := len(s.buffer)
+	if a.segmented.Load() {
+		s.buffer = s.trail.Append(s.buffer, s.key.Type, p, p.Time-s.until)
+	} else {
+		s.buffer = codec.AppendWhole(s.buffer, s.key.Type, p)
+	}
+	a.buffered += len(s.buffer) - before
+}
+
+// endsWith reports whether the last point of a buffer has the code and the value of another.
+func (a *Archive) endsWith(s *series, p Point) bool {
+	if s.trail.HasNumber() {
+		return p.Good() && p.Bits == s.trail.Bits
+	}
+	a.compared = codec.AppendContent(a.compared[:0], s.key.Type, p)
+	return bytes.Equal(s.buffer[s.base:], a.compared)
+}
+
 // repeat extends the run at the end of a buffer by a point, if it can.
 func (a *Archive) repeat(s *series, p Point) bool {
-	if s.base == 0 || p.Time <= s.until {
-		return false
-	}
-	// Most values that have changed show it here, and reading the buffer would miss the CPU's cache.
-	if s.last.Time == s.until && s.last.Bits != p.Bits {
-		return false
-	}
-	if a.compared = codec.AppendContent(a.compared[:0], s.key.Type, p); !bytes.Equal(s.buffer[s.base:], a.compared) {
+	if s.base == 0 || p.Time <= s.until || !a.endsWith(s, p) {
 		return false
 	}
 	if s.runsFrom == 0 { // nothing in the buffer refers to a pulse
@@ -66,18 +79,23 @@ func (a *Archive) repeat(s *series, p Point) bool {
 			s.pulse.dirty, a.beating = true, append(a.beating, s.pulse)
 		}
 	}
+	s.trail.Repeat(p.Time - s.until)
 	s.repeating, s.runsFrom = true, min(cmp.Or(s.runsFrom, p.Time), p.Time)
 	return true
 }
 
-// endRun makes the buffer hold all points of a series. The next one is written out. mu is held.
-func (a *Archive) endRun(s *series) {
+// markRun makes the buffer hold all points of a series. The next one is written out. mu is held.
+func (a *Archive) markRun(s *series) {
 	if s.repeating {
-		before := len(s.buffer)
-		s.buffer = codec.AppendLoose(s.buffer, s.key.Type, Point{Time: s.until, Code: codec.MarkRepeat})
-		a.buffered += len(s.buffer) - before
+		a.appendItem(s, Point{Time: s.until, Code: codec.MarkRepeat})
 	}
 	s.repeating, s.base = false, 0
+}
+
+// endRun is markRun for a buffer that is about to be stored, so that what follows stands alone.
+func (a *Archive) endRun(s *series) {
+	a.markRun(s)
+	s.trail = codec.Trail{}
 }
 
 func (a *Archive) markDirty(s *series) {

@@ -139,8 +139,14 @@ func TestRepeatsReadAsTheyWerePublished(t *testing.T) {
 }
 
 func TestUnchangedValuesTakeLittleRoom(t *testing.T) {
+	t.Run("in the table", func(t *testing.T) { unchangedValuesTakeLittleRoom(t, true) })
+	t.Run("in a segment", func(t *testing.T) { unchangedValuesTakeLittleRoom(t, false) })
+}
+
+func unchangedValuesTakeLittleRoom(t *testing.T, old bool) {
 	const variables, polls = 48, 1024
 	r, rng := newRig(t), rand.New(rand.NewPCG(1, 1))
+	r.old = old
 	keys := r.put(2, "/devices/p", ports(variables, ""))
 	r.poll(1, keys[0].Path, make([]float64, variables)...)
 	r.must(r.flush(t.Context(), false))
@@ -152,8 +158,8 @@ func TestUnchangedValuesTakeLittleRoom(t *testing.T) {
 	}
 	r.store()
 	var size, unused int
-	const query = "SELECT (SELECT sum(length(data)) FROM blocks WHERE level = 0) + (SELECT sum(length(data)) FROM common)"
-	if r.must(r.db.SQL.QueryRowContext(t.Context(), query).Scan(&size)); size > variables*polls/4 {
+	size = r.count("SELECT (SELECT coalesce(sum(length(data)), 0) FROM blocks WHERE level = 0) + (SELECT coalesce(sum(length(data)), 0) FROM common)")
+	if size += int(r.segmentBytes()); size == 0 || size > variables*polls/4 {
 		t.Errorf("%.2f bytes a sample on disk", float64(size)/variables/polls)
 	}
 	if got := r.result(keys[47], always).Points; len(got) != polls {
@@ -368,7 +374,7 @@ func TestSmallBuffersAreStoredWithinHours(t *testing.T) {
 		r.must(r.db.SQL.QueryRowContext(t.Context(), "SELECT count(*) FROM series").Scan(&n))
 		return n
 	}
-	if n := stored(30); n != 1 {
+	if n := stored(90); n != 1 {
 		t.Errorf("%d series were stored, of which one changes", n)
 	}
 	r.restart()
@@ -378,7 +384,7 @@ func TestSmallBuffersAreStoredWithinHours(t *testing.T) {
 	if n := stored(5); n != len(keys) {
 		t.Errorf("%d of %d series were stored", n, len(keys))
 	}
-	if got := r.result(keys[fewSeries], always).Points; len(got) != 36 || got[30].Code != GapStopped {
+	if got := r.result(keys[fewSeries], always).Points; len(got) != 96 || got[90].Code != GapStopped {
 		t.Errorf("got %v", got)
 	}
 }

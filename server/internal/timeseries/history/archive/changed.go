@@ -39,9 +39,9 @@ func (c *changes) advance(now int64) uint64 {
 
 func (c *changes) depart(s *series) {
 	if len(c.departed) >= 5*manySeries {
-		c.unknown = max(c.unknown, s.changed)
-	} else if s.changed > c.unknown {
-		c.departed = append(c.departed, departed{s.key.unpack(), s.changed})
+		c.unknown = max(c.unknown, uint64(s.changed))
+	} else if uint64(s.changed) > c.unknown {
+		c.departed = append(c.departed, departed{s.key.unpack(), uint64(s.changed)})
 	}
 }
 
@@ -55,7 +55,7 @@ func (a *Archive) Changed(since uint64) (keys []Key, next uint64, all bool) {
 		return nil, next, true
 	}
 	for _, s := range a.series {
-		if s.changed >= since {
+		if uint64(s.changed) >= since {
 			keys = append(keys, s.key.unpack())
 		}
 	}
@@ -72,8 +72,8 @@ func (a *Archive) noteChanged(key Key) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if s := a.inMemory(key); s != nil {
-		s.changed = a.changes.tick
+		s.changed = uint32(a.changes.tick)
 	} else {
-		a.changes.depart(&series{key: pack(key), changed: a.changes.tick})
+		a.changes.depart(&series{key: pack(key), changed: uint32(a.changes.tick)})
 	}
 }

@@ -3,7 +3,8 @@
 //
 // One goroutine reads the tree's ring into per-series buffers and never waits for the disk. Another
 // appends the new part of all buffers to a journal, and now and then compacts the buffers into
-// compressed blocks and rollups. Reads have connections of their own. DESIGN.md says why.
+// compressed blocks and rollups, most of which go into immutable files beside the database. Reads have
+// connections of their own. DESIGN.md says why.
 //
 // A recorded value holds until the next point of its series. Wherever that would be untrue (the
 // node was stopped, samples were shed, recording was switched off) there is a gap point with the

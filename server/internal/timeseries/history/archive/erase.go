@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
@@ -83,6 +84,8 @@ func (a *Archive) followErasure(ctx context.Context, d *ship.Deletion) error {
 
 // erase deletes the rows of the series last, so that they are listed again after an interruption.
 func (a *Archive) erase(ctx context.Context, keys []Key) error {
+	// Neighbours in the tree are mostly neighbours in their segments.
+	keys = slices.SortedFunc(slices.Values(keys), func(a, b Key) int { return a.Path.Compare(b.Path) })
 	erased := make(map[Identity]bool, len(keys))
 	for _, key := range keys {
 		erased[key.Identity()] = true
@@ -111,7 +114,22 @@ func (a *Archive) erase(ctx context.Context, keys []Key) error {
 	if err != nil {
 		return err
 	}
+	if err := a.scrubSegments(ctx); err != nil {
+		return err
+	}
 	return a.scrub(ctx)
+}
+
+// scrubSegments rewrites the segments that hold erased series. If that takes long, the writer goes on with it.
+func (a *Archive) scrubSegments(ctx context.Context) error {
+	const within = 5 * time.Second
+	a.filing.untidy.Store(true)
+	limited, cancel := context.WithTimeout(ctx, 2*within)
+	defer cancel()
+	if err := a.tidy(limited, within); limited.Err() == nil {
+		return err
+	}
+	return ctx.Err()
 }
 
 // transact does not apply the budget, which must not evict anything for a passing need of space.

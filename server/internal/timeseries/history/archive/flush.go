@@ -60,9 +60,9 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 				_, err = tx.ExecContext(ctx, "DELETE FROM journal")
 			}
 			for more := len(list) > 0; more && err == nil; more = len(list) > 0 {
-				var sections [][]byte
-				sections, list = a.nextRow(list, checkpoint)
-				err = tx.AddRow(ctx, sections...)
+				row := tx.DB.NewRow()
+				list = a.fillRow(row, list, checkpoint)
+				err = tx.AddRow(ctx, row)
 			}
 			for i := 0; i < len(revisions) && err == nil; i++ {
 				err = tx.AddRevision(ctx, revisions[i])

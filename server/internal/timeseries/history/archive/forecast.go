@@ -30,25 +30,28 @@ func (a *Archive) Forecast(ctx context.Context) (f plan.Forecast, err error) {
 		return f, errors.New("the first compaction is running") // a forecast would count too few series
 	}
 	f.Time = a.cfg.Now()
-	s := &survey{settings: a.settings.Load(), now: a.now(), busy: map[int64]bool{}}
+	s := &survey{settings: a.settings.Load(), now: a.now()}
 	err = a.withReader(ctx, func(db *disk.DB) error {
 		if db == nil {
 			return nil
 		}
-		const oldest = `SELECT coalesce((SELECT first FROM blocks WHERE level = ? AND count > 0 ORDER BY last LIMIT 1), 0),
-			(SELECT coalesce(sum(length(data)), 0) FROM journal)`
+		const journal = "SELECT coalesce(sum(length(data)), 0) FROM journal"
+		if err := db.SQL.QueryRowContext(context.WithoutCancel(ctx), journal).Scan(&s.fixed); err != nil {
+			return err
+		}
 		for level := range f.Age {
-			var first int64
-			if err := db.SQL.QueryRowContext(context.WithoutCancel(ctx), oldest, level).Scan(&first, &s.fixed); err != nil {
+			oldest, err := db.Oldest(ctx, level)
+			if err != nil {
 				return err
 			}
-			if f.Age[level] = f.Age[max(0, level-1)]; first != 0 {
-				f.Known, f.Age[level] = true, max(f.Age[level], time.Duration(s.now-first)*time.Millisecond)
+			if f.Age[level] = f.Age[max(0, level-1)]; oldest.First != 0 {
+				f.Known, f.Age[level] = true, max(f.Age[level], time.Duration(s.now-oldest.First)*time.Millisecond)
 			}
 		}
-		const busy = "SELECT series FROM (SELECT series FROM blocks ORDER BY rowid DESC LIMIT 20000) GROUP BY series HAVING count(*) >= 4"
-		var id int64
-		return disk.EachRow(ctx, db.SQL, busy, nil, []any{&id}, func() error { s.busy[id] = true; return nil })
+
+		var err error
+		s.busy, err = db.BusySeries(ctx)
+		return err
 	})
 	for after := int64(0); f.Known && err == nil && after >= 0; {
 		err = a.withReader(ctx, func(db *disk.DB) (err error) {
@@ -86,14 +89,10 @@ func (s *survey) next(ctx context.Context, db *disk.DB, after int64) (id int64, 
 		all = append(all, c)
 		return nil
 	})
-	const newest = `SELECT count(*), coalesce(sum(max(count, 1)), 0), coalesce(sum(bytes), 0), coalesce(min(first), 0), coalesce(max(last), 0)
-		FROM (SELECT count, first, last, length(data) + coalesce((SELECT length(data) / max(users, 1) FROM common WHERE id = blocks.common), 0) AS bytes
-		FROM blocks WHERE series = ? AND level = ? ORDER BY first DESC LIMIT 4)`
 	for _, c := range all {
 		var levels [2]plan.Blocks
 		for level := 0; level < len(levels) && err == nil; level++ {
-			b := &levels[level]
-			err = db.SQL.QueryRowContext(context.WithoutCancel(ctx), newest, c.id, level).Scan(&b.Blocks, &b.Rows, &b.Bytes, &b.First, &b.Last)
+			levels[level], err = db.NewestBlocks(ctx, c.id, level)
 		}
 		for level, rate := range plan.Rate(levels[disk.LevelSamples], levels[disk.LevelRollups], c.numeric, s.now) {
 			s.loads[c.load].BytesPerDay[level] += rate * float64(c.weight)

@@ -10,22 +10,31 @@ import (
 // Trim deletes blocks of the series below a path until they take at most limit bytes, and returns
 // what they take. Samples go before rollups, the oldest first. Buffers are not counted.
 func (a *Archive) Trim(ctx context.Context, below model.Path, limit int64) (size int64, err error) {
-	keys := []any{below.String() + "/", below.String() + "0"} // '0' follows '/'
+	from, until := keysBelow(below)
 	for more := true; more && err == nil; {
-		err = a.withDisk(ctx, false, func() error {
-			if more = false; a.db == nil {
+		more = false
+		err = a.withDisk(ctx, false, func() (err error) {
+			if a.db == nil {
 				return nil
 			}
-			err := a.db.SQL.QueryRowContext(ctx, `SELECT coalesce(sum(length(data)), 0) FROM blocks WHERE `+disk.BelowPath, keys...).Scan(&size)
-			if more = err == nil && size > limit; !more {
+			if size, err = a.db.SizeBetween(ctx, from, until); err != nil || size <= limit {
 				return err
 			}
+			more = true
 			return a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
-				return tx.DeleteOldest(ctx, keys, size-limit, limit == 0)
+				if limit == 0 {
+					return tx.EraseBetween(ctx, from, until)
+				}
+				return tx.DeleteOldest(ctx, from, until, size-limit)
 			})
 		})
 	}
 	return size, err
+}
+
+// keysBelow returns the range of the keys below a path.
+func keysBelow(path model.Path) (from, until string) {
+	return path.String() + "/", path.String() + "0" // '0' follows '/'
 }
 
 // Forget deletes the history below a path where nothing is recorded any more. While samples are
@@ -49,6 +58,8 @@ func (a *Archive) Forget(ctx context.Context, below model.Path) (done bool, err 
 	if err := a.shipForget(ctx, below); err != nil {
 		return false, err
 	}
-	_, err = a.Trim(ctx, below, 0)
+	if _, err = a.Trim(ctx, below, 0); err == nil {
+		err = a.scrubSegments(ctx)
+	}
 	return err == nil, err
 }

@@ -159,16 +159,16 @@ func (a *Archive) view(ctx context.Context, key Key) (v disk.View, err error) {
 }
 
 // look begins a view with what is in memory, and reports whether that is being stored. mu is held.
-func (a *Archive) look(v *disk.View, db *disk.DB, key Key) (storing bool) {
+func (a *Archive) look(v *disk.View, db *disk.DB, key Key) (isStoring bool) {
 	*v = disk.View{DB: db, Asked: key, Typ: key.Type, Recording: key.Via == disk.ViaReceiver, Full: a.status.Full, Expected: a.expected}
 	if other := a.retyped(key); other != nil {
-		v.Retyped, storing = other.snapshot(), other.storing
+		v.Retyped, isStoring = other.snapshot(), other.transit == storing
 	}
 	s := a.inMemory(key)
 	if s == nil {
-		return storing
+		return isStoring
 	}
-	v.Memory, v.Newest, v.Unit, v.Bound = s.snapshot(), s.last, s.unit, s.bindings > 0
+	v.Memory, v.Newest, v.Unit, v.Bound = s.snapshot(), s.last, s.unitText(), s.bindings > 0
 	v.Recording = v.Recording || v.Bound
-	return storing || s.storing
+	return isStoring || s.transit == storing
 }

@@ -25,7 +25,7 @@ func (a *Archive) withViews(ctx context.Context, keys []Key, work func([]disk.Vi
 		views := make([]disk.View, len(keys))
 		a.mu.Lock()
 		for i, key := range keys {
-			if storing := a.look(&views[i], db, key); !locked && (storing || a.stored != before) {
+			if isStoring := a.look(&views[i], db, key); !locked && (isStoring || a.stored != before) {
 				a.mu.Unlock()
 				return errStoring
 			}

@@ -146,14 +146,14 @@ func (r *recorder) recordRun(run *tree.Run) {
 		if published := millis(run.Owner[i]); run.Lapped && s.since != 0 && published-r.through >= s.rule.Interval.Milliseconds() {
 			r.lose(s, min(r.through, published-1), GapOverload)
 		}
-		s.formerUnit = slot != s.ringSlot
+		r.formerUnit = slot != s.ringSlot
 		p := s.rounded(pointAt(run, i, s.key.Type))
 		if s.key.scraped {
 			r.recordScraped(s, p, run.Source[i], millis(run.Owner[i]), positionAt(run, i))
 		} else {
 			r.record(s, p, run.Source[i], millis(run.Owner[i]))
 		}
-		s.formerUnit = false
+		r.formerUnit = false
 	}
 	if n := len(run.Owner); n > 0 && !run.Lapped && run.Slots[n-1] != tree.NoSlot {
 		r.through = millis(run.Owner[n-1])

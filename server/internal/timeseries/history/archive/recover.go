@@ -2,6 +2,7 @@ package archive
 
 import (
 	"context"
+	"database/sql"
 
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
@@ -15,7 +16,7 @@ import (
 // to have recorded. It can be interrupted and repeated.
 func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) error {
 	var alive int64
-	var packed []byte
+	var packed sql.RawBytes
 	var replay journal.Replay
 	if err := a.mergeOldJournal(ctx, db); err != nil {
 		return err
@@ -23,10 +24,13 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	if err := db.SQL.QueryRowContext(ctx, "SELECT alive FROM state").Scan(&alive); err != nil {
 		return err
 	}
-	err := disk.EachRow(ctx, db.SQL, "SELECT data FROM journal ORDER BY id", nil, []any{&packed}, func() error {
-		row, err := db.Unpack(packed)
-		if err == nil {
-			err = replay.Apply(row)
+	var format journal.Format
+	var row []byte
+	interleaved := false
+	err := disk.EachRow(ctx, db.SQL, "SELECT format, data FROM journal ORDER BY id", nil, []any{&format, &packed}, func() (err error) {
+		interleaved = interleaved || format == journal.Interleaved
+		if row, err = db.UnpackTo(row[:0], packed); err == nil {
+			err = replay.Apply(format, row)
 		}
 		return err
 	})
@@ -35,9 +39,13 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	}
 	parts, locator := replay.Series(), disk.Locator{Tree: a.cfg.Tree}
 	found := make([]*series, 0, len(parts))
-	for _, p := range parts {
+	for i, p := range parts {
+		parts[i] = nil // on a large node they take as much memory as their series
 		if a.numbered = p.Number; p.Name.Context == "" || len(p.Data) == 0 && p.Through == 0 && !p.Placed {
 			continue
+		}
+		if interleaved {
+			p.Data = codec.PadTimes(p.Name.Type, p.Data)
 		}
 		s, err := restore(p, &locator)
 		if err != nil {
@@ -46,30 +54,29 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 		found = append(found, s)
 	}
 	var open []openEnd
-	var text string
-	var last Point
-	var sampled bool
-	const ends = "SELECT key, last, open FROM series WHERE open OR last >= ?"
-	err = disk.EachRow(ctx, db.SQL, ends, []any{a.now()}, []any{&text, &last.Time, &sampled}, func() error {
-		if last.Code = 0; !sampled {
-			last.Code = GapStopped
-		}
+	err = db.EachOpenEnd(ctx, a.now(), func(text string, last int64, sampled bool) error {
 		key, err := locator.Parse(text)
 		if err == nil && key.Via == "" { // an appended series ends by itself
-			open = append(open, openEnd{key, last})
+			open = append(open, openEnd{pack(key), last, sampled})
 		}
 		return err
 	})
-	if err == nil {
-		a.install(found, replay.Pulses, open, alive, continues)
+	if err != nil {
+		return err
 	}
-	return err
+
+	a.install(found, replay.Pulses, open, alive, continues)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.rewrite = a.rewrite || interleaved && db.IsSegmented() // rows of both formats must not mix
+	return nil
 }
 
 // openEnd is a stored series whose newest point is a sample, or is ahead of the clock.
 type openEnd struct {
-	key  Key
-	last Point // without its value
+	key     packedKey
+	last    int64
+	sampled bool
 }
 
 // restore makes a series of what the journal has. Its pulse has only an ID so far.
@@ -84,7 +91,7 @@ func restore(p *journal.Part, l *disk.Locator) (*series, error) {
 		s.runsFrom = 1
 	}
 	if p.Repeats != 0 {
-		s.buffer = codec.AppendLoose(s.buffer, key.Type, Point{Time: p.Repeats, Code: codec.MarkRepeat})
+		s.buffer = codec.AppendWhole(s.buffer, key.Type, Point{Time: p.Repeats, Code: codec.MarkRepeat})
 	}
 	if key.Via == "" {
 		s.last = codec.NewestLoose(key.Type, s.buffer)
@@ -108,14 +115,16 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		a.enter(s)
 	}
 	for _, end := range open {
-		s := a.inMemory(end.key)
+		s := a.inMemory(end.key.unpack())
 		if s == nil {
-			s = &series{key: pack(end.key)}
+			s = &series{key: end.key}
 			a.enter(s)
 			found = append(found, s)
 		}
-		if end.last.Time > s.last.Time {
-			s.last = end.last
+		if end.last > s.last.Time && end.sampled {
+			s.last = Point{Time: end.last}
+		} else if end.last > s.last.Time {
+			s.last = Point{Time: end.last, Code: GapStopped}
 		}
 	}
 	now, newest := a.now(), int64(0)

@@ -149,7 +149,7 @@ func (m member) Delete(ctx context.Context, d *ship.Deletion) (err error) {
 				if s, err = tx.DB.FindSeries(ctx, tx, key); err != nil || s.ID == 0 || s.Last >= d.Until {
 					return err
 				}
-				return tx.DropSeries(ctx, s.ID)
+				return tx.Erase(ctx, &s)
 			})
 		}
 		if damage == nil && err == nil && s.Last >= d.Until {
@@ -269,7 +269,7 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 	if n := len(fresh); err == nil && n > 0 && fresh[0].Time <= before.Last {
 		var own []ship.Point
 		var void []int64
-		err = tx.EachPoint(ctx, &before, key.Type, fresh[0].Time-Hour, fresh[n-1].Time+1, func(p Point) { own = append(own, ship.Point(p)) })
+		err = tx.DB.EachPoint(ctx, &before, key.Type, fresh[0].Time-Hour, fresh[n-1].Time+1, func(p Point) { own = append(own, ship.Point(p)) })
 		isGap := func(p ship.Point) bool { return Point(p).IsGap() }
 		isRemoved := func(p ship.Point) bool {
 			return p.Time > max(part.Points[0].Time, part.Expired) && p.Time < covered && !isGap(p) && Point(p).Silent()
@@ -288,13 +288,24 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 	if err == nil {
 		err = tx.Correct(ctx, key, convert[Point](part.Points), part.Corrections)
 	}
-	if identity := key.Identity(); err == nil && (part.Units != nil || part.Expired != 0) {
-		// The list of units only grows, so the longer one is the newer. Rollups bring their own expiry.
-		const update = "UPDATE series SET units = iif(coalesce(length(units), 0) < length(?1), ?1, units), expired = iif(?2, expired, max(expired, ?3)) WHERE identity = ?4"
-		_, err = tx.ExecContext(ctx, update, part.Units, Numeric(key.Type) || len(fresh) == 0, part.Expired, identity[:])
+	if err == nil && (part.Units != nil || part.Expired != 0) {
+		err = adoptRow(ctx, tx, key, part, len(fresh) > 0)
 	}
 	if err == nil && added > 0 && m.cfg.Role == ship.Leader && !key.IsCopy() {
 		err = tx.Revise(ctx, key, fresh[0].Time, fresh[len(fresh)-1].Time+1, false)
 	}
 	return err
+}
+
+// adoptRow takes over the units and the expiry that another member has of a series.
+func adoptRow(ctx context.Context, tx *disk.Tx, key Key, part *ship.Swept, hasNewPoints bool) error {
+	// The list of units only grows, so the longer one is the newer.
+	const update = "UPDATE series SET units = iif(coalesce(length(units), 0) < length(?1), ?1, units) WHERE identity = ?2 RETURNING id"
+	var id int64
+	identity := key.Identity()
+	err := disk.EachRow(ctx, tx, update, []any{part.Units, identity[:]}, []any{&id}, func() error { return nil })
+	if err != nil || Numeric(key.Type) || !hasNewPoints { // rollups bring their own expiry
+		return err
+	}
+	return tx.NoteExpired(ctx, id, part.Expired)
 }

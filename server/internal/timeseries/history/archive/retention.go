@@ -2,7 +2,6 @@ package archive
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"time"
 
@@ -14,116 +13,223 @@ import (
 // has no room for.
 func (a *Archive) expire(ctx context.Context, settings *Settings) error {
 	a.keeper.mu.Lock()
-	rested := a.keeper.swept != settings || !time.Now().Before(a.keeper.nextSweep)
+	reconfigured := a.keeper.swept != settings
+	rested := reconfigured || !time.Now().Before(a.keeper.nextSweep)
 	a.keeper.mu.Unlock()
 	if !rested {
 		return nil
 	}
+
 	began := time.Now()
-	for after, more := int64(0), true; more; {
+	s := sweep{Archive: a, settings: settings}
+	if err := s.run(ctx); err != nil {
+		return err
+	}
+	took := time.Since(began)
+	a.keeper.mu.Lock()
+	if a.keeper.swept = settings; took > 10*time.Second { // at most 1 % of the time
+		a.keeper.nextSweep = time.Now().Add(100 * took)
+	}
+	a.keeper.mu.Unlock()
+
+	a.filing.untidy.Store(true)
+	if err := a.tidy(ctx, tidyFor); err != nil {
+		return err
+	}
+	if err := a.makeRoom(ctx); err != nil {
+		return err
+	}
+	return a.shrink(ctx, reconfigured && s.shortened)
+}
+
+// sweep applies retention and declared units to all series.
+type sweep struct {
+	*Archive
+	settings *Settings
+
+	after     int64      // the ID of the last series that it has dealt with
+	unrolled  []unrolled // those that wait for their rollups
+	shortened bool       // some samples have expired
+}
+
+// limited is a series that a sweep has to look at.
+type limited struct {
+	id       int64
+	key      Key
+	declared bool // its past has declared units, or had some
+}
+
+func (s *sweep) run(ctx context.Context) error {
+	for more := true; more; {
 		more = false
-		err := a.withDisk(ctx, false, func() error {
-			if a.db == nil {
+		err := s.withDisk(ctx, false, func() error {
+			if s.db == nil {
 				return nil
 			}
-			return a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) (err error) {
-				after, more, err = a.expireNext(ctx, tx, after, settings)
+			return s.write(ctx, s.db, func(ctx context.Context, tx *disk.Tx) (err error) {
+				more, err = s.next(ctx, tx)
 				return err
 			})
 		})
 		if err != nil {
 			return err
 		}
-		a.keeper.mu.Lock()
-		more = more || a.keeper.pending
-		a.keeper.mu.Unlock()
 	}
-	a.keeper.mu.Lock()
-	defer a.keeper.mu.Unlock()
-	if a.keeper.swept = settings; time.Since(began) > 10*time.Second { // at most 1 % of the time
-		a.keeper.nextSweep = time.Now().Add(100 * time.Since(began))
-	}
-	return nil
+
+	// Without room for a segment, the rollups go into the table.
+	_ = s.inTurn(ctx, func(*disk.DB) error { return s.rollUp(ctx, s.unrolled, true) })
+	return s.inBatches(ctx, len(s.unrolled), func(ctx context.Context, tx *disk.Tx, i int) error {
+		return s.expireSeries(ctx, tx, s.unrolled[i].id, false)
+	})
 }
 
-// expireNext applies retention and declared units to some series after an ID, and returns the last ID.
-func (a *Archive) expireNext(ctx context.Context, tx *disk.Tx, after int64, settings *Settings) (_ int64, more bool, err error) {
-	type limited struct {
-		id       int64
-		rule     *Rule
-		key      Key
-		declared bool // its past has declared units, or had some
-	}
+// next deals with some more series.
+func (s *sweep) next(ctx context.Context, tx *disk.Tx) (more bool, err error) {
 	var found []limited
+	var id int64
 	var text string
 	var declared bool
-	err = disk.EachRow(ctx, tx, "SELECT id, key, declared != 0 FROM series WHERE id > ? ORDER BY id LIMIT 4096", []any{after}, []any{&after, &text, &declared}, func() error {
+	const query = "SELECT id, key, declared != 0 FROM series WHERE id > ? ORDER BY id LIMIT 4096"
+	err = disk.EachRow(ctx, tx, query, []any{s.after}, []any{&id, &text, &declared}, func() error {
 		more = true
 		key, err := disk.ParseKey(text)
 		if err != nil {
 			return err
 		}
-		declared = declared || len(settings.declared(key)) > 0
-		if rule := settings.RuleOf(key); rule.Retention > 0 || rule.RollupRetention > 0 || declared {
-			if found = append(found, limited{after, rule, key, declared}); len(found) == batchSeries {
-				return disk.ErrEnough
-			}
+		declared = declared || len(s.settings.declared(key)) > 0
+		if rule := s.settings.RuleOf(key); rule.Retention > 0 || rule.RollupRetention > 0 || declared {
+			found = append(found, limited{id, key, declared})
+		}
+		if len(found) == s.batch(tx) {
+			return disk.ErrEnough
 		}
 		return nil
 	})
+
+	tx.KeepsRows = len(found) == 0
 	for i := 0; i < len(found) && err == nil; i++ {
 		f := &found[i]
+		if tx.Blocks >= batchBlocks {
+			id = f.id - 1
+			break
+		}
 		if f.declared {
-			err = tx.NoteDeclared(ctx, f.key, settings.declared(f.key))
+			err = tx.NoteDeclared(ctx, f.key, s.settings.declared(f.key))
 		}
-		if err == nil && f.rule.Retention+f.rule.RollupRetention != 0 {
-			err = a.expireSeries(ctx, tx, f.id, f.rule, f.key)
+		if err == nil {
+			err = s.expireSeries(ctx, tx, f.id, true)
 		}
 	}
-	if err == nil && !more {
-		_, err = tx.ExecContext(ctx, "DELETE FROM cursors WHERE time < ?", a.cutoff(forgetCursorsAfter))
+	if s.after = id; err == nil && !more {
+		_, err = tx.ExecContext(ctx, "DELETE FROM cursors WHERE time < ?", s.cutoff(forgetCursorsAfter))
 	}
-	return after, more, err
+	return more, err
 }
 
-func (a *Archive) expireSeries(ctx context.Context, tx *disk.Tx, id int64, rule *Rule, key Key) error {
-	cutOf := func(retention time.Duration) int64 {
-		if retention == 0 {
-			return 0
-		}
-		return max(a.cutoff(retention)-1, 0)
+// batch returns how many series a transaction takes. In segments, most of them change only a short row.
+func (s *sweep) batch(tx *disk.Tx) int {
+	if tx.DB.SegmentBytes() > 0 {
+		return rowsAtOnce
 	}
-	samples, rollups := cutOf(rule.Retention), cutOf(rule.RollupRetention)
-	if err := tx.ShortenIfDue(ctx, id, disk.LevelSamples, samples); err != nil {
+	return batchSeries
+}
+
+func (s *sweep) cutOf(retention time.Duration) int64 {
+	if retention == 0 {
+		return 0
+	}
+	return max(s.cutoff(retention)-1, 0)
+}
+
+// expireSeries applies retention to one series. If mayWait is set, one whose rollups can go into a segment
+// is only listed.
+func (s *sweep) expireSeries(ctx context.Context, tx *disk.Tx, id int64, mayWait bool) error {
+	row, err := tx.DB.SeriesByID(ctx, id)
+	if err != nil || row.ID == 0 {
 		return err
 	}
-	var s disk.Series
-	if err := tx.QueryRowContext(ctx, disk.SelectSeries+"id = ?", id).Scan(s.Columns()...); errors.Is(err, sql.ErrNoRows) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	if s.EndedBy(samples) && (!Numeric(key.Type) && !disk.KeepsChanges(key) || s.EndedBy(rollups)) {
-		return tx.DropSeries(ctx, id)
-	}
-	if ended := min(samples, rollups); disk.KeepsChanges(key) && ended > s.Expired {
-		if err := tx.Thin(ctx, s, ended, ended); !errors.Is(err, codec.ErrDamaged) {
-			return err
-		}
-	}
-	// Rollups stay as long as their samples.
-	if rollups = min(rollups, s.Expired); rollups <= 0 {
-		return nil
-	}
-	hours, err := tx.IsDue(ctx, id, disk.LevelRollups, rollups)
+	key, err := row.Key()
 	if err != nil {
 		return err
 	}
-	if !hours {
-		return tx.ShortenIfDue(ctx, id, disk.LevelDays, rollups)
+	rule := s.settings.RuleOf(key)
+	if rule.Retention+rule.RollupRetention == 0 {
+		return nil
 	}
-	if err := tx.Shorten(ctx, id, disk.LevelRollups, rollups); err != nil {
+	samples, rollups := s.cutOf(rule.Retention), s.cutOf(rule.RollupRetention)
+
+	due, err := tx.DB.Due(ctx, &row, disk.LevelSamples, samples)
+	if err == nil && due != 0 && mayWait {
+		var through int64
+		if through, err = tx.DB.UnrolledBefore(ctx, &row, key, due); through != 0 {
+			s.unrolled = append(s.unrolled, s.unrolledOf(id, key, through))
+			return err
+		}
+	}
+	if err == nil && due != 0 {
+		s.shortened = true
+		row, err = tx.Expire(ctx, id, disk.LevelSamples, due, samples)
+	}
+	if err != nil || row.ID == 0 {
 		return err
 	}
-	return tx.Shorten(ctx, id, disk.LevelDays, rollups)
+
+	hasOnlySamples := !Numeric(key.Type) && !disk.KeepsChanges(key)
+	if row.EndedBy(samples) && (hasOnlySamples || row.EndedBy(rollups)) {
+		return tx.DropSeries(ctx, id)
+	}
+	if ended := min(samples, rollups); disk.KeepsChanges(key) && ended > row.Expired {
+		if err := tx.Thin(ctx, row, ended, ended); !errors.Is(err, codec.ErrDamaged) {
+			return err
+		}
+	}
+	return expireRollups(ctx, tx, &row, min(rollups, row.Expired)) // they stay as long as their samples
+}
+
+func expireRollups(ctx context.Context, tx *disk.Tx, row *disk.Series, through int64) error {
+	if through <= 0 {
+		return nil
+	}
+	due, err := tx.DB.Due(ctx, row, disk.LevelRollups, through)
+	switch {
+	case err != nil:
+	case due != 0:
+		err = tx.Shorten(ctx, row.ID, disk.LevelRollups, due)
+	default:
+		due, err = tx.DB.Due(ctx, row, disk.LevelDays, through)
+	}
+	if err != nil || due == 0 {
+		return err
+	}
+	return tx.Shorten(ctx, row.ID, disk.LevelDays, due)
+}
+
+// shrink returns the free pages of the database to the file system. The journal frees and reuses some
+// every hour, so that is done only for many more than that, unless a changed policy has just freed them.
+func (a *Archive) shrink(ctx context.Context, now bool) error {
+	var free, size int64
+	err := a.withDisk(ctx, false, func() error {
+		if a.db == nil {
+			return nil
+		}
+		u, err := disk.UsageOf(ctx, a.db.SQL)
+		free, size = u.Size-u.Used, u.Size
+		return err
+	})
+
+	a.mu.Lock()
+	reused := 4 * int64(a.crowdedAt())
+	a.mu.Unlock()
+	if err != nil || size == 0 || !now && free <= max(size/4, reused) {
+		return err
+	}
+	if err := a.releasePages(ctx); err != nil {
+		return err
+	}
+
+	// The file shrinks when the log is copied.
+	return a.withDisk(ctx, true, func() error {
+		_, err := a.db.TruncateLog(ctx)
+		return err
+	})
 }

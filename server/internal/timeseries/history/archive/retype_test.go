@@ -128,6 +128,7 @@ func TestLateReadingsKeepThePresentUnit(t *testing.T) {
 
 func TestPastThatAReleaseHidComesBack(t *testing.T) {
 	r := newRig(t)
+	r.old = true
 	execute := func(statement string, args ...any) {
 		r.must(r.db.Write(t.Context(), func(ctx context.Context, tx *disk.Tx) error {
 			_, err := tx.ExecContext(ctx, statement, args...)
@@ -146,6 +147,7 @@ func TestPastThatAReleaseHidComesBack(t *testing.T) {
 	execute(`ALTER TABLE revisions DROP corrected;
 		ALTER TABLE series DROP corrected; ALTER TABLE series DROP declared; ALTER TABLE series DROP block_type`)
 
+	r.old = false
 	r.crash()
 	r.start()
 	r.expectMeter(r.meter(model.TypeFloat64, "kWh"), "[0.5 0.75 1 1.5]")

@@ -24,12 +24,12 @@ func (a *Archive) checkRoom(ctx context.Context, add Addition, times float64) er
 	}
 	budget := a.Budget()
 	return a.withDisk(ctx, true, func() error {
-		u, err := disk.UsageOf(ctx, a.db.SQL)
+		u, err := a.db.Usage(ctx)
 		excess := u.Used + need[plan.Samples] + need[plan.Hours] - targetOf(budget)
 		if err != nil || excess <= 0 {
 			return err
 		}
-		if err := u.Age(ctx, a.db.SQL, a.now()); err != nil {
+		if err := u.Age(ctx, a.db, a.now()); err != nil {
 			return err
 		}
 		u.Levels[plan.Hours].Bytes += need[plan.Hours]
@@ -67,22 +67,15 @@ func (a *Archive) firstBreach(ctx context.Context, add Addition, level int, own,
 		return excess <= 0 || retention > 0
 	}
 	newest := add.Points[len(add.Points)-1].Time
-	var text string
-	var last, bytes int64
-	const oldest = `SELECT key, blocks.last, length(data) FROM blocks CROSS JOIN series ON series.id = blocks.series
-		WHERE level = ? AND count > 0 ORDER BY blocks.last`
-	err = disk.EachRow(ctx, a.db.SQL, oldest, []any{level}, []any{&text, &last, &bytes}, func() error {
-		if own > 0 && newest <= last {
+	err = a.db.EachOldest(ctx, level, func(b disk.OldBlock) (enough bool) {
+		if own > 0 && newest <= b.Through {
 			if gives(*add.Key, newest, own) {
-				return disk.ErrEnough
+				return true
 			}
 			own = 0
 		}
-		key, err := disk.ParseKey(text)
-		if err == nil && gives(key, last, bytes+plan.BlockOverhead) {
-			return disk.ErrEnough
-		}
-		return err
+		key, err := disk.ParseKey(b.Key)
+		return err == nil && gives(key, b.Through, b.Bytes)
 	})
 	if err == nil && own > 0 && excess > 0 && retention == 0 {
 		gives(*add.Key, newest, own)

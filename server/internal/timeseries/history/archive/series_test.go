@@ -114,9 +114,15 @@ func TestFirstSchemaIsMigrated(t *testing.T) {
 	r.expect("[1 node-stopped 2]")
 }
 
-// bytesPerSample imports series, and returns the size of the file for each sample.
+// bytesPerSample imports series, and returns by how much the file has grown for each sample.
 func bytesPerSample(t *testing.T, all [][]Point) float64 {
 	r, samples := newRig(t), 0
+	r.must(r.withDisk(t.Context(), true, func() error { return nil }))
+	empty, err := r.db.Usage(t.Context())
+	r.must(err)
+	if empty.Size > 24<<10 {
+		t.Errorf("an empty file has %d bytes", empty.Size)
+	}
 	for i, points := range all {
 		key := keyOf(model.TypeFloat64)
 		key.Name += strconv.Itoa(i)
@@ -127,8 +133,8 @@ func bytesPerSample(t *testing.T, all [][]Point) float64 {
 	r.crash()
 	info, err := os.Stat(r.file)
 	r.must(err)
-	t.Logf("%d samples take %.2f bytes each", samples, float64(info.Size())/float64(samples))
-	return float64(info.Size()) / float64(samples)
+	t.Logf("%d samples take %.2f bytes each", samples, float64(info.Size()-empty.Size)/float64(samples))
+	return float64(info.Size()-empty.Size) / float64(samples)
 }
 
 func TestDecimalSensorsTakeLittleSpace(t *testing.T) {
@@ -140,8 +146,8 @@ func TestDecimalSensorsTakeLittleSpace(t *testing.T) {
 			all[i] = append(all[i], number(1_600_000_000_000+n*10_000+rng.Int64N(20), float64(tenths)/10))
 		}
 	}
-	if size := bytesPerSample(t, all); size > 2.5 {
-		t.Errorf("%.2f bytes a sample, want at most 2.5", size)
+	if size := bytesPerSample(t, all); size > 2.3 {
+		t.Errorf("%.2f bytes a sample, want at most 2.3", size)
 	}
 }
 

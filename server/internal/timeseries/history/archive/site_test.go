@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -193,40 +192,12 @@ func TestGrowthOfASite(t *testing.T) {
 	})
 }
 
-// storedSizes stores and rolls up everything, and divides the pages in use between samples and rollups.
+// storedSizes returns the bytes of samples and of hourly rollups on disk.
 func (a *Archive) storedSizes(t *testing.T) (sizes [2]float64) {
-	err := a.withDisk(t.Context(), true, func() error {
-		var keys []Key
-		a.mu.Lock()
-		for _, s := range a.series {
-			keys = append(keys, s.key.unpack())
-		}
-		a.mu.Unlock()
-		slices.SortFunc(keys, func(a, b Key) int { return a.Path.Compare(b.Path) })
-		if err := a.storeBuffers(t.Context(), keys...); err != nil {
-			return err
-		}
-		return a.db.Write(t.Context(), func(ctx context.Context, tx *disk.Tx) error {
-			for _, key := range keys {
-				s, err := tx.DB.FindSeries(ctx, tx, key)
-				if err == nil {
-					err = tx.RollUp(ctx, &s, key.Type, s.Last, 0)
-				}
-				if err != nil {
-					return err
-				}
-			}
-			// A row takes about 60 bytes beside its data, with its indexes.
-			const level = `SELECT sum(length(data) + 60) + (SELECT total(length(data) + 20) FROM common WHERE id IN (SELECT common FROM blocks WHERE level = ?1))
-				FROM blocks WHERE level = ?1`
-			var other float64
-			u, err := disk.UsageOf(ctx, tx)
-			err = errors.Join(err, tx.QueryRowContext(ctx, level, 0).Scan(&sizes[0]), tx.QueryRowContext(ctx, level, 1).Scan(&sizes[1]),
-				tx.QueryRowContext(ctx, "SELECT (SELECT total(length(data)) FROM journal) + (SELECT total(2 * length(key) + 90) FROM series)").Scan(&other))
-			slack := (float64(u.Used) - other) / (sizes[0] + sizes[1])
-			sizes[0], sizes[1] = slack*sizes[0], slack*sizes[1]
-			return err
-		})
+	// A row of the table takes about 60 bytes beside its data, with its indexes.
+	const level = `SELECT (SELECT total(size) FROM segments WHERE level = ?1) + (SELECT total(length(data) + 60) FROM blocks WHERE level = ?1)`
+	err := a.withReader(t.Context(), func(db *disk.DB) error {
+		return errors.Join(db.SQL.QueryRowContext(t.Context(), level, 0).Scan(&sizes[0]), db.SQL.QueryRowContext(t.Context(), level, 1).Scan(&sizes[1]))
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -1,12 +1,23 @@
 package archive
 
-import "banyan/server/internal/timeseries/history/archive/disk"
+import (
+	"unique"
+
+	"banyan/server/internal/timeseries/history/archive/disk"
+)
 
 // setUnit makes the next value of a series note its unit, if that is new. mu is held.
 func (s *series) setUnit(unit string) {
-	if !s.hasUnit || s.unit != unit {
-		s.unit, s.hasUnit, s.unitDue = unit, true, true
+	if s.unit == (unique.Handle[string]{}) || s.unit.Value() != unit {
+		s.unit, s.unitDue = unique.Make(unit), true
 	}
+}
+
+func (s *series) unitText() string {
+	if s.unit == (unique.Handle[string]{}) {
+		return ""
+	}
+	return s.unit.Value()
 }
 
 func (s *Settings) declared(key Key) []Declaration {

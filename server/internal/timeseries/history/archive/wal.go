@@ -9,8 +9,8 @@ import (
 const logPerSeries = 6 << 10
 
 // maxLogExtension bounds what a start reads after a crash, and what a stop copies. It is about what the
-// largest headroom allows. A benchmark lowers it to model a part of a large site.
-var maxLogExtension int64 = 165 << 20
+// largest headroom allows.
+const maxLogExtension = 165 << 20
 
 // logExtension returns by how many bytes the write-ahead log may exceed its minimum within a budget.
 func (a *Archive) logExtension(budget int64) int64 {

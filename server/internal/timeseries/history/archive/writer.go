@@ -27,6 +27,7 @@ const (
 	// for it, and it must fit in the headroom of the budget.
 	batchSeries = 128
 	batchBytes  = 512 << 10
+	batchBlocks = 256 // as Tx.Blocks counts them
 	// restFactor keeps compaction to a quarter of one CPU.
 	restFactor = 3
 )
@@ -56,7 +57,8 @@ func (a *Archive) maintain(ctx context.Context) {
 		compact := due || a.isCrowded() || a.status.WriteErr != nil
 		a.mu.Unlock()
 
-		err := a.flush(ctx, false)
+		raised := a.followFormat(ctx)
+		err := errors.Join(raised, a.flush(ctx, false))
 		stop := a.keepFlushing(ctx, ticker)
 		if err == nil {
 			err = a.uncover(ctx, 0)
@@ -70,6 +72,9 @@ func (a *Archive) maintain(ctx context.Context) {
 			err = errors.Join(err, a.expire(ctx, settings))
 			expired, swept, first = time.Now(), settings, false
 		}
+		tidied := a.tidy(ctx, tidyFor)
+		evicted := a.makeRoom(ctx)
+		err = errors.Join(err, tidied, evicted)
 		if !a.cursorLog.short.Load() {
 			// Also after an error, since jobs go on appending.
 			err = errors.Join(err, a.mergeCursorLog(ctx))
@@ -126,6 +131,9 @@ func (a *Archive) compact(ctx context.Context) error {
 	if err != nil || none {
 		return err
 	}
+	if list, err = a.seal(ctx, list); err != nil {
+		return err
+	}
 	for len(list) > 0 {
 		var took time.Duration
 		err := a.withDisk(ctx, true, func() error {
@@ -138,20 +146,32 @@ func (a *Archive) compact(ctx context.Context) error {
 			return err
 		}
 		a.copyLongLog(ctx)
-
-		a.mu.Lock()
-		if a.buffered >= a.settings.Load().bufferLimit()*2/5 { // appenders will have to wait soon
-			took = 0
-		}
-		a.mu.Unlock()
-		if !sleep(ctx, min(restFactor*took, time.Second)) {
-			return ctx.Err()
+		if err := a.rest(ctx, took); err != nil {
+			return err
 		}
 	}
+
 	a.mu.Lock()
 	a.rewrite = true
 	a.mu.Unlock()
-	return a.journal(ctx, false)
+	if err := a.journal(ctx, false); err != nil {
+		return err
+	}
+	if err := a.tend(ctx); err != nil {
+		return err
+	}
+	return a.makeRoom(ctx)
+}
+
+// rest leaves the CPU to others after some work, unless appenders will have to wait soon.
+func (a *Archive) rest(ctx context.Context, took time.Duration) error {
+	a.mu.Lock()
+	if a.buffered >= a.settings.Load().bufferLimit()*2/5 {
+		took = 0
+	}
+	a.mu.Unlock()
+	sleep(ctx, min(restFactor*took, time.Second))
+	return ctx.Err()
 }
 
 // chooseBuffers lists the series to compact. Storing one costs about the same whatever it holds.
@@ -171,7 +191,7 @@ func (a *Archive) chooseBuffers() (chosen []*series) {
 		switch {
 		case len(s.buffer) == 0 && s.through == 0 && s.placed():
 		case len(a.series) <= fewSeries, len(s.buffer) >= worthStoring, (now+phase)/storeWithin != (int64(first)+phase)/storeWithin,
-			!s.placed() && (s.last.IsGap() || s.changed <= a.changes.compacted), // it has ended
+			!s.placed() && (s.last.IsGap() || uint64(s.changed) <= a.changes.compacted), // it has ended
 			s.rule != nil && s.rule.Retention > 0 && now-int64(first) > s.rule.Retention.Milliseconds():
 			chosen = append(chosen, s)
 		default:
@@ -211,18 +231,18 @@ func (a *Archive) storeBuffers(ctx context.Context, keys ...Key) error {
 // in the journal that their buffers are empty, so a point is never in both. The disk lock is held.
 func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err error) {
 	var groups [][]takenBuffer
-	var cleared journal.Row
+	cleared := a.db.NewRow()
 	a.mu.Lock()
 	for size := 0; n < min(len(list), batchSeries) && size < batchBytes; n++ {
 		var group []takenBuffer
 		for _, s := range a.storedWith(list[n]) {
-			if s.storing {
+			if s.transit == storing {
 				continue
 			}
 			a.endRun(s)
 			group = append(group, takenBuffer{s, s.key.unpack(), s.snapshot()})
 			size += len(s.buffer)
-			if s.storing = true; s.number != 0 {
+			if s.transit = storing; s.number != 0 {
 				cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.placed()})
 			}
 		}
@@ -234,13 +254,13 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err e
 		if err := a.mergeBuffers(ctx, tx, groups); err != nil {
 			return err
 		}
-		return tx.AddRow(ctx, cleared.Data)
+		return tx.AddRow(ctx, cleared)
 	})
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, b := range slices.Concat(groups...) {
-		if b.of.storing = false; err == nil {
+		if b.of.transit = resting; err == nil {
 			a.cut(b.of, b.Snapshot)
 		}
 	}
@@ -289,13 +309,16 @@ func (a *Archive) mergeBuffers(ctx context.Context, tx *disk.Tx, groups [][]take
 // cut removes what was stored from the beginning of a buffer. mu is held.
 func (a *Archive) cut(s *series, stored disk.Snapshot) {
 	n := len(stored.Buffer)
-	s.buffer, s.journaled, s.base = append([]byte(nil), s.buffer[n:]...), 0, max(0, s.base-int32(n))
+	s.buffer = append([]byte(nil), s.buffer[n:]...)
+	s.journaled, s.base = max(0, s.journaled-int32(n)), max(0, s.base-int32(n))
 	if a.buffered -= n; s.through == stored.Through {
 		s.through = 0
 	}
 	if len(s.buffer) == 0 {
 		s.runsFrom = 0
 		a.dropIfUnused(s)
+	} else if s.runsFrom != 0 {
+		s.runsFrom = max(s.runsFrom, codec.OldestIn(s.key.Type, s.buffer))
 	}
 }
 

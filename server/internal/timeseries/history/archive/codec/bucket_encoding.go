@@ -28,14 +28,14 @@ func EncodeBuckets(buckets []Bucket) []byte {
 // of time. See Estimate.
 func DecodeBuckets(data []byte, limit int) ([]Bucket, error) {
 	in := &Input{Data: data}
-	buckets := make([]Bucket, in.count(limit))
+	buckets := make([]Bucket, in.Count(limit))
 	in.times(len(buckets), func(i int, at int64) { buckets[i].Time = at })
 	for i := range buckets {
 		n := in.Unsigned()
 		buckets[i].Count, buckets[i].Holds, buckets[i].Gap = int64(n>>2), n&2 != 0, n&1 != 0
 	}
 	for i := range buckets {
-		buckets[i].LastTime = buckets[i].Time + in.signed()
+		buckets[i].LastTime = buckets[i].Time + in.Signed()
 	}
 	for _, column := range bucketColumns {
 		in.floats(len(buckets), func(i int, v float64) { *column(&buckets[i]) = v })
@@ -185,7 +185,7 @@ func DecodeRollups(data []byte, limit int) ([]Bucket, error) {
 	if in.Unsigned() != RollupsMark {
 		return nil, ErrDamaged
 	}
-	buckets := make([]Bucket, in.count(limit))
+	buckets := make([]Bucket, in.Count(limit))
 	in.times(len(buckets), func(i int, at int64) { buckets[i].Time = at })
 	flags := make([]uint16, len(buckets))
 	for i := range flags {
@@ -194,23 +194,23 @@ func DecodeRollups(data []byte, limit int) ([]Bucket, error) {
 	}
 	var count, begin, span int64
 	for i := range buckets {
-		if count += in.signed(); count < 0 {
+		if count += in.Signed(); count < 0 {
 			in.fail()
 		}
 		buckets[i].Count = count
 	}
 	for i := range buckets {
-		begin += in.signed()
+		begin += in.Signed()
 		buckets[i].Begin = buckets[i].Time + begin
 	}
 	for i := range buckets {
-		span += in.signed()
+		span += in.Signed()
 		buckets[i].LastTime = buckets[i].Begin + span
 	}
 	for i := range buckets {
 		times := plainTimes(&buckets[i])
 		for n := 0; n < len(times) && flags[i]&flagTimes != 0; n++ {
-			times[n] += in.signed()
+			times[n] += in.Signed()
 		}
 		buckets[i].FirstTime, buckets[i].ReadTime, buckets[i].Held = times[0], times[1], times[2]
 	}

@@ -39,7 +39,7 @@ func DecodePoints(t model.Type, data []byte, limit int) ([]Point, error) {
 // Decode reads what EncodePoints has written, as DecodePoints does. Texts stay in data.
 func (c *Columns) Decode(t model.Type, data []byte, limit int) error {
 	in := &Input{Data: data}
-	n := in.count(limit)
+	n := in.Count(limit)
 	c.typ = t
 	c.decodeTimes(in, n)
 

@@ -56,7 +56,7 @@ func AppendTimes[T Row](to []byte, rows []T) []byte {
 	return to
 }
 
-func AppendText(to []byte, text string) []byte {
+func AppendText[T string | []byte](to []byte, text T) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(text))), text...)
 }
 
@@ -129,13 +129,13 @@ func (in *Input) Unsigned() uint64 {
 	return v
 }
 
-func (in *Input) signed() int64 {
+func (in *Input) Signed() int64 {
 	v := in.Unsigned()
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// count reads a number of things that follow, each of at least a byte.
-func (in *Input) count(limit int) int {
+// Count reads a number of things that follow, each of at least a byte.
+func (in *Input) Count(limit int) int {
 	n := in.Unsigned()
 	if n > uint64(max(0, min(limit, len(in.Data)))) {
 		in.fail()
@@ -145,7 +145,7 @@ func (in *Input) count(limit int) int {
 }
 
 func (in *Input) Bytes() []byte {
-	n := in.count(math.MaxInt)
+	n := in.Count(math.MaxInt)
 	taken := in.Data[:n]
 	in.Data = in.Data[n:]
 	return taken
@@ -154,7 +154,7 @@ func (in *Input) Bytes() []byte {
 func (in *Input) times(n int, set func(int, int64)) {
 	var before, distance int64
 	for i := range n {
-		at := before + distance + in.signed()
+		at := before + distance + in.Signed()
 		if at < 0 || i > 0 && at <= before {
 			in.fail()
 		}
@@ -174,8 +174,8 @@ func (in *Input) floats(n int, set func(int, float64)) {
 	}
 	var whole int64
 	for i := range n {
-		whole += wholes.signed()
-		set(i, math.Float64frombits(math.Float64bits(float64(whole)/scale)+uint64(in.signed())))
+		whole += wholes.Signed()
+		set(i, math.Float64frombits(math.Float64bits(float64(whole)/scale)+uint64(in.Signed())))
 	}
 }
 

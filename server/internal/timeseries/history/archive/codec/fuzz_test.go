@@ -17,6 +17,8 @@ func FuzzDecodeStored(f *testing.F) {
 				t.Fatalf("%d points are beyond the limit", len(points))
 			}
 			_, _, _ = DecodeLoose(typ, data)
+			_, _ = readBuffer(typ, data)
+			_ = PadTimes(typ, data)
 		}
 		_, _ = DecodeBuckets(data, 100)
 		_, _ = DecodeRollups(data, 100)

@@ -19,8 +19,8 @@ const (
 // NewestLoose returns the time and the code of the newest point in a buffer.
 func NewestLoose(t model.Type, data []byte) (newest Point) {
 	var previous Point
-	for in := (Input{Data: data}); len(in.Data) > 0; {
-		if p := in.Loose(t); p.Code == MarkRepeat {
+	for in := NewBuffer(data); len(in.Data) > 0; {
+		if p := in.Next(t); p.Code == MarkRepeat {
 			previous.Time = p.Time
 		} else if p.Code != MarkUnit {
 			previous = Point{Time: p.Time, Code: p.Code}
@@ -32,7 +32,7 @@ func NewestLoose(t model.Type, data []byte) (newest Point) {
 	return newest
 }
 
-// AppendLoose appends a point or a mark to a buffer.
+// AppendLoose appends a point or a mark with its time, its code and its value.
 func AppendLoose(to []byte, t model.Type, p Point) []byte {
 	if !t.IsScalar() || p.Code != 0 {
 		return AppendContent(binary.AppendUvarint(to, uint64(p.Time)), t, p)

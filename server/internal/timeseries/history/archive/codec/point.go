@@ -53,7 +53,7 @@ const (
 	GapFailover                   // between two leaders of a cluster
 	GapOtherUnit                  // the values have another unit than the variable has now; added to answers, never stored
 	GapDeleted                    // a user deleted the history of this time
-	GapLost                       // the node has lost its history.db; added to answers, never stored
+	GapLost                       // the node has lost its history.db or a segment; stored only when that segment goes
 	GapClock                      // the clock jumped away from this time, or ahead to the next sample
 )
 

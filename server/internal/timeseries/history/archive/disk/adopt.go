@@ -25,7 +25,7 @@ func (d *DB) CoarseOf(ctx context.Context, s Series) (c Coarse, err error) {
 	c = Coarse{Expired: s.Expired, HoursFrom: r.HoursFrom, KeptFrom: r.KeptFrom}
 	for _, l := range r.Parts(s.Expired + 1) {
 		var rows []Bucket
-		err = errors.Join(err, l.Scan(ctx, d, s.ID, 0, l.Until, func(b Bucket) bool { rows = append(rows, b); return true }))
+		err = errors.Join(err, l.Scan(ctx, d, &s, 0, l.Until, func(b Bucket) bool { rows = append(rows, b); return true }))
 		if len(rows) > 0 && l.Step == Day {
 			c.Days = codec.EncodeRollups(rows)
 		} else if len(rows) > 0 {
@@ -66,7 +66,7 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 		// Own hours give way to their days only if those have more samples.
 		lacking := CountOf(daily)
 		for _, l := range r.Parts(c.HoursFrom) {
-			err = l.replace(ctx, tx, s.ID, 0, l.Until-1, func(own []Bucket) []Bucket {
+			err = l.replace(ctx, tx, &s, 0, l.Until-1, func(own []Bucket) []Bucket {
 				lacking -= CountOf(between(own, c.KeptFrom-c.KeptFrom%Day, l.Until))
 				return own
 			})
@@ -96,7 +96,7 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 			theirs = daily
 		}
 		if len(theirs) > 0 && err == nil {
-			err = l.replace(ctx, tx, s.ID, theirs[0].Time, theirs[len(theirs)-1].Time, func(own []Bucket) []Bucket {
+			err = l.replace(ctx, tx, &s, theirs[0].Time, theirs[len(theirs)-1].Time, func(own []Bucket) []Bucket {
 				all, taken := rollup.Union(own, theirs)
 				s.Expired = max(s.Expired, min(taken, c.Expired))
 				return all
@@ -104,9 +104,14 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 		}
 	}
 	if err == nil {
-		_, err = tx.ExecContext(ctx, "UPDATE series SET expired = max(expired, ?) WHERE id = ?", s.Expired, s.ID)
+		err = tx.NoteExpired(ctx, s.ID, s.Expired)
 	}
 	return err
+}
+
+// NoteExpired says that the samples of a series up to a time may have been deleted.
+func (tx *Tx) NoteExpired(ctx context.Context, series, through int64) error {
+	return tx.updateEnds(ctx, "expired = max(expired, ?)", through, series)
 }
 
 func CountOf(buckets []Bucket) (samples int64) {

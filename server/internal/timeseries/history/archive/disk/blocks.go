@@ -7,7 +7,6 @@ import (
 	"database/sql"
 	"encoding/binary"
 	"errors"
-	"sort"
 
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
@@ -26,11 +25,9 @@ const (
 // put stores rows, which are in order, as new blocks.
 func (l level[T]) put(ctx context.Context, tx *Tx, series int64, rows []T) error {
 	for len(rows) > 0 {
-		n := sort.Search(min(len(rows), BlockRows), func(i int) bool { return rows[i].At() >= rows[0].At()+l.span })
-		encoded, size := l.encode(rows[:n]), 0
-		if l.common != nil {
-			size = l.common(rows[:n])
-		}
+		tx.Blocks++
+		tx.DB.touch(series, rows[0].At())
+		n, encoded, size := l.firstBlock(rows)
 		if l.number == LevelSamples && encoded[0] == otherTypeMark {
 			if err := tx.noteMixed(ctx); err != nil {
 				return err
@@ -68,9 +65,13 @@ func (d *DB) nextCommonID(sum [sha256.Size]byte) int64 {
 	return int64(d.serial<<hashBits | binary.LittleEndian.Uint64(sum[:])>>(64-hashBits))
 }
 
+func isWorthSharing(beginning []byte) bool {
+	return len(beginning)-bytes.Count(beginning, []byte{0}) >= worthSharing
+}
+
 // share stores the beginning of a block if a recent block had the same, and returns its ID.
 func (tx *Tx) share(ctx context.Context, beginning []byte) (id sql.NullInt64, err error) {
-	if len(beginning)-bytes.Count(beginning, []byte{0}) < worthSharing {
+	if !isWorthSharing(beginning) {
 		return id, nil
 	}
 
@@ -106,13 +107,18 @@ func (l level[T]) open(d *DB, packed []byte) (rows []T, err error) {
 		}
 		data, packed = append(data, beginning...), packed[sharingSize:]
 	}
-	if data, err = d.unpackTo(data, packed); err != nil {
+	if data, err = d.UnpackTo(data, packed); err != nil {
 		return nil, err
 	}
+	d.keepUnpacked(data)
+	return l.decode(data)
+}
+
+// keepUnpacked reuses the memory of a block for the next one.
+func (d *DB) keepUnpacked(data []byte) {
 	if cap(data) <= 64<<10 {
 		d.unpacked = data
 	}
-	return l.decode(data)
 }
 
 func (d *DB) beginning(id int64) ([]byte, error) {

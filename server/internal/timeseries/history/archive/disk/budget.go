@@ -4,17 +4,20 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"math"
 	"time"
 
+	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/plan"
 )
 
-// usage is the bytes of the file, of its pages in use, and of the rollups in those.
+// usage is the bytes of the files, of what is in use in them, and of the rollups in that.
 type usage struct {
 	Size, Used int64
 	Levels     [plan.Levels]plan.Usage
 }
 
+// UsageOf returns the usage of the database alone.
 func UsageOf(ctx context.Context, q querier) (u usage, err error) {
 	const query = `SELECT page_count * page_size, (page_count - freelist_count) * page_size, rollup_bytes, daily_bytes
 		FROM pragma_page_count, pragma_page_size, pragma_freelist_count, state`
@@ -22,41 +25,178 @@ func UsageOf(ctx context.Context, q querier) (u usage, err error) {
 	return u, err
 }
 
+// Usage returns the usage of the database and of the segments that are in use.
+func (d *DB) Usage(ctx context.Context) (usage, error) {
+	u, err := UsageOf(ctx, d.SQL)
+	if err != nil {
+		return u, err
+	}
+	c, err := d.segments(ctx)
+	if err != nil {
+		return u, err
+	}
+
+	filed := c.levels[LevelSamples].bytes + c.levels[LevelRollups].bytes
+	u.Size += filed
+	u.Used += filed
+	u.Levels[LevelRollups].Bytes += c.levels[LevelRollups].bytes
+	return u, nil
+}
+
 // Age fills in the age of the oldest block of each level.
-func (u *usage) Age(ctx context.Context, q querier, now int64) error {
+func (u *usage) Age(ctx context.Context, d *DB, now int64) error {
 	for level := range u.Levels {
-		var last int64
-		err := q.QueryRowContext(ctx, "SELECT last FROM blocks WHERE level = ? AND count > 0 ORDER BY last LIMIT 1", level).Scan(&last)
-		if u.Levels[level].Empty = errors.Is(err, sql.ErrNoRows); err == nil {
-			u.Levels[level].Age = time.Duration(max(0, now-last)) * time.Millisecond
-		} else if !u.Levels[level].Empty {
+		oldest, err := d.Oldest(ctx, level)
+		if err != nil {
 			return err
 		}
+		u.Levels[level].Empty = oldest.Last == math.MaxInt64
+		u.Levels[level].Age = time.Duration(max(0, now-oldest.Last)) * time.Millisecond
 	}
 	return nil
 }
 
-// OldBlock is a block that is about to give way.
-type OldBlock struct {
-	Series, Through int64
-	Level           int
-	Key             string
+// Oldest is the block in the table or the segment that ends first on a level.
+type Oldest struct {
+	First, Last int64 // Last is math.MaxInt64 if there is none
+	// Segments are those that end before all blocks in the table, in order.
+	Segments []*Segment
 }
 
-// OldestBlocks returns the oldest blocks of the finest level that meet a condition: at most 64, and
-// no more than add up to some bytes. They give way to others, so the caller measures again.
-func OldestBlocks(ctx context.Context, q querier, bytes int64, condition string, args ...any) (chosen []OldBlock, err error) {
-	query := `SELECT series, level, last, length(data), coalesce((SELECT key FROM series WHERE id = blocks.series), '')
-		FROM blocks WHERE count > 0 AND ` + condition + ` ORDER BY level, last LIMIT 64`
-	var b OldBlock
-	var length int64
-	err = EachRow(ctx, q, query, args, []any{&b.Series, &b.Level, &b.Through, &length, &b.Key}, func() error {
-		if bytes <= 0 || len(chosen) > 0 && b.Level != chosen[0].Level {
+// Oldest returns what is to give way first on a level.
+func (d *DB) Oldest(ctx context.Context, level int) (Oldest, error) {
+	o := Oldest{Last: math.MaxInt64}
+	const query = "SELECT first, last FROM blocks WHERE level = ? AND count > 0 ORDER BY last LIMIT 1"
+	err := d.SQL.QueryRowContext(context.WithoutCancel(ctx), query, level).Scan(&o.First, &o.Last)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return o, err
+	}
+
+	all, err := d.segmentsOf(ctx, level)
+	for n := 0; n < len(all) && all[n].Last <= o.Last; n++ {
+		o.Segments = all[:n+1]
+	}
+	if len(o.Segments) > 0 {
+		o.First, o.Last = all[0].First, all[0].Last
+	}
+	return o, err
+}
+
+// segmentsOf returns the segments of a level by their last time.
+func (d *DB) segmentsOf(ctx context.Context, level int) ([]*Segment, error) {
+	c, err := d.segments(ctx)
+	if err != nil || level >= len(c.levels) {
+		return nil, err
+	}
+	return c.levels[level].byLast, nil
+}
+
+// OldBlock is a block that is about to give way.
+type OldBlock struct {
+	Series, Through, Bytes int64
+	Level                  int
+	Key                    string
+}
+
+// OldestBlocks returns the oldest blocks of a level in the table: at most 64, and no more than add up to
+// some bytes. They give way to others, so the caller measures again.
+func OldestBlocks(ctx context.Context, q querier, bytes int64, level int) (chosen []OldBlock, err error) {
+	const query = `SELECT series, last, length(data), coalesce((SELECT key FROM series WHERE id = blocks.series), '')
+		FROM blocks WHERE count > 0 AND level = ? ORDER BY last LIMIT 64`
+	b := OldBlock{Level: level}
+	err = EachRow(ctx, q, query, []any{level}, []any{&b.Series, &b.Through, &b.Bytes, &b.Key}, func() error {
+		if bytes <= 0 {
 			return ErrEnough
 		}
-		b.Through += lengthOf[b.Level] - 1
-		chosen, bytes = append(chosen, b), bytes-length
+		b.Through += lengthOf[level] - 1
+		chosen, bytes = append(chosen, b), bytes-b.Bytes
 		return nil
 	})
 	return chosen, err
+}
+
+// EachOldest visits the blocks of a level in the order in which they would give way, until visit returns
+// true.
+func (d *DB) EachOldest(ctx context.Context, level int, visit func(OldBlock) (enough bool)) error {
+	segments, err := d.segmentsOf(ctx, level)
+	enough := false
+	passSegments := func(through int64) error {
+		for ; len(segments) > 0 && segments[0].Last <= through && !enough; segments = segments[1:] {
+			r := Rewrite{Inputs: segments[:1], Lossy: true}
+			if err := r.Load(ctx, d); err != nil {
+				return err
+			}
+			err := r.EachOldBlock(func(_ *Series, b OldBlock) error {
+				enough = enough || visit(b)
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	const oldest = `SELECT key, blocks.last, length(data) + ? FROM blocks CROSS JOIN series ON series.id = blocks.series
+		WHERE level = ? AND count > 0 ORDER BY blocks.last`
+	b := OldBlock{Level: level}
+	err = EachRow(ctx, d.SQL, oldest, []any{plan.BlockOverhead, level}, []any{&b.Key, &b.Through, &b.Bytes}, func() error {
+		if err := passSegments(b.Through); err != nil {
+			return err
+		}
+		enough = enough || visit(b)
+		if enough {
+			return ErrEnough
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return passSegments(codec.EndOfTime)
+}
+
+// NewestBlocks describes the last few blocks of a level of a series.
+func (d *DB) NewestBlocks(ctx context.Context, series int64, level int) (all plan.Blocks, err error) {
+	const newest = 4
+	s, err := d.SeriesByID(ctx, series)
+	for at := int64(math.MaxInt64); all.Blocks < newest && err == nil; {
+		var b block
+		if b, err = d.blockBefore(ctx, &s, level, at); b.Last == 0 {
+			break
+		}
+
+		bytes := int64(len(b.data))
+		if b.in != nil {
+			bytes = b.Size() * b.in.Size / b.in.Total
+		} else {
+			const shared = "SELECT coalesce((SELECT length(data) / max(users, 1) FROM common WHERE id = (SELECT common FROM blocks WHERE rowid = ?)), 0) + ?"
+			err = d.SQL.QueryRowContext(context.WithoutCancel(ctx), shared, b.rowid, bytes).Scan(&bytes)
+		}
+		if all.Blocks == 0 {
+			all.Last, all.InSegments = b.Last, b.in != nil
+		}
+		all.Blocks++
+		all.Rows += int64(max(b.Count, 1))
+		all.Bytes += bytes
+		all.First, at = b.First, b.First
+	}
+	return all, err
+}
+
+// BusySeries returns those that write far more than most.
+func (d *DB) BusySeries(ctx context.Context) (map[int64]bool, error) {
+	query := "SELECT series FROM (SELECT series FROM blocks ORDER BY rowid DESC LIMIT 20000) GROUP BY series HAVING count(*) >= 4"
+	if d.IsSegmented() {
+		query += " UNION ALL SELECT id FROM (SELECT id FROM ends WHERE filed > 0 ORDER BY filed DESC LIMIT 500)"
+	}
+	busy := map[int64]bool{}
+	var id int64
+	return busy, EachRow(ctx, d.SQL, query, nil, []any{&id}, func() error {
+		busy[id] = true
+		return nil
+	})
 }

@@ -15,6 +15,8 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/journal"
+	"banyan/server/internal/timeseries/history/archive/segment"
 	"banyan/tree"
 
 	"github.com/klauspost/compress/zstd"
@@ -52,6 +54,10 @@ type DB struct {
 	version  int64            // state.edits when a reader filled its cache
 	common   map[int64][]byte // see blocks.go
 	unpacker *zstd.Decoder
+	tables   *tables
+	files    *files
+	catalog  *catalog // nil if it has to be read
+	reader   segment.Reader
 
 	// Reused by reads: an unpacked and a decoded block.
 	unpacked []byte
@@ -63,12 +69,20 @@ type DB struct {
 	serial  uint64 // see nextCommonID
 	readers readers
 	log     writeAheadLog
+	row     journal.Row
+	changes map[segment.ID]*segmentChange // of the current transaction
+
+	// See Draft.
+	lastDraft        segment.ID
+	touched          map[int64]int64
+	deletedMeanwhile bool
+
 	// Expected is as in View.
 	Expected func(Key) int64
 }
 
 func DataSource(file string) string {
-	options := url.Values{"_synchronous": {"FULL"}, "_busy_timeout": {"5000"}, "_cache_size": {"-1024"}, "_stmt_cache_size": {"32"}}
+	options := url.Values{"_synchronous": {"FULL"}, "_busy_timeout": {"5000"}, "_cache_size": {"-1024"}, "_stmt_cache_size": {"48"}}
 	// This keeps the index of the write-ahead log on the heap, and other processes out. As a mapped
 	// file it is written back all the time, which is more than the flushes of an idle node.
 	options.Set("vfs", "unix-excl")
@@ -85,10 +99,11 @@ func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 	if err := created.Close(); err != nil {
 		return nil, err
 	}
-	d, err := connect(ctx, file, t, "")
+	d, err := connect(ctx, &DB{file: file, tree: t, files: newFiles(file)}, "")
 	if err != nil {
 		return nil, err
 	}
+	d.changes = map[segment.ID]*segmentChange{}
 	d.offered, d.readers.turns = map[[sha256.Size]byte]offer{}, make(chan struct{}, maxReaders)
 	d.serial = uint64(time.Now().Unix()) // apart from those of earlier runs
 	if d.packer, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
@@ -98,15 +113,28 @@ func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 	if err := d.prepare(ctx); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
+	if err := d.checkFiles(ctx); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
 	return d, nil
 }
 
-func connect(ctx context.Context, file string, t *tree.Tree, options string) (d *DB, err error) {
-	d = &DB{file: file, tree: t, cache: map[Key]Series{}, common: map[int64][]byte{}}
-	if d.unpacker, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpacked)); err != nil {
+// decoder returns a DB without a connection, which can only decode the blocks of segments.
+func (d *DB) decoder() (*DB, error) {
+	unpacker, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpacked))
+	return &DB{
+		file: d.file, tree: d.tree, files: d.files, tables: plainTables, version: -1, cache: map[Key]Series{}, common: map[int64][]byte{},
+		unpacker: unpacker, reader: segment.Reader{Store: &d.files.Store, Unpacker: unpacker},
+	}, err
+}
+
+// connect opens another connection to the file of a DB.
+func connect(ctx context.Context, other *DB, options string) (*DB, error) {
+	d, err := other.decoder()
+	if err != nil {
 		return nil, err
 	}
-	if d.pool, err = sql.Open("sqlite3", DataSource(file)+options); err != nil {
+	if d.pool, err = sql.Open("sqlite3", DataSource(d.file)+options); err != nil {
 		return nil, err
 	}
 	if d.SQL, err = d.pool.Conn(ctx); err != nil {
@@ -130,8 +158,11 @@ func (d *DB) prepare(ctx context.Context) error {
 	switch err := d.SQL.QueryRowContext(ctx, look).Scan(&version, &extended); {
 	case err != nil:
 		return err
-	case version < 0 || version > mixedVersion:
+	case version < 0 || version > segmentedVersion:
 		return model.Errorf(model.KindUnsupported, "it was written by a later version (schema %d)", version)
+	case version == segmentedVersion:
+		d.tables = segmentedTables
+		return nil
 	case extended:
 		return nil
 	}
@@ -146,6 +177,9 @@ func (d *DB) prepare(ctx context.Context) error {
 
 func (d *DB) Close() error {
 	err := d.readers.close()
+	if d.packer != nil { // it is the writer
+		d.files.Close()
+	}
 	d.unpacker.Close()
 	_ = d.SQL.Close() // it only returns the connection to the pool
 	return errors.Join(err, d.pool.Close())
@@ -157,6 +191,8 @@ type Tx struct {
 	DB *DB
 	// KeepsRows promises that no row of series changes, so that readers need not forget those they have.
 	KeepsRows bool
+	// Blocks counts the blocks and series that it has written or deleted in the table. They are what takes time.
+	Blocks int
 }
 
 // Write runs a transaction. It is not cancelled: transactions are short, and the driver would start
@@ -168,7 +204,11 @@ func (d *DB) Write(ctx context.Context, change func(context.Context, *Tx) error)
 		return err
 	}
 	w := &Tx{Tx: tx, DB: d}
-	if err = change(ctx, w); err == nil && !w.KeepsRows {
+	defer clear(d.changes)
+	if err = change(ctx, w); err == nil {
+		err = w.storeChanges(ctx)
+	}
+	if err == nil && !w.KeepsRows {
 		_, err = tx.ExecContext(ctx, "UPDATE state SET edits = edits + 1")
 	}
 	if err == nil && !w.KeepsRows {
@@ -176,19 +216,23 @@ func (d *DB) Write(ctx context.Context, change func(context.Context, *Tx) error)
 	}
 	if err != nil {
 		_ = tx.Rollback() // SQLite has done so already after an I/O error
+	} else {
+		err = tx.Commit()
+	}
+	if err != nil {
+		d.catalog = nil
 		return err
 	}
-	if err = tx.Commit(); err == nil {
-		d.restartLog(ctx)
-	}
-	return err
+	d.restartLog(ctx)
+	return nil
 }
 
 func (d *DB) Pack(data []byte) []byte { return d.packer.EncodeAll(data, nil) }
 
-func (d *DB) Unpack(packed []byte) ([]byte, error) { return d.unpackTo(nil, packed) }
+func (d *DB) Unpack(packed []byte) ([]byte, error) { return d.UnpackTo(nil, packed) }
 
-func (d *DB) unpackTo(to, packed []byte) ([]byte, error) {
+// UnpackTo is Unpack, and appends to a slice.
+func (d *DB) UnpackTo(to, packed []byte) ([]byte, error) {
 	data, err := d.unpacker.DecodeAll(packed, to)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", codec.ErrDamaged, err)
@@ -225,57 +269,29 @@ func EachRow(ctx context.Context, q querier, query string, args, into []any, vis
 	return rows.Err()
 }
 
-// level is how rows of one resolution are kept in blocks.
-type level[T codec.Row] struct {
-	number int
-	span   int64 // of a block at most, so that retention does not wait for a slow series to fill it
-	encode func([]T) []byte
-	decode func([]byte) ([]T, error)
-	common func([]T) int // how many of the first encoded bytes depend on the times alone
-}
-
-const (
-	LevelSamples = 0
-	LevelRollups = 1
-	LevelDays    = 2
-	BlockRows    = 512
-)
-
-// Scan visits the rows before until in order, beginning with the block that has the last row before
-// from. It ends when visit returns false.
-func (l level[T]) Scan(ctx context.Context, d *DB, series, from, until int64, visit func(T) bool) error {
-	const query = `SELECT data FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?4 AND first >= coalesce(
-		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?3), 0) ORDER BY first`
-	var packed sql.RawBytes
-	return EachRow(ctx, d.SQL, query, []any{series, l.number, from, until}, []any{&packed}, func() error {
-		rows, err := l.open(d, packed)
-		if err != nil {
-			return err
-		}
-		for _, r := range rows {
-			if r.At() >= until || !visit(r) {
-				return ErrEnough
-			}
-		}
-		return nil
-	})
+// NewRow returns an empty row for the journal, which is valid until the next call.
+func (d *DB) NewRow() *journal.Row {
+	format := journal.Interleaved
+	if d.IsSegmented() {
+		format = journal.Columnar
+	}
+	d.row.Reset(format)
+	return &d.row
 }
 
 // AddRow appends a row to the journal. Each section is a zstd frame with a Huffman code of its own,
 // and Unpack joins them.
-func (tx *Tx) AddRow(ctx context.Context, sections ...[]byte) error {
+func (tx *Tx) AddRow(ctx context.Context, row *journal.Row) error {
 	var packed []byte
-	for _, section := range sections {
-		if len(section) > 0 {
-			packed = tx.DB.packer.EncodeAll(section, packed)
-		}
+	for _, section := range row.Sections() {
+		packed = tx.DB.packer.EncodeAll(section, packed)
 	}
 	if len(packed) == 0 {
 		return nil
 	}
 
 	// Given an ID that it has seen before, SQLite does not write the page of its AUTOINCREMENT counters.
-	const insert = "INSERT INTO journal (id, format, data) VALUES ((SELECT coalesce(max(id), 0) + 1 FROM journal), 1, ?)"
-	_, err := tx.ExecContext(ctx, insert, packed)
+	const insert = "INSERT INTO journal (id, format, data) VALUES ((SELECT coalesce(max(id), 0) + 1 FROM journal), ?, ?)"
+	_, err := tx.ExecContext(ctx, insert, row.Format, packed)
 	return err
 }

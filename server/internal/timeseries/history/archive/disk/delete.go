@@ -20,10 +20,11 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	if err != nil {
 		return 0, gap, err
 	}
-	var first int64
-	if err := tx.QueryRowContext(ctx, "SELECT coalesce(min(first), 0) FROM blocks WHERE series = ? AND level = 0", s.ID).Scan(&first); err != nil {
+	oldest, _, err := tx.DB.blockFrom(ctx, &s, LevelSamples, 0)
+	if err != nil {
 		return 0, gap, err
 	}
+	first := oldest.First
 	// Those that have a rollup are counted there.
 	found, complete := false, codec.RoundUp(s.Expired+min(s.Expired, 1), Hour)
 	var parts []part
@@ -32,14 +33,14 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	} else {
 		complete = 0
 	}
-	err = tx.EachPoint(ctx, &s, key.Type, from, until, func(p Point) {
+	err = tx.DB.EachPoint(ctx, &s, key.Type, from, until, func(p Point) {
 		if found = found || p.Code != codec.GapDeleted; !p.IsGap() && (p.Time >= complete || p.Time > s.rolled) {
 			deleted++
 		}
 	})
 	for i := 0; i < len(parts) && err == nil; i++ {
 		l := parts[i]
-		err = l.replace(ctx, tx, s.ID, from-from%l.Step, min(until, l.Until)-1, func(rows []Bucket) []Bucket {
+		err = l.replace(ctx, tx, &s, from-from%l.Step, min(until, l.Until)-1, func(rows []Bucket) []Bucket {
 			for _, b := range rows {
 				if first = min(first, b.Begin); b.Time < complete && (b.Count > 0 || b.Holds) && b.LastTime >= from && b.Begin < until {
 					deleted, found = deleted+int(b.Count), true
@@ -62,6 +63,9 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 		err = tx.forgetCorrections(ctx, &s, from, until)
 	}
 	if err == nil {
+		err = tx.Scrub(ctx, &s, from, until)
+	}
+	if err == nil {
 		err = tx.Revise(ctx, key, gap.Time, until, true)
 	}
 	return deleted, gap, err
@@ -69,15 +73,25 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 
 // deletePoints replaces the points from a gap until just before a time with that gap.
 func (tx *Tx) deletePoints(ctx context.Context, s Series, t model.Type, gap Point, until int64) error {
-	const inner = "DELETE FROM blocks WHERE series = ?1 AND level = 0 AND first >= ?2 AND first < ?3 AND last < ?3"
-	if _, err := tx.ExecContext(ctx, inner, s.ID, gap.Time, until); err != nil {
+	var inner []block
+	err := tx.DB.walk(ctx, &s, LevelSamples, gap.Time, until, func(b *block) error {
+		if b.First >= gap.Time && b.Last < until {
+			inner = append(inner, *b)
+		}
+		return nil
+	})
+	if err != nil {
 		return err
 	}
-	err := s.samples(t).replace(ctx, tx, s.ID, gap.Time, until-1, func(points []Point) []Point {
+	if err := tx.removeAll(ctx, s.ID, inner); err != nil {
+		return err
+	}
+
+	err = s.samples(t).replace(ctx, tx, &s, gap.Time, until-1, func(points []Point) []Point {
 		return slices.Replace(points, codec.FirstFrom(points, gap.Time), codec.FirstFrom(points, until), gap)
 	})
 	if err == nil && s.Last < until {
-		_, err = tx.ExecContext(ctx, "UPDATE series SET last = ?, open = 0 WHERE id = ?", gap.Time, s.ID)
+		err = tx.updateEnds(ctx, "last = ?, open = 0", gap.Time, s.ID)
 	}
 	return err
 }
@@ -90,10 +104,10 @@ func (tx *Tx) deleteRollups(ctx context.Context, s Series, t model.Type, l part,
 	}
 	from, end := periods.Start(max(gap.Time, l.from)), min(periods.End(until-1), l.Until)
 	var left []Bucket // of the points that are left in those periods
-	if err := tx.EachPoint(ctx, &s, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
+	if err := tx.DB.EachPoint(ctx, &s, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
 		return err
 	}
-	return l.replace(ctx, tx, s.ID, from, end-1, func(rows []Bucket) []Bucket {
+	return l.replace(ctx, tx, &s, from, end-1, func(rows []Bucket) []Bucket {
 		for _, b := range between(rows, from, min(end, s.Expired+1)) {
 			switch {
 			case b.Begin >= gap.Time && b.LastTime < until: // wholly deleted

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"banyan/model"
@@ -30,7 +31,7 @@ func (tx *Tx) DropPoints(ctx context.Context, key Key, times []int64) error {
 func (tx *Tx) exchange(ctx context.Context, s Series, t model.Type, out, in []Point) error {
 	samples, touched := s.samples(t), codec.InOrder(slices.Concat(out, in))
 	var removed []Point
-	err := samples.rewrite(ctx, tx, s, touched, func(old, here []Point) []Point {
+	err := samples.rewrite(ctx, tx, &s, touched, func(old, here []Point) []Point {
 		old = slices.DeleteFunc(old, func(p Point) bool {
 			found := len(between(here, p.Time, p.Time+1)) > 0
 			if found {
@@ -48,17 +49,12 @@ func (tx *Tx) exchange(ctx context.Context, s Series, t model.Type, out, in []Po
 	}
 
 	var last Point
-	var packed []byte
-	const newest = "SELECT data FROM blocks WHERE series = ? AND level = 0 ORDER BY first DESC LIMIT 1"
-	err = EachRow(ctx, tx, newest, []any{s.ID}, []any{&packed}, func() error {
-		points, err := samples.open(tx.DB, packed)
-		if len(points) > 0 {
-			last = points[len(points)-1]
-		}
-		return err
+	err = samples.Scan(ctx, tx.DB, &s, math.MaxInt64, math.MaxInt64, func(p Point) bool {
+		last = p
+		return true
 	})
-	if err == nil {
-		_, err = tx.ExecContext(ctx, "UPDATE series SET last = ?, open = ? WHERE id = ?", last.Time, last.Time != 0 && !last.IsGap(), s.ID)
+	if err != nil {
+		return err
 	}
-	return err
+	return tx.updateEnds(ctx, "last = ?, open = ?", last.Time, last.Time != 0 && !last.IsGap(), s.ID)
 }

@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"math"
 )
 
 // EraseRevisions deletes the revisions of some series.
@@ -27,13 +28,21 @@ func (tx *Tx) DropKeys(ctx context.Context, keys []Key) error {
 	for _, key := range keys {
 		s, err := tx.DB.FindSeries(ctx, tx, key)
 		if err == nil && s.ID != 0 {
-			err = tx.DropSeries(ctx, s.ID)
+			err = tx.Erase(ctx, &s)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Erase is DropSeries, and has the segments rewritten that hold anything of the series.
+func (tx *Tx) Erase(ctx context.Context, s *Series) error {
+	if err := tx.Scrub(ctx, s, 0, math.MaxInt64); err != nil {
+		return err
+	}
+	return tx.dropRows(ctx, s.ID)
 }
 
 // maxRewritten is the number of series up to which RewriteKeys does anything. So many take some 6 s

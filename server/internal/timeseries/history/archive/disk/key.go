@@ -108,15 +108,48 @@ type Series struct {
 	open, corrected                    bool
 	blockType                          model.Type // 0 for that of the key
 	key, units                         string
+
+	// See schema5.sql. filed is one more than there, so that it is 0 in a series without segments.
+	cut, filed int64
 }
 
-const (
-	seriesColumns = "id, last, expired, rolled, through, open, key, coalesce(units, ''), corrected, block_type"
-	SelectSeries  = "SELECT " + seriesColumns + " FROM series WHERE "
-)
-
 func (s *Series) Columns() []any {
-	return []any{&s.ID, &s.Last, &s.Expired, &s.rolled, &s.Through, &s.open, &s.key, &s.units, &s.corrected, &s.blockType}
+	return []any{&s.ID, &s.Last, &s.Expired, &s.rolled, &s.Through, &s.open, &s.key, &s.units, &s.corrected, &s.blockType, &s.cut, &s.filed}
+}
+
+// Key returns the key that the row has.
+func (s *Series) Key() (Key, error) { return ParseKey(s.key) }
+
+// HasKey reports whether the row has just that key.
+func (s *Series) HasKey(key Key) bool { return s.key == key.Text() }
+
+// HasSegments reports whether blocks of the series were ever written to a segment.
+func (s *Series) HasSegments() bool { return s.filed > 0 }
+
+// cutOf returns the time up to which the blocks of a level in segments no longer count.
+func (s *Series) cutOf(level int) int64 {
+	if level == LevelSamples {
+		return s.cut
+	}
+	return 0
+}
+
+// SeriesByID returns the row of a series.
+func (d *DB) SeriesByID(ctx context.Context, id int64) (s Series, err error) {
+	err = d.SQL.QueryRowContext(context.WithoutCancel(ctx), d.tables.selectSeries+"series.id = ?", id).Scan(s.Columns()...)
+	if errors.Is(err, sql.ErrNoRows) {
+		return Series{}, nil
+	}
+	return s, err
+}
+
+// EachOpenEnd visits the series whose newest point is a sample, or is not before a time.
+func (d *DB) EachOpenEnd(ctx context.Context, now int64, visit func(key string, last int64, open bool) error) error {
+	var key string
+	var last int64
+	var open bool
+	query := "SELECT key, last, open FROM " + d.tables.joined + " WHERE open OR last >= ?"
+	return EachRow(ctx, d.SQL, query, []any{now}, []any{&key, &last, &open}, func() error { return visit(key, last, open) })
 }
 
 // FindSeries returns the series of a context, or else the one that a removed context left at its path.
@@ -124,7 +157,7 @@ func (s *Series) Columns() []any {
 func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, err error) {
 	byIdentity := func(k Key) error {
 		identity := k.Identity()
-		return q.QueryRowContext(context.WithoutCancel(ctx), SelectSeries+"identity = ?", identity[:]).Scan(found.Columns()...)
+		return q.QueryRowContext(context.WithoutCancel(ctx), d.tables.selectSeries+"identity = ?", identity[:]).Scan(found.Columns()...)
 	}
 	if err = byIdentity(key); !errors.Is(err, sql.ErrNoRows) {
 		return found, err
@@ -140,7 +173,7 @@ func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, 
 	}
 
 	var s Series
-	err = EachRow(ctx, q, SelectSeries+"key >= ?1 AND key < ?1 || '!' ORDER BY last", []any{key.placeOfAnyType()}, s.Columns(), func() error {
+	err = EachRow(ctx, q, d.tables.selectSeries+"key >= ?1 AND key < ?1 || '!' ORDER BY last", []any{key.placeOfAnyType()}, s.Columns(), func() error {
 		switch other, err := ParseKey(s.key); {
 		case err != nil || other.Via != key.Via || Moved(d.tree, other):
 		case other.Type == key.Type:

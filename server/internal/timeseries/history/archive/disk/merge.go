@@ -3,9 +3,9 @@ package disk
 import (
 	"cmp"
 	"context"
-	"database/sql"
 	"errors"
 	"math"
+	"slices"
 
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
@@ -18,22 +18,12 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	if err != nil || len(points) == 0 && (s.ID == 0 || through == 0) {
 		return 0, err
 	}
-	if text := key.Text(); s.key != text {
-		const upsert = `INSERT INTO series (id, key, identity, last, open, expired) VALUES (nullif(?1, 0), ?2, ?3, 0, 0, 0)
-			ON CONFLICT (id) DO UPDATE SET key = ?2, identity = ?3, block_type = ?4 RETURNING id`
-		identity := key.Identity()
-		if err := tx.QueryRowContext(ctx, upsert, s.ID, text, identity[:], s.blockType).Scan(&s.ID); err != nil {
-			return 0, err
-		}
-		if s.key = text; s.blockType != 0 {
-			if err := tx.noteMixed(ctx); err != nil {
-				return 0, err
-			}
-		}
+	if err := tx.name(ctx, &s, key); err != nil {
+		return 0, err
 	}
 	var added, removed []Point // as far as rollups cover them
 	newest, filled := s, false
-	err = s.samples(key.Type).rewrite(ctx, tx, s, points, func(old, incoming []Point) []Point {
+	err = s.samples(key.Type).rewrite(ctx, tx, &s, points, func(old, incoming []Point) []Point {
 		merged := interleave(old, incoming, key.Via != "", func(p Point) {
 			if !p.IsGap() {
 				samples++
@@ -55,14 +45,43 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	if err != nil {
 		return 0, err
 	}
-	const update = "UPDATE series SET last = ?, open = ?, through = ? WHERE id = ?"
-	if _, err := tx.ExecContext(ctx, update, newest.Last, newest.open, cmp.Or(through, s.Through), s.ID); err != nil {
+	if err := tx.updateEnds(ctx, "last = ?, open = ?, through = ?", newest.Last, newest.open, cmp.Or(through, s.Through), s.ID); err != nil {
 		return 0, err
 	}
 	if err := tx.amend(ctx, s, key.Type, added, removed); err != nil || !filled {
 		return samples, err
 	}
 	return samples, tx.RollUp(ctx, &newest, key.Type, newest.Last, maxRollUpBlocks)
+}
+
+// Row returns the row of a series, which it adds or gives that key if necessary.
+func (tx *Tx) Row(ctx context.Context, key Key) (Series, error) {
+	s, err := tx.DB.FindSeries(ctx, tx, key)
+	if err == nil {
+		err = tx.name(ctx, &s, key)
+	}
+	return s, err
+}
+
+// name gives a key to the result of FindSeries.
+func (tx *Tx) name(ctx context.Context, s *Series, key Key) (err error) {
+	text := key.Text()
+	if s.key == text {
+		return nil
+	}
+	clear(tx.DB.cache)
+	tx.KeepsRows, s.key = false, text
+	if s.ID == 0 {
+		s.ID, err = tx.insertSeries(ctx, key)
+		return err
+	}
+
+	identity := key.Identity()
+	_, err = tx.ExecContext(ctx, "UPDATE series SET key = ?, identity = ?, block_type = ? WHERE id = ?", text, identity[:], s.blockType, s.ID)
+	if err != nil || s.blockType == 0 {
+		return err
+	}
+	return tx.noteMixed(ctx)
 }
 
 // droppedGaps returns the gaps up to a time that a merge has removed.
@@ -110,17 +129,23 @@ func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point
 }
 
 // rewrite combines ordered rows with the blocks that they fall into or follow, one block at a time.
-func (l level[T]) rewrite(ctx context.Context, tx *Tx, s Series, rows []T, combine func(old, incoming []T) []T) error {
+func (l level[T]) rewrite(ctx context.Context, tx *Tx, s *Series, rows []T, combine func(old, incoming []T) []T) error {
 	for len(rows) > 0 {
 		first, next := rows[0].At(), int64(math.MaxInt64)
 		if first <= s.Last {
-			const following = "SELECT coalesce(min(first), ?) FROM blocks WHERE series = ? AND level = ? AND first > ?"
-			if err := tx.QueryRowContext(ctx, following, next, s.ID, l.number, first).Scan(&next); err != nil {
+			err := tx.DB.walk(ctx, s, l.number, first+1, next, func(b *block) error {
+				if b.First <= first || b.lost {
+					return nil
+				}
+				next = b.First
+				return ErrEnough
+			})
+			if err != nil {
 				return err
 			}
 		}
 		n := codec.FirstFrom(rows, next)
-		old, err := l.take(ctx, tx, s.ID, first, n)
+		old, err := l.take(ctx, tx, s, first, n)
 		if err != nil {
 			return err
 		}
@@ -142,45 +167,72 @@ func roomBelow(adding int) int {
 	return max(BlockRows/2, BlockRows-(adding-1)%BlockRows)
 }
 
+// takes reports whether rows from a time on belong into a block that begins by then: it contains that
+// time, or is in the table and has fewer than some rows.
+func (l level[T]) takes(b *block, at int64, below int) bool {
+	hasRoom := b.in == nil && !b.lost && b.Count < below && b.First+l.span > at
+	return b.Last >= at || hasRoom
+}
+
 // take removes and returns the block that contains a time, or that precedes it and has room.
-func (l level[T]) take(ctx context.Context, tx *Tx, series, at int64, adding int) ([]T, error) {
-	const take = `DELETE FROM blocks WHERE rowid = (
-		SELECT rowid FROM blocks WHERE series = ?1 AND level = ?2 AND first <= ?3 ORDER BY first DESC LIMIT 1
-	) AND (last >= ?3 OR count < ?4 AND first + ?5 > ?3) RETURNING data`
-	var packed []byte
-	err := tx.QueryRowContext(ctx, take, series, l.number, at, roomBelow(adding), l.span).Scan(&packed)
-	if errors.Is(err, sql.ErrNoRows) {
-		return nil, nil
-	} else if err != nil {
+func (l level[T]) take(ctx context.Context, tx *Tx, s *Series, at int64, adding int) (rows []T, damage error) {
+	var taken []block
+	err := tx.DB.walk(ctx, s, l.number, at+1, at+1, func(b *block) error {
+		if !b.lost && l.takes(b, at, roomBelow(adding)) {
+			taken = append(taken, *b)
+			rows, damage = l.rows(tx.DB, b)
+		}
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
-	return l.open(tx.DB, packed)
+	if err := tx.removeAll(ctx, s.ID, taken); err != nil {
+		return nil, err
+	}
+	return rows, damage
 }
 
 // replace passes the rows of all blocks that overlap a time range, both ends included, through
 // change. That may add rows within the range. A damaged block is deleted, and is the only change.
-func (l level[T]) replace(ctx context.Context, tx *Tx, series, from, through int64, change func([]T) []T) error {
-	const blocks = `SELECT first, data FROM blocks WHERE series = ?1 AND level = ?2 AND first <= ?4 AND first >= coalesce(
-		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = ?2 AND first <= ?3), 0)
-		AND (last >= ?3 OR count < ?5 AND first + ?6 > ?3) ORDER BY first`
-	const remove = "DELETE FROM blocks WHERE series = ? AND level = ? AND first BETWEEN ? AND ?"
+func (l level[T]) replace(ctx context.Context, tx *Tx, s *Series, from, through int64, change func([]T) []T) error {
+	return l.rebuild(ctx, tx, s, from, through, false, change)
+}
+
+// rebuild is replace. Unless always is set, rows that do not change stay in their segments.
+func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through int64, always bool, change func([]T) []T) error {
 	var rows []T
-	var first int64
-	var packed []byte
-	err := EachRow(ctx, tx, blocks, []any{series, l.number, from, through, BlockRows, l.span}, []any{&first, &packed}, func() error {
-		more, err := l.open(tx.DB, packed)
-		rows = append(rows, more...)
+	var taken []block
+	err := tx.DB.walk(ctx, s, l.number, from+1, through+1, func(b *block) error {
+		if !l.takes(b, from, BlockRows) {
+			if b.lost { // the block before it is no neighbour of the range
+				rows, taken = nil, nil
+			}
+			return nil
+		}
+		more, err := l.rows(tx.DB, b)
+		rows, taken = append(rows, more...), append(taken, *b)
 		return err
 	})
 	if errors.Is(err, codec.ErrDamaged) {
-		_, failure := tx.ExecContext(ctx, remove, series, l.number, first, first)
-		return cmp.Or(failure, err)
-	}
-	if err == nil && len(rows) > 0 {
-		_, err = tx.ExecContext(ctx, remove, series, l.number, rows[0].At(), first)
+		if failure := tx.remove(ctx, s.ID, &taken[len(taken)-1]); failure != nil {
+			return failure
+		}
 	}
 	if err != nil {
 		return err
 	}
-	return l.put(ctx, tx, series, change(rows))
+
+	var old []T
+	if !always && slices.ContainsFunc(taken, func(b block) bool { return b.in != nil }) {
+		old = slices.Clone(rows)
+	}
+	rows = change(rows)
+	if old != nil && slices.Equal(rows, old) {
+		return nil
+	}
+	if err := tx.removeAll(ctx, s.ID, taken); err != nil {
+		return err
+	}
+	return l.put(ctx, tx, s.ID, rows)
 }

@@ -35,8 +35,8 @@ func (d *DB) Prefetch(ctx context.Context, views []View) error {
 
 // cacheStored returns the keys that have no row of their own.
 func (d *DB) cacheStored(ctx context.Context, keys []*Key) ([]*Key, error) {
-	const query = "SELECT " + seriesColumns + `, n FROM (SELECT key AS n, value FROM json_each(?))
-		CROSS JOIN series ON identity = unhex(value)`
+	query := "SELECT " + d.tables.columns + `, n FROM (SELECT key AS n, value FROM json_each(?))
+		CROSS JOIN ` + d.tables.joined + " WHERE identity = unhex(value)"
 	identities := jsonList(keys, func(k *Key) string {
 		identity := k.Identity()
 		return hex.EncodeToString(identity[:])

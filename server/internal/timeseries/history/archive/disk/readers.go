@@ -35,16 +35,19 @@ func (d *DB) Read(ctx context.Context, work func(*DB) error) error {
 	if err != nil {
 		return err
 	}
+	defer d.Pin()()
+
 	var version int64
 	if _, err = reader.SQL.ExecContext(ctx, "BEGIN"); err == nil {
 		err = reader.SQL.QueryRowContext(ctx, "SELECT edits FROM state").Scan(&version)
 	}
-	if err != nil {
-		return errors.Join(err, reader.Close())
-	}
-	if version != reader.version {
+	if err == nil && version != reader.version {
 		clear(reader.cache)
 		reader.version = version
+		err = reader.followFormat(ctx)
+	}
+	if err != nil {
+		return errors.Join(err, reader.Close())
 	}
 	err = work(reader)
 	if _, failure := reader.SQL.ExecContext(ctx, "ROLLBACK"); failure != nil {
@@ -67,7 +70,7 @@ func (d *DB) takeReader(ctx context.Context) (reader *DB, err error) {
 		reader, r.idle = r.idle[n-1], r.idle[:n-1]
 		return reader, nil
 	}
-	return connect(ctx, d.file, d.tree, "&_query_only=1")
+	return connect(ctx, d, "&_query_only=1")
 }
 
 // close waits for the reads that have begun, and refuses later ones.

@@ -26,6 +26,9 @@ func (k Key) Retyped() (Key, bool) {
 }
 
 func (tx *Tx) noteMixed(ctx context.Context) error {
+	if tx.DB.IsSegmented() {
+		return nil
+	}
 	_, err := tx.ExecContext(ctx, fmt.Sprint("PRAGMA user_version = ", mixedVersion))
 	return err
 }
@@ -47,6 +50,7 @@ func (s *Series) samples(t model.Type) level[Point] {
 		common: func(points []Point) int {
 			return len(codec.AppendTimes(binary.AppendUvarint(nil, uint64(len(points))), points))
 		},
+		lost: func(at int64) Point { return Point{Time: at, Code: codec.GapLost} },
 	}
 }
 

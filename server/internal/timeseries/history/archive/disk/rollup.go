@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"math"
 	"slices"
 
 	"banyan/model"
@@ -12,8 +13,8 @@ import (
 )
 
 var (
-	rollups = level[Bucket]{LevelRollups, 21 * Day, codec.EncodeRollupBlock, DecodeRollupBlock, codec.RollupTimesSize}
-	days    = level[Bucket]{LevelDays, 64 * Day, codec.EncodeRollupBlock, DecodeRollupBlock, codec.RollupTimesSize}
+	rollups = level[Bucket]{LevelRollups, 21 * Day, codec.EncodeRollupBlock, DecodeRollupBlock, codec.RollupTimesSize, lostRollup}
+	days    = level[Bucket]{LevelDays, 64 * Day, codec.EncodeRollupBlock, DecodeRollupBlock, codec.RollupTimesSize, lostRollup}
 )
 
 const (
@@ -28,6 +29,8 @@ const (
 	// tailRows is how many new rollups gather in a block of their own before they join the older ones.
 	tailRows = 24
 )
+
+func lostRollup(at int64) Bucket { return Bucket{Time: at, Begin: at, LastTime: at, Gap: true} }
 
 func fillsDenseBlock(points []Point) bool {
 	n := len(points)
@@ -76,17 +79,22 @@ func (r reach) Parts(until int64) []part {
 
 // EachPoint visits the stored points from one time until just before another. It skips a damaged
 // block, because it must remain possible to delete that.
-func (tx *Tx) EachPoint(ctx context.Context, s *Series, t model.Type, from, until int64, visit func(Point)) error {
-	const query = `SELECT data FROM blocks WHERE series = ?1 AND level = 0 AND last >= ?2 AND first < ?3 AND first >= coalesce(
-		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = 0 AND first <= ?2), 0) ORDER BY first`
-	var packed []byte
-	return EachRow(ctx, tx, query, []any{s.ID, from, until}, []any{&packed}, func() error {
-		if points, err := s.samples(t).open(tx.DB, packed); err == nil {
-			for _, p := range between(points, from, until) {
-				visit(p)
-			}
+func (d *DB) EachPoint(ctx context.Context, s *Series, t model.Type, from, until int64, visit func(Point)) error {
+	samples := s.samples(t)
+	each, end := continueLost(from, visit)
+	defer end()
+	return d.walk(ctx, s, LevelSamples, from+1, until, func(b *block) error {
+		if b.Last < from && !b.lost {
+			return nil
 		}
-		return nil
+		points, err := samples.rows(d, b)
+		if errors.Is(err, codec.ErrDamaged) {
+			return nil
+		}
+		for _, p := range between(points, 0, until) {
+			each(p)
+		}
+		return err
 	})
 }
 
@@ -97,13 +105,19 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 		return nil
 	}
 	if limit > 0 {
-		const end = "SELECT min(?4, coalesce((SELECT last FROM blocks WHERE series = ?1 AND level = 0 AND first > ?2 ORDER BY first LIMIT 1 OFFSET ?3), ?4))"
-		if err := tx.QueryRowContext(ctx, end, s.ID, s.rolled, limit, through).Scan(&through); err != nil {
+		err := tx.DB.walk(ctx, s, LevelSamples, s.rolled+1, through, func(b *block) error {
+			if limit--; limit >= -1 {
+				return nil
+			}
+			through = min(through, b.Last)
+			return ErrEnough
+		})
+		if err != nil {
 			return err
 		}
 	}
 	var buckets []Bucket
-	err := tx.EachPoint(ctx, s, t, s.rolled+1, through+1, func(p Point) { buckets = rollup.Fold(buckets, codec.BucketOf(p, t), Hour) })
+	err := tx.DB.EachPoint(ctx, s, t, s.rolled+1, through+1, func(p Point) { buckets = rollup.Fold(buckets, codec.BucketOf(p, t), Hour) })
 	if err == nil && len(buckets) > 0 {
 		err = tx.appendRollups(ctx, s, buckets)
 	}
@@ -111,26 +125,24 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 		return err
 	}
 	s.rolled = through
-	_, err = tx.ExecContext(ctx, "UPDATE series SET rolled = ? WHERE id = ?", through, s.ID)
-	return err
+	return tx.updateEnds(ctx, "rolled = ?", through, s.ID)
 }
 
 // appendRollups stores the rollups of the samples after s.rolled. A block has three weeks, and is too
 // large to rewrite for each hour. So the last block is kept short, and is merged into the one before
 // when it has tailRows.
 func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) error {
-	const newest = "SELECT first, count FROM blocks WHERE series = ? AND level = ? ORDER BY first DESC LIMIT 1"
-	var first, count int64
-	if err := tx.QueryRowContext(ctx, newest, s.ID, LevelRollups).Scan(&first, &count); err != nil && !errors.Is(err, sql.ErrNoRows) {
+	newest, err := tx.DB.blockBefore(ctx, s, LevelRollups, math.MaxInt64)
+	if err != nil {
 		return err
 	}
-	from, merging := buckets[0].Time, count >= tailRows
+	from, merging := buckets[0].Time, newest.in == nil && newest.Count >= tailRows
 	if merging {
-		from = min(from, first-1)
+		from = min(from, newest.First-1)
 	}
 
 	var tail []Bucket
-	err := rollups.replace(ctx, tx, s.ID, from, codec.EndOfTime, func(old []Bucket) []Bucket {
+	err = rollups.replace(ctx, tx, s, from, codec.EndOfTime, func(old []Bucket) []Bucket {
 		// Later ones were made by an older release.
 		all := append(rollup.Fold(old[:codec.FirstFrom(old, s.rolled+1)], buckets[0], Hour), buckets[1:]...)
 		if merging {
@@ -178,7 +190,7 @@ func between[T codec.Row](rows []T, from, until int64) []T {
 func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, keptFrom int64, added, removed []Point) error {
 	var before, after []Bucket // of the stored samples without the change, and with it
 	toAdd, toRemove := added, removed
-	err := tx.EachPoint(ctx, &s, t, l.from, l.Until, func(p Point) {
+	err := tx.DB.EachPoint(ctx, &s, t, l.from, l.Until, func(p Point) {
 		for ; len(toRemove) > 0 && toRemove[0].Time <= p.Time; toRemove = toRemove[1:] {
 			before = rollup.Fold(before, codec.BucketOf(toRemove[0], t), l.Step)
 		}
@@ -194,7 +206,7 @@ func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, kep
 	for _, p := range toRemove {
 		before = rollup.Fold(before, codec.BucketOf(p, t), l.Step)
 	}
-	return l.replace(ctx, tx, s.ID, l.from, l.Until-1, func(rows []Bucket) []Bucket {
+	return l.replace(ctx, tx, &s, l.from, l.Until-1, func(rows []Bucket) []Bucket {
 		for start := l.from; start < l.Until; start += l.Step {
 			end := start + l.Step
 			late, gone := between(added, start, end), between(removed, start, end)

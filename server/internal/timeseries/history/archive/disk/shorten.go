@@ -2,8 +2,8 @@ package disk
 
 import (
 	"context"
-	"database/sql"
 	"errors"
+	"math"
 	"slices"
 
 	"banyan/model"
@@ -12,15 +12,18 @@ import (
 )
 
 // Shorten makes a level of a series give way up to a time: samples to hourly rollups, those to daily
-// ones, and those to nothing. The last sample and the last daily rollup stay,
-// because its value may hold for long after.
+// ones, and those to nothing. The last sample and the last daily rollup stay, because their values may
+// hold for long after. A sample in a segment goes if the next one comes within an hour.
 func (tx *Tx) Shorten(ctx context.Context, series int64, level int, through int64) error {
+	return tx.shorten(ctx, series, level, through, through+Hour)
+}
+
+// shorten is Shorten for a series whose value has to be known from a time on.
+func (tx *Tx) shorten(ctx context.Context, series int64, level int, through, needed int64) error {
 	clear(tx.DB.cache)
 	for {
-		var s Series
-		if err := tx.QueryRowContext(ctx, SelectSeries+"id = ?", series).Scan(s.Columns()...); errors.Is(err, sql.ErrNoRows) {
-			return tx.DropSeries(ctx, series)
-		} else if err != nil {
+		s, err := tx.DB.SeriesByID(ctx, series)
+		if err != nil {
 			return err
 		}
 		key, err := ParseKey(s.key)
@@ -30,11 +33,11 @@ func (tx *Tx) Shorten(ctx context.Context, series int64, level int, through int6
 		case KeepsChanges(key):
 			err = tx.Thin(ctx, s, 0, through)
 		case level == LevelSamples:
-			err = tx.shortenSamples(ctx, &s, key.Type, through)
+			err = tx.shortenSamples(ctx, &s, key.Type, through, needed)
 		case level == LevelRollups:
 			err = tx.shortenHours(ctx, &s, key.Type, through)
 		default:
-			err = tx.shortenDays(ctx, s.ID, through)
+			err = tx.shortenDays(ctx, &s, through)
 		}
 		// A damaged block of rollups has been dropped by now, and must not keep the others alive.
 		if !errors.Is(err, codec.ErrDamaged) {
@@ -48,8 +51,39 @@ func (s *Series) EndedBy(at int64) bool {
 	return s.Last <= at && (!s.open || s.Through != 0 && s.Through <= at)
 }
 
+// DropSeries deletes a series. Its blocks in segments go when those do.
 func (tx *Tx) DropSeries(ctx context.Context, series int64) error {
+	s, err := tx.DB.SeriesByID(ctx, series)
+	for level := 0; level <= LevelRollups && s.HasSegments() && err == nil; level++ {
+		err = tx.DB.walk(ctx, &s, level, 0, math.MaxInt64, func(b *block) error {
+			tx.release(b)
+			return nil
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return tx.dropRows(ctx, series)
+}
+
+// release counts a block of a segment as unused, and returns its size.
+func (tx *Tx) release(b *block) int64 {
+	if b.in == nil {
+		return 0
+	}
+	tx.DB.changeOf(b.in.ID).released += b.Size()
+	return b.Size()
+}
+
+func (tx *Tx) dropRows(ctx context.Context, series int64) error {
 	clear(tx.DB.cache)
+	tx.Blocks++
+	tx.DB.touch(series, 0)
+	if tx.DB.IsSegmented() {
+		if _, err := tx.ExecContext(ctx, "DELETE FROM ends WHERE id = ?", series); err != nil {
+			return err
+		}
+	}
 	if _, err := tx.ExecContext(ctx, "DELETE FROM blocks WHERE series = ?", series); err != nil {
 		return err
 	}
@@ -77,7 +111,7 @@ func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	clear(tx.DB.cache)
 	expired := s.Expired
 	var rest []Point
-	err := s.samples(model.TypeString).replace(ctx, tx, s.ID, 0, through, func(points []Point) []Point {
+	err := s.samples(model.TypeString).rebuild(ctx, tx, &s, 0, through, true, func(points []Point) []Point {
 		old := points[:codec.FirstFrom(points, through+1)]
 		rest = points[len(old):]
 		old = slices.CompactFunc(old, func(a, b Point) bool { return a.Code == b.Code && a.Text == b.Text })
@@ -96,37 +130,61 @@ func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	if _, err := tx.ExecContext(ctx, markRemnant, s.ID, LevelSamples, through); err != nil {
 		return err
 	}
-	if _, err := tx.ExecContext(ctx, "UPDATE series SET expired = ? WHERE id = ?", expired, s.ID); err != nil {
+	if err := tx.NoteExpired(ctx, s.ID, expired); err != nil {
 		return err
 	}
 	return s.samples(model.TypeString).put(ctx, tx, s.ID, rest)
 }
 
-func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, through int64) error {
+func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, through, needed int64) error {
 	if err := tx.storeHolds(ctx, s, through); err != nil {
 		return err
 	}
 
-	const newest = "SELECT first, last FROM blocks WHERE series = ? AND level = 0 AND first <= ? ORDER BY first DESC LIMIT 1"
-	var first, last int64
-	if err := tx.QueryRowContext(ctx, newest, s.ID, through).Scan(&first, &last); errors.Is(err, sql.ErrNoRows) {
+	var old []block
+	var next block
+	err := tx.DB.walk(ctx, s, LevelSamples, 0, max(through, needed)+1, func(b *block) error {
+		if b.First > through {
+			next = *b
+			return ErrEnough
+		}
+		old = append(old, *b)
 		return nil
-	} else if err != nil {
+	})
+	if err != nil || len(old) == 0 {
 		return err
 	}
+
+	newest := &old[len(old)-1]
+	if newest.in == nil || newest.Last > through || next.First == 0 {
+		return tx.keepLastSample(ctx, s, t, through, old)
+	}
+	if err := tx.RollUp(ctx, s, t, newest.Last, 0); err != nil {
+		return err
+	}
+	return tx.dropOld(ctx, s, old, next.First-1)
+}
+
+// keepLastSample deletes the oldest blocks of a series, but not their last sample up to a time, or later ones.
+func (tx *Tx) keepLastSample(ctx context.Context, s *Series, t model.Type, through int64, old []block) error {
+	newest := &old[len(old)-1]
 	var points []Point // none if the block is damaged
-	if err := tx.EachPoint(ctx, s, t, first, last+1, func(p Point) { points = append(points, p) }); err != nil {
+	if err := tx.DB.EachPoint(ctx, s, t, newest.First, newest.Last+1, func(p Point) { points = append(points, p) }); err != nil {
 		return err
 	}
-	n, expired := codec.FirstFrom(points, through+1), last
+	n := codec.FirstFrom(points, through+1)
+	last, expired := newest.Last, newest.Last
 	if n > 0 {
 		last, expired = points[n-1].Time, points[n-1].Time-1
 	}
+	if len(old) == 1 && n == 1 { // nothing is lost
+		expired = 0
+	}
+
 	if err := tx.RollUp(ctx, s, t, last, 0); err != nil {
 		return err
 	}
-	deleted, err := tx.ExecContext(ctx, "DELETE FROM blocks WHERE series = ? AND level = 0 AND first <= ?", s.ID, first)
-	if err != nil {
+	if err := tx.dropOld(ctx, s, old, expired); err != nil {
 		return err
 	}
 	if err := s.samples(t).put(ctx, tx, s.ID, points[max(0, n-1):n]); err != nil {
@@ -135,15 +193,34 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 	if err := s.samples(t).put(ctx, tx, s.ID, points[n:]); err != nil {
 		return err
 	}
-	if _, err := tx.ExecContext(ctx, markRemnant, s.ID, LevelSamples, last); err != nil {
-		return err
+	_, err := tx.ExecContext(ctx, markRemnant, s.ID, LevelSamples, last)
+	return err
+}
+
+// dropOld deletes the oldest blocks of samples of a series. For those in segments it only raises the cut.
+func (tx *Tx) dropOld(ctx context.Context, s *Series, old []block, expired int64) error {
+	tx.DB.touch(s.ID, 0)
+	newest := &old[len(old)-1]
+	if slices.ContainsFunc(old, func(b block) bool { return b.rowid != 0 }) {
+		if _, err := tx.ExecContext(ctx, "DELETE FROM blocks WHERE series = ? AND level = 0 AND first <= ?", s.ID, newest.First); err != nil {
+			return err
+		}
 	}
-	if blocks, err := deleted.RowsAffected(); err != nil || blocks == 1 && n == 1 {
-		return err // nothing is lost
-	}
+
+	var err error
 	s.Expired = max(s.Expired, expired)
-	_, err = tx.ExecContext(ctx, "UPDATE series SET expired = ? WHERE id = ?", s.Expired, s.ID)
-	if err != nil {
+	switch {
+	case s.HasSegments():
+		var released int64
+		for i := range old {
+			released += tx.release(&old[i])
+		}
+		s.cut = max(s.cut, newest.Last)
+		err = tx.updateEnds(ctx, "expired = ?, cut = ?, filed = max(0, filed - ?)", s.Expired, s.cut, released, s.ID)
+	case expired != 0:
+		err = tx.NoteExpired(ctx, s.ID, s.Expired)
+	}
+	if err != nil || expired == 0 {
 		return err
 	}
 	return tx.forgetCorrections(ctx, s, 0, s.Expired+1)
@@ -152,7 +229,7 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 // shortenHours folds the hourly rollups that end by a time into daily ones.
 func (tx *Tx) shortenHours(ctx context.Context, s *Series, t model.Type, through int64) error {
 	end := through + 1 - (through+1)%Hour
-	if err := tx.shortenSamples(ctx, s, t, end-1); err != nil {
+	if err := tx.shortenSamples(ctx, s, t, end-1, end-1); err != nil {
 		return err
 	}
 	if err := tx.RollUp(ctx, s, t, end-1, 0); err != nil {
@@ -163,18 +240,18 @@ func (tx *Tx) shortenHours(ctx context.Context, s *Series, t model.Type, through
 		return err
 	}
 	// This finds a damaged block of days before the hours are taken out of theirs.
-	if err := days.replace(ctx, tx, s.ID, r.HoursFrom, end, func(rows []Bucket) []Bucket { return rows }); err != nil {
+	if err := days.replace(ctx, tx, s, r.HoursFrom, end, func(rows []Bucket) []Bucket { return rows }); err != nil {
 		return err
 	}
 	var hours []Bucket
-	err = rollups.replace(ctx, tx, s.ID, 0, end-1, func(rows []Bucket) []Bucket {
+	err = rollups.replace(ctx, tx, s, 0, end-1, func(rows []Bucket) []Bucket {
 		hours = rows[:codec.FirstFrom(rows, end)]
 		return rows[len(hours):]
 	})
 	if err != nil || len(hours) == 0 {
 		return err
 	}
-	err = days.replace(ctx, tx, s.ID, hours[0].Time-hours[0].Time%Day, end, func(rows []Bucket) []Bucket {
+	err = days.replace(ctx, tx, s, hours[0].Time-hours[0].Time%Day, end, func(rows []Bucket) []Bucket {
 		for _, b := range hours {
 			rows = rollup.Fold(rows, b, Day)
 		}
@@ -188,7 +265,7 @@ func (tx *Tx) shortenHours(ctx context.Context, s *Series, t model.Type, through
 
 func (tx *Tx) noteReach(ctx context.Context, series int64, r reach) error {
 	// Reads look for the row only where samples have expired.
-	if _, err := tx.ExecContext(ctx, "UPDATE series SET expired = max(expired, 1) WHERE id = ?", series); err != nil {
+	if err := tx.NoteExpired(ctx, series, 1); err != nil {
 		return err
 	}
 	_, err := tx.ExecContext(ctx, "REPLACE INTO reach (series, hours_from, kept_from) VALUES (?, ?, ?)", series, r.HoursFrom, r.KeptFrom)
@@ -196,9 +273,9 @@ func (tx *Tx) noteReach(ctx context.Context, series int64, r reach) error {
 }
 
 // shortenDays deletes the daily rollups whose points are all up to a time.
-func (tx *Tx) shortenDays(ctx context.Context, series, through int64) error {
+func (tx *Tx) shortenDays(ctx context.Context, s *Series, through int64) error {
 	var remnant Bucket
-	err := days.replace(ctx, tx, series, 0, through, func(rows []Bucket) []Bucket {
+	err := days.replace(ctx, tx, s, 0, through, func(rows []Bucket) []Bucket {
 		n := slices.IndexFunc(rows, func(b Bucket) bool { return b.LastTime > through })
 		if n < 0 {
 			n = len(rows)
@@ -215,46 +292,15 @@ func (tx *Tx) shortenDays(ctx context.Context, series, through int64) error {
 	if err != nil || remnant.LastTime == 0 {
 		return err
 	}
-	if err := days.put(ctx, tx, series, []Bucket{remnant}); err != nil {
+	if err := days.put(ctx, tx, s.ID, []Bucket{remnant}); err != nil {
 		return err
 	}
-	if _, err := tx.ExecContext(ctx, markRemnant, series, LevelDays, remnant.Time); err != nil {
+	if _, err := tx.ExecContext(ctx, markRemnant, s.ID, LevelDays, remnant.Time); err != nil {
 		return err
 	}
-	_, err = tx.ExecContext(ctx, "UPDATE reach SET kept_from = max(kept_from, ?) WHERE series = ?", remnant.LastTime+1, series)
+	_, err = tx.ExecContext(ctx, "UPDATE reach SET kept_from = max(kept_from, ?) WHERE series = ?", remnant.LastTime+1, s.ID)
 	return err
 }
 
 // lengthOf is how long the last row of a block of a level lasts.
 var lengthOf = [...]int64{LevelSamples: 1, LevelRollups: Hour, LevelDays: Day}
-
-// BelowPath selects the blocks of the series whose keys are between ?1 and ?2.
-const BelowPath = `series IN (SELECT id FROM series WHERE key >= ?1 AND key < ?2)`
-
-// DeleteOldest makes some of the oldest blocks give way. When none can, or if nothing is to stay, it
-// deletes whole series.
-func (tx *Tx) DeleteOldest(ctx context.Context, keys []any, bytes int64, all bool) (err error) {
-	var blocks []OldBlock
-	if !all {
-		blocks, err = OldestBlocks(ctx, tx, bytes, BelowPath, keys...)
-	}
-	for i := 0; i < len(blocks) && err == nil; i++ {
-		err = tx.Shorten(ctx, blocks[i].Series, blocks[i].Level, blocks[i].Through)
-	}
-	if err != nil || len(blocks) > 0 {
-		return err
-	}
-	const oldest = `SELECT series, sum(length(data)) FROM blocks WHERE ` + BelowPath + ` GROUP BY series ORDER BY max(last) LIMIT 256`
-	var series, length int64
-	var chosen []int64
-	err = EachRow(ctx, tx, oldest, keys, []any{&series, &length}, func() error {
-		if bytes > 0 {
-			chosen, bytes = append(chosen, series), bytes-length
-		}
-		return nil
-	})
-	for i := 0; i < len(chosen) && err == nil; i++ {
-		err = tx.DropSeries(ctx, chosen[i])
-	}
-	return err
-}

@@ -17,7 +17,7 @@ type Snapshot struct {
 // Decode appends the points in order to a list that is empty. Of the repeats before from it may
 // leave out all but the last.
 func (b Snapshot) Decode(points []Point, t model.Type, from int64) (_ []Point, units []UnitSince, err error) {
-	const usualSize = 16 // of a point in a buffer
+	const usualSize = 5 // of a point in a buffer
 	points = slices.Grow(points, len(b.Buffer)/usualSize)
 	ordered := true
 	expand := func(until int64) {
@@ -32,9 +32,9 @@ func (b Snapshot) Decode(points []Point, t model.Type, from int64) (_ []Point, u
 			points = append(points, p)
 		}
 	}
-	in := codec.Input{Data: b.Buffer}
+	in := codec.NewBuffer(b.Buffer)
 	for len(in.Data) > 0 {
-		switch p := in.Loose(t); p.Code {
+		switch p := in.Next(t); p.Code {
 		case codec.MarkRepeat:
 			expand(p.Time)
 		case codec.MarkUnit:

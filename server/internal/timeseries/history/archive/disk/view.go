@@ -137,7 +137,7 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 		defer func() { v.DB.block = block }()
 
 		samples.decode = func(data []byte) ([]Point, error) { return block.decode(data, v, r, buffered) }
-		err = samples.Scan(ctx, v.DB, v.ID, from, until, func(p Point) bool {
+		err = samples.Scan(ctx, v.DB, &v.Series, from, until, func(p Point) bool {
 			for ; len(buffered) > 0 && buffered[0].Time <= p.Time; buffered = buffered[1:] {
 				if buffered[0].Time < p.Time {
 					pass(buffered[0])
@@ -203,10 +203,24 @@ func (v *View) Ended(ctx context.Context) (Ended, error) {
 		e.Unit = v.Spans[n-1].Unit
 	}
 	if err == nil && v.ID != 0 {
-		err = v.DB.SQL.QueryRowContext(ctx, "SELECT coalesce(max(1, min(first)), 0) FROM blocks WHERE series = ?", v.ID).Scan(&e.From)
+		e.From, err = v.DB.beginningOf(ctx, &v.Series)
 	}
 	if len(v.Buffered) > 0 && (e.From == 0 || v.Buffered[0].Time < e.From) {
 		e.From = v.Buffered[0].Time
 	}
 	return e, err
+}
+
+// beginningOf returns the time of the oldest row of a series on any level, or 0 if it has none.
+func (d *DB) beginningOf(ctx context.Context, s *Series) (from int64, err error) {
+	for level := range lengthOf {
+		b, found, err := d.blockFrom(ctx, s, level, 0)
+		if err != nil {
+			return 0, err
+		}
+		if found && (from == 0 || b.First < from) {
+			from = max(1, b.First)
+		}
+	}
+	return from, nil
 }

@@ -71,11 +71,15 @@ type scanner func(ctx context.Context, from, until int64, visit func(Point) bool
 
 // collectPoints adds the points from one time until just before another.
 func (v *View) collectPoints(ctx context.Context, scan scanner, c *rollup.Collector, from, until int64) error {
-	return scan(ctx, min(max(from, c.From), until), until, func(p Point) bool {
-		if p.Time >= from && p.Time < until {
+	each, end := continueLost(from, func(p Point) {
+		if p.Time < until {
 			b := codec.BucketOf(v.Conversion.Point(p), v.Typ)
 			c.Add(&b)
 		}
+	})
+	defer end()
+	return scan(ctx, min(max(from, c.From), until), until, func(p Point) bool {
+		each(p)
 		return true
 	})
 }
@@ -101,7 +105,7 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 		for from, done := max(0, c.From-c.From%l.Step), int64(0); from >= 0 && err == nil; {
 			// The scan stops at a rollup that has to be split, if its samples can be read instead.
 			exact := int64(-1)
-			err = l.Scan(ctx, v.DB, v.ID, from, min(c.Until, l.Until), func(b Bucket) bool {
+			err = l.Scan(ctx, v.DB, &v.Series, from, min(c.Until, l.Until), func(b Bucket) bool {
 				if b.Time < done {
 					return true
 				}

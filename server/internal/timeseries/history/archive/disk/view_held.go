@@ -124,16 +124,19 @@ func (v *View) lookBack(ctx context.Context, before int64) (from int64, err erro
 		return from, nil
 	}
 
-	const blocks = "SELECT first, count FROM blocks WHERE series = ?1 AND level = 0 AND first < ?2 AND last < ?2 ORDER BY first DESC"
-	var first, count, total int64
-	err = EachRow(ctx, v.DB.SQL, blocks, []any{v.ID, before}, []any{&first, &count}, func() error {
-		if total += count; total < cadence.Neighbours {
-			return nil
+	for at, total := before, 0; ; {
+		b, err := v.DB.blockBefore(ctx, &v.Series, LevelSamples, at)
+		if err != nil || b.Last == 0 {
+			return from, err
 		}
-		from = first + 1
-		return ErrEnough
-	})
-	return from, err
+		if b.Last < before {
+			total += b.Count
+		}
+		if total >= cadence.Neighbours {
+			return b.First + 1, nil
+		}
+		at = b.First
+	}
 }
 
 // scanHeld is Scan for cadence.Held, and visits all points.
@@ -207,5 +210,6 @@ func (tx *Tx) storeHolds(ctx context.Context, s *Series, through int64) error {
 	if err != nil {
 		return err
 	}
-	return tx.QueryRowContext(ctx, SelectSeries+"id = ?", s.ID).Scan(s.Columns()...)
+	*s, err = tx.DB.SeriesByID(ctx, s.ID)
+	return err
 }

@@ -60,7 +60,7 @@ func (d *DB) CopyLog(ctx context.Context) error {
 	defer d.log.copying.Unlock()
 
 	ctx = context.WithoutCancel(ctx)
-	other, err := connect(ctx, d.file, d.tree, "")
+	other, err := connect(ctx, d, "")
 	if err != nil {
 		return err
 	}

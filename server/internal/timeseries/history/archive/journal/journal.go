@@ -3,12 +3,35 @@
 package journal
 
 import (
-	"cmp"
 	"encoding/binary"
-	"maps"
 	"slices"
 
 	"banyan/model"
+)
+
+// Format is how a row is laid out. It is stored beside the row.
+type Format int
+
+// A row is a sequence of items, each of several fields.
+const (
+	// Interleaved has one item after the other.
+	Interleaved Format = 1
+	// Columnar gathers like fields in columns, which compress better. It begins with their lengths.
+	Columnar Format = 2
+)
+
+// The columns. A part's data is usually one point: a byte for its time, and a varint. The first byte goes
+// to shapes and the last to tails, which leaves bytes with seven bits of information each.
+const (
+	heads = iota
+	times
+	shapes
+	floats
+	values
+	tails
+	names
+	beats
+	columns
 )
 
 // Name says which series a number stands for.
@@ -21,14 +44,16 @@ type Name struct {
 
 // Part is a change of one series, or all that its changes add up to.
 type Part struct {
-	Number  int64
-	Name    Name   // needed in the first part of a number; without a Context it stays as it was
-	Cleared bool   // the earlier data is in blocks now
-	Data    []byte // is appended to the buffer
+	Number int64
+	Name   Name   // needed in the first part of a number; without a Context it stays as it was
+	Data   []byte // is appended to the buffer
 
 	// These replace those of earlier parts.
 	Repeats, Through int64
 	Placed           bool
+
+	Cleared bool // the earlier data is in blocks now
+	Floats  bool // the data is of floats, whose bytes are distributed differently; it is not replayed
 }
 
 // An item begins with flags. Numbers and times are differences from the item before, so that the
@@ -42,14 +67,65 @@ const (
 	hasThrough
 	isPlaced
 	isCleared
+
+	isCut = isBeats | isCleared // only in a columnar row
 )
+
+// previous is what the fields of an item are relative to.
+type previous struct {
+	context                  string
+	number, repeats, through int64
+
+	// In an interleaved row these stay 0.
+	pulse uint64
+	beat  int64 // the first of that pulse
+}
 
 // Row is a row that is being built.
 type Row struct {
-	Data []byte
+	Format Format
 
-	context                  string
-	number, repeats, through int64
+	columns [columns][]byte
+	previous
+}
+
+// Reset empties the row, and keeps its memory.
+func (r *Row) Reset(format Format) {
+	r.Format, r.previous = format, previous{}
+	for i := range r.columns {
+		r.columns[i] = r.columns[i][:0]
+	}
+}
+
+func (r *Row) column(n int) *[]byte {
+	if r.Format == Interleaved {
+		n = heads
+	}
+	return &r.columns[n]
+}
+
+func (r *Row) unsigned(column int, v uint64) {
+	to := r.column(column)
+	*to = binary.AppendUvarint(*to, v)
+}
+
+func (r *Row) signed(column int, v int64) { r.unsigned(column, uint64(v<<1^v>>63)) }
+
+func (r *Row) raw(column int, data ...byte) {
+	to := r.column(column)
+	*to = append(*to, data...)
+}
+
+func (r *Row) text(text string) {
+	r.unsigned(names, uint64(len(text)))
+	to := r.column(names)
+	*to = append(*to, text...)
+}
+
+func (r *Row) head(flags byte, number int64) {
+	r.raw(heads, flags)
+	r.signed(heads, number-r.number)
+	r.number = number
 }
 
 func flag(bit byte, set bool) byte {
@@ -59,160 +135,105 @@ func flag(bit byte, set bool) byte {
 	return 0
 }
 
-func appendSized[T string | []byte](to []byte, data T) []byte {
-	return append(binary.AppendUvarint(to, uint64(len(data))), data...)
-}
-
 // Add appends a part.
 func (r *Row) Add(p *Part) {
 	named := p.Name.Context != ""
 	flags := flag(hasName, named) | flag(hasContext, named && p.Name.Context != r.context) | flag(hasData, len(p.Data) > 0) |
 		flag(hasRepeats, p.Repeats != 0) | flag(hasThrough, p.Through != 0) | flag(isPlaced, p.Placed) | flag(isCleared, p.Cleared)
-	r.Data, r.number = binary.AppendVarint(append(r.Data, flags), p.Number-r.number), p.Number
+	r.head(flags, p.Number)
+
 	if flags&hasContext != 0 {
-		r.Data, r.context = appendSized(r.Data, p.Name.Context), p.Name.Context
+		r.text(p.Name.Context)
+		r.context = p.Name.Context
 	}
 	if named {
-		r.Data = binary.AppendUvarint(binary.AppendUvarint(appendSized(r.Data, p.Name.Variable), uint64(p.Name.Type)), p.Name.Pulse)
+		r.text(p.Name.Variable)
+		r.unsigned(names, uint64(p.Name.Type))
+		r.unsigned(names, p.Name.Pulse)
 	}
 	if len(p.Data) > 0 {
-		r.Data = appendSized(r.Data, p.Data)
+		r.addData(p)
 	}
 	if p.Repeats != 0 {
-		r.Data, r.repeats = binary.AppendVarint(r.Data, p.Repeats-r.repeats), p.Repeats
+		r.signed(times, p.Repeats-r.repeats)
+		r.repeats = p.Repeats
 	}
 	if p.Through != 0 {
-		r.Data, r.through = binary.AppendVarint(r.Data, p.Through-r.through), p.Through
+		r.signed(times, p.Through-r.through)
+		r.through = p.Through
 	}
+}
+
+func (r *Row) addData(p *Part) {
+	length, column := uint64(len(p.Data)), values
+	if r.Format == Columnar {
+		length <<= 1
+		if p.Floats {
+			length, column = length|1, floats
+		}
+	}
+	r.unsigned(shapes, length)
+	r.raw(shapes, p.Data[0])
+	if last := len(p.Data) - 1; last > 0 {
+		r.raw(column, p.Data[1:last]...)
+		r.raw(tails, p.Data[last])
+	}
+}
+
+// Cut says that the first bytes of a buffer are in blocks now, and leaves the rest of the series as it
+// is. The journal may have fewer of them. Only a columnar row can say so.
+func (r *Row) Cut(number int64, bytes int) {
+	r.head(isCut, number)
+	r.unsigned(shapes, uint64(bytes))
 }
 
 // AddBeats appends times to a pulse.
-func (r *Row) AddBeats(pulse uint64, times []int64) {
-	r.Data = binary.AppendUvarint(binary.AppendUvarint(append(r.Data, isBeats), pulse), uint64(len(times)))
-	var before int64
-	for _, at := range times {
-		r.Data, before = binary.AppendVarint(r.Data, at-before), at
+func (r *Row) AddBeats(pulse uint64, at []int64) {
+	r.raw(heads, isBeats)
+	r.unsigned(beats, pulse-r.pulse)
+	r.unsigned(beats, uint64(len(at)))
+	before := r.beat
+	for _, time := range at {
+		r.signed(beats, time-before)
+		before = time
+	}
+	r.follow(r.Format, pulse, at)
+}
+
+// follow makes the next pulse relative to one whose beats were just added.
+func (p *previous) follow(format Format, pulse uint64, at []int64) {
+	if format == Columnar && len(at) > 0 {
+		p.pulse, p.beat = pulse, at[0]
 	}
 }
 
-// Replay adds up rows. Its zero value is ready for the first.
-type Replay struct {
-	Pulses map[uint64][]int64
-
-	series map[int64]*replayed
-	names  map[string]string
+// Len returns the bytes of the items.
+func (r *Row) Len() (n int) {
+	for _, column := range r.columns {
+		n += len(column)
+	}
+	return n
 }
 
-type replayed struct {
-	Part
-	next *replayed // what followed it last time, and probably will again
-}
+// minSection is the size from which compressing a column by itself saves more than it costs.
+const minSection = 512
 
-var errDamaged = model.Errorf(model.KindCorrupt, "the journal of recorded samples is damaged")
-
-// Apply adds the next row.
-func (r *Replay) Apply(row []byte) error {
-	if r.series == nil {
-		r.Pulses, r.series, r.names = map[uint64][]int64{}, map[int64]*replayed{}, map[string]string{}
-	}
-	var last Row
-	in, s := input{data: row}, &replayed{}
-	for len(in.data) > 0 {
-		flags := in.data[0]
-		if in.data = in.data[1:]; flags&isBeats != 0 {
-			r.applyBeats(&in)
-			continue
-		}
-		if last.number += in.signed(); s.next == nil || s.next.Number != last.number {
-			if s.next = r.series[last.number]; s.next == nil {
-				s.next = &replayed{Part: Part{Number: last.number}}
-				r.series[last.number] = s.next
-			}
-		}
-		s = s.next
-		r.applyPart(&in, flags, &s.Part, &last)
-	}
-	if in.failed {
-		return errDamaged
-	}
-	return nil
-}
-
-func (r *Replay) applyBeats(in *input) {
-	id, at := in.unsigned(), int64(0)
-	for n := in.unsigned(); n > 0 && !in.failed; n-- {
-		at += in.signed()
-		r.Pulses[id] = append(r.Pulses[id], at)
-	}
-}
-
-func (r *Replay) applyPart(in *input, flags byte, p *Part, last *Row) {
-	if flags&hasContext != 0 {
-		last.context = string(in.sized())
-	}
-	if flags&hasName != 0 {
-		text := in.sized()
-		name, known := r.names[string(text)]
-		if !known {
-			name = string(text)
-			r.names[name] = name
-		}
-		p.Name = Name{last.context, name, model.Type(in.unsigned()), in.unsigned()}
-	}
-	if flags&isCleared != 0 {
-		p.Data = nil
-	}
-	if flags&hasData != 0 {
-		p.Data = append(p.Data, in.sized()...)
-	}
-	if p.Repeats, p.Through, p.Placed = 0, 0, flags&isPlaced != 0; flags&hasRepeats != 0 {
-		last.repeats += in.signed()
-		p.Repeats = last.repeats
-	}
-	if flags&hasThrough != 0 {
-		last.through += in.signed()
-		p.Through = last.through
-	}
-}
-
-// Series returns what the rows add up to for each number, in order. A number whose first part was
-// never committed has no name.
-func (r *Replay) Series() []*Part {
-	all := make([]*Part, 0, len(r.series))
-	for s := range maps.Values(r.series) {
-		all = append(all, &s.Part)
-	}
-	slices.SortFunc(all, func(a, b *Part) int { return cmp.Compare(a.Number, b.Number) })
-	return all
-}
-
-// input reads varints. After an error it returns zeros.
-type input struct {
-	data   []byte
-	failed bool
-}
-
-func (in *input) unsigned() uint64 {
-	v, n := binary.Uvarint(in.data)
-	if n <= 0 {
-		in.data, in.failed = nil, true
-		return 0
-	}
-	in.data = in.data[n:]
-	return v
-}
-
-func (in *input) signed() int64 {
-	v := in.unsigned()
-	return int64(v>>1) ^ -int64(v&1)
-}
-
-func (in *input) sized() (data []byte) {
-	n := in.unsigned()
-	if n > uint64(len(in.data)) {
-		in.data, in.failed = nil, true
+// Sections returns the row in pieces that are best compressed separately. There are none if it is empty.
+func (r *Row) Sections() (sections [][]byte) {
+	if r.Len() == 0 {
 		return nil
 	}
-	data, in.data = in.data[:n], in.data[n:]
-	return data
+
+	var section []byte
+	for i := 0; i < columns && r.Format == Columnar; i++ {
+		section = binary.AppendUvarint(section, uint64(len(r.columns[i])))
+	}
+	for _, column := range r.columns {
+		if len(section) >= minSection && len(column) >= minSection {
+			sections, section = append(sections, section), slices.Clip(column)
+		} else {
+			section = append(section, column...)
+		}
+	}
+	return append(sections, section)
 }

@@ -6,6 +6,7 @@ import "time"
 type Blocks struct {
 	Blocks, Rows, Bytes int64
 	First, Last         int64
+	InSegments          bool // Bytes has all that they take on disk
 }
 
 const (
@@ -31,6 +32,9 @@ func Rate(samples, hours Blocks, numeric bool, now int64) (bytesPerDay [Levels]f
 	}
 	perDay := float64(samples.Rows-1) * float64(day) / float64(max(span, time.Second))
 	cost := func(b Blocks, rowsPerBlock float64) float64 {
+		if b.InSegments {
+			return float64(b.Bytes) / float64(b.Rows)
+		}
 		// The newest block is not full yet.
 		return slack * (float64(b.Bytes)/float64(b.Rows) + BlockOverhead/max(rowsPerBlock, float64(b.Rows)/float64(b.Blocks)))
 	}

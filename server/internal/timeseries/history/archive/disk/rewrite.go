@@ -1,0 +1,245 @@
+package disk
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/segment"
+)
+
+// Rewrite replaces segments of one level and shard with one that has those of their blocks that still
+// count. It is the only way in which a segment goes, so none does that is still needed.
+type Rewrite struct {
+	Inputs []*Segment
+	// Lossy lets a damaged segment be replaced. Reads go on showing a gap, unless Evicted says that
+	// all its series have given way up to its end.
+	Lossy, Evicted bool
+
+	db         *DB
+	series     []rewritten
+	superseded map[supersededBlock]bool
+}
+
+type supersededBlock struct {
+	segment       segment.ID
+	series, first int64
+}
+
+type rewritten struct {
+	Series
+	mingled bool  // it has blocks in the table among those of the inputs
+	growth  int64 // in bytes, if its blocks were joined
+	last    int64 // of the blocks that it has in the draft
+}
+
+// ErrChanged means that a rewrite has to begin again.
+var ErrChanged = errors.New("a series was changed while its segment was rewritten")
+
+// bounds returns the series and the times of all inputs.
+func (r *Rewrite) bounds() segment.Summary {
+	all := r.Inputs[0].Summary
+	for _, g := range r.Inputs {
+		all.Low, all.High = min(all.Low, g.Low), max(all.High, g.High)
+		all.First, all.Last = min(all.First, g.First), max(all.Last, g.Last)
+	}
+	return all
+}
+
+// Load reads what the database says about the blocks of the inputs.
+func (r *Rewrite) Load(ctx context.Context, d *DB) error {
+	r.db, r.series, r.superseded = d, nil, map[supersededBlock]bool{}
+	all, joins := r.bounds(), len(r.Inputs) > 1
+	query := "SELECT " + d.tables.columns + `, ?3 AND EXISTS (SELECT 1 FROM blocks WHERE series = series.id AND level = ?4 AND first BETWEEN ?5 AND ?6)
+		FROM ` + d.tables.joined + " WHERE series.id BETWEEN ?1 AND ?2 AND filed >= 0 AND (?4 OR cut < ?6) ORDER BY series.id"
+
+	var s rewritten
+	args := []any{all.Low, all.High, joins, r.Inputs[0].Level, all.First, all.Last}
+	err := EachRow(ctx, d.SQL, query, args, append(s.Columns(), &s.mingled), func() error {
+		r.series = append(r.series, s)
+		return nil
+	})
+
+	for i := 0; i < len(r.Inputs) && err == nil; i++ {
+		b := supersededBlock{segment: r.Inputs[i].ID}
+		err = EachRow(ctx, d.SQL, "SELECT series, first FROM superseded WHERE segment = ?", []any{b.segment}, []any{&b.series, &b.first}, func() error {
+			r.superseded[b] = true
+			return nil
+		})
+	}
+	return err
+}
+
+// blocksOf returns in order the blocks of a series in the inputs that still count.
+func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err error) {
+	var found []segment.Block
+	for _, g := range r.Inputs {
+		cut := s.cutOf(g.Level)
+		isOver := g.Level == LevelSamples && s.Last < max(g.First, cut+1)
+		if !g.covers(s.ID) || g.Last <= cut || isOver {
+			continue
+		}
+
+		found, err = r.db.files.Lookup(found[:0], g.ID, s.ID)
+		if err != nil && !(r.Lossy && errors.Is(err, codec.ErrDamaged)) {
+			return nil, false, err
+		}
+		lacking = lacking || err != nil || g.Partial
+		for _, b := range found {
+			if b.Last > cut && !r.superseded[supersededBlock{g.ID, s.ID, b.First}] {
+				to = append(to, block{Block: b, in: g})
+			}
+		}
+	}
+	slices.SortFunc(to, func(a, b block) int { return cmp.Compare(a.First, b.First) })
+	return to, lacking, nil
+}
+
+// EachOldBlock visits the series that the inputs may have, with how far each has to give way so that
+// nothing is left in them. The bytes are divided evenly.
+func (r *Rewrite) EachOldBlock(visit func(*Series, OldBlock) error) (err error) {
+	all, b := r.bounds(), OldBlock{Level: r.Inputs[0].Level}
+	for _, g := range r.Inputs {
+		b.Bytes += g.Size / int64(max(1, len(r.series)))
+	}
+
+	var blocks []block
+	for i := 0; i < len(r.series) && err == nil; i++ {
+		s, lacking := &r.series[i].Series, false
+		blocks, lacking, err = r.blocksOf(s, blocks[:0])
+		if err != nil || len(blocks) == 0 && !lacking {
+			continue
+		}
+
+		last := all.Last
+		if !lacking {
+			last = blocks[len(blocks)-1].Last
+		}
+		b.Series, b.Through, b.Key = s.ID, last+lengthOf[b.Level]-1, s.key
+		err = visit(s, b)
+	}
+	return err
+}
+
+// IsNeeded reports whether the inputs may have any block that still counts.
+func (r *Rewrite) IsNeeded() (bool, error) {
+	for i := range r.series {
+		blocks, lacking, err := r.blocksOf(&r.series[i].Series, nil)
+		if err != nil || len(blocks) > 0 || lacking && !r.Evicted {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// Write fills a draft, with a reader of its own. Where the inputs have consecutive blocks of a series,
+// it joins them.
+func (r *Rewrite) Write(ctx context.Context, f *Draft) error {
+	reader, err := r.db.decoder()
+	if err != nil {
+		return err
+	}
+	defer reader.unpacker.Close()
+
+	var blocks []block
+	for i := range r.series {
+		s, lacking := &r.series[i], false
+		blocks, lacking, err = r.blocksOf(&s.Series, blocks[:0])
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		f.Partial = f.Partial || lacking && !r.Evicted
+		if err := r.writeSeries(reader, f, s, blocks); err != nil {
+			return err
+		}
+	}
+
+	f.Fresh = slices.ContainsFunc(r.Inputs, func(g *Segment) bool { return g.Fresh })
+	if f.Partial { // even without blocks, it says where some may be missing
+		f.open()
+	}
+	return nil
+}
+
+func (r *Rewrite) writeSeries(reader *DB, f *Draft, s *rewritten, blocks []block) error {
+	for len(blocks) > 0 && f.open() {
+		n := 1
+		for len(r.Inputs) > 1 && !s.mingled && n < len(blocks) && blocks[n].Previous == blocks[n-1].Last {
+			n++
+		}
+		s.last = blocks[n-1].Last
+
+		var err error
+		if n == 1 {
+			_, err = f.writer.Copy(s.ID, blocks[0].Block)
+		} else {
+			err = r.join(reader, f, s, blocks[:n])
+		}
+		if r.Lossy && errors.Is(err, codec.ErrDamaged) {
+			f.Partial = true
+		} else if err != nil {
+			return err
+		}
+		blocks = blocks[n:]
+	}
+	return nil
+}
+
+func (r *Rewrite) join(reader *DB, f *Draft, s *rewritten, blocks []block) error {
+	if f.Level == LevelRollups {
+		return rollups.join(reader, f, s, blocks)
+	}
+	key, err := ParseKey(s.key)
+	if err != nil {
+		return err
+	}
+	return s.samples(key.Type).join(reader, f, s, blocks)
+}
+
+func (l level[T]) join(d *DB, f *Draft, s *rewritten, blocks []block) error {
+	var rows []T
+	for i := range blocks {
+		more, err := l.filedRows(d, &blocks[i])
+		if err != nil {
+			return err
+		}
+		rows = append(rows, more...)
+		s.growth -= blocks[i].Size()
+	}
+	s.growth += l.write(f, s.ID, blocks[0].Previous, rows)
+	return nil
+}
+
+// Replace puts a finished draft in place of the inputs. f is nil if nothing of them counts any more.
+func (tx *Tx) Replace(ctx context.Context, r *Rewrite, f *Draft) error {
+	all := r.bounds()
+	for i := range r.series {
+		s := &r.series[i]
+		if s.last != 0 && tx.DB.touchedFrom(s.ID) <= s.last {
+			return ErrChanged
+		}
+		if s.growth != 0 {
+			if err := tx.updateEnds(ctx, "filed = max(0, filed + ?)", s.growth, s.ID); err != nil {
+				return err
+			}
+		}
+	}
+
+	for _, g := range r.Inputs {
+		if _, err := tx.ExecContext(ctx, "UPDATE segments SET state = ? WHERE id = ?", stateObsolete, g.ID); err != nil {
+			return err
+		}
+	}
+	if f == nil {
+		return tx.catalogChanged(ctx)
+	}
+	if f.Partial {
+		f.Low, f.High, f.First, f.Last = all.Low, all.High, all.First, all.Last
+	}
+	if err := tx.add(ctx, f); err != nil {
+		return err
+	}
+	return tx.catalogChanged(ctx)
+}

@@ -1,0 +1,217 @@
+package disk
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sort"
+
+	"banyan/server/internal/timeseries/history/archive/segment"
+)
+
+// The values of segments.state.
+const (
+	stateWriting = iota
+	stateInUse
+	stateObsolete
+)
+
+// shardBits divides the series by their IDs. A segment has those of one shard, which bounds the
+// transaction that adds it, and the files that a read has to consider.
+const shardBits = 15
+
+// Shard returns the shard of a series.
+func Shard(series int64) int64 { return series >> shardBits }
+
+// Segment is a file of blocks that is in use.
+type Segment struct {
+	segment.Summary
+	ID    segment.ID
+	Level int
+	// Class is the same for segments whose series were expected to expire together.
+	Class int64
+	// Partial means that it replaces a damaged segment, so that blocks may be missing.
+	Partial bool
+
+	amended bool // some of its blocks are superseded
+
+	// These are up to date only in the result of DB.Segments.
+	Live  int64 // how much of Total still counts; a hint, on which no deletion relies
+	Fresh bool  // its samples were not considered for rollups yet
+	Scrub bool  // it has samples that must be removed from the disk
+}
+
+func (g *Segment) covers(series int64) bool { return g.Low <= series && series <= g.High }
+
+// Segments returns those that are in use, by their last time.
+func (d *DB) Segments(ctx context.Context) (all []*Segment, err error) {
+	if !d.IsSegmented() {
+		return nil, nil
+	}
+	const query = `SELECT id, level, class, low, high, first, last, size, total, live, fresh, amended, partial, scrub
+		FROM segments WHERE state = ? ORDER BY last, id`
+	var g Segment
+	into := []any{&g.ID, &g.Level, &g.Class, &g.Low, &g.High, &g.First, &g.Last, &g.Size, &g.Total, &g.Live, &g.Fresh, &g.amended, &g.Partial, &g.Scrub}
+	err = EachRow(ctx, d.SQL, query, []any{stateInUse}, into, func() error {
+		all = append(all, new(g))
+		return nil
+	})
+	return all, err
+}
+
+// catalog is the segments of one snapshot, arranged for reads. It is immutable.
+type catalog struct {
+	version int64 // state.segments, if readers share it
+	shelves map[shelfKey]*shelf
+	levels  [LevelRollups + 1]struct {
+		bytes  int64
+		byLast []*Segment
+	}
+}
+
+type shelfKey struct {
+	level int
+	shard int64
+}
+
+// shelf is the segments of one level and shard. Their times can overlap in any way.
+type shelf struct {
+	byFirst, byLast []*Segment
+	latest          []int64 // the last time of all in byFirst up to an index
+	earliest        []int64 // the first time of all in byLast from an index on
+}
+
+// segments returns the catalog, and reads it if that is necessary.
+func (d *DB) segments(ctx context.Context) (*catalog, error) {
+	if d.catalog != nil {
+		return d.catalog, nil
+	}
+	all, err := d.Segments(context.WithoutCancel(ctx))
+	if err != nil {
+		return nil, err
+	}
+
+	c := &catalog{shelves: map[shelfKey]*shelf{}}
+	for _, g := range all {
+		key := shelfKey{g.Level, Shard(g.Low)}
+		if c.shelves[key] == nil {
+			c.shelves[key] = &shelf{}
+		}
+		c.shelves[key].byLast = append(c.shelves[key].byLast, g)
+
+		level := &c.levels[min(g.Level, LevelRollups)]
+		level.bytes += g.Size
+		level.byLast = append(level.byLast, g)
+	}
+	for _, s := range c.shelves {
+		s.index()
+	}
+	d.catalog = c
+	return c, nil
+}
+
+func (s *shelf) index() {
+	s.byFirst = slices.SortedFunc(slices.Values(s.byLast), func(a, b *Segment) int { return cmp.Compare(a.First, b.First) })
+	n := len(s.byLast)
+	s.latest, s.earliest = make([]int64, n), make([]int64, n)
+
+	latest, earliest := s.byFirst[0].Last, s.byLast[n-1].First
+	for i := range n {
+		latest, earliest = max(latest, s.byFirst[i].Last), min(earliest, s.byLast[n-1-i].First)
+		s.latest[i], s.earliest[n-1-i] = latest, earliest
+	}
+}
+
+// endingFrom returns, by their first time, all segments that end at or after a time, and perhaps others.
+func (s *shelf) endingFrom(at int64) []*Segment {
+	return s.byFirst[sort.Search(len(s.latest), func(i int) bool { return s.latest[i] >= at }):]
+}
+
+// beginningBefore returns, by their last time, all segments that begin before a time, and perhaps others.
+func (s *shelf) beginningBefore(at int64) []*Segment {
+	return s.byLast[:sort.Search(len(s.earliest), func(i int) bool { return s.earliest[i] >= at })]
+}
+
+// shelfOf returns nil if no segment can have blocks of a series on a level.
+func (d *DB) shelfOf(ctx context.Context, s *Series, level int) (*shelf, error) {
+	if !s.HasSegments() || level > LevelRollups {
+		return nil, nil
+	}
+	c, err := d.segments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.shelves[shelfKey{level, Shard(s.ID)}], nil
+}
+
+// segmentChange is what a transaction has yet to write into the row of a segment.
+type segmentChange struct {
+	released       int64
+	amended, scrub bool
+}
+
+func (d *DB) changeOf(id segment.ID) *segmentChange {
+	if d.changes[id] == nil {
+		d.changes[id] = &segmentChange{}
+	}
+	return d.changes[id]
+}
+
+// storeChanges ends a transaction.
+func (tx *Tx) storeChanges(ctx context.Context) error {
+	for id, c := range tx.DB.changes {
+		const update = "UPDATE segments SET live = live - ?, amended = amended OR ?, scrub = scrub OR ? WHERE id = ?"
+		if _, err := tx.ExecContext(ctx, update, c.released, c.amended, c.scrub, id); err != nil {
+			return err
+		}
+		if c.amended {
+			if err := tx.catalogChanged(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (tx *Tx) catalogChanged(ctx context.Context) error {
+	tx.KeepsRows, tx.DB.catalog = false, nil
+	_, err := tx.ExecContext(ctx, "UPDATE state SET segments = segments + 1")
+	return err
+}
+
+// supersede makes a block of a segment no longer count.
+func (tx *Tx) supersede(ctx context.Context, g *Segment, series, first int64) error {
+	if !g.amended {
+		tx.DB.changeOf(g.ID).amended = true
+	}
+	_, err := tx.ExecContext(ctx, "INSERT OR IGNORE INTO superseded (segment, series, first) VALUES (?, ?, ?)", g.ID, series, first)
+	return err
+}
+
+// Scrub has the segments rewritten that hold anything of a series from one time until just before
+// another, whether that still counts or not.
+func (tx *Tx) Scrub(ctx context.Context, s *Series, from, until int64) error {
+	tx.DB.deletedMeanwhile = true
+	var found []segment.Block
+	for level := range LevelRollups + 1 {
+		shelf, err := tx.DB.shelfOf(ctx, s, level)
+		if err != nil {
+			return err
+		} else if shelf == nil {
+			continue
+		}
+
+		from := from - lengthOf[level] + 1
+		for _, g := range shelf.endingFrom(from) {
+			marked := tx.DB.changes[g.ID] != nil && tx.DB.changes[g.ID].scrub
+			if marked || g.First >= until || !g.covers(s.ID) {
+				continue
+			}
+			found, err = tx.DB.files.Lookup(found[:0], g.ID, s.ID)
+			if err != nil || slices.ContainsFunc(found, func(b segment.Block) bool { return b.Last >= from && b.First < until }) {
+				tx.DB.changeOf(g.ID).scrub = true
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,261 @@
+package disk
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"math"
+	"slices"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/segment"
+)
+
+// block is a block of a series, wherever it is. Those of one series and level do not overlap.
+type block struct {
+	segment.Block          // without a segment, only its Span is set
+	in            *Segment // nil in the table
+	rowid         int64
+	data          sql.RawBytes // of one in the table; valid only while it is visited
+	// lost stands for the blocks that a damaged segment may have had. Its only row is a gap.
+	lost bool
+}
+
+// unknownPrevious is Span.Previous of a block in the table, before which anything may be missing.
+const unknownPrevious = math.MaxInt64
+
+// walk visits in order the last block of a level that begins before from, and then those that begin
+// before until. ErrEnough ends it.
+func (d *DB) walk(ctx context.Context, s *Series, level int, from, until int64, visit func(*block) error) error {
+	from = min(from, until)
+	shelf, err := d.shelfOf(ctx, s, level)
+	if err != nil {
+		return err
+	}
+	if shelf == nil {
+		return d.walkTable(ctx, s.ID, level, 0, from, until, visit)
+	}
+
+	w := &walker{db: d, series: s, level: level, shelf: shelf, from: from, until: until, visit: visit}
+	if err := w.run(ctx); !errors.Is(err, ErrEnough) {
+		return err
+	}
+	return nil
+}
+
+// walkTable is walk for the table alone, without the blocks that begin before floor.
+func (d *DB) walkTable(ctx context.Context, series int64, level int, floor, from, until int64, visit func(*block) error) error {
+	const query = `SELECT rowid, first, last, count, data FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?5 AND first >= coalesce(
+		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = ?2 AND first >= ?3 AND first < ?4), ?4) ORDER BY first`
+	var b block
+	b.Previous = unknownPrevious
+	into := []any{&b.rowid, &b.First, &b.Last, &b.Count, &b.data}
+	return EachRow(ctx, d.SQL, query, []any{series, level, floor, from, until}, into, func() error { return visit(&b) })
+}
+
+// blockBefore returns the last block that begins before a time, without its data. Its Last is 0 if there is none.
+func (d *DB) blockBefore(ctx context.Context, s *Series, level int, at int64) (found block, err error) {
+	err = d.walk(ctx, s, level, at, at, func(b *block) error {
+		if !b.lost {
+			found = *b
+		}
+		return nil
+	})
+	return found, err
+}
+
+// blockFrom is blockBefore for the first block that begins at or after a time. That can be a lost one.
+func (d *DB) blockFrom(ctx context.Context, s *Series, level int, at int64) (found block, ok bool, err error) {
+	err = d.walk(ctx, s, level, at, math.MaxInt64, func(b *block) error {
+		if b.First < at {
+			return nil
+		}
+		found, ok = *b, true
+		return ErrEnough
+	})
+	return found, ok, err
+}
+
+// walker merges the blocks of the table with those of segments, which it opens as late as it can.
+type walker struct {
+	db          *DB
+	series      *Series
+	level       int
+	shelf       *shelf
+	from, until int64
+	visit       func(*block) error
+
+	unread  []*Segment // by their first time
+	pending []block    // in order
+	damaged []*Segment
+	found   []segment.Block // is reused
+	reached int64           // the last time of the blocks that were visited; -1 before the first
+}
+
+func (w *walker) run(ctx context.Context) error {
+	w.reached, w.unread = -1, w.shelf.endingFrom(w.from)
+	if err := w.findPreceding(ctx); err != nil {
+		return err
+	}
+	var floor int64
+	if len(w.pending) > 0 {
+		floor = w.pending[0].First
+	}
+
+	var stopped error // walkTable does not return ErrEnough
+	err := w.db.walkTable(ctx, w.series.ID, w.level, floor, w.from, w.until, func(b *block) error {
+		if b.First < w.from {
+			w.pending = w.pending[:0]
+		}
+		stopped = w.passBefore(ctx, b.First)
+		if stopped == nil {
+			stopped = w.pass(b)
+		}
+		return stopped
+	})
+	if err != nil || stopped != nil {
+		return cmp.Or(err, stopped)
+	}
+	if err := w.passBefore(ctx, w.until); err != nil || len(w.damaged) == 0 {
+		return err
+	}
+
+	next := segment.Span{First: w.until, Previous: w.end()}
+	if len(w.pending) > 0 && w.pending[0].Previous == w.reached {
+		next.Previous = w.reached
+	}
+	return w.passLost(next)
+}
+
+// end returns a time after which the series has no block in a segment.
+func (w *walker) end() int64 {
+	if w.level == LevelSamples {
+		return w.series.Last
+	}
+	return w.series.rolled
+}
+
+// findPreceding makes the last block of a segment that begins before from the pending one.
+func (w *walker) findPreceding(ctx context.Context) error {
+	before := min(w.from, w.end()+1)
+	for _, g := range slices.Backward(w.shelf.beginningBefore(before)) {
+		isFound := len(w.pending) > 0 && (w.pending[0].Last >= g.Last || w.pending[0].Last >= before-1)
+		if isFound || g.Last <= w.series.cutOf(w.level) {
+			break
+		}
+		if err := w.read(ctx, g, 0, before); err != nil {
+			return err
+		}
+		w.pending = w.pending[max(0, len(w.pending)-1):]
+	}
+	return nil
+}
+
+// read adds those blocks of a segment to the pending ones that count, and begin in a range of time.
+func (w *walker) read(ctx context.Context, g *Segment, from, until int64) (err error) {
+	cut := w.series.cutOf(w.level)
+	if !g.covers(w.series.ID) || g.First >= until || g.Last < max(from, cut+1) {
+		return nil
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	w.found, err = w.db.files.Lookup(w.found[:0], g.ID, w.series.ID)
+	if err != nil && !errors.Is(err, codec.ErrDamaged) {
+		return err
+	}
+	if err != nil || g.Partial {
+		w.damaged = append(w.damaged, g)
+	}
+	w.found = slices.DeleteFunc(w.found, func(b segment.Block) bool { return b.First < from || b.First >= until || b.Last <= cut })
+	if w.found, err = w.db.withoutSuperseded(ctx, g, w.series.ID, w.found); err != nil {
+		return err
+	}
+
+	for _, b := range w.found {
+		i := len(w.pending)
+		for i > 0 && w.pending[i-1].First > b.First {
+			i--
+		}
+		w.pending = slices.Insert(w.pending, i, block{Block: b, in: g})
+	}
+	return nil
+}
+
+func (d *DB) withoutSuperseded(ctx context.Context, g *Segment, series int64, blocks []segment.Block) ([]segment.Block, error) {
+	amended := g.amended || d.changes[g.ID] != nil && d.changes[g.ID].amended
+	if !amended || len(blocks) == 0 {
+		return blocks, nil
+	}
+
+	var first int64
+	err := EachRow(ctx, d.SQL, "SELECT first FROM superseded WHERE segment = ? AND series = ?", []any{g.ID, series}, []any{&first}, func() error {
+		blocks = slices.DeleteFunc(blocks, func(b segment.Block) bool { return b.First == first })
+		return nil
+	})
+	return blocks, err
+}
+
+// passBefore visits the blocks of segments that begin before a time.
+func (w *walker) passBefore(ctx context.Context, at int64) error {
+	for {
+		next := min(at, w.end()+1)
+		if len(w.pending) > 0 {
+			next = min(next, w.pending[0].First)
+		}
+
+		switch {
+		case len(w.unread) > 0 && w.unread[0].First < next && next > w.from:
+			g := w.unread[0]
+			w.unread = w.unread[1:]
+			if err := w.read(ctx, g, w.from, math.MaxInt64); err != nil {
+				return err
+			}
+		case len(w.pending) > 0 && w.pending[0].First < at:
+			b := &w.pending[0]
+			w.pending = w.pending[1:]
+			if err := w.pass(b); err != nil {
+				return err
+			}
+		default:
+			return nil
+		}
+	}
+}
+
+func (w *walker) pass(b *block) error {
+	if b.First <= w.reached { // a missing file was put back, and its time has been written to since
+		return nil
+	}
+	if b.First >= w.from {
+		if err := w.passLost(b.Span); err != nil {
+			return err
+		}
+	}
+	w.reached = b.Last
+	return w.visit(b)
+}
+
+// passLost visits a lost block if a damaged segment may have had blocks before the next one.
+func (w *walker) passLost(next segment.Span) error {
+	known := max(w.reached, w.series.cutOf(w.level))
+	if next.Previous <= known {
+		return nil
+	}
+
+	at := next.First
+	for _, g := range w.damaged {
+		if g.Last > known && g.First <= w.end() {
+			at = min(at, max(known+lengthOf[w.level], g.First))
+		}
+	}
+	if at >= next.First {
+		return nil
+	}
+
+	b := &block{lost: true}
+	b.Span = segment.Span{First: at, Last: at, Count: 1}
+	return w.visit(b)
+}

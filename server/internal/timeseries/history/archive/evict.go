@@ -1,0 +1,152 @@
+package archive
+
+import (
+	"context"
+	"time"
+
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/plan"
+)
+
+// maxEvicted bounds the blocks that one transaction deletes for the budget.
+const maxEvicted = 2048
+
+// excess is what a transaction has left to do for the budget.
+type excess struct {
+	cramped  bool            // the budget is exceeded, and nothing more can be deleted
+	pending  bool            // the budget is exceeded, and more has to be deleted
+	segments []*disk.Segment // are the next to go; that takes several transactions
+}
+
+// evict makes the oldest blocks of the table give way until history has at most target bytes, and then
+// shrinks a file that is too large.
+func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) (left excess, err error) {
+	for evicted := 0; ; {
+		u, err := tx.DB.Usage(ctx)
+		if err != nil || u.Size <= target {
+			return left, err
+		}
+		if left.pending = u.Used > target && evicted >= maxEvicted; left.pending || u.Used <= target {
+			// Each step of the statement returns one page to the file system.
+			return left, disk.EachRow(ctx, tx, "PRAGMA incremental_vacuum", nil, nil, func() error { return nil })
+		}
+		if err := u.Age(ctx, tx.DB, a.now()); err != nil {
+			return left, err
+		}
+		level := plan.Next(target, u.Levels)
+		if level < 0 {
+			return excess{cramped: true}, nil
+		}
+
+		oldest, err := tx.DB.Oldest(ctx, level)
+		if err != nil || len(oldest.Segments) > 0 {
+			// Each round changes a row of every series, so it frees more than is needed. The levels take turns.
+			return excess{pending: true, segments: upTo(oldest.Segments, (u.Used-target)/2+target/64)}, err
+		}
+
+		tx.KeepsRows = false
+		blocks, err := disk.OldestBlocks(ctx, tx, min(u.Used-target, target/128), level)
+		for i := 0; i < len(blocks) && err == nil; i++ {
+			a.noteBreach(blocks[i])
+			err = tx.Shorten(ctx, blocks[i].Series, level, blocks[i].Through)
+		}
+		if evicted += len(blocks); err != nil || len(blocks) == 0 {
+			return left, err
+		}
+	}
+}
+
+// upTo returns the first segment, and those after it as long as all fit into some bytes.
+func upTo(segments []*disk.Segment, bytes int64) []*disk.Segment {
+	for i, g := range segments {
+		if bytes -= g.Size; bytes < 0 && i > 0 {
+			return segments[:i]
+		}
+	}
+	return segments
+}
+
+func (a *Archive) overBudget() excess {
+	a.keeper.mu.Lock()
+	defer a.keeper.mu.Unlock()
+	return a.keeper.excess
+}
+
+// makeRoom deletes what transactions have left over the budget, or as much as it has time for.
+func (a *Archive) makeRoom(ctx context.Context) error {
+	measure := func() error {
+		return a.withDisk(ctx, true, func() error {
+			return a.write(ctx, a.db, func(_ context.Context, tx *disk.Tx) error {
+				tx.KeepsRows = true
+				return nil
+			})
+		})
+	}
+
+	for began := time.Now(); a.overBudget().pending && time.Since(began) < tidyFor; {
+		err := a.inTurn(ctx, func(*disk.DB) error {
+			if err := measure(); err != nil { // the segments may have been replaced since
+				return err
+			}
+			return a.evictSegments(ctx, a.overBudget().segments)
+		})
+		if err == nil {
+			err = measure()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// evictSegments makes all series of some segments of one level give way, and deletes those. It is in turn.
+func (a *Archive) evictSegments(ctx context.Context, segments []*disk.Segment) error {
+	byShard := map[int64][]*disk.Segment{}
+	for _, g := range segments {
+		byShard[disk.Shard(g.Low)] = append(byShard[disk.Shard(g.Low)], g)
+	}
+
+	for _, inputs := range byShard {
+		blocks, unrolled, err := a.contentOf(ctx, inputs)
+		if err != nil {
+			return err
+		}
+		_ = a.rollUp(ctx, unrolled, true) // without room for a segment, the rollups go into the table
+
+		err = a.inBatches(ctx, len(blocks), func(ctx context.Context, tx *disk.Tx, i int) error {
+			a.noteBreach(blocks[i])
+			return tx.Shorten(ctx, blocks[i].Series, blocks[i].Level, blocks[i].Through)
+		})
+		for i := 0; i < len(inputs) && err == nil; i++ {
+			err = a.rewriteSegments(ctx, &disk.Rewrite{Inputs: inputs[i : i+1], Lossy: true, Evicted: true})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// contentOf returns the last block that each series has in some segments, and the series without rollups for it.
+func (a *Archive) contentOf(ctx context.Context, segments []*disk.Segment) (blocks []disk.OldBlock, list []unrolled, err error) {
+	r := disk.Rewrite{Inputs: segments, Lossy: true}
+	err = a.withReader(ctx, func(db *disk.DB) error {
+		if err := r.Load(ctx, db); err != nil {
+			return err
+		}
+		return r.EachOldBlock(func(s *disk.Series, b disk.OldBlock) error {
+			blocks = append(blocks, b)
+			key, err := s.Key()
+			if err != nil || b.Level != disk.LevelSamples {
+				return nil // Shorten drops a series with a damaged key
+			}
+			through, err := db.UnrolledBefore(ctx, s, key, b.Through)
+			if through != 0 {
+				list = append(list, a.unrolledOf(s.ID, key, through))
+			}
+			return err
+		})
+	})
+	return blocks, list, err
+}

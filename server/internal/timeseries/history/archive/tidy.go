@@ -1,0 +1,116 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/plan"
+)
+
+// tidyFor is how long segments are rewritten before buffers get their turn again.
+const tidyFor = 30 * time.Second
+
+// tend does what a compaction may have made due.
+func (a *Archive) tend(ctx context.Context) error {
+	return a.inTurn(ctx, func(db *disk.DB) error {
+		if err := a.rollUpDense(ctx); err != nil {
+			return err
+		}
+		if err := a.join(ctx); err != nil {
+			return err
+		}
+		return a.deleteFiles(ctx, db)
+	})
+}
+
+// tidy deletes the segments of which nothing counts any more. It rewrites those of which a quarter does
+// not, and those with deleted samples. What it has no time for is left for the next call.
+func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
+	return a.inTurn(ctx, func(db *disk.DB) error {
+		if !a.filing.untidy.Swap(false) {
+			return a.deleteFiles(ctx, db)
+		}
+
+		all, err := a.listSegments(ctx)
+		damaged, began, unfinished := db.Damaged(), time.Now(), false
+		for i := 0; i < len(all) && err == nil; i++ {
+			g := all[i]
+			isWasteful := g.Live*4 < g.Total*3 || !damaged[g.ID].IsZero()
+			if !isWasteful && !g.Scrub {
+				continue
+			}
+			if unfinished = time.Since(began) > within; unfinished {
+				break
+			}
+			err = a.rewriteSegments(ctx, &disk.Rewrite{Inputs: all[i : i+1], Lossy: g.Scrub})
+		}
+		if unfinished || err != nil {
+			a.filing.untidy.Store(true)
+		}
+		if err != nil {
+			return err
+		}
+		return a.deleteFiles(ctx, db)
+	})
+}
+
+// join makes one segment of each run of small ones, so that a long read opens fewer files. It is in turn.
+func (a *Archive) join(ctx context.Context) error {
+	all, err := a.listSegments(ctx)
+	if err != nil {
+		return err
+	}
+
+	files, damaged := make([]plan.File, len(all)), a.opened.Load().Damaged()
+	for i, g := range all {
+		files[i] = plan.File{
+			Level: g.Level, Shard: disk.Shard(g.Low), Class: g.Class, Retention: retentionOf(g.Class), Last: g.Last, Size: g.Size,
+			Apart: g.Partial || !damaged[g.ID].IsZero(),
+		}
+	}
+	for _, run := range plan.Joins(files, a.Budget()) {
+		var r disk.Rewrite
+		for _, i := range run {
+			r.Inputs = append(r.Inputs, all[i])
+		}
+		if err := a.rewriteSegments(ctx, &r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rewriteSegments replaces segments. If they are damaged, or changed meanwhile, they stay. It is in turn.
+func (a *Archive) rewriteSegments(ctx context.Context, r *disk.Rewrite) error {
+	began := time.Now()
+	err := a.watch(ctx, func() error {
+		if err := a.withReader(ctx, func(db *disk.DB) error { return r.Load(ctx, db) }); err != nil {
+			return err
+		}
+
+		var f *disk.Draft
+		needed, err := r.IsNeeded()
+		if err == nil && needed {
+			f, err = a.draft(ctx, r.Inputs[0].Level, r.Inputs[0].Class, func(f *disk.Draft) error { return r.Write(ctx, f) })
+		}
+		if err != nil {
+			return err
+		}
+		a.filing.undeleted.Store(true)
+		return a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.Replace(ctx, r, f) })
+	})
+
+	switch {
+	case errors.Is(err, disk.ErrChanged):
+		a.filing.untidy.Store(true)
+	case err != nil && !errors.Is(err, codec.ErrDamaged):
+		return err
+	}
+	if err := a.deleteFiles(ctx, a.opened.Load()); err != nil {
+		return err
+	}
+	return a.rest(ctx, time.Since(began))
+}

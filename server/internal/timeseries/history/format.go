@@ -1,0 +1,19 @@
+package history
+
+import (
+	"context"
+
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
+)
+
+// oldFormat returns archive.Config.OldFormat. The step cannot be taken back, so a member of a cluster
+// waits until the cluster has stored a version that allows it.
+func oldFormat(env *controller.Env, isMember bool) func(context.Context) bool {
+	return func(ctx context.Context) bool {
+		if isMember {
+			return env.Store != nil && !releases.ClusterCan(ctx, env.Store, releases.HistorySegments)
+		}
+		return !env.Releases.AllCan(releases.HistorySegments)
+	}
+}
