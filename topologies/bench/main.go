@@ -98,7 +98,7 @@ func run() error {
 	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 and P19 (10), P18 (50) or SMALL (25) has; how many P15 records for 24 days of virtual time (1), or 0 to leave that out")
 	flag.IntVar(&o.sites, "sites", hqSites, "how many sites P18 has")
 	flag.IntVar(&o.probes, "probes", manyProbes, "how many probes P21 has, a multiple of 10")
-	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 and P19 (10s) and P18 (1m)")
+	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 and P19 (10s), P18 (1m) and P21 (30s)")
 	flag.BoolVar(&o.alone, "alone", false, "measure P16 without the release and Prometheus, for sizing")
 	flag.StringVar(&o.dir, "dir", "", "directory, of a role")
 	flag.StringVar(&o.name, "name", "", "name of the node, of a role; without one, part of the names of the noises of R3 that are made, or of some OPTIONS, separated by commas")

@@ -55,7 +55,7 @@ func measureSites(ctx context.Context, o *options) (*sitesResult, error) {
 	r := &sitesResult{few: sitesSize{probes: o.probes / probesGrowth}, many: sitesSize{probes: o.probes}}
 
 	return r, inDirectory(func(dir string) (err error) {
-		if r.probeNetwork, err = startProbeNetwork(ctx, dir, o.profile); err != nil {
+		if r.probeNetwork, err = startProbeNetwork(ctx, dir, o); err != nil {
 			return err
 		}
 		defer r.stop()
@@ -181,7 +181,7 @@ func (r *sitesResult) measureRestart(ctx context.Context) error {
 }
 
 func (r *sitesResult) report() {
-	fmt.Printf("P21 an HQ above %d probes, half of them tenants', that each poll a switch, a UPS and a server every 10 s\n", r.many.probes)
+	fmt.Printf("P21 an HQ above %d probes, half of them tenants', that each poll a switch, a UPS and a server every %s\n", r.many.probes, r.every)
 	fmt.Printf("P21 links were stale %.0f times and dropped %.0f times, with %d alerts on links after the restart (target: none): %s\n",
 		r.outages, r.drops, r.pages, verdictOf(r.outages == 0 && r.drops == 0 && r.pages == 0))
 

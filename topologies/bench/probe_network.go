@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,8 @@ const (
 	sharedAgents = 10
 	// probesAtOnce is how many probes are started or joined at a time.
 	probesAtOnce = 4
+	// probesPoll is longer than the default of a device, at which 200 probes would need both of two CPUs.
+	probesPoll = 30 * time.Second
 )
 
 // probeNetwork is an HQ and its probes, each a process of the banyan program. Every second probe
@@ -25,18 +28,19 @@ const (
 type probeNetwork struct {
 	dir     string
 	profile string // the directory for HQ's profiles, or empty
+	every   time.Duration
 	site    *refsite.Site
 	hq      *node
 	probes  []*node
 	joined  int // how many of probes
 }
 
-func startProbeNetwork(ctx context.Context, dir, profile string) (*probeNetwork, error) {
+func startProbeNetwork(ctx context.Context, dir string, o *options) (*probeNetwork, error) {
 	program, err := buildCurrent(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
-	n := &probeNetwork{dir: dir, profile: profile}
+	n := &probeNetwork{dir: dir, profile: o.profile, every: cmp.Or(o.poll, probesPoll)}
 	if n.site, err = refsite.Start(refsite.Config{Switches: sharedAgents, UPSs: sharedAgents, Servers: sharedAgents}); err != nil {
 		return nil, err
 	}
@@ -108,8 +112,8 @@ func (n *probeNetwork) startProbe(ctx context.Context, i int) (err error) {
 	}
 	edits := triggerEdits()
 	for _, kind := range []refsite.Kind{refsite.Switch, refsite.UPS, refsite.Linux} {
-		address := agents[kind][i%sharedAgents].Address()
-		edits = append(edits, creation("/devices/"+string(kind), "snmp", map[string]string{"address": address}))
+		settings := map[string]string{"address": agents[kind][i%sharedAgents].Address(), "poll_interval": n.every.String()}
+		edits = append(edits, creation("/devices/"+string(kind), "snmp", settings))
 	}
 	_, err = n.probes[i].trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits})
 	return err
