@@ -87,8 +87,12 @@ func (l *Links) storeMachines(ctx context.Context, link *tree.Context, r *cloneR
 
 	r.stored = s
 	r.seen.Store(&s)
-	status, _ := l.Hub.Status(link.Path.Base())
-	l.PublishValues(link, s.values(&status))
+	status, known := l.Hub.Status(link.Path.Base())
+	values := s.values(&status)
+	if known {
+		addDetail(values, link, &status)
+	}
+	l.PublishValues(link, values)
 	return nil
 }
 

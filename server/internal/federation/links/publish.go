@@ -40,7 +40,6 @@ func (l *Links) publish(name string, status peering.Status) {
 	values[VariableState] = model.String(state)
 	values[VariableSince] = model.Instant(status.Since)
 	values[VariableLag] = model.Duration(status.Lag)
-	values[controller.VariableDetail] = model.String(detailOf(&c, &status))
 	values[VariableAddress] = model.String(status.Address)
 	values[VariableSkew] = model.Duration(status.Skew.Round(time.Millisecond))
 	values[VariableRoute] = model.String(status.Route)
@@ -55,9 +54,7 @@ func (l *Links) publish(name string, status peering.Status) {
 	maps.Copy(values, l.hooks.Values(&c))
 	maps.Copy(values, l.trafficValues(&c))
 	maps.Copy(values, l.cloneValues(&c, &status))
-	if values[controller.VariableDetail].Text() == "" && values[VariableCloneProblem].Text() != "" {
-		values[controller.VariableDetail] = model.String("cloned: several machines have the other node's ID")
-	}
+	addDetail(values, &c, &status)
 	l.PublishValues(&c, values)
 	if RoleOf(&c) != pki.RoleConsumer {
 		return
@@ -81,6 +78,15 @@ func (l *Links) publish(name string, status peering.Status) {
 			l.publishMount(&m, feed, cutText(name, &status, feed))
 		}
 	}
+}
+
+// addDetail adds the detail of a link to values that have its CloneVariables.
+func addDetail(values map[string]model.Value, c *tree.Context, status *peering.Status) {
+	detail := detailOf(c, status)
+	if detail == "" && values[VariableCloneProblem].Text() != "" {
+		detail = "cloned: several machines have the other node's ID"
+	}
+	values[controller.VariableDetail] = model.String(detail)
 }
 
 // detailOf says why a link is in its state. One that waits to be dialled has no error of its own.
