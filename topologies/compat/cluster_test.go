@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -43,6 +44,9 @@ func TestRollingUpgrade(t *testing.T) {
 	for i, m := range c.members {
 		load.advance()
 		recorded = append(recorded, c.nextSample())
+		if slices.ContainsFunc(c.members, func(m *member) bool { return c.hasSegmentedHistory(m.name) }) {
+			t.Errorf("history has a newer format before %s is upgraded", m.name)
+		}
 		c.stopMember(m)
 		c.startMember(m, current)
 		c.lead(m)
@@ -69,6 +73,12 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	c.cli("audit", "verify")
 	for _, m := range c.members {
+		eventually(t, func() error {
+			if !c.hasSegmentedHistory(m.name) {
+				return fmt.Errorf("the history of %s has the old format", m.name)
+			}
+			return nil
+		})
 		for _, name := range []string{"cluster/diverged.json", "replaced", "cluster/replaced"} {
 			if _, err := os.Stat(c.file(m.name + "/" + name)); err == nil {
 				t.Errorf("member %s was found to differ from the others: it has %s", m.name, name)

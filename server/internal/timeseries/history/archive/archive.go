@@ -219,7 +219,7 @@ func New(cfg Config, settings *Settings) *Archive {
 	cfg.FlushEvery = cmp.Or(cfg.FlushEvery, 10*time.Second)
 	a := &Archive{cfg: cfg, crowded: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1
-	a.filing.turn = make(chan struct{}, 1)
+	a.filing.turn, a.filing.minSeries = make(chan struct{}, 1), minSegment
 	a.filing.untidy.Store(true)
 	a.filing.undeleted.Store(true)
 	a.cursorLog.encoders = map[string]*disk.CursorEncoder{}

@@ -31,6 +31,7 @@ type rig struct {
 	at    tree.Context
 	rule  Rule
 	full  error
+	filed bool // even single series go into segments
 	old   bool // it keeps to the format of earlier releases
 }
 
@@ -57,8 +58,14 @@ func (r *rig) start() {
 		MaxBytes: MinBytes, MaxSeries: 100, MaxRate: 1_000_000,
 		RuleOf: func(Key) *Rule { return &r.rule }, Reaches: func(model.Path) bool { return true },
 	})
+	if r.filed {
+		r.filing.minSeries = 1
+	}
 	r.recorder.drain()
 }
+
+// useSegments sends even single series into segments.
+func (r *rig) useSegments() { r.filed, r.filing.minSeries = true, 1 }
 
 func (r *rig) crash() {
 	if r.db != nil {
@@ -151,6 +158,9 @@ func TestWhatIsReadIsWhatWasPublished(t *testing.T) {
 	for seed := range uint64(3) { // the higher the seed, the sparser the samples
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r, rng, want := newRig(t), rand.New(rand.NewPCG(seed, 0)), map[model.Type][]Point{}
+			if seed%2 == 1 {
+				r.useSegments()
+			}
 			for i := range 12_000 {
 				typ, quality := model.Type(1+rng.IntN(7)), model.QualityGood
 				value := randomValue(rng, typ)

@@ -1,6 +1,9 @@
 package archive
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // rememberFor is how long Changed knows of a series that has left memory.
 const rememberFor = 120_000
@@ -31,6 +34,9 @@ func (c *changes) advance(now int64) uint64 {
 	}
 	if c.departed = slices.DeleteFunc(c.departed, func(d departed) bool { return d.tick <= c.unknown }); len(c.departed) == 0 {
 		c.departed = nil
+	}
+	if c.tick >= math.MaxUint32 { // a series has only so many bits of it
+		c.unknown = c.tick + 1
 	}
 	c.recent = append(c.recent, ticked{c.tick, now})
 	c.tick++

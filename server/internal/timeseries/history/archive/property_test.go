@@ -48,6 +48,10 @@ func TestRollupsEqualAPlainComputation(t *testing.T) {
 			for range 30 {
 				s.measure()
 				s.deliver()
+				if seed%4 >= 2 {
+					s.useSegments()
+					s.store()
+				}
 				s.correct()
 				s.retype()
 				s.disturb()

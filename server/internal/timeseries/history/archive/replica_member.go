@@ -156,6 +156,9 @@ func (m member) Delete(ctx context.Context, d *ship.Deletion) (err error) {
 			_, err = m.deleteRange(ctx, key, d.From, d.Until)
 		}
 	}
+	if d.Below != "" {
+		m.filing.untidy.Store(true)
+	}
 	return err
 }
 

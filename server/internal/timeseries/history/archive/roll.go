@@ -64,7 +64,7 @@ func (a *Archive) rollUp(ctx context.Context, list []unrolled, expiring bool) er
 		var rest []unrolled
 		var err error
 		switch {
-		case n >= minSegment:
+		case n >= a.filing.minSeries:
 			err = a.watch(ctx, func() (err error) {
 				rest, err = a.writeRollups(ctx, list[:n], expiring)
 				return err

@@ -40,7 +40,7 @@ func retentionOf(class int64) int64 { return class >> 1 }
 
 // seal moves buffers into new segments, and returns those that have to be merged into the table.
 func (a *Archive) seal(ctx context.Context, list []*series) (rest []*series, err error) {
-	if !a.segmented.Load() || len(list) < minSegment {
+	if !a.segmented.Load() || len(list) < a.filing.minSeries {
 		return list, nil
 	}
 
@@ -130,7 +130,7 @@ func (a *Archive) sealSome(ctx context.Context, list []placed) (rest []*series, 
 	for i := range list {
 		all[i].placed = list[i]
 	}
-	if len(list) >= minSegment {
+	if len(list) >= a.filing.minSeries {
 		err = a.watch(ctx, func() error { return a.writeSealed(ctx, all) })
 	}
 

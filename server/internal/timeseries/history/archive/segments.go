@@ -19,6 +19,8 @@ const minSegment = 32
 type filing struct {
 	// turn is a lock for writing or replacing a segment. It is taken before the disk lock.
 	turn chan struct{}
+	// minSeries is minSegment, except in tests.
+	minSeries int
 
 	untidy    atomic.Bool // a segment should be rewritten without waiting for the next sweep
 	undeleted atomic.Bool // files may be left that no longer count

@@ -3,6 +3,7 @@ package archive
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -154,6 +155,46 @@ func TestTheBudgetDeletesWholeSegments(t *testing.T) {
 	}
 	f.checkAll()
 	f.checkBooks()
+}
+
+func TestRollupsLeaveTheirSegments(t *testing.T) {
+	needs.Time(t)
+	f := newFleet(newRig(t), 1)
+	f.useSegments()
+	f.rules = [2]Rule{{Retention: 24 * time.Hour}, {Retention: 24 * time.Hour, RollupRetention: 4 * 24 * time.Hour}}
+	for range 16 {
+		f.advance(24)
+		f.store()
+		f.sweep()
+	}
+	f.checkBooks()
+	expiring := classOf(f.keys[1], f.rules[1].RollupRetention)
+	if oldest := f.count(fmt.Sprint("SELECT min(last) FROM segments WHERE level = 1 AND class = ", expiring)); int64(oldest) < f.now()-6*Day {
+		t.Errorf("rollups of %d days ago have outlived their retention", (f.now()-int64(oldest))/Day)
+	}
+
+	// As the budget does.
+	all, err := f.db.Segments(t.Context())
+	f.must(err)
+	first := slices.IndexFunc(all, func(g *disk.Segment) bool { return g.Level == disk.LevelRollups })
+	f.must(f.evictSegments(t.Context(), all[first:first+1]))
+	f.checkBooks()
+	if slices.Contains(f.files(), filepath.Join(disk.SegmentDir(f.file), all[first].ID.Name())) {
+		t.Errorf("the segment until %d is still there", all[first].Last)
+	}
+
+	for i := range f.keys {
+		days, err := f.Read(t.Context(), f.keys[i], Range{From: f.began, Until: f.now(), Step: Day})
+		f.must(err)
+		if kept := f.now() - days.KeptFrom; i%2 == 0 && days.KeptFrom != 0 || kept < 4*Day {
+			t.Fatalf("series %d has rollups of %d days", i, kept/Day)
+		}
+		for _, b := range Fill(days.Buckets, Periods{Step: Day}, max(f.began, days.KeptFrom+Day), f.now()-f.now()%Day) {
+			if want := plainly(f.points(i), b.Time, b.Time+Day, f.now()); !alike(b, want) {
+				t.Fatalf("series %d:\n got %+v\nwant %+v", i, b, want)
+			}
+		}
+	}
 }
 
 func TestATenantsQuotaCountsSegments(t *testing.T) {

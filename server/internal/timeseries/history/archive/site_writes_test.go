@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"os"
@@ -21,7 +22,7 @@ const (
 )
 
 // TestWritesOfASite records a week, fills the budget, measures the next day, and lowers retention to
-// one day. BANYAN_SITE has the site's variables and the seconds between polls. One switch stands for the
+// one day. BANYAN_SITE has the site's variables and the seconds between polls. Three switches stand for the
 // site, or BANYAN_SITE_SWITCHES of them. It knows the store only by the archive's exported methods.
 //
 // It prints, scaled to the site: the bytes a day that are written beyond the flushes of a new node, the
@@ -33,7 +34,7 @@ func TestWritesOfASite(t *testing.T) {
 		t.Skip("make bench ONLY=P16 runs it")
 	}
 	switches, _ := strconv.Atoi(os.Getenv("BANYAN_SITE_SWITCHES"))
-	switches = max(switches, 1)
+	switches = cmp.Or(switches, 3) // with fewer, segments are so small that they are joined
 	scale := float64(variables) / float64(switches*switchPorts*len(portSchema().Variables))
 
 	for name, digits := range map[string]int{"exact": 0, "rounded": 4} {

@@ -92,9 +92,9 @@ func appendFloats(to []byte, n int, value func(int) float64) []byte {
 	}
 	to = append(to, byte(best))
 	var before int64
-	rests := make([]byte, 0, n)
+	rests, scale := make([]byte, 0, n), math.Pow10(best)
 	for i := range n {
-		whole, rest := split(value(i), math.Pow10(best))
+		whole, rest := split(value(i), scale)
 		to, rests, before = binary.AppendVarint(to, whole-before), binary.AppendVarint(rests, rest), whole
 	}
 	return append(to, rests...)

@@ -134,6 +134,14 @@ func (s *Series) cutOf(level int) int64 {
 	return 0
 }
 
+// endOf returns a time after which no block of a level begins in a segment.
+func (s *Series) endOf(level int) int64 {
+	if level == LevelSamples {
+		return s.Last
+	}
+	return s.rolled
+}
+
 // SeriesByID returns the row of a series.
 func (d *DB) SeriesByID(ctx context.Context, id int64) (s Series, err error) {
 	err = d.SQL.QueryRowContext(context.WithoutCancel(ctx), d.tables.selectSeries+"series.id = ?", id).Scan(s.Columns()...)

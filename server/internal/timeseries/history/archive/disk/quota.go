@@ -73,7 +73,7 @@ func (tx *Tx) DeleteOldest(ctx context.Context, from, until string, bytes int64)
 // oldestOf returns the oldest of the blocks that some series have on a level, in order. It leaves none
 // out that is older than one that it returns.
 func (d *DB) oldestOf(ctx context.Context, all []Series, level int) (oldest []OldBlock, err error) {
-	const perSeries = 64
+	perSeries := max(8, maxTrimmed/max(1, len(all)))
 	complete := int64(math.MaxInt64)
 	for i := 0; i < len(all) && err == nil; i++ {
 		n := 0
@@ -83,7 +83,8 @@ func (d *DB) oldestOf(ctx context.Context, all []Series, level int) (oldest []Ol
 			}
 			old := OldBlock{Series: all[i].ID, Level: level, Through: b.Last + lengthOf[level] - 1, Bytes: int64(len(b.data)) + b.Size()}
 			oldest = append(oldest, old)
-			if n++; n < max(1, min(perSeries, maxTrimmed/len(all))) {
+			n++
+			if n < perSeries {
 				return nil
 			}
 			complete = min(complete, b.Last+1)

@@ -88,7 +88,7 @@ func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err 
 		}
 		lacking = lacking || err != nil || g.Partial
 		for _, b := range found {
-			if b.Last > cut && !r.superseded[supersededBlock{g.ID, s.ID, b.First}] {
+			if b.Last > cut && b.First <= s.endOf(g.Level) && !r.superseded[supersededBlock{g.ID, s.ID, b.First}] {
 				to = append(to, block{Block: b, in: g})
 			}
 		}
@@ -134,7 +134,7 @@ func (r *Rewrite) IsNeeded() (bool, error) {
 	return false, nil
 }
 
-// Write fills a draft, with a reader of its own. Where the inputs have consecutive blocks of a series,
+// Write fills a draft, with a reader of its own. Where the inputs have consecutive small blocks of a series,
 // it joins them.
 func (r *Rewrite) Write(ctx context.Context, f *Draft) error {
 	reader, err := r.db.decoder()
@@ -166,8 +166,8 @@ func (r *Rewrite) Write(ctx context.Context, f *Draft) error {
 func (r *Rewrite) writeSeries(reader *DB, f *Draft, s *rewritten, blocks []block) error {
 	for len(blocks) > 0 && f.open() {
 		n := 1
-		for len(r.Inputs) > 1 && !s.mingled && n < len(blocks) && blocks[n].Previous == blocks[n-1].Last {
-			n++
+		if len(r.Inputs) > 1 && !s.mingled {
+			n = joinable(blocks)
 		}
 		s.last = blocks[n-1].Last
 
@@ -185,6 +185,15 @@ func (r *Rewrite) writeSeries(reader *DB, f *Draft, s *rewritten, blocks []block
 		blocks = blocks[n:]
 	}
 	return nil
+}
+
+// joinable returns how many of the first blocks are consecutive, and small enough to gain by being joined.
+func joinable(blocks []block) int {
+	n := 1
+	for n < len(blocks) && blocks[n].Previous == blocks[n-1].Last && max(blocks[n-1].Count, blocks[n].Count) < BlockRows/2 {
+		n++
+	}
+	return n
 }
 
 func (r *Rewrite) join(reader *DB, f *Draft, s *rewritten, blocks []block) error {

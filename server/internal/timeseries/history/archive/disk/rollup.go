@@ -80,7 +80,11 @@ func (r reach) Parts(until int64) []part {
 // EachPoint visits the stored points from one time until just before another. It skips a damaged
 // block, because it must remain possible to delete that.
 func (d *DB) EachPoint(ctx context.Context, s *Series, t model.Type, from, until int64, visit func(Point)) error {
-	samples := s.samples(t)
+	samples, decoder := s.samples(t), d.takeDecoder()
+	defer d.returnDecoder(decoder)
+	v, all := &View{Series: *s, Typ: t}, &Range{Until: math.MaxInt64}
+	samples.decode = func(data []byte) ([]Point, error) { return decoder.decode(data, v, all, nil) }
+
 	each, end := continueLost(from, visit)
 	defer end()
 	return d.walk(ctx, s, LevelSamples, from+1, until, func(b *block) error {
@@ -106,7 +110,8 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 	}
 	if limit > 0 {
 		err := tx.DB.walk(ctx, s, LevelSamples, s.rolled+1, through, func(b *block) error {
-			if limit--; limit >= -1 {
+			limit--
+			if limit >= -1 {
 				return nil
 			}
 			through = min(through, b.Last)

@@ -132,9 +132,8 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 	// The blocks have nothing to add if a later point than theirs is before the range already.
 	superseded := previous.Time >= v.Last || len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.Last
 	if v.ID != 0 && !superseded {
-		samples, block := v.samples(v.Typ), cmp.Or(v.DB.block, &blockDecoder{})
-		v.DB.block = nil // visit may scan too
-		defer func() { v.DB.block = block }()
+		samples, block := v.samples(v.Typ), v.DB.takeDecoder()
+		defer v.DB.returnDecoder(block)
 
 		samples.decode = func(data []byte) ([]Point, error) { return block.decode(data, v, r, buffered) }
 		err = samples.Scan(ctx, v.DB, &v.Series, from, until, func(p Point) bool {

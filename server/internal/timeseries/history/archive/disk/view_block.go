@@ -14,6 +14,15 @@ type blockDecoder struct {
 	points  []Point
 }
 
+// takeDecoder lends out the connection's decoder. A visitor that scans too gets another.
+func (d *DB) takeDecoder() *blockDecoder {
+	b := cmp.Or(d.block, &blockDecoder{})
+	d.block = nil
+	return b
+}
+
+func (d *DB) returnDecoder(b *blockDecoder) { d.block = b }
+
 // decode returns the points of a block that a range needs, and the last one before it. It takes
 // the buffered points that are still to come, since those among the block's may change the quality.
 func (b *blockDecoder) decode(data []byte, v *View, r *Range, buffered []Point) ([]Point, error) {

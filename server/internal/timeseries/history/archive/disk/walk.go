@@ -128,13 +128,7 @@ func (w *walker) run(ctx context.Context) error {
 	return w.passLost(next)
 }
 
-// end returns a time after which the series has no block in a segment.
-func (w *walker) end() int64 {
-	if w.level == LevelSamples {
-		return w.series.Last
-	}
-	return w.series.rolled
-}
+func (w *walker) end() int64 { return w.series.endOf(w.level) }
 
 // findPreceding makes the last block of a segment that begins before from the pending one.
 func (w *walker) findPreceding(ctx context.Context) error {
