@@ -40,14 +40,14 @@ func TestHistoryGoesOnInFiles(t *testing.T) {
 	}
 	compact := func(policy string) { n.cli("create", "/history/"+policy, "history-policy", "paths=/"+policy) }
 
-	n.await(`"value":5,`, history...)
+	n.await(`"value":"5",`, history...)
 	compact("first")
-	n.await(`"value":15,`, history...)
+	n.await(`"value":"15",`, history...)
 	before := samples()
 	n.stop()
 
 	n.start(current)
-	n.await(`node-stopped.*"value":5,`, history...)
+	n.await(`(?s)node-stopped.*"value":"5",`, history...)
 	compact("second")
 	eventually(t, func() error {
 		if files, _ := filepath.Glob(n.file("data/history.db-blocks/*.seg")); len(files) == 0 {
@@ -57,7 +57,7 @@ func TestHistoryGoesOnInFiles(t *testing.T) {
 	})
 	n.stop()
 	n.start(current)
-	n.await(`node-stopped.*node-stopped`, history...)
+	n.await(`(?s)node-stopped.*node-stopped`, history...)
 	if after := samples(); len(after) < len(before)+5 || !slices.Equal(after[:len(before)], before) {
 		t.Errorf("the %d samples of the release are not the first of %v", len(before), after)
 	}
