@@ -339,7 +339,11 @@ func (a *Archive) isCrowded() bool { return a.buffered >= a.crowdedAt() }
 func (a *Archive) crowdedAt() int {
 	// Appended samples often come in bulk.
 	appended := max(0, len(a.series)-a.status.Series)
-	return min(2<<20+1024*a.status.Series+4096*appended, a.settings.Load().compactLimit())
+
+	// A small node spares its flash memory with hourly compactions. On a large one, memory matters more.
+	const small = 32 << 10
+	recorded := 1024*min(a.status.Series, small) + 128*max(0, a.status.Series-small)
+	return min(2<<20+recorded+4096*appended, a.settings.Load().compactLimit())
 }
 
 func signal(wake chan struct{}) {

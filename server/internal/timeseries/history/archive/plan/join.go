@@ -16,7 +16,7 @@ var joinRules = [...]struct {
 	period         time.Duration
 	small, largest int64
 }{
-	Samples: {day, 1 << 20, 8 << 20},
+	Samples: {day, 512 << 10, 8 << 20},
 	Hours:   {7 * day, 16 << 20, 64 << 20},
 }
 
