@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/server/internal/timeseries/history/archive/journal"
 )
@@ -16,8 +17,10 @@ const (
 	maxSealed = 256 << 10
 	// minSealedRetention keeps out the series that expire before their next segment is written.
 	minSealedRetention = 2 * time.Hour
-	// rowsAtOnce is how many series a transaction looks up, or changes in the table ends alone.
+	// rowsAtOnce is how many series a transaction changes in the table ends alone.
 	rowsAtOnce = 2048
+	// placedAtOnce is how many it looks up or adds. It writes most pages of an index for any number of new ones.
+	placedAtOnce = 8192
 )
 
 // placed is a series that has a row, and so a place in a segment.
@@ -46,7 +49,7 @@ func (a *Archive) seal(ctx context.Context, list []*series) (rest []*series, err
 
 	err = a.inTurn(ctx, func(*disk.DB) error {
 		var all []placed
-		for some := range slices.Chunk(list, rowsAtOnce) {
+		for some := range slices.Chunk(list, placedAtOnce) {
 			if all, rest, err = a.place(ctx, some, all, rest); err != nil {
 				return err
 			}
@@ -79,7 +82,7 @@ func (a *Archive) place(ctx context.Context, list []*series, all []placed, rest 
 		tx.KeepsRows = true
 		for _, s := range list {
 			a.mu.Lock()
-			key, bytes := s.key.unpack(), len(s.buffer)
+			key, buffer, bytes := s.key.unpack(), codec.NewBuffer(s.buffer), len(s.buffer)
 			plain := bytes > 0 && !s.displaced && a.retyped(key) == nil
 			a.mu.Unlock()
 
@@ -89,7 +92,7 @@ func (a *Archive) place(ctx context.Context, list []*series, all []placed, rest 
 				rest = append(rest, s)
 				continue
 			}
-			row, err := tx.Row(ctx, key)
+			row, err := tx.Row(ctx, key, buffer.Next(key.Type))
 			if err != nil {
 				return err
 			}

@@ -40,3 +40,16 @@ func (a *Archive) copyLongLog(ctx context.Context) {
 		a.cfg.Log.Debug("the write-ahead log of history cannot be copied", "error", err)
 	}
 }
+
+// copyLogEarly follows a checkpoint. Most pages of the log are those of the journal, which are free just
+// now, and are not copied at all if the database ends before them.
+func (a *Archive) copyLogEarly(ctx context.Context) error {
+	db := a.opened.Load()
+	if !a.segmented.Load() || !db.LogIsLong() {
+		return nil
+	}
+	if err := a.releasePages(ctx); err != nil {
+		return err
+	}
+	return db.CopyLog(ctx)
+}

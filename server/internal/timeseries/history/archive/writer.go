@@ -157,6 +157,9 @@ func (a *Archive) compact(ctx context.Context) error {
 	if err := a.journal(ctx, false); err != nil {
 		return err
 	}
+	if err := a.copyLogEarly(ctx); err != nil {
+		return err
+	}
 	if err := a.tend(ctx); err != nil {
 		return err
 	}

@@ -54,11 +54,16 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	return samples, tx.RollUp(ctx, &newest, key.Type, newest.Last, maxRollUpBlocks)
 }
 
-// Row returns the row of a series, which it adds or gives that key if necessary.
-func (tx *Tx) Row(ctx context.Context, key Key) (Series, error) {
+// Row returns the row of a series, which it adds or gives that key if necessary. If the series' buffer
+// begins with a unit, a new row gets that at once, so that its page is not written again for it.
+func (tx *Tx) Row(ctx context.Context, key Key, first Point) (Series, error) {
 	s, err := tx.DB.FindSeries(ctx, tx, key)
+	isNew := s.ID == 0
 	if err == nil {
 		err = tx.name(ctx, &s, key)
+	}
+	if err == nil && isNew && first.Code == codec.MarkUnit {
+		err = tx.putUnits(ctx, s, []UnitSince{{first.Time, first.Text}})
 	}
 	return s, err
 }

@@ -53,6 +53,11 @@ func (d *DB) LogIsNearlyFull() bool {
 	return d.logSize() > max(maxLog, d.log.extension.Load()*7/8)
 }
 
+// LogIsLong is LogIsNearlyFull with time to spare for choosing the moment.
+func (d *DB) LogIsLong() bool {
+	return d.logSize() > max(maxLog, d.log.extension.Load()*5/8)
+}
+
 // CopyLog copies the write-ahead log into the database, as far as no reader needs the old pages. It is
 // safe for concurrent use, and has its own connection so that commits go on meanwhile.
 func (d *DB) CopyLog(ctx context.Context) error {
