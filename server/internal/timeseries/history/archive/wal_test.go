@@ -45,9 +45,9 @@ func (r *rig) fileSize(suffix string) int64 {
 func TestLongLogSurvivesACrash(t *testing.T) {
 	r := newLongLogRig(t, 1<<30)
 	before := r.fileSize("")
-	r.churn(5)
 	r.number(1, 2)
 	r.store()
+	r.churn(5)
 	r.number(1, 3)
 	r.must(r.flush(t.Context(), false))
 	if r.fileSize("") != before {
@@ -60,6 +60,23 @@ func TestLongLogSurvivesACrash(t *testing.T) {
 	r.file = filepath.Join(image, "history.db")
 	r.start()
 	r.expect("[1 2 3 node-stopped]")
+}
+
+func TestFreePagesOfALongLogAreNotCopied(t *testing.T) {
+	r := newLongLogRig(t, 1<<30)
+	r.churn(5)
+	r.must(r.transact(t.Context(), func(ctx context.Context, tx *disk.Tx) error {
+		_, err := tx.ExecContext(ctx, "UPDATE common SET users = 0") // as a checkpoint frees the journal
+		return err
+	}))
+
+	before := r.fileSize("")
+	r.store()
+	r.number(1, 2)
+	r.must(r.flush(t.Context(), false))
+	if size, log := r.fileSize(""), r.fileSize("-wal"); size == before || size > 100<<10 || log > 1<<20 {
+		t.Errorf("the database has %d bytes, and its log %d", size, log)
+	}
 }
 
 func TestLongLogIsCopiedBesideACommit(t *testing.T) {
