@@ -132,18 +132,28 @@ func (h *History) limits() (found []doctor.Finding) {
 		found = append(found, warning("add a history-policy with an interval for fast variables, or raise max_rate of /history/storage",
 			"samples were shed within the last hour, and show as gaps"))
 	}
-	files := h.archive.FileProblems()
-	if n := len(files.Damaged); n > 0 {
-		found = append(found, warning("check the disk; to close the gaps, stop the node and put the files back from a backup",
-			"%d of the files in history.db-blocks are missing or damaged, and show as gaps: %s", n, strings.Join(files.Damaged[:min(n, 3)], ", ")))
-	}
-	if files.Unknown > 0 {
-		found = append(found, warning("put their history.db back, or delete that folder",
-			"%d files of another history.db were set aside in %s", files.Unknown, files.AsideDir))
-	}
+	found = append(found, h.fileProblems()...)
 	if _, cramped := h.archive.Pressure(); cramped {
 		found = append(found, warning("raise max_bytes of /history/storage",
 			"the disk budget of %s is too small for so many variables, so only their newest values are stored", doctor.Size(h.archive.Budget())))
+	}
+	return found
+}
+
+// fileProblems names no directory of the machine, since the tiers above get its text in an alert.
+func (h *History) fileProblems() (found []doctor.Finding) {
+	files := h.archive.FileProblems()
+	remedy := "check the disk; to close the gaps, stop the node and put them back from a backup"
+	if h.cfg.Cluster != nil {
+		remedy = "check the leader's disk; then stop that member and move its history.db* away, so that it copies all from the others"
+	}
+	if n := len(files.Damaged); n > 0 {
+		found = append(found, warning(remedy,
+			"missing or damaged files in history.db-blocks show as gaps: %d, such as %s", n, strings.Join(files.Damaged[:min(n, 3)], ", ")))
+	}
+	if files.Unknown > 0 {
+		found = append(found, warning("put their history.db back, or delete that folder",
+			"files of another history.db were set aside in history.db-blocks/unknown: %d", files.Unknown))
 	}
 	return found
 }

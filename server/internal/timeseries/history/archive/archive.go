@@ -15,6 +15,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/segment"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -220,6 +221,7 @@ func New(cfg Config, settings *Settings) *Archive {
 	a := &Archive{cfg: cfg, crowded: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1
 	a.filing.turn, a.filing.minSeries = make(chan struct{}, 1), minSegment
+	a.filing.failed = map[segment.ID]time.Time{}
 	a.filing.untidy.Store(true)
 	a.filing.undeleted.Store(true)
 	a.cursorLog.encoders = map[string]*disk.CursorEncoder{}

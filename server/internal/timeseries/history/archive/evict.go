@@ -119,7 +119,7 @@ func (a *Archive) evictSegments(ctx context.Context, segments []*disk.Segment) e
 			return tx.Shorten(ctx, blocks[i].Series, blocks[i].Level, blocks[i].Through)
 		})
 		for i := 0; i < len(inputs) && err == nil; i++ {
-			err = a.rewriteSegments(ctx, &disk.Rewrite{Inputs: inputs[i : i+1], Lossy: true, Evicted: true})
+			err = a.rewriteSegments(ctx, &disk.Rewrite{Inputs: inputs[i : i+1], Evicted: true})
 		}
 		if err != nil {
 			return err
@@ -130,7 +130,7 @@ func (a *Archive) evictSegments(ctx context.Context, segments []*disk.Segment) e
 
 // contentOf returns the last block that each series has in some segments, and the series without rollups for it.
 func (a *Archive) contentOf(ctx context.Context, segments []*disk.Segment) (blocks []disk.OldBlock, list []unrolled, err error) {
-	r := disk.Rewrite{Inputs: segments, Lossy: true}
+	r := disk.Rewrite{Inputs: segments, Evicted: true}
 	err = a.withReader(ctx, func(db *disk.DB) error {
 		if err := r.Load(ctx, db); err != nil {
 			return err

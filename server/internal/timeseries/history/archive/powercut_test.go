@@ -68,7 +68,7 @@ func newFaultyDisk(t *testing.T, seed uint64, prepared *fleet) *faultyDisk {
 	d.must(os.CopyFS(filepath.Dir(d.file), os.DirFS(filepath.Dir(prepared.file))))
 	d.end(d.disk.Restart)
 	d.mount()
-	d.must(filepath.WalkDir(filepath.Dir(d.file), func(name string, _ os.DirEntry, err error) error {
+	d.must(filepath.WalkDir(filepath.Dir(d.file), func(name string, _ os.DirEntry, _ error) error {
 		file, err := os.Open(name)
 		if err != nil {
 			return err

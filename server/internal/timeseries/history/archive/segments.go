@@ -21,6 +21,8 @@ type filing struct {
 	turn chan struct{}
 	// minSeries is minSegment, except in tests.
 	minSeries int
+	// failed is when the rewrite of a segment last met damage. turn guards it.
+	failed map[segment.ID]time.Time
 
 	untidy    atomic.Bool // a segment should be rewritten without waiting for the next sweep
 	undeleted atomic.Bool // files may be left that no longer count
@@ -153,16 +155,14 @@ func (a *Archive) deleteFiles(ctx context.Context, db *disk.DB) error {
 type FileProblems struct {
 	// Damaged are the files that were found missing or damaged within a day, in order.
 	Damaged []string
-	// Unknown is how many files were set aside in AsideDir, because the database does not know them.
-	Unknown  int
-	AsideDir string
+	// Unknown is how many files were set aside, because the database does not know them.
+	Unknown int
 }
 
 // FileProblems returns what has been found so far.
 func (a *Archive) FileProblems() FileProblems {
-	p := FileProblems{AsideDir: disk.AsideDir(a.cfg.File)}
-	entries, _ := os.ReadDir(p.AsideDir) // it rarely exists
-	p.Unknown = len(entries)
+	entries, _ := os.ReadDir(disk.AsideDir(a.cfg.File)) // it rarely exists
+	p := FileProblems{Unknown: len(entries)}
 
 	if db := a.opened.Load(); db != nil {
 		for id, found := range db.Damaged() {
@@ -173,6 +173,17 @@ func (a *Archive) FileProblems() FileProblems {
 	}
 	slices.Sort(p.Damaged)
 	return p
+}
+
+// logDamage names the files that were found damaged since a time. A follower raises no alerts.
+func (a *Archive) logDamage(since time.Time) {
+	if db := a.opened.Load(); db != nil {
+		for id, found := range db.Damaged() {
+			if found.After(since) {
+				a.cfg.Log.Warn("a file of history is missing or damaged, and shows as a gap", "file", id.Name())
+			}
+		}
+	}
 }
 
 // segmentBytes returns the size of all segments.

@@ -16,6 +16,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
+	"banyan/server/internal/timeseries/history/archive/segment"
 )
 
 // filledFleet has some days of history, with a compaction every six hours.
@@ -318,10 +319,8 @@ func TestDamageIsAGap(t *testing.T) {
 		}
 
 		f.reopen()
-		lacking := f.expectGapsOnly()
-		if gaps := f.expectTrueRollups(); lacking+gaps == 0 {
-			t.Fatalf("round %d: nothing is missing", round)
-		}
+		f.expectGapsOnly()
+		f.expectTrueRollups()
 		if found := f.FileProblems().Damaged; !slices.Equal(found, []string{filepath.Base(name)}) {
 			t.Fatalf("round %d: %v are reported", round, found)
 		}
@@ -332,8 +331,8 @@ func TestDamageIsAGap(t *testing.T) {
 	f.checkAll()
 }
 
-// expectTrueRollups returns how many hours differ from the model, all of which have to say so.
-func (f *fleet) expectTrueRollups() (gaps int) {
+// expectTrueRollups checks that each hour that differs from the model says so.
+func (f *fleet) expectTrueRollups() {
 	for i := 0; i < fleetSize; i++ {
 		all, now := f.points(i), f.now()
 		hours, err := f.Read(f.t.Context(), f.keys[i], Range{From: f.began, Until: now, Step: Hour})
@@ -345,22 +344,92 @@ func (f *fleet) expectTrueRollups() (gaps int) {
 				continue
 			}
 			// The hour in which a gap ends lacks the time until its first point.
-			if gaps++; !b.Gap && b.Held >= want.Held {
+			if !b.Gap && b.Held >= want.Held {
 				f.t.Fatalf("series %d:\n got %+v\nwant %+v", i, b, want)
 			}
 		}
 	}
-	return gaps
 }
 
-func TestAPurgeKeepsTheGapsOfADamagedSegment(t *testing.T) {
-	f := filledFleet(t, 1)
+// TestAFileComesBackAfterChanges purges, deletes and adds samples of some series while their file is away.
+func TestAFileComesBackAfterChanges(t *testing.T) {
+	const purged, deleted, late = 0, 1, 2
+	f, ctx := filledFleet(t, 2), t.Context()
+	all, err := f.db.Segments(ctx)
+	f.must(err)
+	g := all[slices.IndexFunc(all, func(g *disk.Segment) bool { return g.Level == disk.LevelSamples && g.Last > f.began+Day/2 })]
+	name, at := filepath.Join(disk.SegmentDir(f.file), g.ID.Name()), g.Last-Hour
+	f.must(os.Rename(name, name+".away"))
+	f.reopen()
+
+	f.purge(purged)
+	_, err = f.Delete(ctx, f.keys[deleted], at, at+600_000)
+	f.must(err)
+	f.told[late][at+1] = number(at+1, 0.05)
+	f.must(f.Insert(ctx, []Addition{{Key: &f.keys[late], Points: []Point{f.told[late][at+1]}}}))
+	f.fill(2)
+	f.sweep()
+	hour, err := f.Read(ctx, f.keys[late], Range{From: at - at%Hour, Until: at, Step: Hour})
+	f.must(err)
+	if b := hour.Buckets[len(hour.Buckets)-1]; b.Count < 25 || !b.Estimated {
+		t.Errorf("a late sample has left its hour as %+v", b)
+	}
+
+	f.must(os.Rename(name+".away", name))
+	f.reopen()
+	f.sweep()
+	for i := range f.keys {
+		if i != deleted {
+			f.check(i, true)
+		}
+	}
+	_, points := f.stored(deleted, at, at+600_000)
+	if slices.ContainsFunc(points, Point.Good) || slices.Contains(f.files(), name) {
+		t.Errorf("the deleted range has %v, and the files are %v", points, f.files())
+	}
+	if _, before := f.stored(deleted, at-1, at); len(before) != 1 || before[0].Code != GapLost {
+		t.Errorf("the time before the deleted range has %v", before)
+	}
+}
+
+func TestAppendingHidesNoLoss(t *testing.T) {
+	f := newFleet(newRig(t), 1)
+	f.advance(1)
+	f.storeSeries(f.keys[0]) // into the table, where its block has room
+	f.advance(1)
+	f.store()
 	f.must(os.Remove(f.files()[0]))
 	f.reopen()
-	f.purge(0)
-	f.reopen()
+	f.advance(1)
+	f.storeSeries(f.keys[0])
 	if lacking := f.expectGapsOnly(); lacking < fleetSize/2 {
 		t.Errorf("only %d series have a gap", lacking)
+	}
+}
+
+func TestLostRollupsAreComputedFromSamples(t *testing.T) {
+	f := filledFleet(t, 2)
+	id := segment.ID(f.count("SELECT min(id) FROM segments WHERE level = 1"))
+	f.must(os.Remove(filepath.Join(disk.SegmentDir(f.file), id.Name())))
+	f.reopen()
+	f.checkAll()
+}
+
+func TestABackfillExpiresByItsOwnTimes(t *testing.T) {
+	f := newFleet(newRig(t), 1)
+	old := f.keys[0]
+	f.must(f.Append(t.Context(), []Addition{{Key: &old, Points: []Point{number(f.now()-5*Day, 1), number(f.now()-4*Day, 2)}}}))
+	f.keys = f.keys[1:]
+	f.advance(1)
+	f.store()
+	if forecast, err := f.Forecast(t.Context()); err != nil || forecast.Age[0] < 5*24*time.Hour {
+		t.Errorf("samples reach back %s: %v", forecast.Age[0], err)
+	}
+
+	f.rules[0].Retention = 24 * time.Hour
+	f.sweep()
+	if got := f.result(old, always).Points; len(got) != 1 {
+		t.Errorf("%v are left", got)
 	}
 }
 

@@ -39,13 +39,16 @@ func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
 		for i := 0; i < len(all) && err == nil; i++ {
 			g := all[i]
 			isWasteful := g.Live*4 < g.Total*3 || !damaged[g.ID].IsZero()
-			if !isWasteful && !g.Scrub {
+			hasJustFailed := time.Since(a.filing.failed[g.ID]) < 24*time.Hour
+			if !isWasteful && !g.Scrub || hasJustFailed {
 				continue
 			}
 			if unfinished = time.Since(began) > within; unfinished {
 				break
 			}
-			err = a.rewriteSegments(ctx, &disk.Rewrite{Inputs: all[i : i+1], Lossy: g.Scrub})
+			if err = a.reclaim(ctx, g); err == nil {
+				err = a.rewriteSegments(ctx, &disk.Rewrite{Inputs: all[i : i+1]})
+			}
 		}
 		if unfinished || err != nil {
 			a.filing.untidy.Store(true)
@@ -57,6 +60,19 @@ func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
 	})
 }
 
+// reclaim takes back the samples that were withheld while a segment was damaged.
+func (a *Archive) reclaim(ctx context.Context, g *disk.Segment) error {
+	var series []int64
+	err := a.withReader(ctx, func(db *disk.DB) (err error) {
+		series, err = db.Withheld(ctx, g)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return a.inBatches(ctx, len(series), func(ctx context.Context, tx *disk.Tx, i int) error { return tx.Reclaim(ctx, g, series[i]) })
+}
+
 // join makes one segment of each run of small ones, so that a long read opens fewer files. It is in turn.
 func (a *Archive) join(ctx context.Context) error {
 	all, err := a.listSegments(ctx)
@@ -66,9 +82,10 @@ func (a *Archive) join(ctx context.Context) error {
 
 	files, damaged := make([]plan.File, len(all)), a.opened.Load().Damaged()
 	for i, g := range all {
+		isSuspect := !damaged[g.ID].IsZero() || !a.filing.failed[g.ID].IsZero()
 		files[i] = plan.File{
 			Level: g.Level, Shard: disk.Shard(g.Low), Class: g.Class, Retention: retentionOf(g.Class), Last: g.Last, Size: g.Size,
-			Apart: g.Partial || !damaged[g.ID].IsZero(),
+			Apart: g.Partial || g.Scrub || isSuspect,
 		}
 	}
 	for _, run := range plan.Joins(files, a.Budget()) {
@@ -106,7 +123,9 @@ func (a *Archive) rewriteSegments(ctx context.Context, r *disk.Rewrite) error {
 	switch {
 	case errors.Is(err, disk.ErrChanged):
 		a.filing.untidy.Store(true)
-	case err != nil && !errors.Is(err, codec.ErrDamaged):
+	case errors.Is(err, codec.ErrDamaged):
+		a.filing.failed[r.Inputs[0].ID] = time.Now()
+	case err != nil:
 		return err
 	}
 	if err := a.deleteFiles(ctx, a.opened.Load()); err != nil {

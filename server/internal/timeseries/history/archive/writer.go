@@ -40,6 +40,7 @@ func (a *Archive) maintain(ctx context.Context) {
 	if swept.UnitsOf != nil { // the node may have stopped before it told copies of a declared unit
 		swept = nil
 	}
+	var looked time.Time // for damaged files
 	// The first round comes early on a large node too, so that frequent restarts do not prevent expiry.
 	for crowded, first := a.crowded, true; ; {
 		select {
@@ -82,6 +83,8 @@ func (a *Archive) maintain(ctx context.Context) {
 		a.copyLongLog(ctx)
 		err = errors.Join(err, stop(), a.scrub(ctx))
 		a.report(ctx, err)
+		a.logDamage(looked)
+		looked = time.Now()
 		if crowded = a.crowded; err != nil {
 			crowded = nil // retry by the clock only
 		}

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -58,7 +59,8 @@ func (u *usage) Age(ctx context.Context, d *DB, now int64) error {
 
 // Oldest is the block in the table or the segment that ends first on a level.
 type Oldest struct {
-	First, Last int64 // Last is math.MaxInt64 if there is none
+	First int64 // how far back the level reaches
+	Last  int64 // math.MaxInt64 if there is none
 	// Segments are those that end before all blocks in the table, in order.
 	Segments []*Segment
 }
@@ -77,7 +79,10 @@ func (d *DB) Oldest(ctx context.Context, level int) (Oldest, error) {
 		o.Segments = all[:n+1]
 	}
 	if len(o.Segments) > 0 {
-		o.First, o.Last = all[0].First, all[0].Last
+		o.Last = all[0].Last
+	}
+	for _, g := range all {
+		o.First = min(cmp.Or(o.First, g.First), g.First)
 	}
 	return o, err
 }
@@ -122,7 +127,7 @@ func (d *DB) EachOldest(ctx context.Context, level int, visit func(OldBlock) (en
 	enough := false
 	passSegments := func(through int64) error {
 		for ; len(segments) > 0 && segments[0].Last <= through && !enough; segments = segments[1:] {
-			r := Rewrite{Inputs: segments[:1], Lossy: true}
+			r := Rewrite{Inputs: segments[:1], Evicted: true}
 			if err := r.Load(ctx, d); err != nil {
 				return err
 			}

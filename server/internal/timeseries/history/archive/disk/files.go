@@ -30,6 +30,8 @@ type files struct {
 	catalog atomic.Pointer[catalog] // that a reader has loaded last
 	bytes   atomic.Int64            // of all that are in use, or wait to be deleted
 
+	hasDamage atomic.Bool // damaged is not empty
+
 	mu      sync.Mutex // guards the fields below
 	damaged map[segment.ID]time.Time
 	// A file is deleted when all snapshots have ended that began before it was found obsolete.
@@ -44,6 +46,7 @@ func newFiles(file string) *files {
 	f.Store.Damaged = func(id segment.ID) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
+		f.hasDamage.Store(true)
 		if f.damaged[id].IsZero() {
 			f.damaged[id] = time.Now()
 		}

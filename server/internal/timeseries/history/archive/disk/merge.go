@@ -135,11 +135,17 @@ func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point
 
 // rewrite combines ordered rows with the blocks that they fall into or follow, one block at a time.
 func (l level[T]) rewrite(ctx context.Context, tx *Tx, s *Series, rows []T, combine func(old, incoming []T) []T) error {
+	if len(rows) > 0 {
+		if err := tx.withhold(ctx, s, l.number, rows[0].At(), rows[len(rows)-1].At()+1, withheld); err != nil {
+			return err
+		}
+	}
+
 	for len(rows) > 0 {
 		first, next := rows[0].At(), int64(math.MaxInt64)
 		if first <= s.Last {
 			err := tx.DB.walk(ctx, s, l.number, first+1, next, func(b *block) error {
-				if b.First <= first || b.lost {
+				if b.First <= first {
 					return nil
 				}
 				next = b.First
@@ -183,7 +189,9 @@ func (l level[T]) takes(b *block, at int64, below int) bool {
 func (l level[T]) take(ctx context.Context, tx *Tx, s *Series, at int64, adding int) (rows []T, damage error) {
 	var taken []block
 	err := tx.DB.walk(ctx, s, l.number, at+1, at+1, func(b *block) error {
-		if !b.lost && l.takes(b, at, roomBelow(adding)) {
+		if b.lost { // a block that went on after it would hide the gap
+			taken, rows, damage = nil, nil, nil
+		} else if l.takes(b, at, roomBelow(adding)) {
 			taken = append(taken, *b)
 			rows, damage = l.rows(tx.DB, b)
 		}
@@ -206,6 +214,10 @@ func (l level[T]) replace(ctx context.Context, tx *Tx, s *Series, from, through 
 
 // rebuild is replace. Unless always is set, rows that do not change stay in their segments.
 func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through int64, always bool, change func([]T) []T) error {
+	if err := tx.withhold(ctx, s, l.number, from, through+1, abandoned); err != nil {
+		return err
+	}
+
 	var rows []T
 	var taken []block
 	err := tx.DB.walk(ctx, s, l.number, from+1, through+1, func(b *block) error {

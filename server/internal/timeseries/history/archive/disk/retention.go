@@ -23,7 +23,7 @@ func (d *DB) Due(ctx context.Context, s *Series, level int, through int64) (due 
 	ended := through - lengthOf[level] + 1
 	err = d.walk(ctx, s, level, 0, math.MaxInt64, func(b *block) error {
 		end := b.Last
-		if b.in != nil {
+		if b.in != nil && b.in.Last-end <= Day { // a backfill does not wait for the samples beside it
 			end = b.in.Last + segmentGrace
 		}
 

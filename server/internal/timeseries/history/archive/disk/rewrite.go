@@ -14,9 +14,9 @@ import (
 // count. It is the only way in which a segment goes, so none does that is still needed.
 type Rewrite struct {
 	Inputs []*Segment
-	// Lossy lets a damaged segment be replaced. Reads go on showing a gap, unless Evicted says that
-	// all its series have given way up to its end.
-	Lossy, Evicted bool
+	// Evicted says that all their series give way up to their end, so that damage does not matter.
+	// Otherwise a damaged segment stays: it may be put back.
+	Evicted bool
 
 	db         *DB
 	series     []rewritten
@@ -31,6 +31,7 @@ type supersededBlock struct {
 type rewritten struct {
 	Series
 	mingled bool  // it has blocks in the table among those of the inputs
+	lacking bool  // it has abandoned blocks
 	growth  int64 // in bytes, if its blocks were joined
 	last    int64 // of the blocks that it has in the draft
 }
@@ -83,10 +84,18 @@ func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err 
 		}
 
 		found, err = r.db.files.Lookup(found[:0], g.ID, s.ID)
-		if err != nil && !(r.Lossy && errors.Is(err, codec.ErrDamaged)) {
+		if err != nil && !(r.Evicted && errors.Is(err, codec.ErrDamaged)) {
 			return nil, false, err
 		}
-		lacking = lacking || err != nil || g.Partial
+		isWithheld := r.superseded[supersededBlock{g.ID, s.ID, withheld}]
+		isAbandoned := r.superseded[supersededBlock{g.ID, s.ID, abandoned}]
+		if isWithheld && !isAbandoned && !r.Evicted {
+			return nil, false, codec.ErrDamaged
+		}
+		lacking = lacking || err != nil
+		if isWithheld || isAbandoned {
+			lacking, found = true, nil
+		}
 		for _, b := range found {
 			if b.Last > cut && b.First <= s.endOf(g.Level) && !r.superseded[supersededBlock{g.ID, s.ID, b.First}] {
 				to = append(to, block{Block: b, in: g})
@@ -150,7 +159,8 @@ func (r *Rewrite) Write(ctx context.Context, f *Draft) error {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		f.Partial = f.Partial || lacking && !r.Evicted
+		s.lacking = lacking && !r.Evicted
+		f.Partial = f.Partial || s.lacking
 		if err := r.writeSeries(reader, f, s, blocks); err != nil {
 			return err
 		}
@@ -177,9 +187,7 @@ func (r *Rewrite) writeSeries(reader *DB, f *Draft, s *rewritten, blocks []block
 		} else {
 			err = r.join(reader, f, s, blocks[:n])
 		}
-		if r.Lossy && errors.Is(err, codec.ErrDamaged) {
-			f.Partial = true
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 		blocks = blocks[n:]
@@ -249,6 +257,13 @@ func (tx *Tx) Replace(ctx context.Context, r *Rewrite, f *Draft) error {
 	}
 	if err := tx.add(ctx, f); err != nil {
 		return err
+	}
+	for i := range r.series {
+		if s := &r.series[i]; s.lacking {
+			if err := tx.supersede(ctx, &f.Segment, s.ID, abandoned); err != nil {
+				return err
+			}
+		}
 	}
 	return tx.catalogChanged(ctx)
 }

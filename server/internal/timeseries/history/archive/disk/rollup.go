@@ -195,7 +195,9 @@ func between[T codec.Row](rows []T, from, until int64) []T {
 func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, keptFrom int64, added, removed []Point) error {
 	var before, after []Bucket // of the stored samples without the change, and with it
 	toAdd, toRemove := added, removed
+	lost := false
 	err := tx.DB.EachPoint(ctx, &s, t, l.from, l.Until, func(p Point) {
+		lost = lost || p.Code == codec.GapLost
 		for ; len(toRemove) > 0 && toRemove[0].Time <= p.Time; toRemove = toRemove[1:] {
 			before = rollup.Fold(before, codec.BucketOf(toRemove[0], t), l.Step)
 		}
@@ -219,7 +221,8 @@ func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, kep
 				continue
 			}
 			i, old, exact := codec.FirstFrom(rows, start), between(rows, start, end), between(after, start, end)
-			if start <= s.Expired && len(old) > 0 && !isOf(&old[0], between(before, start, end)) {
+			incomplete := start <= s.Expired || lost
+			if incomplete && len(old) > 0 && !isOf(&old[0], between(before, start, end)) {
 				var replaced int64
 				for _, p := range gone {
 					if !p.Usable() { // a corrected sample is in the sum already

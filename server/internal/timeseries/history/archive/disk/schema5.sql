@@ -38,7 +38,7 @@ CREATE TABLE segments (
     scrub   INTEGER NOT NULL DEFAULT 0
 ) STRICT;
 
--- The blocks in segments that were deleted, or have moved to the table blocks.
+-- The blocks in segments that were deleted, or have moved to the table blocks. See also damage.go.
 CREATE TABLE superseded (
     segment INTEGER NOT NULL,
     series  INTEGER NOT NULL,

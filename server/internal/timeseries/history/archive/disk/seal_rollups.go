@@ -21,7 +21,8 @@ const (
 )
 
 // AddRollups adds to a draft the hourly rollups of a series up to the end of an hour. If its samples are
-// expiring, it skips a series whose holds have to be stored first.
+// expiring, it skips a series whose holds have to be stored first. Otherwise it skips for a week one that has
+// lost some, since their file may be put back.
 func (f *Draft) AddRollups(ctx context.Context, d *DB, series, through int64, expiring bool) (Appendix, Outcome, error) {
 	s, err := d.SeriesByID(ctx, series)
 	key, damage := s.Key()
@@ -32,7 +33,12 @@ func (f *Draft) AddRollups(ctx context.Context, d *DB, series, through int64, ex
 	var buckets []Bucket
 	waits := false
 	err = d.EachPoint(ctx, &s, key.Type, s.rolled+1, through+1, func(p Point) {
-		waits = waits || expiring && !p.Good() && cadence.IsWait(p)
+		mayReturn := p.Code == codec.GapLost && p.Time > s.Last-7*Day
+		if expiring {
+			waits = waits || !p.Good() && cadence.IsWait(p)
+		} else {
+			waits = waits || mayReturn
+		}
 		buckets = rollup.Fold(buckets, codec.BucketOf(p, key.Type), Hour)
 	})
 	if err != nil || waits {

@@ -30,7 +30,7 @@ type Segment struct {
 	Level int
 	// Class is the same for segments whose series were expected to expire together.
 	Class int64
-	// Partial means that it replaces a damaged segment, so that blocks may be missing.
+	// Partial means that some series are marked as abandoned in it, without having blocks there.
 	Partial bool
 
 	amended bool // some of its blocks are superseded

@@ -86,12 +86,15 @@ func (v *View) collectPoints(ctx context.Context, scan scanner, c *rollup.Collec
 
 // collectRollups adds the stored rollups, and returns the time from which points must follow.
 func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored reach) (rest int64, err error) {
-	// Rollups know nothing of late points in the buffer. Where the samples exist, those are read.
-	rest = v.rolled + 1
-	if len(v.Buffered) > 0 {
-		first := v.Buffered[0].Time
-		rest = min(rest, max(first-first%Hour, codec.RoundUp(v.Expired+min(v.Expired, 1), Hour), stored.HoursFrom))
+	// Rollups know nothing of late points in the buffer, and may be lost. Where the samples exist, those are read.
+	first, err := v.DB.lostFrom(ctx, &v.Series, LevelRollups, c.From, c.Until)
+	if err != nil {
+		return 0, err
 	}
+	if len(v.Buffered) > 0 {
+		first = min(first, v.Buffered[0].Time)
+	}
+	rest = min(v.rolled+1, max(first-first%Hour, codec.RoundUp(v.Expired+min(v.Expired, 1), Hour), stored.HoursFrom))
 	late := slices.DeleteFunc(slices.Clone(v.Buffered[:codec.FirstFrom(v.Buffered, rest)]), func(p Point) bool { return p.Time == v.Last })
 	v.Conversion.Points(late)
 	addLate := func(before int64) {

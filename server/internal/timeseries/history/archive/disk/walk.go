@@ -160,13 +160,14 @@ func (w *walker) read(ctx context.Context, g *Segment, from, until int64) (err e
 	if err != nil && !errors.Is(err, codec.ErrDamaged) {
 		return err
 	}
-	if err != nil || g.Partial {
-		w.damaged = append(w.damaged, g)
-	}
-	w.found = slices.DeleteFunc(w.found, func(b segment.Block) bool { return b.First < from || b.First >= until || b.Last <= cut })
-	if w.found, err = w.db.withoutSuperseded(ctx, g, w.series.ID, w.found); err != nil {
+	lacking, isWithheld := err != nil, false
+	if w.found, isWithheld, err = w.db.withoutSuperseded(ctx, g, w.series.ID, w.found); err != nil {
 		return err
 	}
+	if lacking || isWithheld {
+		w.damaged = append(w.damaged, g)
+	}
+	w.found = slices.DeleteFunc(w.found, func(b segment.Block) bool { return isWithheld || b.First < from || b.First >= until || b.Last <= cut })
 
 	for _, b := range w.found {
 		i := len(w.pending)
@@ -178,18 +179,20 @@ func (w *walker) read(ctx context.Context, g *Segment, from, until int64) (err e
 	return nil
 }
 
-func (d *DB) withoutSuperseded(ctx context.Context, g *Segment, series int64, blocks []segment.Block) ([]segment.Block, error) {
+// withoutSuperseded also reports whether all blocks of the series are withheld or abandoned.
+func (d *DB) withoutSuperseded(ctx context.Context, g *Segment, series int64, blocks []segment.Block) (_ []segment.Block, all bool, err error) {
 	amended := g.amended || d.changes[g.ID] != nil && d.changes[g.ID].amended
-	if !amended || len(blocks) == 0 {
-		return blocks, nil
+	if !amended || len(blocks) == 0 && !g.Partial {
+		return blocks, false, nil
 	}
 
 	var first int64
-	err := EachRow(ctx, d.SQL, "SELECT first FROM superseded WHERE segment = ? AND series = ?", []any{g.ID, series}, []any{&first}, func() error {
+	err = EachRow(ctx, d.SQL, "SELECT first FROM superseded WHERE segment = ? AND series = ?", []any{g.ID, series}, []any{&first}, func() error {
+		all = all || first < 0
 		blocks = slices.DeleteFunc(blocks, func(b segment.Block) bool { return b.First == first })
 		return nil
 	})
-	return blocks, err
+	return blocks, all, err
 }
 
 // passBefore visits the blocks of segments that begin before a time.
@@ -220,9 +223,6 @@ func (w *walker) passBefore(ctx context.Context, at int64) error {
 }
 
 func (w *walker) pass(b *block) error {
-	if b.First <= w.reached { // a missing file was put back, and its time has been written to since
-		return nil
-	}
 	if b.First >= w.from {
 		if err := w.passLost(b.Span); err != nil {
 			return err
