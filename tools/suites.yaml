@@ -103,6 +103,8 @@ suites:
     tests:
       - .* TestPowerCuts.*|TestKillLoop.*
       - failover TestEachFailingStep
+      - &segments server/internal/timeseries/history/archive TestFaultsAtEachStepOfSegments|TestTheBudgetDeletesWholeSegments|TestRollupsLeaveTheirSegments
+      - server/internal/timeseries/history/archive TestChangesBesideSegments|TestDamageIsAGap|TestALoweredRetentionFreesTheSpace|TestSteadyRecording.*
       - store TestHeavy.*|Test(Event|Compaction)StepsCanFail|TestFewNumbersAreCounted|TestReadersWhileWordsCome
       - store TestEventLogIsBounded|TestStartWithADamagedSegment|TestEventsThroughTiers|TestSumsAreAsCounted
       - store TestLogIsMovedForItsLengthOnly|TestLogStaysShort|TestWishesThatChange|TestSearchOracleOverCompactedSegments
@@ -244,6 +246,7 @@ suites:
     except: &not-in-server
       - .* TestHeavy.*|TestRealData.*
       - server TestDocumentIsValid|TestTypeScriptClient # run another language's tools
+      - *segments # too slow under the detector
       - *measuring
 
   - name: race-server-1
