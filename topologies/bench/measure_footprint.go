@@ -17,7 +17,7 @@ import (
 const (
 	footprintRelease     = "d471d61f" // 0.3.0, the baseline of P18 too
 	footprintSwitches    = 10
-	footprintVariables   = 2600 // for each switch, with its share of the other devices
+	footprintVariables   = 2700 // for each switch, with its share of the other devices
 	wantedProbeWrites    = 0.8  // GB a day
 	wantedRoundedWrites  = 0.5
 	wantedFreeingMinutes = 60
@@ -122,6 +122,7 @@ func measureFootprint(ctx context.Context, o *options) (*footprintResult, error)
 		}
 
 		all, ctx := errgroup.WithContext(ctx)
+		all.Go(func() error { return r.measureDays(ctx, float64(r.switches*footprintVariables)) })
 		all.Go(func() error { return r.measurePair(ctx, current, site, &r.ours) })
 		all.Go(func() error { return r.measurePair(ctx, current, site, &r.rounded) })
 		if !r.alone {
@@ -164,12 +165,7 @@ func (r *footprintResult) measurePair(ctx context.Context, program string, site 
 			return err
 		}
 
-		both, ctx := errgroup.WithContext(ctx)
-		both.Go(func() error { return r.measureWindow(ctx, c, f) })
-		if f == &r.ours {
-			both.Go(func() error { return r.measureDays(ctx, f.series) })
-		}
-		if err := both.Wait(); err != nil {
+		if err := r.measureWindow(ctx, c, f); err != nil {
 			return fmt.Errorf("%s: %w", program, err)
 		}
 		return nil

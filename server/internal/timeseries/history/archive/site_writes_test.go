@@ -22,7 +22,7 @@ const (
 )
 
 // TestWritesOfASite records a week, fills the budget, measures the next day, and lowers retention to
-// one day. BANYAN_SITE has the site's variables and the seconds between polls. Three switches stand for the
+// one day. BANYAN_SITE has the site's variables and the seconds between polls. Up to ten switches stand for the
 // site, or BANYAN_SITE_SWITCHES of them. It knows the store only by the archive's exported methods.
 //
 // It prints, scaled to the site: the bytes a day that are written beyond the flushes of a new node, the
@@ -34,8 +34,9 @@ func TestWritesOfASite(t *testing.T) {
 		t.Skip("make bench ONLY=P16 runs it")
 	}
 	switches, _ := strconv.Atoi(os.Getenv("BANYAN_SITE_SWITCHES"))
-	switches = cmp.Or(switches, 3) // with fewer, segments are so small that they are joined
-	scale := float64(variables) / float64(switches*switchPorts*len(portSchema().Variables))
+	perSwitch := switchPorts * len(portSchema().Variables)
+	switches = cmp.Or(switches, min(10, max(3, int(variables)/perSwitch)))
+	scale := float64(variables) / float64(switches*perSwitch)
 
 	for name, digits := range map[string]int{"exact": 0, "rounded": 4} {
 		t.Run(name, func(t *testing.T) {

@@ -77,7 +77,8 @@ func (tx *Tx) RewriteKeys(ctx context.Context) error {
 // ReleasePages returns some free pages, which keep their content, to the file system. It reports
 // whether there may be more.
 func (tx *Tx) ReleasePages(ctx context.Context) (more bool, err error) {
-	err = EachRow(ctx, tx, "PRAGMA incremental_vacuum(2000)", nil, nil, func() error {
+	// More would not fit into SQLite's cache, and would be written to the log before they are cut off.
+	err = EachRow(ctx, tx, "PRAGMA incremental_vacuum(500)", nil, nil, func() error {
 		more = true
 		return nil
 	})
