@@ -26,6 +26,10 @@ func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) (left ex
 		if err != nil || u.Size <= target {
 			return left, err
 		}
+		if tx.DB.SegmentBytes() > 0 {
+			// The journal reuses its free pages within the hour, and releasing them would move others.
+			u.Used = min(u.Size, u.Used+target/32)
+		}
 		if left.pending = u.Used > target && evicted >= maxEvicted; left.pending || u.Used <= target {
 			// Each step of the statement returns one page to the file system.
 			return left, disk.EachRow(ctx, tx, "PRAGMA incremental_vacuum", nil, nil, func() error { return nil })

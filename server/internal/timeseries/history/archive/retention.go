@@ -220,7 +220,8 @@ func (a *Archive) shrink(ctx context.Context, now bool) error {
 	a.mu.Lock()
 	reused := 4 * int64(a.crowdedAt())
 	a.mu.Unlock()
-	if err != nil || size == 0 || !now && free <= max(size/4, reused) {
+	isWorthIt := now || free > max(size/4, reused)
+	if err != nil || size == 0 || !isWorthIt {
 		return err
 	}
 	if err := a.releasePages(ctx); err != nil {

@@ -136,7 +136,8 @@ func (r *Rewrite) EachOldBlock(visit func(*Series, OldBlock) error) (err error) 
 func (r *Rewrite) IsNeeded() (bool, error) {
 	for i := range r.series {
 		blocks, lacking, err := r.blocksOf(&r.series[i].Series, nil)
-		if err != nil || len(blocks) > 0 || lacking && !r.Evicted {
+		marksGap := lacking && !r.Evicted
+		if err != nil || len(blocks) > 0 || marksGap {
 			return true, err
 		}
 	}

@@ -167,7 +167,10 @@ func (w *walker) read(ctx context.Context, g *Segment, from, until int64) (err e
 	if lacking || isWithheld {
 		w.damaged = append(w.damaged, g)
 	}
-	w.found = slices.DeleteFunc(w.found, func(b segment.Block) bool { return isWithheld || b.First < from || b.First >= until || b.Last <= cut })
+	w.found = slices.DeleteFunc(w.found, func(b segment.Block) bool {
+		isInRange := from <= b.First && b.First < until
+		return isWithheld || !isInRange || b.Last <= cut
+	})
 
 	for _, b := range w.found {
 		i := len(w.pending)
