@@ -175,6 +175,7 @@ func (n *Node) openStore(ctx context.Context) error {
 	n.tree = tree.New(tree.Config{Now: n.cfg.Now, Observer: n.subjects, FirstChange: n.store.FirstChange(), RingSamples: ringSamples(memlimit.Size())})
 	n.subjects.Attach(n.tree)
 	n.checkpoint = store.NewCheckpoint(store.CheckpointConfig{Store: n.store, Tree: n.tree})
+	n.checkpoint.CompressWhen(func() bool { return n.releases.AllCan(releases.HistorySegments) })
 	return nil
 }
 

@@ -45,6 +45,8 @@ type saveState struct {
 	saved []savedContext // by index in the tree
 	retry bool           // the disk was full, so saved cannot be trusted
 
+	mayCompress func() bool // nil for never
+
 	loadedThrough uint64    // the tree's change number when restoring began
 	unrestored    []*Mirror // left to RestoreRest
 	restored      func()    // tells the tree that they are loaded
@@ -60,6 +62,10 @@ func NewCheckpoint(cfg CheckpointConfig) *Checkpoint {
 	}
 	return &Checkpoint{cfg: cfg, saveState: &saveState{urgent: [2]map[model.ContextID]bool{{}, {}}}}
 }
+
+// CompressWhen has values compressed in each save for which allowed returns true. An earlier release
+// cannot restore those. Call it before Run.
+func (c *Checkpoint) CompressWhen(allowed func() bool) { c.mayCompress = allowed }
 
 // SaveSoon has a context's values saved within 30 s, because one was confirmed to its writer. They
 // are saved again 30 s later, since some drivers publish a written value only at their next poll.

@@ -97,7 +97,7 @@ func (c *Checkpoint) restore(ctx context.Context, s *session, path model.Path) (
 			return false
 		case at.Change > c.loadedThrough, ctx.Err() != nil: // a provider may have discarded the samples with its change
 			return true
-		case packed.Decode(row.body) != nil:
+		case decodeBody(row.body, &packed) != nil:
 			return false
 		}
 

@@ -23,6 +23,8 @@ type saving struct {
 	contexts []tree.Context
 	latest   tree.Run // values from before an owner's restart are saved as stale
 	packed   wire.Samples
+	compress bool
+	encoded  []byte // packed, before it is compressed
 	bodies   []byte
 	rows     map[*Mirror][]sampleRow
 }
@@ -31,7 +33,7 @@ type saving struct {
 // that cannot wait.
 func (c *Checkpoint) saveSome(all bool, urgent map[model.ContextID]bool) {
 	s := &saving{
-		mounts: c.cfg.Store.mirrors.byPath(), urgent: urgent,
+		mounts: c.cfg.Store.mirrors.byPath(), urgent: urgent, compress: c.mayCompress != nil && c.mayCompress(),
 		whole: map[*Mirror]bool{nil: all}, behind: map[*Mirror]bool{}, rows: map[*Mirror][]sampleRow{},
 	}
 	for _, m := range s.mounts {
@@ -108,9 +110,19 @@ func (c *Checkpoint) pack(s *saving) {
 			addLatest(&s.packed, &s.latest, n, uint32(s.latest.Slots[n]-at.Slots.First))
 		}
 		begin := len(s.bodies)
-		s.bodies = s.packed.Append(s.bodies) // earlier rows keep the old array if this reallocates
+		s.appendBody()
 		s.rows[m] = append(s.rows[m], sampleRow{path, at.ID, at.Schema.Hash, s.bodies[begin:len(s.bodies):len(s.bodies)]})
 	}
+}
+
+// appendBody adds the packed samples to bodies. Earlier rows keep the old array if that is reallocated.
+func (s *saving) appendBody() {
+	if !s.compress {
+		s.bodies = s.packed.Append(s.bodies)
+		return
+	}
+	s.encoded = s.packed.Append(s.encoded[:0])
+	s.bodies = appendCompressed(s.bodies, s.encoded)
 }
 
 func (c *Checkpoint) savedOf(at *tree.Context) *savedContext {

@@ -23,7 +23,7 @@ type sampleRow struct {
 	path   model.Path // for a mirror, the path relative to the mount
 	id     model.ContextID
 	schema model.SchemaHash
-	body   []byte // wire.Samples; keys are indexes in the schema + 1
+	body   []byte // as in decodeBody; keys are indexes in the schema + 1
 }
 
 // sampleFile is values.db.

@@ -200,7 +200,7 @@ var table = []Row{
 	},
 	HistorySegments: {
 		Release: v060, Effect: NeedsAllMembers,
-		Sentence: "History [writes finished blocks once](reference/history.md#files), into files of their own. Earlier releases cannot open it from then on.",
+		Sentence: "History [writes finished blocks once](reference/history.md#files), into files of their own, and last values are compressed. Earlier releases cannot read either from then on.",
 	},
 	StagedAssignments: {
 		Release: v060, Effect: NeedsAllMembers,
