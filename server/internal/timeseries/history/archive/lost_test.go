@@ -49,3 +49,34 @@ func TestImportsFillALoss(t *testing.T) {
 		}
 	}
 }
+
+func TestACopyClosesALostGapOnlyFromAWholeRecord(t *testing.T) {
+	type offsets = []int64
+	const lost = 15
+	for name, c := range map[string]struct{ stored, copied, want offsets }{
+		"the file is back":         {offsets{10, lost, 40}, offsets{10, 20, 30, 40}, offsets{10, 20, 30, 40}},
+		"it is still away":         {offsets{10, lost, 40}, offsets{10, lost, 40}, offsets{10, lost, 40}},
+		"a late reading":           {offsets{10, lost, 40}, offsets{30}, offsets{10, lost, 30, 40}},
+		"the copy has that time":   {offsets{10, 20, 30, 40}, offsets{10, lost, 40}, offsets{10, 20, 30, 40}},
+		"it has only a later part": {offsets{30, 40}, offsets{10, lost, 40}, offsets{10, lost, 30, 40}},
+	} {
+		f := newFleet(newRig(t), 1)
+		pointsAt := func(list offsets) (points []Point) {
+			for _, at := range list {
+				p := number(f.began-Hour+at, 1)
+				if at == lost {
+					p = Point{Time: p.Time, Code: GapLost}
+				}
+				points = append(points, p)
+			}
+			return points
+		}
+
+		for _, list := range []offsets{c.stored, c.copied} {
+			f.must(f.InsertCopied(t.Context(), []Addition{{Key: &f.keys[0], Points: pointsAt(list)}}))
+		}
+		if _, got := f.stored(0, f.began-Hour, f.began-Hour+41); !slices.Equal(got, pointsAt(c.want)) {
+			t.Errorf("%s: got %v, want %v", name, got, pointsAt(c.want))
+		}
+	}
+}

@@ -359,8 +359,8 @@ func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*f
 }
 
 func pageOf(s *followed, answer *Answer, asked int64) page {
-	p := page{followed: s, key: s.key(), points: answer.Points, through: cmp.Or(answer.Next, asked), samplesFrom: answer.SamplesFrom}
-	if p.points, p.lost = withoutLost(p.points); p.lost.Time >= s.from-1 {
+	p := page{followed: s, key: s.key(), through: cmp.Or(answer.Next, asked), samplesFrom: answer.SamplesFrom}
+	if p.points, p.lost = withoutLost(answer); p.lost.Time >= s.from-1 {
 		p.lost = archive.Point{}
 	}
 	if len(p.points) > 0 && p.points[0].Code == archive.GapNotLeader && p.points[0].Time == s.from {
@@ -381,16 +381,15 @@ func pageOf(s *followed, answer *Answer, asked int64) page {
 	return p
 }
 
-// withoutLost returns points as their owner stores them, and the gap that it has put before them for a
-// lost history.db. A destination may have all of that time.
-func withoutLost(points []archive.Point) (stored []archive.Point, first archive.Point) {
+// withoutLost takes out the gap that an owner puts before its points for a lost history.db, since a
+// destination may have all of that time. A series that ends within that time ends in "no data".
+func withoutLost(answer *Answer) (points []archive.Point, first archive.Point) {
+	points = answer.Points
 	if len(points) > 0 && points[0].Code == archive.GapLost {
 		first, points = points[0], points[1:]
 	}
-	for i := range points {
-		if points[i].Code == archive.GapLost {
-			points[i].Code = archive.GapNoData
-		}
+	if n := len(points); n > 0 && answer.Next == 0 && points[n-1].Code == archive.GapLost {
+		points[n-1].Code = archive.GapNoData
 	}
 	return points, first
 }

@@ -21,6 +21,8 @@ func TestGapBeforeTheCursorIsSent(t *testing.T) {
 		"it has not recorded yet":   {points{gap(90, archive.GapFailover)}, nil},
 		"the new leader has none":   {points{gap(101, archive.GapNotLeader), sample(200)}, points{gap(101, archive.GapNotLeader), sample(200)}},
 		"the history was lost":      {points{gap(10, archive.GapLost), sample(200)}, points{gap(101, archive.GapLost), sample(200)}},
+		"a file was lost":           {points{sample(100), gap(150, archive.GapLost), sample(200)}, points{gap(150, archive.GapLost), sample(200)}},
+		"it ends in a loss":         {points{sample(100), sample(200), gap(250, archive.GapLost)}, points{sample(200)}},
 		"so was the cursor":         {points{gap(110, archive.GapLost), sample(200)}, points{sample(200)}},
 		"the gap was the last sent": {points{gap(100, archive.GapStopped), sample(200)}, points{sample(200)}},
 	} {

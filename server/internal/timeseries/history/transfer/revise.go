@@ -194,7 +194,7 @@ func (f *Job) readLate(ctx context.Context, src *source, pace *pacer) (failure s
 func (r *lateRange) pageOf(answer *Answer) page {
 	p := page{followed: r.followed, key: r.key()}
 	next := archive.Point{Time: answer.Next, Code: archive.GapNoData} // what was not read may be a gap
-	points, _ := withoutLost(answer.Points)
+	points, _ := withoutLost(answer)
 	for _, point := range points {
 		if point.Time >= r.until {
 			next = point

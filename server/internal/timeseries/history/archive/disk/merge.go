@@ -103,14 +103,18 @@ func droppedGaps(old, merged []Point, through int64) (dropped []Point) {
 
 // interleave merges two ordered lists and reports each incoming point that it keeps. The gap that
 // ends an imported sample is dropped where a point of the other list comes before or with it: that
-// one has taken over, and has its own end. If verbatim is set, every incoming gap stays.
+// one has taken over, and has its own end. If verbatim is set, every such incoming gap stays.
+//
+// A gap of lost samples is dropped if both lists have the point before it, and the other list goes on.
+// Only a verbatim list closes a stored gap that way, because others need not be complete.
 func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point {
 	merged := make([]Point, 0, len(old)+len(incoming))
 	lastIsNew, repeated := false, int64(0)
 	for len(old)+len(incoming) > 0 {
 		isNew := len(old) == 0 || len(incoming) > 0 && incoming[0].Time < old[0].Time
 		if !isNew && len(incoming) > 0 && incoming[0].Time == old[0].Time {
-			if (old[0].Code == codec.GapNoData || old[0].Code == codec.GapDeleted) && !incoming[0].IsGap() {
+			givesWay := old[0].Code == codec.GapNoData || old[0].Code == codec.GapDeleted || old[0].Code == codec.GapLost
+			if givesWay && !incoming[0].IsGap() {
 				old = old[1:]
 			} else {
 				repeated, incoming = incoming[0].Time, incoming[1:]
@@ -118,10 +122,17 @@ func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point
 			continue
 		}
 		var p Point
+		var otherGoesOn bool
 		if isNew {
 			p, incoming = incoming[0], incoming[1:]
+			otherGoesOn = len(old) > 0
 		} else {
 			p, old = old[0], old[1:]
+			otherGoesOn = verbatim && len(incoming) > 0
+		}
+		followsShared := len(merged) > 0 && merged[len(merged)-1].Time == repeated
+		if p.Code == codec.GapLost && followsShared && otherGoesOn {
+			continue
 		}
 		if p.Code == codec.GapNoData && len(merged) > 0 && lastIsNew != isNew && (!verbatim || !isNew && p.Time != repeated) {
 			continue
@@ -181,8 +192,9 @@ func roomBelow(adding int) int {
 // takes reports whether rows from a time on belong into a block that begins by then: it contains that
 // time, or is in the table and has fewer than some rows.
 func (l level[T]) takes(b *block, at int64, below int) bool {
-	hasRoom := b.in == nil && !b.lost && b.Count < below && b.First+l.span > at
-	return b.Last >= at || hasRoom
+	isInTable := b.in == nil && !b.lost
+	hasRoom := b.Count < below && b.First+l.span > at
+	return b.Last >= at || isInTable && hasRoom
 }
 
 // take removes and returns the block that contains a time, or that precedes it and has room.
