@@ -80,3 +80,38 @@ func TestLostHistoryIsAGap(t *testing.T) {
 		t.Errorf("after an import: %v", points)
 	}
 }
+
+func TestHistoryThatIsPutBackIsNotLost(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := makeNode(t, "site")
+	createFromText(t, n.Node, "/devices/old", "simulator", "points=1", "poll_interval=100ms")
+	file := filepath.Join(n.dir, "history.db")
+	restart := func(between func() error) (lost bool) {
+		t.Helper()
+		n.stop()
+		if err := between(); err != nil {
+			t.Fatal(err)
+		}
+
+		began := time.Now()
+		n.start("site")
+		waittest.Until(t, "a sample is recorded", func() bool {
+			points := pastOf(t, n.Node, "/devices/old", "setpoint", time.Now(), 0).Points
+			return len(points) > 0 && points[len(points)-1].Good() && points[len(points)-1].Time >= began.UnixMilli()
+		})
+		gaps := queryAt(t, n.Node, administrator, "count_over_time(setpoint[1h])", time.Now()).GetGaps()
+		return slices.ContainsFunc(gaps, func(g *apiv1.QueryGap) bool { return g.GetReason() == "lost" })
+	}
+	moveTo := func(suffix string) func() error { return func() error { return os.Rename(file, file+suffix) } }
+	takeFrom := func(suffix string) func() error { return func() error { return os.Rename(file+suffix, file) } }
+	nothing := func() error { return nil }
+
+	got := []bool{
+		restart(nothing), restart(moveTo(".first")), restart(moveTo(".second")),
+		restart(takeFrom(".second")), restart(takeFrom(".first")), restart(nothing),
+	}
+	if want := []bool{false, true, true, true, false, false}; !slices.Equal(got, want) {
+		t.Errorf("history is lost after the starts %v, want %v", got, want)
+	}
+}

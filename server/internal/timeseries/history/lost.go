@@ -16,6 +16,10 @@ import (
 // The record of an origin. It is in node.db, so that it outlives history.db, and is in every backup.
 const spaceOrigin, keyOrigin = "history", "origin"
 
+// maxEarlierLosses is how many losses are remembered before the latest, which includes them. They
+// count again if its file is put back.
+const maxEarlierLosses = 7
+
 // origin is what a node knows of its history without history.db.
 type origin struct {
 	// Since is the node's first start, or 1 if an earlier release has recorded before that.
@@ -42,7 +46,8 @@ func (h *History) startOrigin(ctx context.Context) error {
 	return nil
 }
 
-// runOrigin does so for the leader of a cluster, which always has a file and must open it to tell.
+// runOrigin does so for the leader of a cluster, which always has a file and must open it to tell. On
+// a single node it forgets the losses whose file was put back.
 func (h *History) runOrigin(ctx context.Context) error {
 	if h.cfg.Cluster != nil {
 		for h.archive.Replica().Ready(ctx) != nil {
@@ -52,6 +57,8 @@ func (h *History) runOrigin(ctx context.Context) error {
 		}
 		runs := h.archive.Replica().Runs() // the one that it has just begun is among them
 		h.noteStart(len(runs) == 1, runs[0].Start)
+	} else if len(h.origin.Losses) > 0 && h.archive.Open(ctx) == nil {
+		h.noteStart(false, 0)
 	}
 	for !h.saveOrigin(ctx) && backoff.Sleep(ctx, statusEvery) {
 	}
@@ -69,8 +76,8 @@ func (h *History) noteStart(empty bool, at int64) {
 		o.Since, o.unsaved = 1, true
 	case empty && h.archive.RecordsBefore(epoch):
 		loss := archive.Loss{From: o.Since, Until: at, Epoch: epoch, Member: h.cfg.Cluster != nil}
-		if !loss.Member { // it includes the earlier ones
-			o.Losses = nil
+		if !loss.Member {
+			o.Losses = o.Losses[max(0, len(o.Losses)-maxEarlierLosses):]
 			h.cfg.Log.Warn("history.db is missing: the time before this start is a gap")
 		}
 		o.Losses, o.unsaved = append(slices.Clip(o.Losses), loss), true

@@ -80,15 +80,16 @@ type Rule struct {
 
 // Archive is the history of one node's own variables, and its copies of mounted ones.
 type Archive struct {
-	cfg      Config
-	replica  replica
-	settings atomic.Pointer[Settings]
-	losses   atomic.Pointer[[]Loss]
-	recorder recorder
-	keeper   keeper
-	intake   intake
-	expected func(Key) int64 // Rule.Expected
-	crowded  chan struct{}   // wakes the writer when the buffers should be compacted
+	cfg       Config
+	replica   replica
+	settings  atomic.Pointer[Settings]
+	losses    atomic.Pointer[[]Loss]
+	lastAlive atomic.Int64 // until when an earlier run has recorded into the file
+	recorder  recorder
+	keeper    keeper
+	intake    intake
+	expected  func(Key) int64 // Rule.Expected
+	crowded   chan struct{}   // wakes the writer when the buffers should be compacted
 
 	scrapes   scrapeLog
 	snapshots remoteSnapshots

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"sort"
 
@@ -23,10 +24,17 @@ type Loss struct {
 // SetLosses names the times, oldest first, that reads show as GapLost where a series has nothing else.
 func (a *Archive) SetLosses(losses []Loss) { a.losses.Store(&losses) }
 
-// Found reports whether another member of the cluster has turned out to have the history.
+// Open opens history.db if it exists and is not open yet.
+func (a *Archive) Open(ctx context.Context) error {
+	return a.withDisk(ctx, false, func() error { return nil })
+}
+
+// Found reports whether the history has turned up: another member of the cluster has it, or a file from
+// before the loss was put back. That is known once the file is open.
 func (a *Archive) Found(l Loss) bool {
 	if !l.Member {
-		return false
+		stopped := a.lastAlive.Load()
+		return l.From < stopped && stopped < l.Until
 	}
 	known := a.Replica().Runs()
 	return len(known) > 0 && known[0].Start < l.Until

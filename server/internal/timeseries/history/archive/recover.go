@@ -24,6 +24,8 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	if err := db.SQL.QueryRowContext(ctx, "SELECT alive FROM state").Scan(&alive); err != nil {
 		return err
 	}
+	a.lastAlive.Store(alive)
+
 	var format journal.Format
 	var row []byte
 	interleaved := false
