@@ -61,6 +61,8 @@ type Manifest struct {
 	Parts    []Part          `json:"parts"`
 	// AuditProblem says where the audit log was broken when the backup was made.
 	AuditProblem string `json:"audit_problem,omitempty"`
+	// HistoryProblem names the block files that were missing or damaged then.
+	HistoryProblem string `json:"history_problem,omitempty"`
 }
 
 // Part is one file of a backup. Name is its path in the node's directory, with forward slashes.

@@ -23,7 +23,7 @@ var blockFile = regexp.MustCompile(`^history\.db-blocks/[0-9a-f]{16}\.seg$`)
 
 // historyParts has the node put its history into scratch, lists the files, and counts the block files
 // in the header. A file with a wrong name is listed too, so that the backup fails instead of lacking it.
-func (s *Source) historyParts(ctx context.Context, scratch string, h *Header) ([]origin, error) {
+func (s *Source) historyParts(ctx context.Context, scratch string, m *Manifest) ([]origin, error) {
 	database := filepath.Join(scratch, partHistory)
 	if err := s.History(ctx, database); err != nil {
 		return nil, err
@@ -31,6 +31,13 @@ func (s *Source) historyParts(ctx context.Context, scratch string, h *Header) ([
 	var parts []origin
 	if _, err := os.Stat(database); err == nil {
 		parts = append(parts, origin{name: partHistory, file: database, copied: true})
+	}
+	if len(parts) > 0 && s.VerifyHistory != nil {
+		problem, err := s.VerifyHistory(ctx, database)
+		if err != nil {
+			return nil, err
+		}
+		m.HistoryProblem = problem
 	}
 
 	entries, err := os.ReadDir(filepath.Join(scratch, blockDir))
@@ -44,8 +51,8 @@ func (s *Source) historyParts(ctx context.Context, scratch string, h *Header) ([
 		}
 		name := blockDir + "/" + entry.Name()
 		parts = append(parts, origin{name: name, file: filepath.Join(scratch, name), linked: true})
-		h.BlockFiles++
-		h.BlockBytes += info.Size()
+		m.BlockFiles++
+		m.BlockBytes += info.Size()
 	}
 	return parts, nil
 }

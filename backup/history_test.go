@@ -81,6 +81,20 @@ func TestBlockFilesAreRestored(t *testing.T) {
 	}
 }
 
+func TestVerifyNamesDamagedHistory(t *testing.T) {
+	f := newFixture(t, "berlin")
+	f.addBlocks(100, blockNames(1)...)
+	f.VerifyHistory = func(_ context.Context, file string) (string, error) {
+		return fmt.Sprint(left(t, file+"-blocks"), " is damaged"), nil
+	}
+	file, _ := f.make()
+
+	m, err := Verify(t.Context(), file, f.key, t.TempDir(), nil)
+	if want := fmt.Sprint(blockNames(1), " is damaged"); err != nil || m.HistoryProblem != want {
+		t.Errorf("the manifest says %q: %v", m.HistoryProblem, err)
+	}
+}
+
 func TestBackupWithoutBlockFilesHasTheFirstFormat(t *testing.T) {
 	f := newFixture(t, "berlin")
 	f.addBlocks(0)

@@ -38,6 +38,9 @@ type Source struct {
 	// It hard-links the block files of that copy, if any, into the new directory file+"-blocks". Nil
 	// leaves history out.
 	History func(ctx context.Context, file string) error
+	// VerifyHistory checks the block files of the copy that History has written, and describes those that
+	// are missing or damaged. It may be nil.
+	VerifyHistory func(ctx context.Context, file string) (problem string, err error)
 	// LeftOut is called for each profile that is skipped, with the reason. It may be nil.
 	LeftOut func(name string, why error)
 	Now     func() model.Time
@@ -125,7 +128,7 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 		parts = append(parts, eventParts(scratch)...)
 	}
 	if s.History != nil {
-		history, err := s.historyParts(ctx, scratch, &m.Header)
+		history, err := s.historyParts(ctx, scratch, &m)
 		if err != nil {
 			return Manifest{}, err
 		}

@@ -226,7 +226,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links },
 		Labels:     func() history.Labeler { return n.query.NodeLabels() },
 		Aggregate:  query.Later(func() *query.Engine { return n.query }),
-		Withdrawal: n.withdrawal,
+		Withdrawal: n.withdrawal, MemberDamage: n.replica.Damage,
 	})
 	n.query = query.New(query.Config{
 		Env: env, Policies: n.auth.Policies, History: n.history, MaxSamples: n.cfg.Ceilings.QuerySamples, SpareMemory: memlimit.Spare,
@@ -242,7 +242,7 @@ func (n *Node) compose(context.Context) error {
 	}
 	n.backups = backups.New(backups.Config{
 		Env: env, File: n.cfg.Text(), Authority: n.authority, Policies: n.auth.Policies, Logs: n.logs, Changed: n.measure,
-		History: n.history.Archive().CopyTo, HistoryScheduled: n.history.InBackups,
+		History: n.history.Archive().CopyTo, VerifyHistory: n.history.Archive().VerifyCopy, HistoryScheduled: n.history.InBackups,
 	})
 	n.peers, err = linkadmin.New(linkadmin.Config{
 		Links: links.Config{

@@ -2,6 +2,7 @@ package topologies
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"banyan/internal/needs"
+	"banyan/model"
 )
 
 type pastSample struct {
@@ -161,4 +163,40 @@ nodes:
 		}
 		return err
 	})
+}
+
+func TestHeavyClusterReportsAFollowersMissingFile(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	c := upClusters(t, `
+network: damaged
+nodes:
+  site: {members: 3, devices: {/devices/sim: {kind: simulator, points: 60, poll_interval: 200ms}}}
+`)
+	follower := (c.whole("site") + 1) % 3
+	var files []string
+	policies := 0
+	c.until("the follower has a file of blocks", func() error {
+		policies++ // a change of history's settings starts a compaction
+		c.create("site", fmt.Sprint("/history/p", policies), "history-policy", map[string]model.Value{"paths": model.String("/none")})
+		time.Sleep(2 * time.Second)
+		files, _ = filepath.Glob(filepath.Join(c.dir("site", follower), "history.db-blocks", "*.seg"))
+		if len(files) == 0 {
+			return errors.New("it has none")
+		}
+		return nil
+	})
+
+	time.Sleep(time.Second) // until the file is committed
+	c.kill("site", follower)
+	c.must(os.Remove(files[0]))
+	c.whole("site")
+	c.reads("site", "/system:history_limited", containing(filepath.Base(files[0])))
+
+	c.kill("site", follower)
+	for _, suffix := range []string{"", "-wal", "-shm", "-blocks"} {
+		c.must(os.RemoveAll(filepath.Join(c.dir("site", follower), "history.db"+suffix)))
+	}
+	c.whole("site")
+	c.reads("site", "/system:history_limited", func(text string) bool { return text == "" })
 }

@@ -30,6 +30,7 @@ type backupJSON struct {
 	Verified string        `json:"verified"`
 	Parts    []backup.Part `json:"parts,omitempty"`
 	Audit    string        `json:"audit_problem,omitempty"`
+	History  string        `json:"history_problem,omitempty"`
 }
 
 func newBackup(c *cli.Invocation) *cobra.Command {
@@ -173,6 +174,7 @@ func printBackup(c *cli.Invocation, done, file string, h backup.Header, whole *b
 	}
 	if whole != nil {
 		form.Verified, form.Parts, form.Audit = "whole", whole.Parts, whole.AuditProblem
+		form.History = whole.HistoryProblem
 	}
 	if c.JSON {
 		return c.PrintJSON(form)
@@ -186,6 +188,9 @@ func printBackup(c *cli.Invocation, done, file string, h backup.Header, whole *b
 	t.Add("opens with", "the key of "+h.Recipient)
 	if form.Audit != "" {
 		t.Add("audit log", "is incomplete or damaged: "+form.Audit)
+	}
+	if form.History != "" {
+		t.Add("history", "is incomplete: "+form.History)
 	}
 	return t.Write(c.Out)
 }

@@ -53,7 +53,7 @@ var BackupVariables = []model.Variable{
 	{Name: VariableBackupTime, Type: model.TypeTime, Description: "Time of the last successful backup."},
 	{Name: VariableBackupState, Type: model.TypeString, Description: "State of the latest backup attempt: none, making, ok or failed."},
 	{Name: variableBackupSize, Type: model.TypeInt64, Unit: "B", Description: "Size of the last successful backup."},
-	{Name: VariableBackupDetail, Type: model.TypeString, Description: "Progress of the running backup, or why the last one failed."},
+	{Name: VariableBackupDetail, Type: model.TypeString, Description: "Progress of the running backup, why the last one failed, or which damage it has found."},
 	{Name: VariableRecipient, Type: model.TypeString, Description: "Public recovery key that backups are encrypted to. The node never has the private key."},
 	{Name: variableRestored, Type: model.TypeTime, Description: "When this node was restored from a backup; no value if it never was."},
 	{Name: variableRestoredBackup, Type: model.TypeTime, Description: "Creation time of the backup that this node was restored from."},
@@ -152,6 +152,7 @@ func (b *Backups) source(recipient string, why purpose) backup.Source {
 	}
 	if why&withHistory != 0 || why == forDirectory && n.HistoryScheduled() {
 		s.History = n.History
+		s.VerifyHistory = n.VerifyHistory
 	}
 	if why&^withHistory == ForDownloadWithEvents || why == forDirectory && n.SystemSetting(SettingBackupEvents).Bool() {
 		s.Events = func(ctx context.Context, dir string) error {
@@ -185,7 +186,7 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 		case err != nil:
 			b.state, b.detail = backupFailed, err.Error()
 		default:
-			b.state, b.detail, b.last, b.size = backupOK, m.AuditProblem, m.Made.Std(), size
+			b.state, b.detail, b.last, b.size = backupOK, problemsOf(&m), m.Made.Std(), size
 		}
 	})
 	if err != nil {
@@ -195,8 +196,19 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 	if m.AuditProblem != "" {
 		b.Log.Error("the audit log is damaged, and is backed up as it is", "problem", m.AuditProblem)
 	}
+	if m.HistoryProblem != "" {
+		b.Log.Error("history is damaged, and is backed up as it is", "problem", m.HistoryProblem)
+	}
 	b.Log.Info("backup made", "revision", m.Revision, "contexts", m.Contexts, "bytes", size)
 	return m, size, nil
+}
+
+// problemsOf says what was damaged before a backup copied it.
+func problemsOf(m *backup.Manifest) string {
+	if m.AuditProblem != "" && m.HistoryProblem != "" {
+		return m.AuditProblem + "; " + m.HistoryProblem
+	}
+	return m.AuditProblem + m.HistoryProblem
 }
 
 // produce makes a backup, and publishes its progress unless it is for consumers.

@@ -20,8 +20,9 @@ type Config struct {
 	Authority *pki.Authority
 	Policies  *auth.Policies
 	Logs      *eventlog.Logs
-	// History is backup.Source.History, and HistoryScheduled says whether backup_dir gets it.
+	// History and VerifyHistory are as in backup.Source. HistoryScheduled says whether backup_dir gets history.
 	History          func(ctx context.Context, file string) error
+	VerifyHistory    func(ctx context.Context, file string) (problem string, err error)
 	HistoryScheduled func() bool
 	// Changed is called when the variables that describe backups have changed.
 	Changed func()

@@ -49,6 +49,8 @@ type Config struct {
 	Aggregate Aggregator
 	// Withdrawal answers consumers that ask what they have to hide or delete.
 	Withdrawal *withdrawal.Service
+	// MemberDamage names the other members of a cluster that have damaged files. It may be nil.
+	MemberDamage func() []doctor.Finding
 }
 
 // Labeler gives a variable the labels that it has in queries.

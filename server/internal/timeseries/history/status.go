@@ -11,6 +11,7 @@ import (
 	"banyan/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/plan"
 	"banyan/tree"
 
@@ -147,9 +148,11 @@ func (h *History) fileProblems() (found []doctor.Finding) {
 	if h.cfg.Cluster != nil {
 		remedy = "check the leader's disk; then stop that member and move its history.db* away, so that it copies all from the others"
 	}
-	if n := len(files.Damaged); n > 0 {
-		found = append(found, warning(remedy,
-			"missing or damaged files in history.db-blocks show as gaps: %d, such as %s", n, strings.Join(files.Damaged[:min(n, 3)], ", ")))
+	if len(files.Damaged) > 0 {
+		found = append(found, warning(remedy, "%s", archive.DamageText(files.Damaged)))
+	}
+	if h.cfg.MemberDamage != nil {
+		found = append(found, h.cfg.MemberDamage()...)
 	}
 	if files.Unknown > 0 {
 		found = append(found, warning("put their history.db back, or delete that folder",

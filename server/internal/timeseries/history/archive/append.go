@@ -116,3 +116,10 @@ func (a *Archive) CopyTo(ctx context.Context, file string) error {
 		return db.LinkSegments(ctx, file)
 	})
 }
+
+// VerifyCopy says which files are missing or damaged in what CopyTo has written. It returns an empty
+// text if none is.
+func (a *Archive) VerifyCopy(ctx context.Context, file string) (problem string, err error) {
+	damaged, err := a.opened.Load().VerifySegments(ctx, file)
+	return DamageText(damaged), err
+}

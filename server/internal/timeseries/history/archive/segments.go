@@ -3,8 +3,10 @@ package archive
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -159,6 +161,15 @@ type FileProblems struct {
 	Unknown int
 }
 
+// DamageText describes missing or damaged files by their names. It is empty if there are none.
+func DamageText(files []string) string {
+	if len(files) == 0 {
+		return ""
+	}
+	examples := strings.Join(files[:min(len(files), 3)], ", ")
+	return fmt.Sprintf("missing or damaged files in history.db-blocks show as gaps: %d, such as %s", len(files), examples)
+}
+
 // FileProblems returns what has been found so far.
 func (a *Archive) FileProblems() FileProblems {
 	entries, _ := os.ReadDir(disk.AsideDir(a.cfg.File)) // it rarely exists
@@ -175,7 +186,7 @@ func (a *Archive) FileProblems() FileProblems {
 	return p
 }
 
-// logDamage names the files that were found damaged since a time. A follower raises no alerts.
+// logDamage names the files that were found damaged since a time.
 func (a *Archive) logDamage(since time.Time) {
 	if db := a.opened.Load(); db != nil {
 		for id, found := range db.Damaged() {

@@ -500,10 +500,32 @@ func (f *fleet) checkBackup() {
 	restored := *f
 	restored.rig = newRig(f.t)
 	f.must(f.CopyTo(f.t.Context(), restored.file))
+	if problem, err := f.VerifyCopy(f.t.Context(), restored.file); problem != "" || err != nil {
+		f.t.Errorf("the backup has the problem %q: %v", problem, err)
+	}
 	restored.clock.Store(f.now())
 	restored.checkAll()
 	if p := restored.FileProblems(); len(p.Damaged)+p.Unknown > 0 {
 		f.t.Errorf("the backup has %+v", p)
+	}
+}
+
+func TestABackupFindsDamageThatNobodyHasRead(t *testing.T) {
+	f := filledFleet(t, 1)
+	missing, flipped := f.files()[0], f.files()[1]
+	content, err := os.ReadFile(flipped)
+	f.must(err)
+	content[len(content)/2] ^= 1
+	f.must(os.WriteFile(flipped, content, 0o600))
+	f.must(os.Remove(missing))
+
+	copied := filepath.Join(t.TempDir(), "history.db")
+	f.must(f.CopyTo(t.Context(), copied))
+	problem, err := f.VerifyCopy(t.Context(), copied)
+	f.must(err)
+	want := []string{filepath.Base(missing), filepath.Base(flipped)}
+	if found := f.FileProblems().Damaged; problem != DamageText(want) || !slices.Equal(found, want) {
+		t.Errorf("the backup says %q, and the archive %v", problem, found)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"banyan/failover"
 	"banyan/internal/backoff"
 	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/ship"
 
 	"github.com/hashicorp/go-hclog"
@@ -25,6 +26,7 @@ const (
 
 // exchange is the copying to and from one open archive.
 type exchange struct {
+	archive *archive.Archive
 	replica *ship.Log
 	leads   bool
 	refresh func(context.Context) error // makes the archive know the contexts that a frame may name
@@ -44,6 +46,8 @@ type reply struct {
 	Offer   *ship.Offer
 	Page    *ship.Page
 	Problem string
+	// Damage comes with an offer, and describes the member's missing or damaged files.
+	Damage string
 }
 
 // stream is a connection between members that carries gob.
@@ -128,7 +132,7 @@ func (x *exchange) answer(ctx context.Context, s *stream, want *ship.Want) error
 		if err != nil {
 			return err
 		}
-		return s.send(&reply{Offer: offer})
+		return s.send(&reply{Offer: offer, Damage: archive.DamageText(x.archive.FileProblems().Damaged)})
 	}
 	began := time.Now()
 	return x.replica.Export(ctx, want.Sweep, func(page *ship.Page) error {
@@ -177,7 +181,7 @@ func (x *exchange) pull(ctx context.Context, key string) {
 			s.close()
 		}
 		if ctx.Err() == nil {
-			x.note(key, nil, err)
+			x.note(key, status{err: err})
 			x.log.Debug("history was not copied from a member", "error", err)
 		}
 	}
@@ -197,7 +201,7 @@ func (x *exchange) pullOffers(ctx context.Context, key string, s *stream) error 
 			return err
 		}
 		began := time.Now()
-		x.note(key, r.Offer.Runs, nil)
+		x.note(key, status{runs: r.Offer.Runs, damage: r.Damage})
 		if err := errors.Join(x.refresh(ctx), ctx.Err()); err != nil {
 			return err
 		}

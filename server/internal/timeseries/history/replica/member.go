@@ -91,7 +91,7 @@ func (m *Member) follow(ctx context.Context) {
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	work.Go(func() { _ = f.Archive().Run(running) }) // it logs its errors, and returns none
-	m.exchange(ctx, &exchange{replica: f.Archive().Replica(), refresh: f.Refresh})
+	m.exchange(ctx, &exchange{archive: f.Archive(), replica: f.Archive().Replica(), refresh: f.Refresh})
 	stop()
 	work.Wait()
 }
@@ -103,7 +103,7 @@ func (m *Member) Module(a *archive.Archive) controller.Module {
 		return module
 	}
 	a.Replica().SetMembers(recorders(m.peers.Others()))
-	x := &exchange{replica: a.Replica(), leads: true, refresh: func(context.Context) error { return nil }}
+	x := &exchange{archive: a, replica: a.Replica(), leads: true, refresh: func(context.Context) error { return nil }}
 	module.Checks = x.checks
 	module.Tasks = []controller.Task{{Name: module.Name, Run: func(ctx context.Context) error {
 		m.exchange(ctx, x)

@@ -17,17 +17,19 @@ const farBehind = time.Minute
 
 // status is the outcome of the last pull from a member.
 type status struct {
-	runs runs.List
-	err  error
+	runs   runs.List
+	damage string // as in reply
+	err    error
 	// since is when the member began to refuse, or to differ in earlier history; zero if it does not.
 	since time.Time
 }
 
-func (x *exchange) note(key string, theirs runs.List, err error) {
-	now, mine := status{runs: theirs, err: err}, x.replica.Runs()
-	_, theyLack := theirs.Behind(mine)
-	_, weLack := mine.Behind(theirs)
-	if errors.As(err, new(refusal)) || err == nil && (theyLack || weLack) {
+func (x *exchange) note(key string, now status) {
+	mine := x.replica.Runs()
+	_, theyLack := now.runs.Behind(mine)
+	_, weLack := mine.Behind(now.runs)
+	differs := now.err == nil && (theyLack || weLack)
+	if differs || errors.As(now.err, new(refusal)) {
 		now.since = time.Now()
 		if before, known := x.seen.Load(key); known && !before.(status).since.IsZero() {
 			now.since = before.(status).since
@@ -71,6 +73,27 @@ func (s status) findings(name string, mine runs.List) (found []doctor.Finding) {
 		}
 		if what := lack(mine, s.runs); what != "" {
 			warn("it is being copied; until then that time shows as a gap", "the leader lacks %s that member %s has", what, name)
+		}
+	}
+	return found
+}
+
+// Damage names the other members that have missing or damaged files of history. A nil Member has none.
+func (m *Member) Damage() (found []doctor.Finding) {
+	if m == nil {
+		return nil
+	}
+	m.mu.Lock()
+	x := m.current
+	m.mu.Unlock()
+	if x == nil {
+		return nil
+	}
+
+	const remedy = "check its disk; then stop it and move its history.db* away, so that it copies all from the others"
+	for _, other := range x.peers.Others() {
+		if seen, known := x.seen.Load(other.Key); known && seen.(status).damage != "" {
+			found = append(found, doctor.Found("history", doctor.Warning, remedy, "if member %s becomes the leader, %s", other.Name, seen.(status).damage))
 		}
 	}
 	return found

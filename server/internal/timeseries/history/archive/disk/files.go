@@ -2,9 +2,7 @@ package disk
 
 import (
 	"context"
-	"database/sql"
 	"errors"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -208,56 +206,4 @@ func (tx *Tx) ForgetSegments(ctx context.Context, ids []segment.ID) error {
 		}
 	}
 	return tx.DB.countBytes(ctx)
-}
-
-// LinkSegments gives a copy of the database the segments that it uses, as hard links if it can. They
-// must have been pinned before the copy was made. It is safe for concurrent use.
-func (d *DB) LinkSegments(ctx context.Context, copied string) error {
-	db, err := sql.Open("sqlite3", DataSource(copied)+"&_query_only=1")
-	if err != nil {
-		return err
-	}
-	defer db.Close()
-
-	var version int
-	if err := db.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version); err != nil || version < segmentedVersion {
-		return err
-	}
-	ids, err := segmentIDs(ctx, db, "state = ?", stateInUse)
-	if err != nil || len(ids) == 0 {
-		return err
-	}
-	if err := os.Mkdir(SegmentDir(copied), 0o700); err != nil {
-		return err
-	}
-
-	for _, id := range ids {
-		from, to := d.files.Path(id), filepath.Join(SegmentDir(copied), id.Name())
-		if os.Link(from, to) == nil {
-			continue
-		}
-		// The copy shows the same gap for a missing file.
-		if err := copyFile(ctx, from, to); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	return nil
-}
-
-func copyFile(ctx context.Context, from, to string) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	in, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	return errors.Join(err, out.Close())
 }

@@ -111,7 +111,7 @@ func TestNoFlippedBitIsServed(t *testing.T) {
 				t.Fatalf("byte %d: series %d has %v, %v", at, series, got, err)
 			}
 		}
-		if !noticed {
+		if !noticed || !errors.Is(r.Store.Verify(1), codec.ErrDamaged) {
 			t.Fatalf("a flip in byte %d of %d was not noticed", at, len(whole))
 		}
 	}

@@ -64,6 +64,29 @@ func (s *Store) Lookup(to []Block, id ID, series int64) (found []Block, err erro
 	return found, err
 }
 
+// Verify compares every record of a file with its checksum.
+func (s *Store) Verify(id ID) error {
+	return s.with(id, func(f *file) error {
+		verified := map[extent]bool{{}: true}
+		for _, at := range f.pages {
+			record, err := f.record(at.extent)
+			if err != nil {
+				return err
+			}
+			for _, h := range parsePage(record, at).headers {
+				if verified[h.times] {
+					continue
+				}
+				if _, err := f.record(h.times); err != nil {
+					return err
+				}
+				verified[h.times] = true
+			}
+		}
+		return nil
+	})
+}
+
 func (s *Store) record(id ID, at extent) (data []byte, err error) {
 	err = s.with(id, func(f *file) (err error) {
 		data, err = f.record(at)
