@@ -83,6 +83,11 @@ export async function submit(page: Page, name: string): Promise<void> {
   await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 }
 
+/** Waits for the panel that opens on a context once it is added, and closes it. */
+export async function closeAdded(page: Page): Promise<void> {
+  await page.getByLabel('Close panel').click();
+}
+
 /** Makes a device at berlin pass its limit, and returns the alert's row. */
 export async function overheat(net: Network, page: Page, name: string, label: string) {
   await net.at('berlin', 'create', `/devices/${name}`, 'simulator', '--label', label);

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BERLIN, button, fill, go, submit, test } from './fixtures';
+import { BERLIN, button, closeAdded, fill, go, submit, test } from './fixtures';
 
 test('assign a file to a site, see it drift, sync it, and prune it', async ({ net, visit }, { outputDir }) => {
   await net.at('berlin', 'set', '/system:accept_fleet', 'true');
@@ -21,7 +21,7 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
   await page.screenshot({ path: join(outputDir, 'add.png') });
   await page.getByRole('dialog').getByLabel('Staged', { exact: true }).uncheck();
   await submit(page, 'Add assignment');
-  await go(page, 'fleet?section=assignments');
+  await closeAdded(page);
   const berlin = page.getByRole('row').filter({ hasText: BERLIN });
   await expect(berlin).toContainText('In sync', { timeout: 20_000 });
 
@@ -65,7 +65,7 @@ test('a staged assignment pauses when a device stops answering, and is resumed',
     File: 'contexts:\n  /devices/staged: {kind: simulator, settings: {fail_ratio: 1}}',
   });
   await submit(page, 'Add assignment');
-  await go(page, 'fleet?section=assignments');
+  await closeAdded(page);
   await expect(page.getByText('The staged roll-out is running: ring 1.')).toBeVisible({ timeout: 20_000 });
 
   await expect(page.getByText('The roll-out has paused')).toBeVisible({ timeout: 60_000 });

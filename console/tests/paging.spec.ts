@@ -4,7 +4,7 @@ import axe from 'axe-core';
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { atOwner, button, expect, fill, go, submit, test } from './fixtures';
+import { atOwner, button, closeAdded, expect, fill, go, submit, test } from './fixtures';
 
 interface Mail {
   headers: Record<string, string>;
@@ -159,7 +159,7 @@ test('add a heartbeat, and be warned before removing its channel', async ({ net,
     await button(page, /^Heartbeat /).click();
     await fill(page, { Label: 'Watchdog', URL: net.url('hq'), Channel: '/channels/pager' });
     await submit(page, 'Add channel');
-    await go(page, 'admin?section=channels');
+    await closeAdded(page);
     await expect(page.getByRole('row', { name: /Watchdog/ })).toContainText('/channels/pager cannot deliver');
     await go(page, 'admin?section=channels&context=/channels/pager');
     await page
