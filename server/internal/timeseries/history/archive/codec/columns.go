@@ -106,22 +106,43 @@ func (c *Columns) Point(i int) Point {
 	switch {
 	case len(c.texts) > 0:
 		p.Text = string(c.texts[i])
-	case !p.HasValue():
-	case c.typ != model.TypeFloat64:
-		p.Bits = uint64(c.values[i])
-	case len(c.rests) == 0:
-		p.Bits = math.Float64bits(float64(c.values[i]) / c.scale)
-	default:
-		p.Bits = math.Float64bits(float64(c.values[i])/c.scale) + uint64(c.rests[i])
+	case p.HasValue():
+		p.Bits = c.bits(i)
 	}
 	return p
 }
 
+func (c *Columns) bits(i int) uint64 {
+	if c.typ != model.TypeFloat64 {
+		return uint64(c.values[i])
+	}
+	bits := math.Float64bits(float64(c.values[i]) / c.scale)
+	if len(c.rests) > 0 {
+		bits += uint64(c.rests[i])
+	}
+	return bits
+}
+
 // AppendAll appends every point.
-func (c *Columns) AppendAll(points []Point) []Point {
-	points = slices.Grow(points, len(c.Times))
-	for i := range c.Times {
-		points = append(points, c.Point(i))
+func (c *Columns) AppendAll(points []Point) []Point { return c.AppendRange(points, 0, len(c.Times)) }
+
+// AppendRange appends the points from one index until just before another.
+func (c *Columns) AppendRange(points []Point, from, until int) []Point {
+	start := len(points)
+	points = slices.Grow(points, until-from)[:start+until-from]
+	added := points[start:]
+	if !c.AllGood || !c.typ.IsScalar() {
+		for i := range added {
+			added[i] = c.Point(from + i)
+		}
+		return points
+	}
+
+	// Setting two fields in place is several times as fast as copying whole points.
+	clear(added)
+	for i := range added {
+		added[i].Time = c.Times[from+i]
+		added[i].Bits = c.bits(from + i)
 	}
 	return points
 }

@@ -44,12 +44,10 @@ func (b *blockDecoder) decode(data []byte, v *View, r *Range, buffered []Point) 
 	if r.Steps.Sparse() && c.AllGood && !interleaved {
 		b.picked = r.Steps.Pick(b.picked[:0], c.Times[first:end])
 		for _, i := range b.picked {
-			b.points = append(b.points, c.Point(first+i))
+			b.points = c.AppendRange(b.points, first+i, first+i+1)
 		}
 	} else {
-		for i := first; i < end; i++ {
-			b.points = append(b.points, c.Point(i))
-		}
+		b.points = c.AppendRange(b.points, first, end)
 	}
 	return codec.Retype(b.points, stored, v.Typ), nil
 }
