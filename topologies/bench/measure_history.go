@@ -244,11 +244,16 @@ func (r *historyResult) measureNode(ctx context.Context, dir string, o *options,
 		return err
 	}
 	defer n.stop()
+	settled := time.Now().Add(time.Minute) // until then, a node keeps a large heap small at the cost of CPU time
 	s, err := receiverOf(ctx, n)
 	if err != nil {
 		return err
 	}
-	r.ours, err = s.measure(ctx, requests, end, func() error { return crowdNode(ctx, n) })
+
+	r.ours, err = s.measure(ctx, requests, end, func() error {
+		time.Sleep(time.Until(settled))
+		return crowdNode(ctx, n)
+	})
 	return err
 }
 

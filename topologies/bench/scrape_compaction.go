@@ -41,9 +41,8 @@ func (c compactionCost) String() string {
 }
 
 // nodeCompaction has a node compact twice, with a period's samples in between, and returns the cost of
-// the second time. The first also adds a row for each series, which belongs to the cost of a new series:
-// rowBytes is how much more it has written.
-func nodeCompaction(ctx context.Context, n *node, scraping float64) (cost compactionCost, rowBytes float64, err error) {
+// the second time. The first also adds a row for each series, so its bytes are returned apart.
+func nodeCompaction(ctx context.Context, n *node, scraping float64) (cost compactionCost, firstBytes float64, err error) {
 	if _, err := n.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:api_rate", Text: "0"}); err != nil {
 		return cost, 0, err
 	}
@@ -60,7 +59,7 @@ func nodeCompaction(ctx context.Context, n *node, scraping float64) (cost compac
 	time.Sleep(scrapeEvery) // the last of them are flushed
 
 	cost, err = compactNode(ctx, n, "second", scraping)
-	return cost, max(0, first.written-cost.written), err
+	return cost, first.written, err
 }
 
 // compactNode starts a compaction, and waits for its end. The node goes on scraping meanwhile, which takes
