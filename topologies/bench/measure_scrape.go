@@ -45,9 +45,8 @@ type scraper struct {
 type scrapeResult struct {
 	ours, prometheus scraper
 	lasted           time.Duration
-	startPeak        int64   // of the node's resident memory after a kill
-	firstBytes       float64 // that history's first compaction writes
-	unverified       error   // why the values could not be checked
+	startPeak        int64 // of the node's resident memory after a kill
+	unverified       error // why the values could not be checked
 }
 
 func measureScrape(ctx context.Context, o *options) (*scrapeResult, error) {
@@ -87,7 +86,7 @@ func measureScrape(ctx context.Context, o *options) (*scrapeResult, error) {
 		if err := r.measureStart(ctx, n, o.profile); err != nil {
 			return err
 		}
-		if r.ours.compaction, r.firstBytes, err = nodeCompaction(ctx, n, r.ours.used.Seconds()/r.lasted.Seconds()); err != nil {
+		if r.ours.compaction, err = nodeCompaction(ctx, n, r.ours.used.Seconds()/r.lasted.Seconds()); err != nil {
 			return err
 		}
 		n.stop()
@@ -273,10 +272,8 @@ func (r *scrapeResult) report() {
 	running, start := slices.Max(ours.resident), float64(r.startPeak>>20)
 	fmt.Printf("P17 a start after a kill: at most %.0f MiB, and %.0f while running (%.2f times; target: 1.0): %s\n",
 		start, running, start/running, verdictOf(start <= running))
-
-	created, stored := r.perNewSeries(ours), r.firstBytes/(mockHosts*mockHostSeries)
-	fmt.Printf("P17 written for a new series: %.0f bytes, and %.0f at its first compaction with its samples; Prometheus %.0f (target: %d): %s\n",
-		created, stored, r.perNewSeries(theirs), wantedSeriesBytes, verdictOf(created <= wantedSeriesBytes))
+	fmt.Printf("P17 written for a new series: %.0f bytes, Prometheus %.0f (target: %d): %s\n",
+		r.perNewSeries(ours), r.perNewSeries(theirs), wantedSeriesBytes, verdictOf(r.perNewSeries(ours) <= wantedSeriesBytes))
 }
 
 // share returns the part of a CPU that a scraper uses in the long run.

@@ -33,51 +33,32 @@ const (
 // compactionCost is what compacting the samples of a period takes.
 type compactionCost struct {
 	used, period time.Duration
-	written      float64 // bytes; only the node's are counted
 }
 
 func (c compactionCost) String() string {
 	return fmt.Sprintf("%.2f s of CPU time for %.0f minutes of samples", c.used.Seconds(), c.period.Minutes())
 }
 
-// nodeCompaction has a node compact twice, with a period's samples in between, and returns the cost of
-// the second time. The first also adds a row for each series, so its bytes are returned apart.
-func nodeCompaction(ctx context.Context, n *node, scraping float64) (cost compactionCost, firstBytes float64, err error) {
+// nodeCompaction has a node poll a period's samples and compact them. It goes on scraping meanwhile,
+// which takes a known share of a CPU.
+func nodeCompaction(ctx context.Context, n *node, scraping float64) (cost compactionCost, err error) {
+	cost.period = nodePeriod
 	if _, err := n.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:api_rate", Text: "0"}); err != nil {
-		return cost, 0, err
+		return cost, err
 	}
-	first, err := compactNode(ctx, n, "first", scraping)
-	if err != nil {
-		return cost, 0, err
-	}
-
 	for range nodePeriod / scrapeEvery {
 		if err := pollMockHosts(ctx, n); err != nil {
-			return cost, 0, err
+			return cost, err
 		}
 	}
 	time.Sleep(scrapeEvery) // the last of them are flushed
 
-	cost, err = compactNode(ctx, n, "second", scraping)
-	return cost, first.written, err
-}
-
-// compactNode starts a compaction, and waits for its end. The node goes on scraping meanwhile, which takes
-// a known share of a CPU.
-func compactNode(ctx context.Context, n *node, name string, scraping float64) (cost compactionCost, err error) {
-	cost.period = nodePeriod
 	before, err := cpu(n.pid())
 	if err != nil {
 		return cost, err
 	}
-	writtenBefore, err := writtenBy(n.pid())
-	if err != nil {
-		return cost, err
-	}
-
 	// Any change of history's settings starts a compaction, at the next flush.
-	policy := creation("/history/"+name, "history-policy", map[string]string{"paths": "/" + name})
-	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{policy}}); err != nil {
+	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{creation("/history/storage", "history-storage", nil)}}); err != nil {
 		return cost, err
 	}
 
@@ -91,9 +72,7 @@ func compactNode(ctx context.Context, n *node, name string, scraping float64) (c
 		extra := after - before - usual
 		cost.used, before = cost.used+extra, after
 		if round > 0 && extra < usual {
-			written, err := writtenBy(n.pid())
-			cost.written = written - writtenBefore
-			return cost, err
+			return cost, nil
 		}
 	}
 	return cost, fmt.Errorf("the node is still compacting after %s", compactionTimeout)
