@@ -26,7 +26,7 @@ export interface Command {
 
 /** The dialog's code is fetched on demand, which keeps the first page small. */
 async function importDevices() {
-  const { default: ImportDialog } = await import('../views/admin/ImportDialog.svelte');
+  const { default: ImportDialog } = await import('../views/devices/ImportDialog.svelte');
   openDialog(ImportDialog, { site: '/' });
 }
 

@@ -20,8 +20,8 @@
   import SortHeaders from '../../ui/SortHeaders.svelte';
   import Time from '../../ui/Time.svelte';
   import VirtualList from '../../ui/VirtualList.svelte';
-  import DiscoverDialog from './DiscoverDialog.svelte';
-  import ImportDialog from './ImportDialog.svelte';
+  import DiscoverDialog from '../devices/DiscoverDialog.svelte';
+  import ImportDialog from '../devices/ImportDialog.svelte';
 
   let { site }: { site: string } = $props();
 

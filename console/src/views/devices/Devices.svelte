@@ -21,6 +21,8 @@
   import LeftOut from '../alerts/LeftOut.svelte';
   import DeviceList, { columnsOf } from './DeviceList.svelte';
   import { atSite, hasTags, isConfigured, loadDevices, sheet, STATUSES, tagsOf } from './devices';
+  import DiscoverDialog from './DiscoverDialog.svelte';
+  import ImportDialog from './ImportDialog.svelte';
   import Removed from './Removed.svelte';
   import RemoveDialog from './RemoveDialog.svelte';
   import SettingsDialog from './SettingsDialog.svelte';
@@ -134,7 +136,17 @@
       </button>
     {/each}
     {#if session.canAnywhere('configure')}
-      <button class="button primary add" onclick={() => addDevice(site || '/')}><Icon name="add" />Add device</button>
+      <div class="row add">
+        {#if !session.tenant}
+          <button class="button" onclick={() => openDialog(DiscoverDialog, { site: site || '/' })}>
+            <Icon name="discover" />Scan
+          </button>
+        {/if}
+        <button class="button" onclick={() => openDialog(ImportDialog, { site: site || session.tenant?.home || '/' })}>
+          <Icon name="upload" />Import
+        </button>
+        <button class="button primary" onclick={() => addDevice(site || '/')}><Icon name="add" />Add device</button>
+      </div>
     {/if}
   </div>
   <Unreachable {site} />

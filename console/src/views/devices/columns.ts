@@ -1,6 +1,6 @@
 // What the columns of a list of devices probably mean, by their headers.
 import { slug } from '../../format/paths';
-import { ADDRESS_SETTINGS } from '../devices/devices';
+import { ADDRESS_SETTINGS } from './devices';
 
 /** What a column can fill besides a setting. The @ keeps these apart from names of settings. */
 export const OWN = {

@@ -3,7 +3,7 @@ import { api } from '../../api/http';
 import type { Child, Edit, Kind } from '../../api/types';
 import { base, join, segments, slug } from '../../format/paths';
 import { differences, type Stored } from '../../forms/changes';
-import { addressSetting } from '../devices/devices';
+import { addressSetting } from './devices';
 
 export interface Sheet {
   columns: string[];

@@ -13,7 +13,7 @@
   import Dialog from '../../ui/Dialog.svelte';
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { loadDevices } from '../devices/devices';
+  import { loadDevices } from './devices';
   import { guess, OWN, settingTargets } from './columns';
   import { followMoves, readSheet, toDevices, toStep, type Sheet, type Step } from './spreadsheet';
 
