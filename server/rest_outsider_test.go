@@ -469,6 +469,7 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	o.happened()
 	o.handlesAlert()
 	o.runsReports()
+	o.undoes()
 	o.organises(hq.password)
 	o.good("createContext", outsiderGiven{"body": map[string]any{"path": "/sites/berlin/devices/last", "kind": "simulator"}})
 	if err := berlin.stop(); err != nil {
@@ -490,6 +491,20 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 			}
 		}
 	}
+}
+
+// undoes finds the removal of a device, takes it back, and erases what was recorded about the device.
+func (o *outsider) undoes() {
+	o.t.Helper()
+	const path = "/devices/mistake"
+	o.good("createContext", outsiderGiven{"body": map[string]any{"path": path, "kind": "simulator"}})
+	o.good("removeContext", outsiderGiven{"path": path})
+	removal := o.good("listChanges", outsiderGiven{"path": path, "removed": true})["changes"].([]any)[0]
+	o.good("undoChange", outsiderGiven{"body": map[string]any{"id": member(removal, "id")}})
+	if found := o.good("findContexts", outsiderGiven{"path": path}); found["total"] != 1.0 {
+		o.t.Errorf("after the undo, found %v", found)
+	}
+	o.good("eraseChanges", outsiderGiven{"path": path})
 }
 
 // organises lists kinds, reads a spreadsheet, moves and finds a device, and changes the password.
