@@ -2,8 +2,11 @@ package server
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"banyan/server/internal/alerting/alerts/builtin"
@@ -24,6 +27,9 @@ var severitySources = map[string]string{
 	builtin.IncidentWaiting: "That of the incident",
 }
 
+// delaySources are for the definitions whose setting is not the delay that applies.
+var delaySources = map[string]string{builtin.Checks: "That of the check", builtin.BlindLimit: "At least `5m`"}
+
 func builtInAlertsPage(t *testing.T, n *Node) string {
 	t.Helper()
 	names := slices.Sorted(maps.Keys(builtin.Definitions))
@@ -38,14 +44,26 @@ func builtInAlertsPage(t *testing.T, n *Node) string {
 	for _, name := range names {
 		settings := builtin.Definitions[name]
 		severity := cmp.Or(severitySources[name], defaultInWords(settings["severity"]), defaultSeverity)
-		delay := cmp.Or(defaultInWords(settings["delay"]), "None")
-		if name == builtin.Checks {
-			delay = "That of the check"
-		}
-		if name == builtin.BlindLimit {
-			delay = "At least `5m`"
-		}
+		delay := cmp.Or(delaySources[name], defaultInWords(settings["delay"]), "None")
 		rows = append(rows, markdownRow("`"+name+"`", builtin.RaisedWhen[name], severity, delay))
 	}
 	return builtInAlertsIntroduction + markdownTable("Name | Raised when | Severity | Delay", rows)
+}
+
+var markdownLink = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
+
+// builtInAlertsModule returns the console's source file with the same sentences as plain text.
+func builtInAlertsModule() string {
+	plain := func(markdown string) string {
+		return strings.ReplaceAll(markdownLink.ReplaceAllString(markdown, "$1"), "`", "")
+	}
+
+	var out strings.Builder
+	out.WriteString("// Generated from the declarations by `make gen`. Do not edit.\n\n// prettier-ignore\n")
+	out.WriteString("export const WORDS: Record<string, { sentence: string; when: string; severity: string; delay: string }> = {\n")
+	for _, name := range slices.Sorted(maps.Keys(builtin.Definitions)) {
+		fmt.Fprintf(&out, "  %q: { sentence: %q, when: %q, severity: %q, delay: %q },\n", name, plain(builtin.RaisedWhen[name]),
+			builtin.Definitions[name]["when"].Text(), plain(severitySources[name]), plain(delaySources[name]))
+	}
+	return out.String() + "};\n"
 }

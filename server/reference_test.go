@@ -25,16 +25,20 @@ func TestGeneratedReference(t *testing.T) {
 		"built-in-alerts.md": builtInAlertsPage(t, n),
 		"node-metrics.md":    nodeMetricsPage(t, n),
 	} {
-		file := "../docs/reference/" + name
-		text = "<!-- Generated from the declarations by `make gen`. Do not edit. -->\n\n" + text
-		if *writeReference {
-			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+		checkGenerated(t, "../docs/reference/"+name, "<!-- Generated from the declarations by `make gen`. Do not edit. -->\n\n"+text)
+	}
+	checkGenerated(t, "../console/src/views/alerts/builtInWords.ts", builtInAlertsModule())
+}
+
+func checkGenerated(t *testing.T, file, text string) {
+	t.Helper()
+	if *writeReference {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
 		}
-		if committed, err := os.ReadFile(file); err != nil || string(committed) != text {
-			t.Errorf("%s is stale: run 'make gen'", file)
-		}
+	}
+	if committed, err := os.ReadFile(file); err != nil || string(committed) != text {
+		t.Errorf("%s is stale: run 'make gen'", file)
 	}
 }
 

@@ -23,7 +23,7 @@ test('add a probe and watch it arrive', { tag: '@gate' }, async ({ net, visit })
 });
 
 test('import devices two tiers down: all rows or none', async ({ net, visit }) => {
-  const page = await visit(`admin?section=devices&site=${BERLIN}`);
+  const page = await visit(`devices?site=${BERLIN}`);
   const upload = (points: string) => {
     const buffer = Buffer.from(`\uFEFFName;Type;Points\r\nPumpe Süd;simulator;3\r\nfan-2;simulator;${points}\r\n`);
     return page.getByLabel('Spreadsheet').setInputFiles({ name: 'devices.csv', mimeType: 'text/csv', buffer });
@@ -57,7 +57,7 @@ test('define an alert and get it by mail', async ({ net, visit }) => {
   const mail = await mailServer();
   try {
     await net.at('hq', 'create', '/devices/tank', 'simulator');
-    const page = await visit('admin?section=channels');
+    const page = await visit('channels');
     await button(page, 'Add channel').click();
     await button(page, /^Email /).click();
     await fill(page, {
@@ -74,7 +74,7 @@ test('define an alert and get it by mail', async ({ net, visit }) => {
     await submit(page, 'Add channel');
     await expect(page.getByRole('dialog')).toHaveCount(0);
 
-    await go(page, 'admin?section=routes');
+    await go(page, 'routes');
     await button(page, 'Add route').click();
     await page.getByText(/more settings/).click();
     await fill(page, { Label: 'Tanks', Channel: '/channels/on-call', Paths: '/devices/tank', 'Group wait': '1s' });
@@ -103,7 +103,7 @@ test('define an alert and get it by mail', async ({ net, visit }) => {
 });
 
 test('add a colleague, who changes their password', async ({ visit }) => {
-  const page = await visit('admin?section=users');
+  const page = await visit('users');
   const signIn = async (password: string) => {
     await button(page, /^Account of/).click();
     await button(page, 'Sign out').click();
@@ -119,7 +119,9 @@ test('add a colleague, who changes their password', async ({ visit }) => {
   await submit(page, 'Done');
 
   await signIn(first);
-  await expect(page.getByRole('link', { name: 'Admin' })).toHaveCount(0);
+  await expect(
+    page.getByRole('navigation', { name: 'Views', exact: true }).getByRole('link', { name: 'Settings' }),
+  ).toHaveCount(0);
   await button(page, 'Account of carol').click();
   await button(page, 'Change password…').click();
   await fill(page, {
@@ -174,29 +176,16 @@ test('test a remote device, then rename, place and remove it', async ({ net, vis
 
 test('withdraw an invitation, explain a link, and list certificates', async ({ net, visit }) => {
   await net.at('hq', 'invite', 'kiel', '--as', 'consumer', '--mount', '/sites/kiel');
-  const page = await visit('network?section=invitations');
+  const page = await visit('invitations');
   await page.getByRole('row', { name: /kiel/ }).getByRole('button', { name: 'Withdraw' }).click();
   await expect(button(page, 'Withdraw')).toHaveCount(0);
 
-  await go(page, 'network?section=links&context=/links/hamburg');
+  await go(page, 'links?context=/links/hamburg');
   await button(page, 'Explain').click();
   await expect(page.getByRole('region', { name: 'Checks' })).toBeVisible();
   await submit(page, 'Done');
-  await go(page, 'network?section=certificates');
+  await go(page, 'certificates');
   await expect(page.getByRole('row', { name: /^hq OK/ })).toBeVisible();
-});
-
-test('every Admin section loads', async ({ visit }) => {
-  const page = await visit('admin');
-  const sections = page.getByRole('navigation', { name: 'Admin sections' }).getByRole('link');
-  await expect(sections.nth(16)).toBeVisible();
-  for (const section of await sections.all()) {
-    const title = (await section.innerText()).trim();
-    await section.click();
-    await expect(page.getByRole('heading', { level: 1, name: title })).toBeVisible();
-    await expect(page.getByRole('status', { name: 'Loading' }), title).toHaveCount(0);
-    await expect(page.getByText(/^(Not found|You do not have access|Try again)$/), title).toHaveCount(0);
-  }
 });
 
 test('move a site after a preview', async ({ net, visit }, { outputDir }) => {

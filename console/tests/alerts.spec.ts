@@ -3,6 +3,7 @@ import { expect, request, type Page } from '@playwright/test';
 import axe from 'axe-core';
 import { button, go } from './fixtures';
 import { Network } from './network';
+import { openTab } from './short-tasks';
 import { test } from './story';
 
 const NOISY = '東京第二データセンター 北棟 地下機械室';
@@ -123,7 +124,7 @@ test('a noisy site hides no other, and the shift is handed over', async ({ brows
     await test.step('a closed alert is found in its period, and in no other', async () => {
       await heat(20);
       await expect.poll(() => net.at('hq', 'alerts', 'closed')).toContain('oven is hot');
-      await button(page, 'Closed').click();
+      await openTab(page, 'History');
       const closed = page.getByRole('table', { name: 'Closed alerts' });
       await expect(closed.getByRole('row').last()).toContainText(/Critical.*oven is hot.*Annealing oven/s);
       await inspect(page, 'closed');

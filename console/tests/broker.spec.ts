@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { button, expect, fill, go, submit, test } from './fixtures';
 
 test('add an MQTT broker, and see a sensor appear below it', async ({ net, visit }) => {
-  const page = await visit('admin?section=devices');
+  const page = await visit('devices');
   await button(page, 'Add device').click();
   await button(page, /^MQTT broker /).click();
   await fill(page, { Label: 'Dock bus', Listen: '127.0.0.1:0' });

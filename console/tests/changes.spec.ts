@@ -94,7 +94,7 @@ test('undo a bulk edit and a removal at two sites, and restore one device', asyn
 });
 
 test('an import into two sites is one batch, whose undo names what it lifts', async ({ net, visit }) => {
-  const page = await visit('admin?section=devices');
+  const page = await visit('devices');
   const lines = ['Path,Site,Kind', `${BERLIN}/devices/new-1,,simulator`, '/sites/hamburg/devices/new-2,,simulator'];
   await button(page, 'Import').click();
   const buffer = Buffer.from(lines.join('\n'));

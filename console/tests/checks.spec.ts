@@ -190,7 +190,7 @@ test('review the checks of a site, override and accept them, and switch notifica
     });
 
     await test.step('define an alert with two levels', async () => {
-      await go(page, 'admin?section=alerts');
+      await go(page, 'definitions');
       await button(page, 'Add alert definition').first().click();
       await fill(page, { Name: 'low', Watch: '/devices/*:level', 'Warning at': '20', 'Critical at': '10' });
       await fill(page, { Direction: 'below', Hysteresis: '2' });

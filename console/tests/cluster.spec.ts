@@ -9,7 +9,7 @@ test('see a cluster, change its leader, and lose the member that serves the page
   const network = await Network.up('network: cluster\nnodes:\n  hq: {members: 3}\n');
   try {
     const page = await network.signIn(browser, 'hq');
-    await page.evaluate(() => (location.hash = '#/admin?section=cluster'));
+    await page.evaluate(() => (location.hash = '#/cluster'));
     await expect(page.getByText('1 of the voters may fail')).toBeVisible();
     const dialog = page.getByRole('dialog');
     const row = (member: string) => page.getByRole('row').filter({ has: page.getByText(member, { exact: true }) });

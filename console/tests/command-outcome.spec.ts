@@ -47,7 +47,7 @@ test('learn that a controller has not followed a command', async ({ net, visit }
   await inspect(page, 'not-followed');
   await page.keyboard.press('Escape');
 
-  await go(page, 'admin?section=audit');
+  await go(page, 'audit');
   await page.getByRole('combobox', { name: 'Outcome' }).selectOption('not-followed');
   await expect(page.getByRole('region', { name: 'Audit log' }).locator('tbody tr')).toHaveCount(2);
   await inspect(page, 'audit');
@@ -64,7 +64,7 @@ test('learn that a controller has not followed a command', async ({ net, visit }
 
 test('add a login for MQTT devices', async ({ net, visit }) => {
   await net.at('hq', 'create', '/devices/plugs', 'mqtt-broker', 'listen=127.0.0.1:0');
-  const page = await visit('admin?section=tokens');
+  const page = await visit('tokens');
   await button(page, 'Add token').first().click();
   await page.getByRole('dialog').getByLabel('Type').selectOption('create_login');
   await submit(page, 'Next');

@@ -1,7 +1,7 @@
 import { button, closeAdded, expect, fill, submit, test } from './fixtures';
 
 test('copy the history of a site', async ({ net, visit }, { outputDir }) => {
-  const page = await visit('admin?section=history');
+  const page = await visit('history');
   await button(page, 'Add history setting').click();
   await button(page, /^History.copy /).click();
   await fill(page, { Label: 'Hamburg', Paths: '/sites/hamburg/devices/**' });
@@ -12,7 +12,7 @@ test('copy the history of a site', async ({ net, visit }, { outputDir }) => {
 });
 
 test('record rates with fewer digits', async ({ net, visit }, { outputDir }) => {
-  const page = await visit('admin?section=history');
+  const page = await visit('history');
   await button(page, 'Add history setting').click();
   await button(page, /^History.policy /).click();
   await fill(page, { Label: 'Ports', Paths: '/devices/*/ports/**' });

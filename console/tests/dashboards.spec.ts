@@ -72,7 +72,7 @@ test('build a dashboard in place, and command a device from it', async ({ net, v
   await expect.poll(() => net.at('hq', 'ls', '/dashboards/heating')).not.toContain('plan-');
 
   await button(page, 'Wall mode').first().click();
-  await expect(page.getByRole('navigation', { name: 'Views' })).toHaveCount(0);
+  await expect(page.getByRole('navigation', { name: 'Views', exact: true })).toHaveCount(0);
   await expect(page.getByRole('heading', { name: 'Heating' })).toBeVisible();
 });
 

@@ -87,7 +87,7 @@ test('find a device by its IP address, tag and export devices, and lose a site',
     const cli = (...args: string[]) => net.at('hq', 'find', '--devices', ...args);
 
     await test.step('by IP address, MAC address and serial number', async () => {
-      await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: 'Devices' }).click();
+      await page.getByRole('navigation', { name: 'Views', exact: true }).getByRole('link', { name: 'Devices' }).click();
       await net.at('paris', 'call', '/devices/recording-1:poll_now').catch(() => {}); // or it is polled in time
       for (const [text, shown] of [
         ['2001:DB8:0::0025', /depot.*\[2001:db8::25\]:25/],
@@ -113,7 +113,10 @@ test('find a device by its IP address, tag and export devices, and lose a site',
 
     await test.step('a user finds only what they may read', async () => {
       const viewer = await net.signIn(browser, 'hq', 'viewer');
-      await viewer.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: 'Devices' }).click();
+      await viewer
+        .getByRole('navigation', { name: 'Views', exact: true })
+        .getByRole('link', { name: 'Devices' })
+        .click();
       const list = viewer.getByRole('grid', { name: 'Devices' });
       await expect(list).toContainText('recording-1');
       await expect(list).not.toContainText('depot');

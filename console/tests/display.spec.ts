@@ -39,7 +39,7 @@ test('a display rotates, outlasts a restart and an upgrade, and ends when revoke
   await own.at('hq', 'create', '/dashboards/hall', 'site-plan', `image=${image}`);
   await own.at('hq', 'set', '/dashboards/plant:widgets', '[{"type": "plan", "path": "/dashboards/hall"}]');
   const admin = await own.signIn(browser, 'hq');
-  await go(admin, 'admin?section=displays');
+  await go(admin, 'displays');
   await button(admin, 'Add display').click();
   await fill(admin, { Label: 'Lobby', Paths: '/devices', 'Duration 1': '2s' });
   await button(admin, 'Add entry').click();
@@ -128,7 +128,7 @@ test('the form proposes what the dashboards need, and a display reads no address
   ];
   await own.at('hq', 'create', '/dashboards/status', 'dashboard', `widgets=${JSON.stringify(widgets)}`);
   const admin = await own.signIn(browser, 'hq');
-  await go(admin, 'admin?section=displays');
+  await go(admin, 'displays');
   await button(admin, 'Add display').click();
   const paths = admin.getByLabel('Paths', { exact: true });
   await expect(paths).toHaveValue('');
@@ -161,7 +161,7 @@ test('a display moves to another member, and a half-filled form waits for its ow
       ({ token } = JSON.parse(await net.at('hq', 'displays', 'add', `d${Date.now()}`, '--path', '/', '--json')));
     }).toPass();
     const admin = await net.signIn(browser, 'hq');
-    await go(admin, 'admin?section=displays');
+    await go(admin, 'displays');
     await button(admin, 'Add display').click();
     await fill(admin, { Label: 'Half done' });
     const { page } = await openDisplay(browser, `${net.url('hq')}#display=${token}`);

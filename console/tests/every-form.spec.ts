@@ -41,7 +41,7 @@ test('no form has a bare text field for a choice or a reference', async ({ own, 
 
 test('a picker creates what is missing', async ({ own, browser }) => {
   const page = await own.signIn(browser, 'hq');
-  await go(page, 'admin?section=routes');
+  await go(page, 'routes');
   await button(page, 'Add route').click();
   await fill(page, { Channel: 'New channel…' });
   await button(page, /^Webhook /).click();

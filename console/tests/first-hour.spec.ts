@@ -6,7 +6,7 @@ import { button, expect, fill, submit } from './fixtures';
 import { Network } from './network';
 import { Premises } from './premises';
 import { runProbeCommand } from './probe-command';
-import { backupSteps, dashboardSteps, openView, take, type Step } from './short-tasks';
+import { backupSteps, dashboardSteps, openTab, openView, take, type Step } from './short-tasks';
 import { test } from './story';
 
 const premises = new Premises();
@@ -30,6 +30,7 @@ test.afterAll(async () => {
 const click = (target: Locator) => () => target.click();
 const press = (name: string | RegExp) => click(button(page, name));
 const view = (name: string) => () => openView(page, name);
+const tab = (name: string) => () => openTab(page, name);
 const confirm = (name: string) => async () => {
   if (/channel|user|report|Save/.test(name)) await inspect(page, `first-${name.toLowerCase().replaceAll(' ', '-')}`);
   await submit(page, name);
@@ -56,7 +57,7 @@ async function expectMail(to: string, about: RegExp) {
   await expect.poll(received, { timeout: 400_000 }).toMatch(about);
 }
 
-test('the first hour takes at most 80 clicks and fields', async ({ browser }) => {
+test('the first hour takes at most 66 clicks and fields', async ({ browser }) => {
   test.setTimeout(900_000);
   const counts: Record<string, number> = {};
   const total = () => Object.values(counts).reduce((sum, count) => sum + count);
@@ -89,7 +90,7 @@ test('the first hour takes at most 80 clicks and fields', async ({ browser }) =>
   );
   await task(
     'a probe',
-    view('Network'),
+    view('Sites'),
     press('Add a probe'),
     ...enter({ Name: 'bremen' }),
     confirm('Create invitation'),
@@ -114,7 +115,8 @@ test('the first hour takes at most 80 clicks and fields', async ({ browser }) =>
   );
   await task(
     'a rota',
-    view('On-call'),
+    view('Notifications'),
+    tab('On-call'),
     press('Add rota'),
     ...enter({ 'Add a user': 'admin', 'Mail address of admin': 'duty@example.org' }),
     ...enter({ 'Add a user': 'operator', 'Mail address of operator': 'operator@example.org' }),
@@ -123,12 +125,12 @@ test('the first hour takes at most 80 clicks and fields', async ({ browser }) =>
   await task('a dashboard', ...dashboardSteps(page, { '127.0.0.1': [/^Latency/, /^Status/, /^First byte/] }));
   await task(
     'a monthly report by mail',
-    view('Reports'),
+    tab('Reports'),
     press('Mail monthly'),
     ...enter({ To: 'boss@example.org' }),
     confirm('Add report'),
   );
-  await task('backups', ...backupSteps(page, join(premises.home, 'recovery.key')));
+  await task('backups', press('Turn on backups'), ...backupSteps(page, join(premises.home, 'recovery.key')).slice(2));
   await expect(page.getByRole('region', { name: 'Next steps' })).toHaveCount(0);
   expect(premises.mails, 'setting up has alarmed nobody').toEqual([]);
 
@@ -164,7 +166,7 @@ test('the first hour takes at most 80 clicks and fields', async ({ browser }) =>
 
   console.log(total(), 'clicks and fields:', counts);
   expect(Object.keys(counts)).toHaveLength(12);
-  expect(total()).toBeLessThanOrEqual(80);
+  expect(total()).toBeLessThanOrEqual(66);
 
   await test.step('the report is scheduled, and goes to its address', async () => {
     expect(await net.at('hq', 'get', '/reports/availability-report:next_run')).toMatch(/^\d{4}-/);

@@ -17,7 +17,7 @@ test('try an assignment on the past before it is saved, and when it is paused', 
   const berlin = result.getByRole('row').filter({ hasText: BERLIN });
   const done = () => result.getByRole('button', { name: 'Done' }).click();
 
-  await go(page, 'fleet?section=assignments');
+  await go(page, 'assignments');
   await button(page, 'Add assignment').click();
   await fill(page, { Name: 'tried', Sites: '/regions/*/sites/*, /sites/*', File: file('true') });
   await page.getByRole('dialog').getByRole('button', { name: 'Try on the past' }).click();
@@ -36,7 +36,7 @@ test('try an assignment on the past before it is saved, and when it is paused', 
     'enabled=false',
     `file=${file('false')}`,
   );
-  await go(page, 'fleet?section=assignments');
+  await go(page, 'assignments');
   await page.getByRole('region', { name: 'tried' }).getByRole('button', { name: 'Try on the past' }).click();
   await expect(berlin).toContainText('/alerts/tried: 0 instead of 0');
   await result.getByLabel('Period').selectOption('1');
@@ -55,7 +55,7 @@ test('try an assignment on the past before it is saved, and when it is paused', 
 test('filter the audit log by path, operation and period', async ({ net, visit }, { outputDir }) => {
   await net.at('hq', 'create', '/audited', 'folder');
   await net.at('hq', 'remove', '/audited');
-  const page = await visit('admin?section=audit');
+  const page = await visit('audit');
   const rows = page.getByRole('region', { name: 'Audit log' }).locator('tbody tr');
   const enter = async (label: string, text: string) => {
     await page.getByLabel(label, { exact: true }).fill(text);

@@ -11,7 +11,7 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
   await expect(page.getByRole('row').filter({ hasText: BERLIN })).toContainText('Yes', { timeout: 20_000 });
   await page.screenshot({ path: join(outputDir, 'inventory.png') });
 
-  await go(page, 'fleet?section=assignments');
+  await go(page, 'assignments');
   await button(page, 'Add assignment').click();
   await fill(page, {
     Name: 'folders',
@@ -33,7 +33,7 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
   await expect(page.getByText('ring=two')).toBeVisible();
   await page.screenshot({ path: join(outputDir, 'tags.png') });
 
-  await go(page, 'fleet?section=assignments');
+  await go(page, 'assignments');
   await berlin.getByText('it was changed after it was applied').click();
   await expect(berlin).toContainText('-tags.ring: two');
   await page.screenshot({ path: join(outputDir, 'drift.png') });
@@ -57,7 +57,7 @@ test('a staged assignment pauses when a device stops answering, and is resumed',
   test.slow();
   await net.at('berlin', 'set', '/system:accept_fleet', 'true');
   await net.at('berlin', 'create', '/devices/staged', 'simulator');
-  const page = await visit('fleet?section=assignments');
+  const page = await visit('assignments');
   await button(page, 'Add assignment').click();
   await fill(page, {
     Name: 'staged',
@@ -88,7 +88,7 @@ test('upload a release, see why a site refuses it, and end the roll-out', async 
   execFileSync('minisign', ['-G', '-W', '-s', key, '-p', `${key}.pub`]);
   execFileSync('env', [`RELEASE_KEY=${key}`, '../tools/manifest', folder, '99.0.0', `amd64=${program}`]);
 
-  const page = await visit('fleet?section=upgrade');
+  const page = await visit('upgrade');
   await button(page, 'Upgrade the sites…').click();
   await page.getByLabel('Release folder').setInputFiles(folder);
   await page.screenshot({ path: join(outputDir, 'start.png') });

@@ -6,6 +6,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { button, fill, go, submit } from './fixtures';
 import { Network, program } from './network';
+import { openTab, openView } from './short-tasks';
 import { test } from './story';
 
 const TOPOLOGY = `
@@ -75,11 +76,11 @@ async function suppressed(node: string, message: string): Promise<string | undef
 }
 
 const dialog = () => page.getByRole('dialog').last();
-const view = (name: string) => page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name }).click();
+const view = (entry: string, tab: string) => openView(page, entry).then(() => openTab(page, tab));
 const item = (name: RegExp, level: number) => page.getByRole('treeitem', { name, level }).click();
 
 test('raise one switch’s temperature limit', async () => {
-  await view('Tree');
+  await view('Devices', 'Tree');
   await item(/^sites/i, 1);
   await item(/^paris/, 2);
   await item(/^Devices/, 3);
@@ -128,7 +129,7 @@ test('set a limit on a variable, after seeing what it would have raised', async 
 });
 
 test('pick paths and times, see what a pattern matches, and test a device before adding it', async () => {
-  await view('Maintenance');
+  await view('Alerts', 'Maintenance');
   await button(page, 'Advanced…').click();
   await dialog().getByLabel('At node').selectOption('/sites/paris');
   await fill(page, { Paths: '/devices/ofen, /*/oven' });
@@ -146,7 +147,7 @@ test('pick paths and times, see what a pattern matches, and test a device before
   await submit(page, 'Cancel');
 
   const address = /127\.\d+\.\d+\.\d+:\d+/.exec(await net.at('paris', 'get', '/devices/access-001:address'))?.[0] ?? '';
-  await go(page, 'admin?section=devices&site=/sites/paris');
+  await go(page, 'devices?site=/sites/paris');
   await button(page, 'Add device').first().click();
   await button(page, /^SNMP Switches/).click();
   await fill(page, { Address: '127.0.0.1:0', Community: 'public' });
@@ -171,7 +172,7 @@ test('an operator learns which right maintenance needs', async ({ browser }) => 
 
 test('put a site into maintenance for two hours', async () => {
   await patiently.poll(() => suppressed('paris', 'The oven is on')).toBe('');
-  await view('Tree');
+  await view('Devices', 'Tree');
   await item(/^sites/i, 1);
   await item(/^paris/, 2);
   await button(page, 'Maintenance for…').click();
@@ -196,7 +197,7 @@ test('put a site into maintenance for two hours', async () => {
     await patiently(dialog()).toContainText(/saved at 1 of 2 nodes.*paris\s*Queued/s);
     await inspect('queued');
     await submit(page, 'Done');
-    await view('Maintenance');
+    await view('Alerts', 'Maintenance');
     await patiently(page.getByRole('row', { name: /Oven/ })).toContainText('Queued for paris');
     await inspect('windows');
   });
@@ -207,7 +208,7 @@ test('put a site into maintenance for two hours', async () => {
     await page.getByLabel('Step', { exact: true }).fill('7');
     await button(page, 'Queue change').click();
     await patiently(page.getByText('Queued until paris is back')).toBeVisible();
-    await view('Maintenance');
+    await view('Alerts', 'Maintenance');
   });
 
   await test.step('end both early', async () => {

@@ -362,7 +362,7 @@ test('set up a procedure, a policy and a desk, and hand an incident over', async
   const url = `http://127.0.0.1:${(desk.address() as AddressInfo).port}`;
   const page = await signIn('admin');
   const add = async (section: string, noun: string, fields: Record<string, string>) => {
-    await go(page, `admin?section=${section}`);
+    await go(page, `${section}`);
     await button(page, `Add ${noun}`).first().click();
     await fill(page, fields);
     if (section === 'desks') await page.getByRole('dialog').getByLabel('Automatic').uncheck();

@@ -2,7 +2,7 @@
 import { button, expect, fill, go, submit, test } from './fixtures';
 
 test('add a push device and an XMPP channel', async ({ net, visit }) => {
-  const page = await visit('admin?section=devices');
+  const page = await visit('devices');
   await button(page, 'Add device').click();
   await button(page, /^OPC UA /).click();
   await expect(page.getByLabel('Security', { exact: true })).toHaveValue('encrypt');
@@ -15,7 +15,7 @@ test('add a push device and an XMPP channel', async ({ net, visit }) => {
   await expect.poll(() => net.at('hq', 'get', '/devices/kiln/values:glaze').catch(String)).toContain('912.5');
   await net.at('hq', 'remove', '--below', '/devices/kiln');
 
-  await go(page, 'admin?section=channels');
+  await go(page, 'channels');
   await button(page, 'Add channel').click();
   await button(page, /^XMPP /).click();
   await fill(page, { Label: 'Jabber', Username: 'banyan@example.org', To: 'ops@example.org' });

@@ -18,7 +18,7 @@ test('nodes are named by their labels', async ({ browser }) => {
     const page = await net.signIn(browser, 'hq');
     const main = page.getByRole('main');
     await expect(page.getByRole('banner')).toContainText('Head office');
-    for (const view of ['network?section=certificates', 'fleet', 'queues']) {
+    for (const view of ['certificates', 'fleet', 'queues']) {
       await go(page, view);
       await expect(main.getByRole('heading', { name: new RegExp(`^${view.split('?')[0]}$`, 'i') })).toBeVisible();
       await expect(main.getByRole('row').filter({ hasText: 'مصفاة الشمال' })).toBeVisible();

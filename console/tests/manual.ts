@@ -32,7 +32,7 @@ async function open(page: Page, view: string) {
 }
 
 async function addDevice(page: Page, kind: RegExp, fields: Record<string, string>) {
-  await open(page, 'admin?section=devices');
+  await open(page, 'devices');
   await button(page, 'Add device').first().click();
   await button(page, kind).click();
   await fill(page, fields);
@@ -91,7 +91,7 @@ test('a first node', async ({ browser }) => {
     await save(page, 'Add device');
 
     await open(page, 'situation');
-    await page.getByRole('navigation', { name: 'Views' }).waitFor();
+    await page.getByRole('navigation', { name: 'Views', exact: true }).waitFor();
     await page.keyboard.press('Control+k');
     await page.keyboard.type('mail');
     await page.getByRole('dialog').getByRole('option').first().click();
@@ -103,7 +103,7 @@ test('a first node', async ({ browser }) => {
     });
     await picture(page, 'add-channel');
 
-    await open(page, 'admin?section=users');
+    await open(page, 'users');
     await button(page, 'Add user').first().click();
     await fill(page, { 'Full name': 'Alice' });
     await picture(page, 'add-user');
@@ -134,7 +134,7 @@ test('a first node', async ({ browser }) => {
     await open(page, 'oncall');
     await picture(page, 'on-call');
 
-    await open(page, 'admin?section=routes');
+    await open(page, 'routes');
     await button(page, 'Add route').first().click();
     await page.getByText(/more settings/).click();
     await fill(page, {
@@ -163,7 +163,7 @@ test('a first node', async ({ browser }) => {
     await fill(page, { Label: 'Monthly SLA', Channel: '/channels/mail' });
     await save(page, 'Add report');
 
-    await open(page, 'admin?section=backup');
+    await open(page, 'backup');
     await picture(page, 'backup');
 
     for (const [name, device] of Object.entries({

@@ -9,7 +9,7 @@ test('probes of one invitation are approved and rejected', async ({ browser }, {
   const network = await Network.up('network: many\nnodes: {hq: {}, kiel: {}, laboe: {}, unknown: {}}\n');
   try {
     const page = await network.signIn(browser, 'hq', 'admin');
-    await go(page, 'network?section=approvals');
+    await go(page, 'approvals');
     await button(page, 'Invite many probes').click();
     await fill(page, { Name: 'shops', 'Tags of the sites': 'role=shop, env=prod' });
     await page.screenshot({ path: join(outputDir, 'invite.png') });
@@ -31,7 +31,7 @@ test('probes of one invitation are approved and rejected', async ({ browser }, {
     await expect(page.getByText('No probe needs approval')).toBeVisible();
     expect(await network.at('hq', 'get', '/mounts/laboe:site_tags')).toContain('role=shop');
 
-    await go(page, 'network?section=invitations');
+    await go(page, 'invitations');
     await button(page, 'Withdraw').click();
     await expect(page.getByRole('row', { name: /shops/ })).toContainText(/revoked/i);
   } finally {

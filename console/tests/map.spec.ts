@@ -56,8 +56,8 @@ test('find the busiest port of a site, and follow its cables', async ({ browser 
     const briefly = expect.configure({ timeout: 2000 });
 
     await test.step('by clicking only', async () => {
-      await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: 'Network' }).click();
-      await page.getByText('Map and ports').click();
+      await page.getByRole('navigation', { name: 'Views', exact: true }).getByRole('link', { name: 'Devices' }).click();
+      await page.getByRole('link', { name: 'Cables' }).click();
       await patiently(rows.first()).toContainText(/dist-02\s*Gi1\/0\/3\s*\d+ %\s*[\d.]+ [MG]bit\/s/);
       await expect(page.getByLabel('Site', { exact: true })).toHaveValue('/sites/paris');
       await soon(() => briefly(map.getByText('Load unknown')).toHaveCount(0));

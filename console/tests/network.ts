@@ -78,7 +78,7 @@ export class Network {
     await page.getByLabel('User name').fill(user);
     await page.getByLabel('Password').fill(this.password(node, user));
     await page.getByRole('button', { name: 'Sign in' }).click();
-    await page.getByRole('navigation', { name: 'Views' }).waitFor();
+    await page.getByRole('navigation', { name: 'Views', exact: true }).waitFor();
     return page;
   }
 }

@@ -81,7 +81,9 @@ test('a session that is ended elsewhere returns to where it was', async ({ net, 
 test('a tenant sees one site, and is offered nothing to change', async ({ visit }) => {
   const page = await visit('situation', 'tenant');
   await expect(page.getByRole('link', { name: /Nodes reachable 1 of 1/ })).toBeVisible();
-  await expect(page.getByRole('link', { name: 'Admin' })).toHaveCount(0);
+  await expect(
+    page.getByRole('navigation', { name: 'Views', exact: true }).getByRole('link', { name: 'Settings' }),
+  ).toHaveCount(0);
   for (const view of ['situation', 'alerts', 'network', 'tree', 'events']) {
     await go(page, view);
     await expect(page.getByLabel('Loading')).toHaveCount(0);
@@ -90,7 +92,7 @@ test('a tenant sees one site, and is offered nothing to change', async ({ visit 
   await page.keyboard.press('Control+k');
   await page.keyboard.type('meter');
   await page.getByRole('option', { name: /Harbour meter/ }).click();
-  await page.getByRole('link', { name: 'Settings' }).click();
+  await page.getByRole('main').getByRole('link', { name: 'Settings' }).click();
   await expect(page.getByLabel('Poll interval')).toBeDisabled();
   await go(page, `tree?path=${BERLIN}/devices/pump`);
   await expect(page.getByText('Not found')).toBeVisible();

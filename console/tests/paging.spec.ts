@@ -153,7 +153,7 @@ test('see who was notified of an alert, and why the others were not', async ({ n
 
 test('add a heartbeat, and be warned before removing its channel', async ({ net, visit }) => {
   await net.at('hq', 'create', '/channels/pager', 'webhook', `url=${net.url('hq')}`, 'enabled=false');
-  const page = await visit('admin?section=channels');
+  const page = await visit('channels');
   try {
     await button(page, 'Add channel').click();
     await button(page, /^Heartbeat /).click();
@@ -161,7 +161,7 @@ test('add a heartbeat, and be warned before removing its channel', async ({ net,
     await submit(page, 'Add channel');
     await closeAdded(page);
     await expect(page.getByRole('row', { name: /Watchdog/ })).toContainText('/channels/pager cannot deliver');
-    await go(page, 'admin?section=channels&context=/channels/pager');
+    await go(page, 'channels?context=/channels/pager');
     await page
       .getByLabel('Context')
       .getByRole('button', { name: /actions/i })

@@ -45,7 +45,7 @@ test('move a site below a region', async ({ browser }) => {
 
   await prepare();
   await button(page, 'Done').click();
-  await go(page, 'network?section=moves');
+  await go(page, 'moves');
   await button(page, 'Cancel move').click();
   await expect(page.getByText('No site is moving.')).toBeVisible();
 

@@ -13,7 +13,7 @@ test('markup from a provider stays text', { tag: '@gate' }, async ({ net, visit 
   await expect(page.getByRole('heading', { name: markup })).toBeVisible();
   await net.at('berlin', 'create', '/searches/marked', 'search', `source=${markup}`);
 
-  for (const view of ['situation', 'events', 'admin?section=devices', `tree?path=${BERLIN}/devices/marked`]) {
+  for (const view of ['situation', 'events', 'devices', `tree?path=${BERLIN}/devices/marked`]) {
     await go(page, view);
     await expect(page.getByText(markup).first()).toBeVisible();
     await expect(page.locator('#injected, img[src=x]')).toHaveCount(0);
@@ -80,11 +80,11 @@ test('axe-core finds nothing serious in any view', async ({ net, visit }) => {
     'coverage',
     'oncall',
     'network',
-    'network?section=links&context=/links/hamburg',
+    'links?context=/links/hamburg',
     'admin',
-    'admin?section=alerts',
-    'admin?section=audit',
-    'admin?section=account',
+    'definitions',
+    'audit',
+    'account',
   ];
   const check = async (where: string) => {
     await expect(page.getByLabel('Loading')).toHaveCount(0);

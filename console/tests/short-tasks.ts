@@ -11,7 +11,13 @@ export async function take(steps: Step[]): Promise<number> {
 }
 
 export const openView = (page: Page, name: string) =>
-  page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name }).click();
+  page.getByRole('navigation', { name: 'Views', exact: true }).getByRole('link', { name }).click();
+
+export const openTab = (page: Page, name: string) =>
+  page
+    .getByRole('navigation', { name: /^Views of/ })
+    .getByRole('link', { name, exact: true })
+    .click();
 
 /** Creates a dashboard with a widget for each value. The values are listed by their device's label. */
 export function dashboardSteps(page: Page, values: Record<string, RegExp[]>, name?: string): Step[] {
@@ -31,8 +37,8 @@ export function dashboardSteps(page: Page, values: Record<string, RegExp[]>, nam
 /** Sets up daily backups, and saves the new recovery key to a file. */
 export function backupSteps(page: Page, keyFile: string): Step[] {
   return [
-    () => openView(page, 'Admin'),
-    () => page.getByRole('link', { name: 'Backup', exact: true }).click(),
+    () => openView(page, 'Settings'),
+    () => openTab(page, 'Backup'),
     () => button(page, 'Set up backups').click(),
     async () => {
       const [download] = await Promise.all([page.waitForEvent('download'), submit(page, 'Download a new key')]);

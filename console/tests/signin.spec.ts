@@ -53,7 +53,7 @@ test('an administrator adds a provider, and its users sign in to the console and
   office,
 }) => {
   await office.cli(['create', '/roles/operators', 'role']);
-  const admin = await open(browser, `${office.url}#/admin?section=sign-in`);
+  const admin = await open(browser, `${office.url}#/sign-in`);
   await signIn(admin, 'admin', office.password);
   await button(admin, 'Add provider').click();
   await button(admin, /OpenID Connect/).click();
@@ -73,11 +73,11 @@ test('an administrator adds a provider, and its users sign in to the console and
   await guest.getByRole('link', { name: 'guest' }).click();
   await expect(guest.getByRole('alert')).toContainText('None of your groups has a role');
 
-  const dana = await open(browser, `${office.url}#/admin?section=account`);
+  const dana = await open(browser, `${office.url}#/account`);
   await button(dana, 'Continue with Corp').click();
   await dana.getByRole('link', { name: 'dana' }).click();
   await expect(dana.getByText('Through corp')).toBeVisible();
-  expect(dana.url()).toBe(`${office.url}#/admin?section=account`);
+  expect(dana.url()).toBe(`${office.url}#/account`);
   expect(await office.cli(['get', '/users/dana:roles'])).toContain('operators');
 
   // Signing in again leaves an open form in its tab.
@@ -96,7 +96,7 @@ test('an administrator adds a provider, and its users sign in to the console and
 test('a user turns on TOTP, and needs a code from then on', async ({ browser, office }) => {
   const password =
     (await office.cli(['users', 'add', 'erik', '--right', 'view', '--pattern', '/**'])).match(/^\w{20}$/m)?.[0] ?? '';
-  const page = await open(browser, `${office.url}#/admin?section=account`);
+  const page = await open(browser, `${office.url}#/account`);
   await signIn(page, 'erik', password);
   await button(page, 'Set up authenticator app').click();
   await fill(page, { Password: password });
@@ -113,7 +113,7 @@ test('a user turns on TOTP, and needs a code from then on', async ({ browser, of
   await signIn(again, 'erik', password);
   await again.getByLabel('One-time code').fill(oneTimeCode(key, 1));
   await button(again, 'Verify').click();
-  await expect(again.getByRole('navigation', { name: 'Views' })).toBeVisible();
+  await expect(again.getByRole('navigation', { name: 'Views', exact: true })).toBeVisible();
 
   const login = [...office.login('erik'), '--name', 'erik'];
   expect(await office.cli(login, password)).toContain('with --code');
@@ -170,7 +170,7 @@ test('add a directory, and sign in through it in the browser and the terminal', 
   const password = 'in the directory';
   const url = await office.startDirectory(password);
   await office.cli(['create', '/roles/shift', 'role']);
-  const admin = await open(browser, `${office.url}#/admin?section=sign-in`);
+  const admin = await open(browser, `${office.url}#/sign-in`);
   await signIn(admin, 'admin', office.password);
   await button(admin, 'Add provider').click();
   await button(admin, /Active Directory/).click();
@@ -182,7 +182,7 @@ test('add a directory, and sign in through it in the browser and the terminal', 
   await expect(admin.getByRole('region', { name: 'Providers' })).toContainText(url);
   expect(await office.cli(['call', '/system/sso/plant:test', 'user=erin'])).toMatch(/roles +shift/);
 
-  const erin = await open(browser, `${office.url}#/admin?section=account`);
+  const erin = await open(browser, `${office.url}#/account`);
   await signIn(erin, 'erin', 'a wrong password');
   await expect(erin.getByRole('alert')).toContainText('password is wrong');
   await signIn(erin, 'erin', password);
@@ -208,5 +208,5 @@ test('a node that requires TOTP asks for it before anything else', async ({ brow
   await fill(page, { 'Code from the app': oneTimeCode(await page.getByTestId('key').innerText()) });
   await submit(page, 'Turn on');
   await button(page, 'Done').click();
-  await expect(page.getByRole('navigation', { name: 'Views' })).toBeVisible();
+  await expect(page.getByRole('navigation', { name: 'Views', exact: true })).toBeVisible();
 });

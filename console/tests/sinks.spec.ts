@@ -6,7 +6,7 @@ import { button, expect, fill, go, submit, test } from './fixtures';
 test('add a sink, see it fail and recover', async ({ net, visit }) => {
   const directory = join(net.home, 'lake');
   mkdirSync(directory);
-  const page = await visit('admin?section=sinks');
+  const page = await visit('sinks');
   await button(page, 'Add sink').first().click();
   await button(page, /^Parquet /).click();
   await fill(page, { Label: 'Data lake', Directory: `${directory}-typo` });
@@ -15,7 +15,7 @@ test('add a sink, see it fail and recover', async ({ net, visit }) => {
   await fill(page, { Directory: directory });
   await submit(page, 'Add sink');
   await expect(page.getByText('Added Data lake')).toBeVisible();
-  await go(page, 'admin?section=sinks');
+  await go(page, 'sinks');
   const row = page.getByRole('row', { name: /Data lake/ });
   try {
     await expect(row.getByRole('cell', { name: /^ok$/i })).toBeVisible();

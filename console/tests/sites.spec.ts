@@ -134,7 +134,7 @@ test('a device in maintenance is marked on its page and in the list', async () =
 test('see which peers have learned an address, and what refers to a site before it moves', async () => {
   await net.topology('stop', 'south');
   await page.setViewportSize({ width: 390, height: 900 });
-  await go(page, 'network?section=addresses');
+  await go(page, 'addresses');
   await expect(page.getByRole('link', { name: 'Addresses' })).toBeInViewport({ ratio: 1 });
   await page.getByLabel('Further addresses of this node').fill('127.0.0.1:1');
   await button(page, 'Announce').click();

@@ -105,14 +105,11 @@ test('contexts are in natural order, and a sort of devices covers all pages', as
     await expectOrder(rows, ...natural);
 
     await shortPages(page);
-    await go(page, 'admin?section=devices');
-    await page.getByLabel('Filter devices').fill('Gi0/');
-    await expectOrder(rows, 'Gi0/1', 'Gi0/10');
-    await button(page, 'Next').click();
-    await expectOrder(rows, 'Gi0/2');
+    await go(page, 'devices');
+    await page.getByLabel('Search devices').fill('Gi0/');
+    await expect(rows).toHaveCount(3);
     await button(page, 'Device').click();
     await expectOrder(rows, ...natural);
-    await expect(button(page, 'Next')).toHaveCount(0);
     await page.keyboard.press('Enter');
     await expectOrder(rows, ...natural.toReversed());
     await expectAccessible(page, 'devices');

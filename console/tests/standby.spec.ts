@@ -22,7 +22,7 @@ test('tell the staff of many sites only while HQ is unreachable', async ({ brows
     await net.at('berlin', 'set', '/system:accept_fleet', 'true');
     await net.at('berlin', 'set', '/exports/hq:allow_support', 'true');
     const page = await net.signIn(browser, 'hq', 'admin');
-    await go(page, 'fleet?section=assignments');
+    await go(page, 'assignments');
 
     await button(page, 'When a site is cut off…').click();
     await expect(page.getByRole('dialog')).toContainText('The administrator of a site can obtain a password');

@@ -7,7 +7,7 @@ test('add a NATS source whose server hangs up', async ({ net, visit }) => {
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-  const page = await visit('admin?section=devices');
+  const page = await visit('devices');
   await button(page, 'Add device').first().click();
   await button(page, /^NATS/).click();
   await fill(page, { Label: 'Stream', Address: address, Stream: 'logs.berlin' });

@@ -5,15 +5,15 @@ import { button, expect, fill, go, submit, test } from './fixtures';
 import { runProbeCommand } from './probe-command';
 
 test('add a tenant, whose administrator adds a device, a user and a probe', async ({ net, visit }) => {
-  const provider = await visit('admin?section=tenants');
+  const provider = await visit('tenants');
   await button(provider, 'Add tenant').click();
   await fill(provider, { Label: 'Acme Water', Name: 'acme', Devices: '2' });
   await submit(provider, 'Add tenant');
   writeFileSync(join(net.dir, 'secrets', 'hq.acme.admin'), await provider.getByTestId('password').innerText());
   await submit(provider, 'Done');
 
-  const page = await visit('admin?section=devices', 'acme.admin');
-  await expect(page.getByText('No devices yet')).toBeVisible();
+  const page = await visit('devices', 'acme.admin');
+  await expect(page.getByText('No devices', { exact: true })).toBeVisible();
   await button(page, 'Add device').click();
   await expect(button(page, /^Simulator /)).toBeVisible();
   await expect(button(page, /^Host /)).toHaveCount(0);
@@ -22,7 +22,8 @@ test('add a tenant, whose administrator adds a device, a user and a probe', asyn
   await submit(page, 'Add device');
   await expect(provider.getByRole('row', { name: /Acme Water/ })).toContainText('1 of 2');
 
-  await page.getByRole('link', { name: 'Users and quotas' }).click();
+  await page.getByRole('link', { name: 'Settings' }).first().click();
+  await expect(page.getByRole('heading', { name: 'Users and quotas' })).toBeVisible();
   await button(page, 'Users').click();
   await fill(page, { 'New user': 'bob' });
   await submit(page, 'Add user');
@@ -51,7 +52,7 @@ test('add a tenant, whose administrator adds a device, a user and a probe', asyn
   expect((await page.waitForResponse(/v1\/incidents/)).status()).toBe(200);
   await expect(page.getByText('Incidents', { exact: true })).toHaveCount(0);
 
-  await go(page, 'admin?section=tenants');
+  await go(page, 'tenants');
   await button(page, 'Probes').click();
   await net.topology('stop', 'plant');
   await submit(page, 'New invitation');

@@ -49,7 +49,7 @@ async function showActions(path: string) {
 
 test('allow tunnels at a site, for a user and for a token', async ({ browser }) => {
   const site = await net.signIn(browser, 'berlin');
-  await go(site, 'network?section=exports');
+  await go(site, 'exports');
   await button(site, 'Add export').click();
   await fill(site, { 'Allow tunnel': '127.0.0.1:4840' });
   await submit(site, 'Add export');
@@ -72,7 +72,7 @@ test('allow tunnels at a site, for a user and for a token', async ({ browser }) 
   await button(page, 'Save').click();
   await expect(page.getByText('Settings saved')).toBeVisible();
 
-  await go(page, 'admin?section=tokens');
+  await go(page, 'tokens');
   await button(page, 'Add token').click();
   await submit(page, 'Next');
   await dialog().getByLabel('Allow tunnels').check();
@@ -107,7 +107,7 @@ test('copy the command, reach the device, and end the tunnel', async () => {
   const env = { ...process.env, PROGRAM: program, BANYAN_NET: net.dir, BANYAN_NODE: 'hq' };
   const shell = execFile('sh', ['-c', `banyan() { exec "$PROGRAM" "$@"; }; ${command}`], { env, timeout: 120_000 });
   const exited = once(shell, 'exit');
-  await go(page, 'admin?section=tunnels');
+  await go(page, 'tunnels');
   const row = page.getByRole('row').filter({ hasText: REASON });
   await expect(row).toContainText(/in 1[45] min/);
   const local = /--listen (\S+)/.exec(command)?.[1];

@@ -38,19 +38,15 @@ func consoleSource(t *testing.T, file string) string {
 
 func TestEveryViewHasATopic(t *testing.T) {
 	t.Parallel()
-	id := regexp.MustCompile(`\b(?:id: '|folder: '/|route\.view === ')([\w-]+)'`)
-	for file, class := range map[string]string{
-		"frame/views.ts":          "view/",
-		"frame/Frame.svelte":      "view/",
-		"views/admin/sections.ts": "admin/",
-	} {
+	id := regexp.MustCompile(`\b(?:id: |section\(|lazy\(|route\.view === )\s*'([\w-]+)'`)
+	for _, file := range []string{"frame/views.ts", "frame/Frame.svelte"} {
 		views := id.FindAllStringSubmatch(consoleSource(t, file), -1)
 		if len(views) == 0 {
 			t.Errorf("%s: the test finds no views", file)
 		}
 		for _, view := range views {
-			if !help.HasTopic(class + view[1]) {
-				t.Errorf("%s: add %s%s to topics.go", file, class, view[1])
+			if !help.HasTopic("view/" + view[1]) {
+				t.Errorf("%s: add view/%s to topics.go", file, view[1])
 			}
 		}
 	}

@@ -62,7 +62,7 @@
     <Owner {context} />
   {:else if answer.request && answer.request.fate !== 'done'}
     <p class="notice" data-tone="unknown" role="status">
-      <Icon name="shelve" />Queued, not done yet. Admin › Queued requests shows the outcome.
+      <Icon name="shelve" />Queued, not done yet. Settings › Queued requests shows the outcome.
     </p>
   {:else if answer.command}
     <CommandOutcome report={answer.command} />

@@ -151,7 +151,7 @@
     </label>
   </div>
   <Loaded from={context}><LimitPreview {site} address="{path}:{name}" limit={plain} /></Loaded>
-  <p class="hint">It is evaluated at <bdi>{node}</bdi>, and listed under Admin › Alert definitions.</p>
+  <p class="hint">It is evaluated at <bdi>{node}</bdi>, and listed under Alerts › Definitions.</p>
   {#snippet footer()}<button type="button" class="button quiet" onclick={showAll}>Advanced…</button>{/snippet}
 </Dialog>
 

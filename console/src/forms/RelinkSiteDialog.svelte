@@ -94,6 +94,6 @@
         The move is {progress.value.move.state}: {progress.value.move.detail}.
       </p>
     {/if}
-    <p class="hint">It goes on if you close this. Watch or cancel it under Network › Moves.</p>
+    <p class="hint">It goes on if you close this. Watch or cancel it under Sites › More › Moves.</p>
   {/if}
 </Dialog>

@@ -33,7 +33,7 @@
 
     toast(
       request && request.fate !== 'done'
-        ? 'Queued, not done yet. Admin › Queued requests shows the outcome.'
+        ? 'Queued, not done yet. Settings › Queued requests shows the outcome.'
         : `${caption(variable.name)} of ${title(context)} is confirmed`,
     );
     close();

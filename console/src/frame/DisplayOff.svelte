@@ -19,8 +19,8 @@
   <h1>{title}</h1>
   <p class="soft" role="alert">
     {#if off}
-      Nothing is monitored on this screen. Its link is no longer valid. An administrator can create a new one in Admin ›
-      Displays.
+      Nothing is monitored on this screen. Its link is no longer valid. An administrator can create a new one in
+      Dashboards › Displays.
     {:else}Nothing is monitored on this screen until the node answers.{/if}
   </p>
   <div class="row">

@@ -22,6 +22,7 @@
   import AlertDetail from '../views/alerts/AlertDetail.svelte';
   import AlertPage from '../views/alerts/AlertPage.svelte';
   import QuietBanner from '../views/checks/QuietBanner.svelte';
+  import { Menu } from './menu.svelte';
   import NextSteps from './NextSteps.svelte';
   import Playlist from './Playlist.svelte';
   import { onShortcut } from './shortcuts';
@@ -29,11 +30,13 @@
   import Toasts from './Toasts.svelte';
   import TopBar from './TopBar.svelte';
   import { VIEWS } from './views';
+  import ViewTabs from './ViewTabs.svelte';
   import { holdWall } from './wall';
 
   const IncidentPage = onDemand(() => import('../views/incidents/IncidentPage.svelte'));
 
-  provideSites(new Sites());
+  const sites = provideSites(new Sites());
+  const menu = display.active ? undefined : new Menu(sites);
   provideIncidents(new Unresolved());
   provideCheckNodes(new CheckNodes());
   onMount(() => live.start());
@@ -72,7 +75,7 @@
 {#if display.active}<Playlist />{/if}
 
 <div class={['frame', { wall, lost: live.lostSince }]}>
-  {#if !wall}<Sidebar />{/if}
+  {#if menu && !wall}<Sidebar {menu} />{/if}
   <div class="column">
     <TopBar {wall} />
     {#if live.lostSince}
@@ -96,6 +99,7 @@
     {/if}
     {#if !wall && !live.lostSince}<QuietBanner />{/if}
     {#if guided}<NextSteps />{/if}
+    {#if menu && !wall}<ViewTabs {menu} />{/if}
     <main>
       <svelte:boundary onerror={crashed}>
         {#if view}<view.component />

@@ -23,11 +23,7 @@
     { label: 'Monitor something', done: sites.all.some((site) => site.devices), run: () => addDevice() },
     { label: 'Get alerts by mail', done: state.value?.routes, run: () => addMail() },
     { label: 'Add a colleague', done: Number(state.value?.users) > 1, run: () => openDialog(UserDialog, {}) },
-    {
-      label: 'Turn on backups',
-      done: state.value?.backups,
-      run: () => route.go(route.to('admin', { section: 'backup' })),
-    },
+    { label: 'Turn on backups', done: state.value?.backups, run: () => route.go(route.to('backup')) },
   ]);
 
   // Only a browser that has seen the node empty is guided; for an established node, Coverage says what is missing.

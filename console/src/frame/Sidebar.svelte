@@ -8,13 +8,23 @@
   import Icon from '../ui/Icon.svelte';
   import Menu from '../ui/Menu.svelte';
   import logo from './logo.svg';
-  import { offeredViews } from './views';
+  import type { Menu as Entries } from './menu.svelte';
+
+  let { menu }: { menu: Entries } = $props();
 
   const sites = useSites();
   const incidents = useIncidents();
-  const current = $derived(route.view === 'incident' ? 'incidents' : route.view);
-  const views = $derived(offeredViews());
-  const more = $derived(views.filter((view) => view.group !== 'Operate'));
+  const onPinned = $derived(menu.entry?.pins.some((view) => view.id === menu.current));
+  const lines = $derived(
+    menu.entries.flatMap((entry) => [
+      { ...entry, id: entry.tabs[0]?.id ?? '', pin: false, current: entry === menu.entry && !onPinned },
+      ...entry.pins.map(({ id, title, pinned }) => {
+        const icon = pinned?.icon ?? entry.icon;
+        return { id, title, icon, phone: entry.phone, pin: true, current: id === menu.current };
+      }),
+    ]),
+  );
+  const more = $derived(lines.filter((line) => !line.phone));
   const badges = $derived<Record<string, { count: number; tone: string; what: string }>>({
     alerts: {
       count: alerts.unacknowledged.length,
@@ -32,27 +42,19 @@
 
 <nav aria-label="Views">
   <div class="brand row wide-only"><img src={logo} alt="" width="24" height="24" /><strong>banyan</strong></div>
-  {#each Map.groupBy(views, (view) => view.group) as [group, members] (group)}
-    {#if group !== 'Operate'}<p class="group hint wide-only">{group}</p>{/if}
-    {#each members as view (view.id)}
-      {const badge = $derived(badges[view.id])}
-      <a
-        class={{ 'wide-only': group !== 'Operate' }}
-        href={route.to(view.id)}
-        aria-current={current === view.id ? 'page' : undefined}
-        title="{view.title} (G then {view.key.toUpperCase()})"
-      >
-        <Icon name={view.id} size={16} /><span class="name">{view.title}</span>
-        {#if badge?.count}<span class="badge number" data-tone={badge.tone}>
-            {badge.count}<span class="unseen">{badge.what}</span>
-          </span>{/if}
-      </a>
-    {/each}
+  {#each lines as { id, title, icon, phone, pin, current } (title)}
+    {const badge = $derived(badges[id])}
+    <a class={{ 'wide-only': !phone, pin }} href={route.to(id)} aria-current={current ? 'page' : undefined}>
+      <Icon name={icon} size={16} /><span class="name">{title}</span>
+      {#if badge?.count}<span class="badge number" data-tone={badge.tone}>
+          {badge.count}<span class="unseen">{badge.what}</span>
+        </span>{/if}
+    </a>
   {/each}
   <Menu
     label="More views"
-    trigger="more-views {more.some((view) => view.id === route.view) ? 'current' : ''}"
-    items={more.map(({ id, title }) => ({ label: title, icon: id, run: () => route.go(route.to(id)) }))}
+    trigger="more-views {more.some((line) => line.current) ? 'current' : ''}"
+    items={more.map(({ id, title, icon }) => ({ label: title, icon, run: () => route.go(route.to(id)) }))}
   >
     <Icon name="more" size={16} />More
   </Menu>
@@ -101,9 +103,10 @@
   .badge {
     margin-left: auto;
   }
-  .group {
-    padding: 14px 10px 4px;
-    font-weight: 500;
+  @media (min-width: 761px) {
+    .pin {
+      margin-left: 12px;
+    }
   }
   nav :global(.more-views) {
     display: none;

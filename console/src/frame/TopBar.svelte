@@ -34,10 +34,9 @@
   ]);
   const chooseZone = () => openDialog(ZoneDialog, {});
   const place = $derived(zone.name.replaceAll('_', ' '));
-  const section = $derived(route.view === 'admin' && route.params.section);
-  const topic = $derived(section ? `admin/${section}` : `view/${route.view}`);
+  const topic = $derived(`view/${route.view}`);
   const account: MenuItem[] = [
-    { label: 'Your account', icon: 'user', run: () => route.go(route.to('admin', { section: 'account' })) },
+    { label: 'Your account', icon: 'user', run: () => route.go(route.to('account')) },
     { label: 'Change password…', icon: 'key', run: () => openDialog(PasswordDialog, {}) },
     { label: 'Switch theme', icon: 'theme', run: toggleTheme },
     { label: 'Time zone…', icon: 'calendar', run: chooseZone },

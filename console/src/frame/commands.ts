@@ -6,11 +6,11 @@ import { route } from '../state/route.svelte';
 import { session } from '../state/session.svelte';
 import type { IconName } from '../ui/icons';
 import PasswordDialog from '../views/admin/PasswordDialog.svelte';
-import { addAnything, addDevice, addMail, addRota, defineAlert, offeredSections } from '../views/admin/sections';
+import { addAnything, addDevice, addMail, addRota, defineAlert } from '../views/admin/sections';
 import UserDialog from '../views/admin/UserDialog.svelte';
 import { mayAddProbe } from '../views/network/probes';
 import ProbeWizard from '../views/network/ProbeWizard.svelte';
-import { offeredViews } from './views';
+import { MENU } from './views';
 import { enterWall } from './wall';
 
 export interface Command {
@@ -72,21 +72,21 @@ export function commands(sites: string[]): Command[] {
     [true, 'Sign out', 'signOut', () => session.signOut().catch(toastFailure)],
   ];
   return [
-    ...offeredViews().map(({ id, title, key }) => ({
-      group: 'Go to',
-      label: title,
-      icon: id,
-      keys: `G ${key.toUpperCase()}`,
-      run: () => route.go(route.to(id)),
-    })),
+    ...MENU.flatMap((entry) =>
+      entry.views
+        .filter((view) => view.offered?.(sites) ?? true)
+        .map(({ id, title, tab, key }) => ({
+          group: 'Go to',
+          label: title,
+          icon: entry.icon,
+          hint: title === entry.title ? undefined : entry.title,
+          keys: key && `G ${key.toUpperCase()}`,
+          words: `${entry.title} ${tab ?? ''} ${id}`,
+          run: () => route.go(route.to(id)),
+        })),
+    ),
     ...actions
       .filter(([offered]) => offered)
       .map(([, label, icon, run, words]) => ({ group: 'Actions', label, icon, run, words })),
-    ...offeredSections(sites).map(({ id, title, icon }) => ({
-      group: 'Admin',
-      label: title,
-      icon,
-      run: () => route.go(route.to('admin', { section: id })),
-    })),
   ];
 }

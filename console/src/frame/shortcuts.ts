@@ -26,11 +26,11 @@ function handle({ key, ctrlKey, metaKey, altKey, target, timeStamp }: KeyboardEv
 
   const view = pressedG && timeStamp - pressedG < 1500 && VIEWS.find((v) => v.key === key);
   pressedG = key === 'g' ? timeStamp : 0;
-  const { alert, context, event, tab, wall } = route.params;
+  const { alert, context, event, wall } = route.params;
   if (view) return done(() => route.go(route.to(view.id)));
   if (key === '/')
     return done(() => (first('[data-search]') ? first('[data-search]')?.focus() : openDialog(Palette, {})));
-  const hasPanel = alert || context || event || tab === 'removed';
+  const hasPanel = alert || context || event;
   if (key === 'Escape' && hasPanel) return done(() => route.go(route.panel()));
   if (key === 'Escape' && wall) return done(() => route.go(route.with({ wall: undefined })));
 

@@ -1,65 +1,185 @@
+// The menu: its entries, and the views that are their tabs. Each view has one place here.
 import type { Component } from 'svelte';
 import { session } from '../state/session.svelte';
 import type { IconName } from '../ui/icons';
 import { onDemand } from '../ui/onDemand';
+import { isOffered, SECTIONS, type SectionId } from '../views/admin/sections';
 import Alerts from '../views/alerts/Alerts.svelte';
 import Situation from '../views/situation/Situation.svelte';
 import Tree from '../views/tree/Tree.svelte';
 
-const Admin = onDemand(() => import('../views/admin/Admin.svelte'));
-const Coverage = onDemand(() => import('../views/coverage/Coverage.svelte'));
-const Dashboards = onDemand(() => import('../views/dashboards/Dashboards.svelte'));
-const Devices = onDemand(() => import('../views/devices/Devices.svelte'));
-const Events = onDemand(() => import('../views/events/Events.svelte'));
-const Explore = onDemand(() => import('../views/explore/Explore.svelte'));
-const Fleet = onDemand(() => import('../views/fleet/Fleet.svelte'));
-const Incidents = onDemand(() => import('../views/incidents/Incidents.svelte'));
-const Maintenance = onDemand(() => import('../maintenance/Maintenance.svelte'));
-const Network = onDemand(() => import('../views/network/Network.svelte'));
-const OnCall = onDemand(() => import('../views/oncall/OnCall.svelte'));
-const Queues = onDemand(() => import('../views/queues/Queues.svelte'));
-const Reports = onDemand(() => import('../views/reports/Reports.svelte'));
-const Tasks = onDemand(() => import('../views/tasks/Tasks.svelte'));
-
 export interface View {
-  id: IconName;
+  /** Its address, as in #/alerts. */
+  id: string;
   title: string;
+  /** The caption of its tab, if that is not the title. */
+  tab?: string;
   /** Pressed after G, it goes to the view. */
-  key: string;
-  /** Its heading in the sidebar. On a phone, only the views of Operate have a tab of their own. */
-  group: 'Operate' | 'Analyse' | 'Manage';
-  /** The right that a user must have somewhere to be offered the view. */
-  needs?: string;
+  key?: string;
+  /** It stands under "More" until a context of one of these kinds exists, and so always if there are none. */
+  used?: string[];
+  /** It has a line of its own in the menu once a context of one of these kinds exists. */
+  pinned?: { icon: IconName; kinds: string[] };
+  /** Whether the user has a use for it, given the paths of the remote sites. By default everyone has. */
+  offered?: (sites: string[]) => boolean;
   component: Component;
 }
 
-export const VIEWS: View[] = [
-  { id: 'situation', title: 'Situation', key: 's', group: 'Operate', component: Situation },
-  { id: 'alerts', title: 'Alerts', key: 'a', group: 'Operate', component: Alerts },
-  { id: 'incidents', title: 'Incidents', key: 'i', group: 'Operate', component: Incidents },
-  { id: 'devices', title: 'Devices', key: 'v', group: 'Operate', component: Devices },
-  { id: 'dashboards', title: 'Dashboards', key: 'b', group: 'Operate', component: Dashboards },
-  { id: 'tree', title: 'Tree', key: 't', group: 'Operate', component: Tree },
+export interface Entry {
+  title: string;
+  icon: IconName;
+  /** A phone has room for a few entries, and lists the others under "More". */
+  phone?: boolean;
+  views: View[];
+}
 
-  { id: 'explore', title: 'Explore', key: 'x', group: 'Analyse', component: Explore },
-  { id: 'events', title: 'Events', key: 'e', group: 'Analyse', component: Events },
-  { id: 'reports', title: 'Reports', key: 'r', group: 'Analyse', component: Reports },
+const Section = onDemand(() => import('../views/admin/Section.svelte'));
 
-  { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
-  { id: 'coverage', title: 'Coverage', key: 'c', group: 'Manage', component: Coverage },
-  { id: 'maintenance', title: 'Maintenance', key: 'm', group: 'Manage', component: Maintenance },
-  { id: 'oncall', title: 'On-call', key: 'o', group: 'Manage', component: OnCall },
-  { id: 'queues', title: 'Queues', key: 'q', group: 'Manage', component: Queues },
-  { id: 'fleet', title: 'Fleet', key: 'f', group: 'Manage', needs: 'configure', component: Fleet },
-  { id: 'tasks', title: 'Tasks', key: 'k', group: 'Manage', needs: 'operate', component: Tasks },
+function section(id: SectionId, details: Partial<View> = {}): View {
+  return {
+    id,
+    get title() {
+      return SECTIONS[id].title;
+    },
+    offered: (sites) => isOffered(id, sites),
+    component: Section,
+    ...details,
+  };
+}
 
-  { id: 'admin', title: 'Admin', key: 'd', group: 'Manage', needs: 'configure', component: Admin },
+function lazy(id: string, title: string, load: Parameters<typeof onDemand>[0], details: Partial<View> = {}): View {
+  return { id, title, component: onDemand(load), ...details };
+}
+
+const notTenant = () => !session.tenant;
+const SELDOM = { used: [] };
+const LINKED = { used: ['link'] };
+
+export const MENU: Entry[] = [
+  {
+    title: 'Situation',
+    icon: 'situation',
+    phone: true,
+    views: [{ id: 'situation', title: 'Situation', key: 's', component: Situation }],
+  },
+  {
+    title: 'Alerts',
+    icon: 'alerts',
+    phone: true,
+    views: [
+      { id: 'alerts', title: 'Alerts', tab: 'Open', key: 'a', component: Alerts },
+      { id: 'alert-history', title: 'Alert history', tab: 'History', component: Alerts },
+      lazy('incidents', 'Incidents', () => import('../views/incidents/Incidents.svelte'), {
+        key: 'i',
+        offered: notTenant,
+        pinned: { icon: 'incidents', kinds: ['incident', 'incident-policy'] },
+      }),
+      section('definitions', { tab: 'Definitions' }),
+      section('built-in', { tab: 'Built-in' }),
+      lazy('maintenance', 'Maintenance', () => import('../maintenance/Maintenance.svelte'), { key: 'm' }),
+      section('incident-policies', { used: ['incident-policy'] }),
+      section('procedures', { used: ['procedure'] }),
+    ],
+  },
+  {
+    title: 'Notifications',
+    icon: 'channel',
+    views: [
+      section('channels'),
+      section('routes'),
+      lazy('oncall', 'On-call', () => import('../views/oncall/OnCall.svelte'), {
+        key: 'o',
+        offered: notTenant,
+        pinned: { icon: 'oncall', kinds: ['rota'] },
+      }),
+      lazy('coverage', 'Coverage', () => import('../views/coverage/Coverage.svelte'), { key: 'c' }),
+      section('desks', { used: ['desk'] }),
+    ],
+  },
+  {
+    title: 'Devices',
+    icon: 'devices',
+    phone: true,
+    views: [
+      lazy('devices', 'Devices', () => import('../views/devices/Devices.svelte'), { tab: 'List', key: 'v' }),
+      { id: 'tree', title: 'Tree', key: 't', component: Tree },
+      lazy('cables', 'Cables', () => import('../views/network/map/SiteNetwork.svelte')),
+      section('removed'),
+      section('profiles', { used: ['device-profile'] }),
+      section('metrics', { used: ['metrics-receiver'] }),
+    ],
+  },
+  {
+    title: 'Dashboards',
+    icon: 'dashboards',
+    phone: true,
+    views: [
+      lazy('dashboards', 'Dashboards', () => import('../views/dashboards/Dashboards.svelte'), { key: 'b' }),
+      lazy('explore', 'Explore', () => import('../views/explore/Explore.svelte'), { key: 'x' }),
+      lazy('reports', 'Reports', () => import('../views/reports/Reports.svelte'), { key: 'r' }),
+      section('displays', { used: ['display'] }),
+    ],
+  },
+  {
+    title: 'Events',
+    icon: 'events',
+    views: [
+      lazy('events', 'Events', () => import('../views/events/Events.svelte'), { tab: 'Search', key: 'e' }),
+      section('rules', { tab: 'Rules' }),
+    ],
+  },
+  {
+    title: 'Sites',
+    icon: 'network',
+    views: [
+      section('network', { tab: 'Map', key: 'n' }),
+      section('fleet', { tab: 'Inventory', key: 'f', ...LINKED }),
+      section('links', LINKED),
+      section('exports', { used: ['export'] }),
+      section('invitations', LINKED),
+      section('assignments', { used: ['fleet-assignment'] }),
+      section('upgrade', LINKED),
+      section('approvals', SELDOM),
+      section('mounts', SELDOM),
+      section('moves', SELDOM),
+      section('addresses', SELDOM),
+      section('certificates', SELDOM),
+    ],
+  },
+  {
+    title: 'Automation',
+    icon: 'tasks',
+    views: [
+      lazy('tasks', 'Tasks', () => import('../views/tasks/Tasks.svelte'), {
+        key: 'k',
+        used: ['task'],
+        offered: () => notTenant() && session.canAnywhere('operate'),
+      }),
+      lazy('queues', 'Queues', () => import('../views/queues/Queues.svelte'), { key: 'q', used: ['queue'] }),
+      section('models', { used: ['model'] }),
+      section('sinks', { used: SECTIONS.sinks.collection?.kinds }),
+    ],
+  },
+  {
+    title: 'Settings',
+    icon: 'admin',
+    views: [
+      section('users', { key: 'd' }),
+      section('roles', { used: ['role'] }),
+      section('sign-in'),
+      section('tokens'),
+      section('audit'),
+      section('history', { tab: 'Storage' }),
+      section('backup'),
+      section('health'),
+      section('tenants', { used: ['tenant'] }),
+      section('sessions', SELDOM),
+      section('tunnels', SELDOM),
+      section('cluster', SELDOM),
+      section('requests', SELDOM),
+      section('account', SELDOM),
+    ],
+  },
 ];
 
-const NOT_FOR_TENANTS = ['incidents', 'oncall', 'tasks'];
-
-export const offeredViews = () =>
-  VIEWS.filter(
-    (view) =>
-      (!view.needs || session.canAnywhere(view.needs)) && !(NOT_FOR_TENANTS.includes(view.id) && session.tenant),
-  );
+export const VIEWS = MENU.flatMap((entry) => entry.views);

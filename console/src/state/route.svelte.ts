@@ -1,4 +1,5 @@
 // The URL's fragment holds the view, its filters and the selection: #/alerts?severity=critical.
+import { replacementOf } from './legacyAddresses';
 
 export type Params = Record<string, string | undefined>;
 
@@ -14,7 +15,14 @@ class Route {
   params: Params = $derived(Object.fromEntries(new URLSearchParams(this.#parts[2])));
 
   constructor() {
-    addEventListener('hashchange', () => (this.#hash = location.hash));
+    addEventListener('hashchange', () => this.#show(location.hash));
+    this.#show(location.hash);
+  }
+
+  #show(link: string): void {
+    this.#hash = link;
+    const replacement = replacementOf(this.view, this.params);
+    if (replacement) this.replace(format(...replacement));
   }
 
   /** The link to a view. */
@@ -33,12 +41,14 @@ class Route {
   }
 
   go(link: string): void {
-    location.hash = this.#hash = link;
+    location.hash = link;
+    this.#show(link);
   }
 
   /** Follows a link without a history entry, as while typing or moving with the arrow keys. */
   replace(link: string): void {
-    history.replaceState(null, '', (this.#hash = link));
+    history.replaceState(null, '', link);
+    this.#show(link);
   }
 }
 

@@ -3,7 +3,7 @@
 
   export interface MenuItem {
     label: string;
-    icon: IconName;
+    icon?: IconName;
     run: () => unknown;
   }
 </script>
@@ -42,7 +42,7 @@
 <div {id} popover="auto" onbeforetoggle={place} bind:this={menu}>
   {#each items as item (item.label)}
     <button type="button" class="row" popovertarget={id} popovertargetaction="hide" onclick={item.run}>
-      <Icon name={item.icon} />{item.label}
+      {#if item.icon}<Icon name={item.icon} />{/if}{item.label}
     </button>
   {/each}
 </div>

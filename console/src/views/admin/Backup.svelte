@@ -66,7 +66,7 @@
             </a>{/if}
         </div>
       </div>
-      <SettingsForm {context} help="admin/backup" only={(name) => name.startsWith('backup_')} />
+      <SettingsForm {context} help="view/backup" only={(name) => name.startsWith('backup_')} />
     </div>
   {/snippet}
 </Loaded>

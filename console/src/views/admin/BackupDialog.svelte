@@ -39,7 +39,7 @@
 </script>
 
 <Dialog
-  help="admin/backup"
+  help="view/backup"
   title="Set up backups"
   submit="Save and back up"
   onsubmit={save}

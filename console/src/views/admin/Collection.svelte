@@ -16,6 +16,7 @@
   import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Value from '../../ui/Value.svelte';
+  import { isBuiltIn } from '../alerts/builtIn';
   import type { CollectionSpec } from './sections';
 
   /** With `kind`, contexts of that kind at any depth are listed instead of the folder's children. */
@@ -45,6 +46,16 @@
   /** An alert definition has either a watch or a query. */
   const shown = (path: string, name: string) =>
     listing.get(path, name === 'watch' && listing.get(path, 'query')?.value ? 'query' : name);
+  /** The built-in alerts have a list of their own. */
+  const isOwn = (child: Child) => !isBuiltIn(child, listing.get(child.path, 'builtin')?.value);
+  /** The condition of an alert definition that has levels instead of an expression. */
+  function levelsOf({ path }: Child): string {
+    const value = (name: string) => listing.get(path, name)?.value ?? undefined;
+    return ['warning', 'critical']
+      .filter((level) => value(`${level}_at`) !== undefined)
+      .map((level) => `${level} ${value('direction') ?? 'above'} ${value(`${level}_at`)}`)
+      .join(', ');
+  }
   const nameOf = (child: Child) => (child.label || child.kind !== 'alert' ? title(child) : caption(title(child)));
   const isBlank = (child: Child, name: string) => HEARTBEAT.includes(name) && !ofSinks && child.state !== 'up';
   const listed = (table: Table) =>
@@ -75,8 +86,9 @@
 </script>
 
 <Loaded from={listing.page}>
-  {#snippet children({ children: rows })}
-    {#if rows.length === 0}
+  {#snippet children({ children: all, next })}
+    {const rows = $derived(all.filter(isOwn))}
+    {#if rows.length === 0 && !next && !listing.hasPrevious}
       <Empty icon={spec.icon} title="No {spec.noun.replace(/cy$/, 'cie')}s here" text={spec.empty} children={actions} />
     {:else}
       <div class="scroll">
@@ -120,6 +132,7 @@
                 >
                   {#if reading && isTable(reading.value)}{listed(reading.value) || '–'}
                   {:else if isBlank(child, name)}–
+                  {:else if name === 'when' && !reading?.value && levelsOf(child)}{levelsOf(child)}
                   {:else if reading}<Value {...reading} name={child.stale || name === 'severity' ? '' : name} />{/if}
                 </td>
               {/each}

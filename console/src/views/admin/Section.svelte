@@ -1,30 +1,34 @@
+<!-- A view that sections.ts describes: its heading, its node, its buttons and its contents. -->
 <script lang="ts">
+  import Changes from '../../changes/Changes.svelte';
   import { join } from '../../format/paths';
   import SitePicker from '../../forms/SitePicker.svelte';
-  import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { addProvider } from '../signin/providers';
+  import BuiltIn from '../alerts/BuiltIn.svelte';
+  import Assignments from '../fleet/Assignments.svelte';
+  import Inventory from '../fleet/Inventory.svelte';
+  import Upgrade from '../fleet/Upgrade.svelte';
+  import Addresses from '../network/Addresses.svelte';
+  import Approvals from '../network/Approvals.svelte';
+  import Certificates from '../network/Certificates.svelte';
+  import Nodes from '../network/Nodes.svelte';
   import SignInSettings from '../signin/SignInSettings.svelte';
   import Account from './Account.svelte';
   import Audit from './Audit.svelte';
   import Backup from './Backup.svelte';
+  import { buttonsOf } from './buttons';
   import Cluster from './Cluster.svelte';
   import Collection from './Collection.svelte';
-  import Devices from './Devices.svelte';
-  import DisplayDialog from './DisplayDialog.svelte';
   import Displays from './Displays.svelte';
   import Report from './Report.svelte';
   import Requests from './Requests.svelte';
-  import { add, addDevice, offeredSections, type CollectionSpec } from './sections';
-  import TenantDialog from './tenants/TenantDialog.svelte';
+  import { isOffered, SECTIONS, type CollectionSpec, type SectionId } from './sections';
   import Tenants from './tenants/Tenants.svelte';
-  import TokenDialog from './TokenDialog.svelte';
   import Tunnels from './tunnels/Tunnels.svelte';
-  import UserDialog from './UserDialog.svelte';
 
   const TOKENS: CollectionSpec = {
     folder: '/users',
@@ -35,151 +39,118 @@
   };
 
   const sites = useSites();
-  const sections = $derived(offeredSections(sites.remote.map((s) => s.path)));
-  const section = $derived(sections.find((s) => s.id === (route.params.section ?? sections[0]?.id)));
+  const remote = $derived(sites.remote.map((one) => one.path));
+  // The frame replaces this component when the address leaves the sections.
+  const id = $derived(Object.hasOwn(SECTIONS, route.view) ? (route.view as SectionId) : 'account');
+  const section = $derived(SECTIONS[id]);
   const site = $derived.by(() => {
-    const { remote, needs } = section ?? {};
-    if (!remote || !needs) return '/';
+    if (!section.remote || !section.needs) return '/';
     if (session.tenant) return session.tenant.home;
-    return route.params.site ?? sites.all.find((s) => session.can(join(s.path, needs[0]), needs[1]))?.path ?? '/';
-  });
-
-  const adding = $derived.by(() => {
-    const collection = section?.collection;
-    if (section?.id === 'devices') return { noun: 'device', run: () => addDevice(site) };
-    if (section?.id === 'users') return { noun: 'user', run: () => openDialog(UserDialog, {}) };
-    if (section?.id === 'sign-in') return { noun: 'provider', run: addProvider };
-    if (section?.id === 'tenants' && !session.tenant)
-      return { noun: 'tenant', run: () => openDialog(TenantDialog, {}) };
-    if (section?.id === 'tokens') return { noun: 'token', run: () => openDialog(TokenDialog, {}) };
-    if (section?.id === 'displays') return { noun: 'display', run: () => openDialog(DisplayDialog, {}) };
-    if (collection) return { noun: collection.noun, run: () => add(collection, site) };
+    const [path, right] = section.needs;
+    const first = path ? sites.all.find((one) => session.can(join(one.path, path), right))?.path : '/';
+    return route.params.site ?? first ?? '/';
   });
 </script>
 
-<div class="admin">
-  <nav aria-label="Admin sections">
-    {#each Map.groupBy(sections, (s) => s.group) as [group, members] (group)}
-      <h3 class="wide-only">{group}</h3>
-      {#each members as one (one.id)}
-        <a
-          class="row"
-          href={route.to('admin', { section: one.id, site: route.params.site })}
-          aria-current={one === section ? 'page' : undefined}
-        >
-          <Icon name={one.icon} size={14} />{one.title}
-        </a>
+<div class="view">
+  {#if !isOffered(id, remote)}
+    {#if sites.value}<Empty icon="lock" title="You do not have access to this section" />{/if}
+  {:else}
+    <header class="bar">
+      <div class="grow title">
+        <h1>{section.title}</h1>
+        <p class="muted">{section.about}</p>
+      </div>
+      {#if section.remote && remote.length && !session.tenant}
+        <SitePicker
+          bind:site={() => site, (path) => route.replace(route.to(id, { site: path }))}
+          label="Node"
+          root={id === 'removed' ? 'All nodes' : undefined}
+          inline
+        />
+      {/if}
+      {#each buttonsOf(id, site, remote) as { label, adds, run } (label)}
+        <button class={['button', { primary: adds }]} onclick={run}>
+          {#if adds}<Icon name="add" />{/if}{label}
+        </button>
       {/each}
-    {/each}
-  </nav>
-  <div class="view">
-    {#if !section}
-      <Empty icon="lock" title="You do not have access to this section" />
-    {:else}
-      <header class="bar">
-        <div class="grow title">
-          <h1>{section.title}</h1>
-          <p class="muted">{section.about}</p>
+    </header>
+    {#key id + site}
+      {#if id === 'assignments'}<Assignments />
+      {:else if section.collection}
+        <Collection spec={section.collection} folder={join(site, section.collection.folder)} />
+      {:else if id === 'built-in'}<BuiltIn folder={join(site, 'alerts')} />
+      {:else if id === 'removed'}
+        <div class="scroll pad">
+          <Changes
+            query={{ path: site, removed: true }}
+            only={({ path }) => path.includes('/devices/')}
+            empty="There is no removed device to restore."
+          />
         </div>
-        {#if section.remote && sites.remote.length && !session.tenant}
-          <SitePicker
-            bind:site={() => site, (path) => route.replace(route.to('admin', { section: section.id, site: path }))}
-            label="Node"
-            root={section.id === 'devices' ? 'All nodes' : undefined}
-            inline
-          />
-        {/if}
-        {#if adding}<button class="button primary" onclick={adding.run}>
-            <Icon name="add" />Add {adding.noun}
-          </button>{/if}
-      </header>
-      {#key section.id + site}
-        {#if section.collection}<Collection spec={section.collection} folder={join(site, section.collection.folder)} />
-        {:else if section.id === 'devices'}<Devices {site} />
-        {:else if section.id === 'tokens'}<Collection spec={TOKENS} folder="/users" kind="token" />
-        {:else if section.id === 'displays'}<Displays />
-        {:else if section.id === 'sign-in'}<SignInSettings />
-        {:else if section.id === 'sessions'}
-          <Report
-            address="/system:sessions"
-            result="sessions"
-            only={['user', 'kind', 'from', 'since', 'used', 'expires']}
-            empty="Nobody is signed in."
-            action={{
-              label: 'End',
-              address: '/system:end_session',
-              texts: (row) => (row.kind === 'session' ? { id: row.id ?? '' } : undefined),
-            }}
-          />
-        {:else if section.id === 'tenants'}<Tenants />
-        {:else if section.id === 'tunnels'}<Tunnels />
-        {:else if section.id === 'audit'}<Audit />
-        {:else if section.id === 'health'}<Report
-            address="{join(site, 'system')}:doctor"
-            result="checks"
-            empty="The node ran no checks."
-          />
-        {:else if section.id === 'backup'}<Backup />
-        {:else if section.id === 'cluster'}<Cluster />
-        {:else if section.id === 'requests'}<Requests />
-        {:else}<Account />{/if}
-      {/key}
-    {/if}
-  </div>
+      {:else if id === 'displays'}<Displays />
+      {:else if id === 'network'}<Nodes />
+      {:else if id === 'fleet'}<Inventory />
+      {:else if id === 'invitations'}
+        <Report
+          address="/links:invitations"
+          result="invitations"
+          only={['link', 'state', 'role', 'by', 'until', 'peer', 'used', 'uses', 'approval']}
+          empty="No invitations were made at this node."
+          action={{
+            label: 'Withdraw',
+            address: '/links:withdraw',
+            texts: (row) => (row.state === 'open' ? { name: row.link ?? '' } : undefined),
+          }}
+        />
+      {:else if id === 'approvals'}<Approvals />
+      {:else if id === 'moves'}
+        <Report
+          address="/links:moves"
+          result="moves"
+          every={2000}
+          empty="No site is moving. Open a site in the tree, and choose Move below a region."
+          action={{
+            label: 'Cancel move',
+            address: '/links:cancel_move',
+            texts: (row) => (row.state === 'finishing' ? undefined : { path: row.path ?? '' }),
+          }}
+        />
+      {:else if id === 'addresses'}<Addresses />
+      {:else if id === 'certificates'}<Certificates />
+      {:else if id === 'upgrade'}<Upgrade />
+      {:else if id === 'sign-in'}<SignInSettings />
+      {:else if id === 'tokens'}<Collection spec={TOKENS} folder="/users" kind="token" />
+      {:else if id === 'audit'}<Audit />
+      {:else if id === 'backup'}<Backup />
+      {:else if id === 'health'}
+        <Report address="{join(site, 'system')}:doctor" result="checks" empty="The node ran no checks." />
+      {:else if id === 'tenants'}<Tenants />
+      {:else if id === 'sessions'}
+        <Report
+          address="/system:sessions"
+          result="sessions"
+          only={['user', 'kind', 'from', 'since', 'used', 'expires']}
+          empty="Nobody is signed in."
+          action={{
+            label: 'End',
+            address: '/system:end_session',
+            texts: (row) => (row.kind === 'session' ? { id: row.id ?? '' } : undefined),
+          }}
+        />
+      {:else if id === 'tunnels'}<Tunnels />
+      {:else if id === 'cluster'}<Cluster />
+      {:else if id === 'requests'}<Requests />
+      {:else}<Account />{/if}
+    {/key}
+  {/if}
 </div>
 
 <style>
-  .admin {
-    display: flex;
-    flex: 1;
-    min-width: 0;
-    min-height: 0;
-    background: var(--surface);
-  }
-  nav {
-    flex: none;
-    width: 196px;
-    overflow: auto;
-    padding: 0 8px 16px;
-    border-right: 1px solid var(--line);
-  }
-  h3 {
-    padding: 14px 8px 2px;
-    color: var(--text-3);
-    font-weight: 500;
-  }
-  a {
-    flex: none;
-    height: 30px;
-    padding: 0 8px;
-    border-radius: var(--radius);
-    color: var(--text-2);
-    white-space: nowrap;
-  }
-  a:hover {
-    background: var(--hover);
-  }
-  a[aria-current] {
-    background: var(--accent-soft);
-    color: var(--accent);
-    font-weight: 500;
-  }
   header {
-    padding-block: 14px;
+    padding-block: 12px;
   }
   .title {
     min-width: 240px;
-  }
-  @media (max-width: 760px) {
-    .admin {
-      flex-direction: column;
-    }
-    nav {
-      display: flex;
-      width: auto;
-      padding: 8px;
-      border-right: 0;
-      border-bottom: 1px solid var(--line);
-    }
   }
 </style>

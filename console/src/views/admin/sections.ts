@@ -1,4 +1,4 @@
-// The Admin view's sections. Most are a folder of contexts, described here and drawn by Collection.
+// The views that Section draws. Most are a folder of contexts, described here and listed by Collection.
 import CreateDialog from '../../forms/CreateDialog.svelte';
 import type { Draft } from '../../forms/draft';
 import { within } from '../../format/paths';
@@ -16,123 +16,53 @@ export interface CollectionSpec {
   kinds?: string[];
   /** Settings and variables to show for each context. */
   columns: string[];
-  empty: string;
+  empty?: string;
   /** What the form for a new one starts with. */
   preset?: Record<string, Draft>;
 }
 
 export interface Section {
-  id: string;
-  group: string;
   title: string;
-  icon: IconName;
   about: string;
-  /** The path and the right that it takes to see the section. */
+  /** The path and the right that it takes to see the section. Without a path, the right may be anywhere. */
   needs?: [string, string];
   /** Whether it can show another node. */
   remote?: boolean;
   collection?: CollectionSpec;
 }
 
-function folder(
-  group: string,
-  title: string,
-  right: string,
-  about: string,
-  spec: Omit<CollectionSpec, 'empty'>,
-): Section {
-  const remote = group !== 'Access';
-  return {
-    id: spec.folder.slice(1),
-    group,
-    title,
-    icon: spec.icon,
-    about,
-    needs: [spec.folder, right],
-    remote,
-    collection: { ...spec, empty: about },
-  };
-}
+const folder = (title: string, about: string, collection: CollectionSpec, right = 'configure'): Section => ({
+  title,
+  about,
+  needs: [collection.folder, right],
+  remote: right !== 'administer',
+  collection,
+});
 
-export const SECTIONS: Section[] = [
-  {
-    id: 'devices',
-    group: 'Monitoring',
-    title: 'Devices',
-    icon: 'device',
-    about: 'What is polled or listened to, at every site.',
-    needs: ['/devices', 'configure'],
+const administered = (title: string, about: string, path = '/system'): Section => ({
+  title,
+  about,
+  needs: [path, 'administer'],
+});
+
+const DEFINITIONS: CollectionSpec = {
+  folder: '/alerts',
+  noun: 'alert definition',
+  icon: 'alerts',
+  kinds: ['alert'],
+  columns: ['severity', 'enabled', 'watch', 'when'],
+  empty: 'Devices come with checks, and the node has built-in alerts. Add a definition for anything else.',
+};
+
+const ALL = {
+  definitions: folder('Alert definitions', 'Your own conditions on values or events.', DEFINITIONS),
+  'built-in': {
+    title: 'Built-in alerts',
+    about: 'What every node watches without being told. Select one to change it or to switch it off.',
+    needs: ['/alerts', 'configure'],
     remote: true,
   },
-  folder('Monitoring', 'Alert definitions', 'configure', 'Conditions on values or events that raise an alert.', {
-    folder: '/alerts',
-    noun: 'alert definition',
-    icon: 'alerts',
-    kinds: ['alert'],
-    columns: ['severity', 'enabled', 'watch', 'when'],
-  }),
-  folder(
-    'Monitoring',
-    'Models',
-    'configure',
-    'Variables computed from others, such as the total power of a building.',
-    {
-      folder: '/models',
-      noun: 'model',
-      icon: 'rule',
-      kinds: ['model'],
-      columns: ['enabled', 'interval', 'problem', 'formulas'],
-    },
-  ),
-  folder(
-    'Monitoring',
-    'Event rules',
-    'configure',
-    'Rules turn many events into one correlated event. Processors parse and enrich single events.',
-    {
-      folder: '/rules',
-      noun: 'rule',
-      icon: 'rule',
-      kinds: ['rule', 'processor'],
-      columns: ['state', 'matched', 'found', 'when'],
-    },
-  ),
-  folder('Monitoring', 'Maintenance', 'configure', 'One-off or recurring windows in which alerts notify nobody.', {
-    folder: '/maintenance',
-    noun: 'maintenance window',
-    icon: 'maintenance',
-    kinds: ['maintenance'],
-    columns: ['enabled', 'from', 'until', 'days', 'at', 'paths'],
-  }),
-  folder(
-    'Notifications',
-    'Channels',
-    'configure',
-    'Where notifications go: mail, chat, a pager or any webhook. A route decides which alerts use a channel.',
-    {
-      folder: '/channels',
-      noun: 'channel',
-      icon: 'channel',
-      kinds: ['email', 'webhook', 'xmpp', 'alertmanager', 'heartbeat'],
-      columns: ['state', 'delivered', 'failed', 'queued', 'last_delivery', 'detail'],
-    },
-  ),
-  folder('Notifications', 'Routes', 'configure', 'Which alerts go to which channel, when, and whom to escalate to.', {
-    folder: '/routes',
-    noun: 'route',
-    icon: 'route',
-    kinds: ['route'],
-    preset: { combine: true },
-    columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
-  }),
-  folder('Notifications', 'Rotas', 'configure', 'Who is on call when. The view On-call has their calendars.', {
-    folder: '/rotas',
-    noun: 'rota',
-    icon: 'oncall',
-    kinds: ['rota'],
-    columns: ['on_call', 'until', 'users', 'timezone', 'problem'],
-  }),
-  folder('Incidents', 'Incident policies', 'configure', 'Which alerts open an incident, and which belong together.', {
+  'incident-policies': folder('Incident policies', 'Which alerts open an incident, and which belong together.', {
     folder: '/incident-policies',
     noun: 'incident policy',
     icon: 'incidents',
@@ -140,109 +70,155 @@ export const SECTIONS: Section[] = [
     preset: { group_outages: true },
     columns: ['enabled', 'severity', 'group_by', 'within', 'procedure', 'problem'],
   }),
-  folder('Incidents', 'Procedures', 'configure', 'Checklists for incidents. A step can offer a command.', {
+  procedures: folder('Procedures', 'Checklists for incidents. A step can offer a command.', {
     folder: '/procedures',
     noun: 'procedure',
     icon: 'procedure',
     kinds: ['procedure'],
     columns: ['steps'],
   }),
-  folder(
-    'Incidents',
-    'Service desks',
-    'configure',
-    'Where incidents become tickets, whose state and comments come back.',
-    {
-      folder: '/desks',
-      noun: 'service desk',
-      icon: 'desk',
-      kinds: ['desk'],
-      columns: ['state', 'preset', 'tickets', 'failing', 'url', 'detail'],
-    },
-  ),
-  folder('Access', 'Users', 'administer', 'Who can sign in to this node.', {
-    folder: '/users',
-    noun: 'user',
-    icon: 'users',
-    kinds: ['user'],
-    columns: ['enabled', 'roles', 'rules'],
+
+  channels: folder('Channels', 'Where notifications go: mail, chat, a phone or a pager.', {
+    folder: '/channels',
+    noun: 'channel',
+    icon: 'channel',
+    kinds: ['email', 'webhook', 'xmpp', 'alertmanager', 'heartbeat'],
+    columns: ['state', 'delivered', 'failed', 'queued', 'last_delivery', 'detail'],
+    empty: 'Nobody is notified until you add one. A route then decides which alerts use it.',
   }),
-  folder('Access', 'Roles', 'administer', 'Rules that several users share.', {
-    folder: '/roles',
-    noun: 'role',
-    icon: 'role',
-    kinds: ['role'],
-    columns: ['rules'],
+  routes: folder('Routes', 'Which alerts go to which channel, when, and whom to escalate to.', {
+    folder: '/routes',
+    noun: 'route',
+    icon: 'route',
+    kinds: ['route'],
+    preset: { combine: true },
+    columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
   }),
-  {
-    id: 'tenants',
-    group: 'Access',
-    title: 'Tenants',
-    icon: 'tenant',
-    about: 'Customers with their own users, devices and alerts. Select one to change its quotas.',
-    needs: ['/tenants/any', 'administer'],
-  },
-  {
-    id: 'tokens',
-    group: 'Access',
-    title: 'API tokens',
-    icon: 'key',
-    about: 'Credentials for programs. A token acts as its user, or with less.',
-    needs: ['/users', 'administer'],
-  },
-  {
-    id: 'displays',
-    group: 'Access',
-    title: 'Displays',
-    icon: 'wall',
-    about: 'Wall screens that show a playlist without a user. They can only view.',
-    needs: ['/displays', 'administer'],
-  },
-  {
-    id: 'sign-in',
-    group: 'Access',
-    title: 'Sign-in',
-    icon: 'lock',
-    about: 'Single sign-on providers, and who uses two-factor authentication.',
-    needs: ['/system', 'administer'],
-  },
-  {
-    id: 'sessions',
-    group: 'Access',
-    title: 'Sessions',
-    icon: 'user',
-    about: 'Who is signed in to this node.',
-    needs: ['/system', 'administer'],
-  },
-  {
-    id: 'tunnels',
-    group: 'Access',
-    title: 'Tunnels',
-    icon: 'tunnel',
-    about: 'Connections to devices that begin at this node, pass it or end here.',
-    needs: ['/system', 'administer'],
-  },
-  {
-    id: 'audit',
-    group: 'Access',
-    title: 'Audit log',
-    icon: 'audit',
-    about: 'Who changed what, and what was refused.',
-    needs: ['/system', 'administer'],
-  },
-  {
-    id: 'health',
-    group: 'Node',
-    title: 'Health',
-    icon: 'health',
-    about: 'Checks of disk, clock, limits and certificates.',
-    needs: ['/system', 'administer'],
+  desks: folder('Service desks', 'Where incidents become tickets, whose state and comments come back.', {
+    folder: '/desks',
+    noun: 'service desk',
+    icon: 'desk',
+    kinds: ['desk'],
+    columns: ['state', 'preset', 'tickets', 'failing', 'url', 'detail'],
+  }),
+
+  removed: {
+    title: 'Recently removed',
+    about: 'Devices and folders that you can restore.',
+    needs: ['', 'configure'],
     remote: true,
   },
-  folder(
-    'Node',
-    'History',
-    'configure',
+  profiles: folder('Device profiles', 'Descriptions of types of device, which assignments can distribute.', {
+    folder: '/profiles',
+    noun: 'device profile',
+    icon: 'device',
+    kinds: ['device-profile'],
+    columns: [],
+  }),
+  metrics: folder('Pushed metrics', 'Receivers of Prometheus remote write and OTLP metrics.', {
+    folder: '/metrics',
+    noun: 'receiver',
+    icon: 'download',
+    kinds: ['metrics-receiver'],
+    columns: ['series', 'samples', 'rejected', 'detail'],
+  }),
+  displays: administered(
+    'Displays',
+    'Wall screens that show a playlist without a user. They can only view.',
+    '/displays',
+  ),
+  rules: folder('Event rules', 'Rules turn many events into one. Processors parse and enrich single events.', {
+    folder: '/rules',
+    noun: 'rule',
+    icon: 'rule',
+    kinds: ['rule', 'processor'],
+    columns: ['state', 'matched', 'found', 'when'],
+  }),
+
+  network: { title: 'Sites', about: 'This node, and the nodes that are linked below it.' },
+  fleet: { title: 'Fleet inventory', about: 'What each site runs, and what it allows.', needs: ['', 'configure'] },
+  links: folder(
+    'Links',
+    'A link connects this node to a probe below it, or to a node above it.',
+    {
+      folder: '/links',
+      noun: 'link',
+      icon: 'link',
+      columns: ['state', 'since', 'role', 'transport', 'lag', 'skew', 'bytes_per_day', 'detail'],
+      empty: 'Add a probe to make one.',
+    },
+    'view',
+  ),
+  exports: folder(
+    'Exports',
+    'An export says what a node above may see and do here. Open one to preview exactly that.',
+    {
+      folder: '/exports',
+      noun: 'export',
+      icon: 'upload',
+      kinds: ['export'],
+      columns: ['links', 'paths', 'right', 'related', 'secrets'],
+      preset: { related: true },
+    },
+    'view',
+  ),
+  mounts: folder(
+    'Mounts',
+    'A mount places the tree of a node below into this one.',
+    {
+      folder: '/mounts',
+      noun: 'mount',
+      icon: 'download',
+      kinds: ['mount'],
+      columns: ['state', 'path', 'link', 'contexts', 'interval', 'detail'],
+    },
+    'view',
+  ),
+  invitations: administered('Invitations', 'The tokens with which probes may join this node.', '/links'),
+  approvals: administered('Approvals', 'Probes that have joined, and wait for an administrator.', '/links'),
+  moves: administered('Moves', 'Sites that are moving below a region.', '/links'),
+  addresses: administered('Addresses', 'Where probes reach this node.', '/links'),
+  certificates: administered('Certificates', 'The certificates with which nodes identify each other.', '/links'),
+  assignments: {
+    title: 'Assignments',
+    about: 'Settings and device profiles that stay applied at many sites, also at those that join later.',
+    needs: ['/fleet', 'configure'],
+    collection: { folder: '/fleet', noun: 'assignment', icon: 'upload', kinds: ['fleet-assignment'], columns: [] },
+  },
+  upgrade: { title: 'Upgrades', about: 'Roll a new release out to the sites.', needs: ['', 'configure'] },
+
+  models: folder('Models', 'Variables computed from others, such as the total power of a building.', {
+    folder: '/models',
+    noun: 'model',
+    icon: 'rule',
+    kinds: ['model'],
+    columns: ['enabled', 'interval', 'problem', 'formulas'],
+  }),
+  sinks: folder('Sinks', 'Events, alerts and history sent to PostgreSQL, Kafka, NATS or Parquet files.', {
+    folder: '/sinks',
+    noun: 'sink',
+    icon: 'upload',
+    kinds: ['postgres-sink', 'kafka-sink', 'nats-sink', 'parquet-sink'],
+    columns: ['state', 'data', 'lag', 'pending', 'sent', 'set_aside', 'dropped', 'last_error'],
+  }),
+
+  users: folder(
+    'Users',
+    'Who can sign in to this node.',
+    { folder: '/users', noun: 'user', icon: 'users', kinds: ['user'], columns: ['enabled', 'roles', 'rules'] },
+    'administer',
+  ),
+  roles: folder(
+    'Roles',
+    'Rules that several users share.',
+    { folder: '/roles', noun: 'role', icon: 'role', kinds: ['role'], columns: ['rules'] },
+    'administer',
+  ),
+  'sign-in': administered('Sign-in', 'Single sign-on providers, and who uses two-factor authentication.'),
+  tokens: administered('API tokens', 'Credentials for programs. A token acts as its user, or with less.', '/users'),
+  audit: administered('Audit log', 'Who changed what, and what was refused.'),
+  history: folder(
+    'Storage of history',
     'What is recorded and for how long, which sites are copied here, and where samples are sent.',
     {
       folder: '/history',
@@ -252,68 +228,40 @@ export const SECTIONS: Section[] = [
       columns: ['state', 'paths', 'series', 'complete_until', 'detail'],
     },
   ),
-  folder('Node', 'Pushed metrics', 'configure', 'Receivers of Prometheus remote write and OTLP metrics.', {
-    folder: '/metrics',
-    noun: 'receiver',
-    icon: 'download',
-    kinds: ['metrics-receiver'],
-    columns: ['series', 'samples', 'rejected', 'detail'],
-  }),
-  folder('Node', 'Sinks', 'configure', 'Events, alerts and history sent to PostgreSQL, Kafka, NATS or Parquet files.', {
-    folder: '/sinks',
-    noun: 'sink',
-    icon: 'upload',
-    kinds: ['postgres-sink', 'kafka-sink', 'nats-sink', 'parquet-sink'],
-    columns: ['state', 'data', 'lag', 'pending', 'sent', 'set_aside', 'dropped', 'last_error'],
-  }),
-  {
-    id: 'backup',
-    group: 'Node',
-    title: 'Backup',
-    icon: 'backup',
-    about: 'Encrypted copies of this node. Only the recovery key opens them.',
-    needs: ['/system', 'administer'],
+  backup: administered('Backup', 'Encrypted copies of this node. Only the recovery key opens them.'),
+  health: { ...administered('Health', 'Checks of disk, clock, limits and certificates.'), remote: true },
+  tenants: {
+    get title() {
+      return session.tenant ? 'Users and quotas' : 'Tenants';
+    },
+    get about() {
+      return session.tenant
+        ? 'Who can sign in, your probes, and what your provider allows.'
+        : 'Customers with their own users, devices and alerts. Select one to change its quotas.';
+    },
+    needs: ['/tenants/any', 'administer'],
   },
-  {
-    id: 'cluster',
-    group: 'Node',
-    title: 'Cluster',
-    icon: 'node',
-    about: 'The servers that run this node, and take over from each other.',
-    needs: ['/system', 'administer'],
-  },
-  {
-    id: 'requests',
-    group: 'Node',
-    title: 'Queued requests',
-    icon: 'shelve',
-    about: 'Changes and commands that wait for an unreachable node.',
-  },
-  {
-    id: 'account',
-    group: 'Personal',
-    title: 'Your account',
-    icon: 'user',
-    about: 'Your password, rights and sessions.',
-  },
-];
+  sessions: administered('Sessions', 'Who is signed in to this node.'),
+  tunnels: administered('Tunnels', 'Connections to devices that begin at this node, pass it or end here.'),
+  cluster: administered('Cluster', 'The servers that run this node, and take over from each other.'),
+  requests: { title: 'Queued requests', about: 'Changes and commands that wait for an unreachable node.' },
+  account: { title: 'Your account', about: 'Your password, rights and sessions.' },
+} satisfies Record<string, Section>;
 
-/** What a tenant's administrator is offered. The sections of its own contexts show its home. */
-const TENANT_SECTIONS = SECTIONS.filter((s) =>
-  ['devices', 'alerts', 'maintenance', 'channels', 'routes', 'tenants', 'requests', 'account'].includes(s.id),
-).map((s) =>
-  s.id === 'tenants'
-    ? { ...s, title: 'Users and quotas', about: 'Who can sign in, your probes, and what your provider allows.' }
-    : s,
-);
+export type SectionId = keyof typeof ALL;
+export const SECTIONS: Record<SectionId, Section> = ALL;
 
-/** The sections that the user has a use for, at this node or at one of the given sites. */
-export function offeredSections(sites: string[]): Section[] {
-  const { tenant } = session;
-  if (tenant) return TENANT_SECTIONS.filter((s) => !s.needs || session.can(`${tenant.home}/devices`, 'administer'));
-  const allowed = ({ needs, remote }: Section) =>
-    !needs || ['', ...(remote ? sites : [])].some((site) => session.can(site + needs[0], needs[1]));
-  return SECTIONS.filter(allowed);
+/** What a tenant's administrator is offered, besides what everyone is. These sections show its home. */
+const FOR_TENANTS = ['definitions', 'built-in', 'channels', 'routes', 'removed', 'tenants'];
+
+/** Whether the user has a use for a section, at this node or at one of the given sites. */
+export function isOffered(id: SectionId, sites: string[]): boolean {
+  const { needs, remote } = SECTIONS[id];
+  if (!needs) return true;
+  const [path, right] = needs;
+  if (session.tenant) return FOR_TENANTS.includes(id) && session.can(`${session.tenant.home}/devices`, 'administer');
+  if (!path) return session.canAnywhere(right);
+  return ['', ...(remote ? sites : [])].some((site) => session.can(site + path, right));
 }
 
 export function addAnything(): void {
@@ -325,8 +273,7 @@ export function addRota(at = '/'): void {
 }
 
 export function add(spec: CollectionSpec, site = '/', preset = spec.preset): void {
-  if (spec.folder === '/rotas') return addRota(site);
-  const anywhere = ['/alerts', '/models', '/rules', '/maintenance'].includes(spec.folder) && !preset && !session.tenant;
+  const anywhere = ['/alerts', '/models', '/rules'].includes(spec.folder) && !preset && !session.tenant;
   site = session.tenant?.home ?? site;
   const accepts = (kind: { name: string; folder?: string }) =>
     Boolean(spec.kinds?.includes(kind.name)) || (kind.folder === spec.folder && spec.folder === '/channels');
@@ -356,17 +303,14 @@ export function addMail(done?: (path: string) => void): void {
 
 /** Opens the form of a definition that reports each failed run of a job, whose device is a path of `site`. */
 export function defineJobAlert(site: string, device: string, name: string): void {
-  const spec = SECTIONS.find((section) => section.id === 'alerts')?.collection;
   const message = `${name.replaceAll(/[{}]/g, '')} failed with exit code {value}`;
   const watch = `${device}/values:exit_code`;
-  if (spec) add(spec, site, { watch, when: 'value != 0', severity: 'error', message, notify_again_after: '20h' });
+  add(DEFINITIONS, site, { watch, when: 'value != 0', severity: 'error', message, notify_again_after: '20h' });
 }
 
 export function defineAlert(site = '/', watch?: string, delay = ''): void {
-  const spec = SECTIONS.find((section) => section.id === 'alerts')?.collection;
-  if (!spec) return;
-  if (!watch) return add(spec, site);
-  const advanced = (preset: Record<string, Draft>) => add(spec, site, preset);
+  if (!watch) return add(DEFINITIONS, site);
+  const advanced = (preset: Record<string, Draft>) => add(DEFINITIONS, site, preset);
   import('../../forms/LimitDialog.svelte').then(
     (dialog) => openDialog(dialog.default, { site: session.tenant?.home ?? site, watch, delay, advanced }),
     toastFailure,

@@ -44,10 +44,11 @@
 
   const sites = useSites();
   const checked = new SvelteSet<string>();
-  const { q = '', severity = '', site = '/', show = '' } = $derived(route.params);
+  const past = $derived(route.view === 'alert-history');
+  const { q = '', severity = '', site = '/' } = $derived(route.params);
+  const show = $derived(route.params.show ?? (past ? 'closed' : ''));
   const set = (name: string, value: string) => route.replace(route.with({ [name]: value }));
 
-  const past = $derived(Object.hasOwn(PAST, show));
   const filtered = $derived(
     (alerts.value ?? [])
       .filter((a) => within(a.path, site) || within(a.behind ?? a.path, site))
@@ -65,14 +66,14 @@
 
 <div class="view">
   <div class="bar">
-    <h1 class="wide-only">Alerts</h1>
+    <h1 class="unseen">{past ? 'Alert history' : 'Alerts'}</h1>
     <div class="segments" role="group" aria-label="Which alerts">
-      {#each SCOPES as scope (scope.id)}
+      {#each past ? [] : SCOPES as scope (scope.id)}
         <button aria-pressed={scope.id === show} onclick={() => set('show', scope.id)}>
           {scope.label}<span class="number muted">{filtered.filter(scope.test).length}</span>
         </button>
       {/each}
-      {#each Object.entries(PAST) as [id, label] (id)}
+      {#each past ? Object.entries(PAST) : [] as [id, label] (id)}
         <button aria-pressed={id === show} onclick={() => set('show', id)}>{label}</button>
       {/each}
     </div>
@@ -181,9 +182,6 @@
 </div>
 
 <style>
-  h1 {
-    margin-right: 8px;
-  }
   .segments {
     flex-wrap: wrap;
   }

@@ -18,7 +18,7 @@
   import Summary from './Summary.svelte';
 
   const sites = useSites();
-  const { show, site = '/', q = '', severity = '' } = $derived(route.params);
+  const { show = 'closed', site = '/', q = '', severity = '' } = $derived(route.params);
   const closed = $derived(show === 'closed');
   const period = $derived(periodOf(route.params, closed ? DAY : 8 * HOUR));
   /** Compared as text, so that opening an alert's panel loads nothing. */

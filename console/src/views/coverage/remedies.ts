@@ -65,9 +65,7 @@ export function remedyOf({ cause, site, context, path, devices }: CoverageHole):
     case 'quiet-checks':
       return { label: 'Review checks', run: () => openDialog(QuietDialog, {}) };
     case 'no-own-backup':
-      return session.can('/system', 'administer')
-        ? going('Set up backups', route.to('admin', { section: 'backup' }))
-        : undefined;
+      return session.can('/system', 'administer') ? going('Set up backups', route.to('backup')) : undefined;
     case 'no-own-copy':
       return going('Open storage', route.panel({ context: '/history/storage' }));
     case 'stopped-route':

@@ -23,7 +23,6 @@
   import { atSite, hasTags, isConfigured, loadDevices, sheet, STATUSES, tagsOf } from './devices';
   import DiscoverDialog from './DiscoverDialog.svelte';
   import ImportDialog from './ImportDialog.svelte';
-  import Removed from './Removed.svelte';
   import RemoveDialog from './RemoveDialog.svelte';
   import SettingsDialog from './SettingsDialog.svelte';
   import TagsDialog from './TagsDialog.svelte';
@@ -194,7 +193,6 @@
       <span class="soft" role="status">{plural(items.length, 'device')}</span>
     {/if}
     <span class="grow"></span>
-    {#if !selection.length}<a class="button quiet" href={route.panel({ tab: 'removed' })}>Recently removed</a>{/if}
     <button
       class={['button', { 'wide-only': selection.length }]}
       title="All devices that match, as CSV"
@@ -205,7 +203,6 @@
     </button>
   </footer>
 </div>
-{#if route.params.tab === 'removed'}<Removed site={site || '/'} />{/if}
 
 <style>
   h1,

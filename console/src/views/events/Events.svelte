@@ -107,7 +107,7 @@
 
 <div class={['view', { beside: selected }]}>
   <div class="bar">
-    <h1 class="wide-only">Events</h1>
+    <h1 class="unseen">Events</h1>
     <QueryBox
       {query}
       values={(key) => valuesOf(key).map((v) => v.value)}

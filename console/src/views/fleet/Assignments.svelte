@@ -5,7 +5,6 @@
   import Loaded from '../../ui/Loaded.svelte';
   import Assignment from './Assignment.svelte';
 
-  let { empty }: { empty: string } = $props();
   const page = new Resource(
     (signal) => find({ path: '/fleet', kind: 'fleet-assignment', limit: 1000 }, signal),
     10_000,
@@ -14,7 +13,7 @@
 
 <Loaded from={page}>
   {#snippet children({ children: all })}
-    {#if all.length === 0}<Empty icon="upload" title="No assignments" text={empty} />
+    {#if all.length === 0}<Empty icon="upload" title="No assignments" />
     {:else}
       <div class="scroll">
         {#each all as one (one.path)}<Assignment path={one.path} />{/each}

@@ -75,7 +75,7 @@
 <Failure problem={request.problem} />
 <div class="row">
   <button class={['button next', { primary: incident.may_act }]} disabled={request.busy} onclick={next.run}>
-    <Icon name={next.icon} size={18} />{next.label}
+    {#if next.icon}<Icon name={next.icon} size={18} />{/if}{next.label}
   </button>
   {#if incident.may_act}
     <button

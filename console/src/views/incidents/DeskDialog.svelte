@@ -26,7 +26,7 @@
 </script>
 
 <Dialog
-  help="admin/desks"
+  help="view/desks"
   title="Hand over to a service desk"
   submit="Hand over"
   disabled={!desk}
@@ -41,7 +41,7 @@
           <input type="radio" name="desk" value={path} bind:group={desk} />
           <span class="grow">{label || base(path)}<span class="hint">{sites.title(sites.of(path))}</span></span>
         </label>
-      {:else}<p class="muted">No desk is available to you. Add one under Admin › Service desks.</p>{/each}
+      {:else}<p class="muted">No desk is available to you. Add one under Notifications › Service desks.</p>{/each}
     </div>
   </Loaded>
 </Dialog>

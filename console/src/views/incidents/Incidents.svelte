@@ -123,10 +123,7 @@
           title="No unresolved incidents{unreachable.length || list.problem ? ' are known' : ''}"
           text="An incident gathers alerts under one owner, with one timeline. Open one from an alert, or let a policy do it."
         >
-          {#if session.can('/incident-policies', 'configure')}<a
-              class="button"
-              href={route.to('admin', { section: 'incident-policies' })}
-            >
+          {#if session.can('/incident-policies', 'configure')}<a class="button" href={route.to('incident-policies')}>
               Incident policies
             </a>{/if}
         </Empty>

@@ -22,7 +22,7 @@
     </select>
     {#if !procedures.length}
       <span class="hint">
-        {page.problem?.message ?? 'Add procedures for the incident’s node under Admin › Procedures.'}
+        {page.problem?.message ?? 'Add procedures for the incident’s node under Alerts › Procedures.'}
       </span>
     {/if}
   </label>

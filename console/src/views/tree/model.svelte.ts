@@ -10,7 +10,7 @@ import { preferences } from '../../state/preferences.svelte';
 /** A page is read again with twice this limit, which leaves room for what was added to it. */
 const PAGE = 500;
 
-/** What every node has for its own administration. The Network and Admin views show these. */
+/** What every node has for its own administration. Other views show these. */
 const SYSTEM = new Set(
   'alerts channels checks dashboards desks device-checks displays events exports fleet incident-policies incidents links maintenance mounts procedures profiles roles routes rules searches system users'.split(
     ' ',

@@ -12,5 +12,5 @@
   const current = $derived(route.params.tunnels === 'records' ? 'records' : 'open');
 </script>
 
-<Tabs label="Tunnels" tabs={TABS} {current} link={(tunnels) => route.to('admin', { section: 'tunnels', tunnels })} />
+<Tabs label="Tunnels" tabs={TABS} {current} link={(tunnels) => route.to('tunnels', { tunnels })} />
 {#if current === 'records'}<TunnelRecords />{:else}<OpenTunnels />{/if}

@@ -25,40 +25,47 @@
   const name = $derived(path === '/' ? session.nodeName : site?.name);
 </script>
 
-<Loaded from={sites}>
-  <Loaded from={first}>
-    <div class="bar">
-      <SitePicker
-        bind:site={() => path, (site) => route.replace(route.with({ site, context: undefined }))}
-        label="Site"
-        root="{sites.titleOf(session.nodeName)} (this node)"
-        inline
-      />
-      {#if site?.stale}
-        <span class="row" role="status">
-          <Status word="unreachable" /><span class="muted">
-            for <Time at={site.stale} bare />. This was last known.
+<div class="view">
+  <h1 class="unseen">Cables</h1>
+  <Loaded from={sites}>
+    <Loaded from={first}>
+      <div class="bar">
+        <SitePicker
+          bind:site={() => path, (site) => route.replace(route.with({ site, context: undefined }))}
+          label="Site"
+          root="{sites.titleOf(session.nodeName)} (this node)"
+          inline
+        />
+        {#if site?.stale}
+          <span class="row" role="status">
+            <Status word="unreachable" /><span class="muted">
+              for <Time at={site.stale} bare />. This was last known.
+            </span>
           </span>
-        </span>
+        {/if}
+        <span class="grow"></span>
+        <button
+          class="button"
+          aria-pressed={alone}
+          onclick={() => route.replace(route.with({ ports: alone ? undefined : 'hidden' }))}
+        >
+          <Icon name="fit" />Map only
+        </button>
+      </div>
+      {#if name}
+        {#key path}<div class={['halves', { alone }]}>
+            <Cabling {path} {name} />{#if !alone}<Ports {path} {name} />{/if}
+          </div>{/key}
+      {:else}
+        <Empty
+          icon="search"
+          title="Not found"
+          text="This site does not exist, or you do not have the right to see it."
+        />
       {/if}
-      <span class="grow"></span>
-      <button
-        class="button"
-        aria-pressed={alone}
-        onclick={() => route.replace(route.with({ ports: alone ? undefined : 'hidden' }))}
-      >
-        <Icon name="fit" />Map only
-      </button>
-    </div>
-    {#if name}
-      {#key path}<div class={['halves', { alone }]}>
-          <Cabling {path} {name} />{#if !alone}<Ports {path} {name} />{/if}
-        </div>{/key}
-    {:else}
-      <Empty icon="search" title="Not found" text="This site does not exist, or you do not have the right to see it." />
-    {/if}
+    </Loaded>
   </Loaded>
-</Loaded>
+</div>
 
 <style>
   .halves {
