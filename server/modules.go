@@ -55,6 +55,7 @@ import (
 	"banyan/server/internal/reporting/dashboards"
 	"banyan/server/internal/reporting/displays"
 	"banyan/server/internal/reporting/reports"
+	"banyan/server/internal/reporting/statuspages"
 	"banyan/server/internal/serving/acme"
 	"banyan/server/internal/serving/api"
 	"banyan/server/internal/serving/broker"
@@ -93,6 +94,8 @@ func (n *Node) list() []controller.Module {
 	})
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
 	n.api.Reports = reporter
+	statusPages := statuspages.New(statuspages.Config{Env: n.env(), Decider: n.router.Decider, Timeline: reporter.Timeline, Console: notifier.ConsoleURL})
+	n.api.StatusPages = statusPages
 	incidentService := incidents.New(incidents.Config{
 		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Notifier: notifier,
 	})
@@ -173,6 +176,7 @@ func (n *Node) list() []controller.Module {
 		notifier.Module(),
 		onCall.Module(), // after notify, which must know a channel before users are reached through it
 		reporter.Module(),
+		statusPages.Module(),
 		incidentService.Module(),
 		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService, Console: notifier.ConsoleURL}),
 		pagerduty.Module(pagerduty.Config{Env: n.env(), Router: n.router, Alerts: n.alerts, Shared: notifier.SharedIncidents}),

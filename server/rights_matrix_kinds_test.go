@@ -98,6 +98,7 @@ var matrixKinds = map[string]matrixEntry{
 	"node": notOverALink, "links": notOverALink, "link": notOverALink, "export": notOverALink, "mount": notOverALink, "oidc": notOverALink,
 	"ldap":    notOverALink,
 	"display": notOverALink, "user": aboutUsers, "role": aboutUsers, "token": aboutUsers, "foreign-user": aboutUsers, "tenant-users": aboutUsers,
+	"status-page": notOverALink, "status-notice": notOverALink,
 	"tenant-probe": {only: "TestTenantManagesItsOwnProbes has it"},
 	"tenant":       {only: "TestTenantReachesNoOtherThroughItsContexts has it"},
 }

@@ -47,6 +47,7 @@ func connects(kind string) string {
 // notConnecting are the other kinds that a tenant may have.
 var notConnecting = []string{
 	"check-override", "alert", "dashboard", "site-plan", "folder", "logo", "maintenance", "meter-change", "meter-type", "plant", "route", "simulator",
+	"status-page", "status-notice",
 	"tenant-probe",                                                                       // it is dialled
 	"table", "alert-report", "availability-report", "consumption-report", "query-report", // they mail through a channel
 }

@@ -76,6 +76,7 @@ var aboutNoPlace = map[string]string{
 	"/banyan.api.v1.SsoService/BeginSso": "it is for strangers", "/banyan.api.v1.SsoService/FinishSso": "it is for strangers",
 	"GET /link":               "it ignores users, and only carries the TLS of a link",
 	"POST /v1/contact":        "it changes the caller's addresses, or needs administer on a user",
+	"GET /status/{page...}":   "it ignores users, and shows only what was published",
 	"GET /console/display":    "it answers only displays, which tenants cannot add",
 	"DELETE /console/session": "it ends the caller's session", "/banyan.api.v1.SessionService/Logout": "it ends the caller's session",
 	"POST /v1/tasks":         "a tenant has no tasks, and the route only calls a function through the router",

@@ -7,4 +7,5 @@
 //   - dashboards: Validates stored dashboards and site plans. The console reads their values, with
 //     the viewer's rights.
 //   - displays: Pairs wall displays, which show dashboards without a user signing in.
+//   - statuspages: Public status pages, with the availability that reports computes.
 package reporting

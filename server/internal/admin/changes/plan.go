@@ -32,7 +32,7 @@ var neverUndone = map[string][]string{
 	"changes to links, exports and mounts are not undone": {controller.KindLink, controller.KindLinks, controller.KindExport, controller.KindMount},
 	"changes to tenants are not undone":                   {isolation.Kind, isolation.KindUsers, "tenant-probe"},
 	"changes to /system are not undone":                   {controller.KindNode},
-	"an undo publishes nothing":                           {"display"},
+	"an undo publishes nothing":                           {"display", isolation.KindStatusPage, isolation.KindStatusNotice},
 }
 
 // obstacleOf says why a change can never be undone, or returns "".

@@ -7,5 +7,6 @@ var form = model.Form{
 	{Setting: "max_devices", Basic: true},
 	{Setting: "max_users", Basic: true},
 	{Setting: "max_probes", Basic: true},
+	{Setting: "allow_status_page", Basic: true},
 	{Setting: "max_storage", Unit: "bytes"},
 }

@@ -106,7 +106,7 @@ func (s *Service) missing(tenant *tree.Context) (requests []router.Request) {
 	create := router.Request{Op: controller.OpCreate, Path: home, Kind: isolation.Kind, Label: tenant.Label}
 	for _, setting := range tenantSchema.Settings {
 		switch wanted := tenant.SettingNamed(setting.Name); {
-		case setting.Name == isolation.SettingWorker, setting.Name == settingReserveWorker:
+		case setting.Name == isolation.SettingWorker, setting.Name == settingReserveWorker, setting.Name == isolation.SettingAllowStatusPage:
 		case setting.Name == isolation.SettingMaxProbes && !knowsProbes && wanted.Equal(setting.Default):
 		case !there || placed.Schema.Kind != isolation.Kind:
 			create.Arguments = append(create.Arguments, model.Argument{Name: setting.Name, Value: wanted})

@@ -79,6 +79,8 @@ var tenantSchema = model.Schema{
 			"The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. It cannot be changed."),
 		setting(settingReserveWorker, model.Bool(false), "", "Whether its worker is reserved for it, and runs no other tenant."),
 		setting(isolation.SettingMaxProbes, model.Int64(10), "", "Maximum number of probes, including invited ones."),
+		{Name: isolation.SettingAllowStatusPage, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+			Description: "Whether its administrators may publish a status page. Turning it off takes the page offline."},
 	},
 	Variables: []model.Variable{
 		variableState:    {Name: "state", Type: model.TypeString, Description: "ok, starting, stale (its worker is unreachable) or failing."},

@@ -100,6 +100,13 @@ func newLimits(t *tree.Tree, now func() time.Time) *limits {
 	return l
 }
 
+// NewAddressLimit returns a rate limit for each address, given as HOST:PORT, like that of
+// unauthenticated clients. It counts apart from theirs, so that using it up keeps nobody from logging in.
+func NewAddressLimit(now func() time.Time) (admits func(address string) bool) {
+	l := newLimits(nil, now)
+	return func(address string) bool { return l.admitAnonymous(doorstep.SourceOf(address), now()) == nil }
+}
+
 // observe marks that limits may have changed.
 func (l *limits) observe(changed []tree.Context, _ []tree.Tombstone) {
 	for i := range changed {

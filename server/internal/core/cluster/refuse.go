@@ -87,6 +87,9 @@ func (f refusal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(&rest.Problem{
 			Type: "urn:banyan:problem:" + kind, Title: http.StatusText(status), Status: status, Kind: rest.KindName(kind), Detail: f.reason.Detail, Remedy: f.reason.Remedy,
 		})
+	case strings.HasPrefix(path, "/status/"): // the public must not read the reason, which names members
+		w.Header().Set("Refresh", "10")
+		http.Error(w, http.StatusText(status), status)
 	case path == "/healthz":
 		http.Error(w, "not ok", status)
 	default:

@@ -45,6 +45,9 @@ type Listeners struct {
 	// HTTP serves the API without TLS, for a browser or a reverse proxy on this machine. It must be a
 	// loopback address; empty, the default, opens no listener.
 	HTTP string
+	// Status serves the public status pages and nothing else, without TLS. Empty, the default, opens
+	// no listener.
+	Status string
 	// ProxyProtocol lists the load balancers, as addresses and networks separated by commas, whose
 	// connections to Links and API must begin with the PROXY protocol.
 	ProxyProtocol string
@@ -111,6 +114,9 @@ func (f *File) validate() error {
 	}
 	if err := CheckLoopback(f.Listeners.HTTP); err != nil {
 		return err
+	}
+	if _, _, err := net.SplitHostPort(f.Listeners.Status); f.Listeners.Status != "" && err != nil {
+		return model.Errorf(model.KindInvalid, "listeners.status %q is not HOST:PORT: %w", f.Listeners.Status, err)
 	}
 	if (f.API.Certificate == "") != (f.API.Key == "") {
 		return model.Errorf(model.KindInvalid, "set both the API's certificate and its key, or neither")

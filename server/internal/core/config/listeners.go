@@ -35,6 +35,10 @@ const (
 // network and has no certificates.
 const DoorHTTP = "http"
 
+// DoorStatus names the optional listener for status pages. It is not in Doors either: it has no
+// certificates and authenticates nobody.
+const DoorStatus = "status"
+
 // CheckLoopback refuses an address for plain HTTP that other machines could reach. A name, even
 // localhost, is refused too, because it could resolve to anything.
 func CheckLoopback(address string) error {
@@ -95,6 +99,13 @@ func Listen(cfg *Config) (map[string]net.Listener, error) {
 		}
 		listeners[DoorHTTP] = l
 	}
+	if address := cfg.Listeners.Status; address != "" {
+		l, err := cfg.Listen(address)
+		if err != nil {
+			return listeners, CannotListen("status pages", "listeners."+DoorStatus, address, err)
+		}
+		listeners[DoorStatus] = l
+	}
 	return listeners, nil
 }
 
@@ -106,6 +117,8 @@ func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
 		switch name {
 		case DoorAPI, DoorHTTP:
 			limits.Most = cfg.Ceilings.Connections
+		case DoorStatus:
+			limits.Bench = nil // its visitors must not keep users and links from their handshakes
 		case DoorLinks:
 			// Slightly longer than pki's handshake timeout, so that pki fires first and logs the
 			// reason.

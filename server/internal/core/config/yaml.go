@@ -43,7 +43,7 @@ func parseFile(name string, raw []byte) (File, error) {
 		"name": text(&f.Name), "data": text(&f.Data),
 		"listeners": section("listeners", fields{
 			"links": text(&f.Listeners.Links), "api": text(&f.Listeners.API), "http": text(&f.Listeners.HTTP),
-			"proxy_protocol": list(&f.Listeners.ProxyProtocol, checkProxy),
+			"status": text(&f.Listeners.Status), "proxy_protocol": list(&f.Listeners.ProxyProtocol, checkProxy),
 		}),
 		"api": section("api", fields{
 			"certificate": text(&f.API.Certificate), "key": text(&f.API.Key), "acme": f.ACME.section(),

@@ -144,6 +144,9 @@ type Route struct {
 	Intake string
 	// Compressed answers with gzip if the client accepts that.
 	Compressed bool
+	// Anonymous marks a public route that ignores credentials and limits the rate by itself. The API
+	// then refuses nothing in its place, so none of the API's error texts reach its clients.
+	Anonymous bool
 }
 
 // Service is a gRPC service on the API listener. A method that Methods does not list is refused.

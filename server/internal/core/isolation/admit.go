@@ -19,7 +19,7 @@ var Kinds = []string{
 	"dns", "http", "modbus", "mqtt", "ping", "plant", "prometheus", "simulator", "snmp", "sql", "tcp", "zabbix",
 	"alert", "check-override", "maintenance", "route", "alertmanager", "email", "webhook",
 	"table", "alert-report", "availability-report", "consumption-report", "query-report", "meter-change", "meter-type", "logo",
-	"dashboard", "site-plan", "folder", "prometheus-targets", KindProbe,
+	"dashboard", "site-plan", "folder", "prometheus-targets", KindProbe, KindStatusPage, KindStatusNotice,
 }
 
 const (
@@ -38,7 +38,8 @@ func Admit(p *controller.Proposal) error {
 		return admitOutside(p)
 	}
 	if p.Op == controller.OpCreate {
-		if err := Elsewhere(&tenant); err != nil {
+		staysInFront := p.Schema.Kind == KindStatusPage || p.Schema.Kind == KindStatusNotice
+		if err := Elsewhere(&tenant); err != nil && !staysInFront {
 			return err
 		}
 		if !slices.Contains(Kinds, p.Schema.Kind) {

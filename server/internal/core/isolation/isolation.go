@@ -16,6 +16,11 @@ import (
 const (
 	Kind      = "tenant"
 	KindUsers = "tenant-users"
+
+	// A tenant's status page and its notices are on the front node, even if the tenant is on a worker:
+	// visitors reach that node, and nothing is published over a link.
+	KindStatusPage   = "status-page"
+	KindStatusNotice = "status-notice"
 )
 
 // Settings of a tenant that confine it.
@@ -25,6 +30,7 @@ const (
 	SettingMinPollInterval = "min_poll_interval"
 	SettingMaxContexts     = "max_contexts"
 	SettingMaxProbes       = "max_probes"
+	SettingAllowStatusPage = "allow_status_page"
 )
 
 // Root is the parent of all tenants.
@@ -78,7 +84,11 @@ func Rules(tenant model.Path, right model.Right) []access.Rule {
 // controller that stores the principal as an author, with its scope, stays confined.
 func Confine(in controller.View, who access.Principal, path model.Path) access.Principal {
 	if c, inside := Above(in, path); inside {
-		who.Scope = who.Scope.Within("tenant "+c.Path.Base(), Rules(c.Path, model.RightAdminister))
+		bounds := Rules(c.Path, model.RightAdminister)
+		if home := Home(c.Path, c.SettingNamed(SettingWorker).Text()); home != c.Path {
+			bounds = append(bounds, Rules(home, model.RightAdminister)...)
+		}
+		who.Scope = who.Scope.Within("tenant "+c.Path.Base(), bounds)
 	}
 	return who
 }

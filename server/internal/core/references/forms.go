@@ -65,6 +65,7 @@ var Forms = map[string]map[string]Form{
 	"search":              {"path": subtrees, "where": code},
 	"dashboard":           {"widgets": code, "variables": code},
 	"display":             {"paths": covering, "playlist": subtrees},
+	"status-page":         {"services": patterns},
 	"model":               {"formulas": code, "records": code},
 	"task":                {"script": code, "on_event": code, "on_alert": patternList, "on_alert_clear": patternList},
 	"history-policy":      {"paths": patterns},

@@ -53,6 +53,8 @@ type API struct {
 	Reports   http.Handler          // likewise
 	appender  *dedup.Appender
 
+	StatusPages http.Handler // all that the status listener serves; set like Reports
+
 	refusedLinks rate.Sometimes // limits how often they are logged
 }
 

@@ -50,6 +50,9 @@ func (a *API) serveAPI(ctx context.Context) error {
 	if plain := a.node.Doors[config.DoorHTTP]; plain != nil {
 		servers[a.plainServer(server)] = plain
 	}
+	if public := a.node.Doors[config.DoorStatus]; public != nil {
+		servers[a.statusServer(server)] = public
+	}
 	for server, listener := range servers {
 		parts.Start(partsCtx, "requests", func(context.Context) error {
 			if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {

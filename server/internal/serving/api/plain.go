@@ -19,6 +19,18 @@ func (a *API) plainServer(secure *http.Server) *http.Server {
 	}
 }
 
+// statusServer serves the status pages and nothing else. A connection carries one request: it never
+// authenticates, so a proxy that kept it open would run into the listener's limits of bytes and time.
+func (a *API) statusServer(secure *http.Server) *http.Server {
+	server := &http.Server{
+		Handler: a.withClient(a.StatusPages), DisableGeneralOptionsHandler: true,
+		MaxHeaderBytes: secure.MaxHeaderBytes, ReadHeaderTimeout: secure.ReadHeaderTimeout,
+		BaseContext: secure.BaseContext, ConnContext: secure.ConnContext, ErrorLog: secure.ErrorLog,
+	}
+	server.SetKeepAlivesEnabled(false)
+	return server
+}
+
 // checkHost stops DNS rebinding: without TLS, a web page whose name is made to resolve to 127.0.0.1
 // would count as the same origin as this listener. Its requests still carry its own name.
 func (a *API) checkHost(next http.Handler) http.Handler {

@@ -63,7 +63,9 @@ func (r *routes) add(route controller.Route) {
 	if route.Compressed {
 		h = compressed(h)
 	}
-	h = r.guarded(route.Pattern, h)
+	if !route.Anonymous || route.Requirement.Who != access.Public {
+		h = r.guarded(route.Pattern, h)
+	}
 	if route.Intake != "" {
 		h = r.api.tracked(route.Intake, h)
 	}

@@ -58,6 +58,9 @@ func ParseLogo(file []byte) (*Logo, error) {
 	return l, err
 }
 
+// PNG returns the picture as it was encoded anew.
+func (l *Logo) PNG() []byte { return l.png }
+
 // fit returns the largest size within a box that keeps the proportions.
 func (l *Logo) fit(width, height float64) (float64, float64) {
 	scale := min(width/float64(l.width), height/float64(l.height))

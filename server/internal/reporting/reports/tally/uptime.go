@@ -33,6 +33,9 @@ type Uptime struct {
 	Keep   int      // how many outages Latest holds at most
 	Latest []Outage // oldest first
 
+	// Trace, if set, is told of each stretch of time and its state, in order.
+	Trace func(Period, State)
+
 	spent  [Absent + 1]time.Duration
 	state  State
 	since  time.Time
@@ -88,6 +91,9 @@ func (u *Uptime) Observe(at time.Time, state State) {
 	}
 	if d := at.Sub(u.since); d > 0 {
 		span := Period{u.since, at}
+		if u.Trace != nil {
+			u.Trace(span, u.state)
+		}
 		d -= u.pass(at)
 		u.spent[u.state], u.since = u.spent[u.state]+d, at
 		switch u.state {
