@@ -3,7 +3,8 @@ import { listChanges } from '../api/changes';
 import { openDialog, toast, toastFailure, type ToastAction } from '../state/overlays.svelte';
 
 /** The kinds whose removal a node never undoes: neverUndone in server/internal/admin/changes. */
-const FINAL = /^(user|role|foreign-user|token|oidc|ldap|links?|export|mount|tenant(-users|-probe)?|display)$/;
+const FINAL =
+  /^(user|role|foreign-user|token|oidc|ldap|links?|export|mount|tenant(-users|-probe)?|display|status-(page|notice))$/;
 
 export const RESTORABLE = 'An undo can restore the settings for as long as the change is stored.';
 

@@ -117,6 +117,7 @@ export const MENU: Entry[] = [
       lazy('dashboards', 'Dashboards', () => import('../views/dashboards/Dashboards.svelte'), { key: 'b' }),
       lazy('explore', 'Explore', () => import('../views/explore/Explore.svelte'), { key: 'x' }),
       lazy('reports', 'Reports', () => import('../views/reports/Reports.svelte'), { key: 'r' }),
+      lazy('status-pages', 'Status pages', () => import('../views/status/StatusPages.svelte')),
       section('displays', { used: ['display'] }),
     ],
   },
