@@ -89,6 +89,9 @@ func furnish(ctx context.Context, n *Network) error {
 			for _, d := range demoDashboards[node.Name] {
 				failures[i] = errors.Join(failures[i], addDashboard(ctx, client, d))
 			}
+			if node.Name == "hq" {
+				failures[i] = errors.Join(failures[i], addStatusPage(ctx, client))
+			}
 			for j := range node.Devices {
 				if device := &node.Devices[j]; failures[i] == nil && device.Kind == plant.Kind {
 					failures[i] = addPast(ctx, client, node.Name, device, now)
