@@ -43,7 +43,7 @@ type options struct {
 
 	dir, name, path string
 	address, links  string
-	http            string
+	http, status    string
 	leaf, remote    string
 	rate            float64
 	latency         bool
@@ -106,6 +106,7 @@ func run() error {
 	flag.StringVar(&o.address, "address", "127.0.0.1:0", "where to listen or to connect, of a role")
 	flag.StringVar(&o.links, "links", "127.0.0.1:0", "where to listen for links, of a role")
 	flag.StringVar(&o.http, "http", "", "where to listen for a reverse proxy on this machine, of a role")
+	flag.StringVar(&o.status, "status", "", "where to serve status pages to a reverse proxy on this machine, of a role")
 	flag.StringVar(&o.leaf, "leaf", "", "where the NATS server takes leaf nodes, of a role")
 	flag.StringVar(&o.remote, "remote", "", "where the NATS leaf node connects, of a role")
 	flag.Float64Var(&o.rate, "rate", 0, "updates a second, of one hop in place of the highest, and of a role; 0 is as fast as it can; records a second of FLOWS")

@@ -36,8 +36,8 @@ func runNode(o *options) error {
 	defer stopProfile()
 	file := server.File{Name: name, Data: o.dir}
 	file.Listeners.API, file.Listeners.Links = o.address, o.links
-	if o.http != "" {
-		file.Listeners.HTTP = o.http
+	file.Listeners.HTTP, file.Listeners.Status = o.http, o.status
+	if o.http != "" || o.status != "" {
 		file.TrustedProxies = "127.0.0.1"
 	}
 	file.Ceilings.Devices = 1_000_000

@@ -79,6 +79,7 @@ var extras = []target{
 	{"SEARCH", "searches across four nodes", measuredBy(measureSearch)},
 	{"STEADY", "syslog at 80 % of the highest rate for 15 minutes: compaction backlog and memory", measuredBy(measureSteady)},
 	{"SMALL", "a probe with 25 switches in 256 MiB for 20 minutes, and then with more than fit", measuredBy(measureSmall)},
+	{"STATUS", "the delay of alerts during 1,000 requests a second for a status page", measuredBy(measureStatus)},
 	{"QUEUE", "the queue's part of P13 alone", measuredBy(measureQueues)},
 	{"RULES", "a thousand correlation rules", func(ctx context.Context, _ *options) (reporter, error) { return measureRules(ctx) }},
 }
