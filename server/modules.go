@@ -143,6 +143,7 @@ func (n *Node) list() []controller.Module {
 		n.receivers.Module(),
 		storedprofiles.Module(n.env(), n.profiles, n.devices.ProfilesChanged), // before devices, which may use them
 		n.memory.DelayAfterKill(n.devices.Module()),
+		n.devices.Disks.Module(),
 		n.brokers.Module(),
 		targets.Module(targets.Config{Env: n.env(), Router: n.router, CheckDevice: n.devices.Manager.Check}),
 		push.Module(push.Config{Tree: n.env().Tree, Router: n.router, Devices: n.devices, Keys: n.jobKeys, Senders: n.auth.Senders, EnterStream: n.api.EnterStream}),
@@ -240,6 +241,7 @@ func (n *Node) compose(context.Context) error {
 	n.devices, err = devicehub.New(devicehub.Config{
 		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent], History: n.history,
 		Values: n.checkpoint, Alerts: n.logs.All[model.LogAlert], ProfilesIn: storedprofiles.In(n.profiles), DriversWith: n.driversWith,
+		ReadHistory: n.history.Archive().Read,
 	})
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@
 // are in the top-level folder devices. It has no code. Each module imports only those before it,
 // and earlier groups:
 //
+//   - disks: Forecasts when disks are full, and lists them. The rule is disks/trend.
 //   - devicehub: Runs devices, publishes their values, and discovers new ones.
 //   - push: The HTTP and WebSocket routes on which devices send values.
 //   - targets: Keeps a prometheus device for each target that service discovery finds.

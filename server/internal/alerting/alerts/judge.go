@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/template"
+	"banyan/server/internal/collection/disks"
 	"banyan/server/internal/core/controller"
 )
 
@@ -229,6 +230,10 @@ func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 		return lifecycle.Unknown, reason
 	case in.missing:
 		return lifecycle.Raise, ""
+
+	// Most disks have no forecast, and a clean-up ends one. That does not make its limit blind.
+	case in.variable == disks.VariableDays && in.value.IsNone() && !d.expectsNull:
+		return inapplicable, "the disk is no longer forecast to fill"
 	}
 	return e.conditionVerdict(in)
 }

@@ -13,6 +13,7 @@ import (
 	"banyan/internal/idmap"
 	"banyan/model"
 	"banyan/profiles"
+	"banyan/server/internal/collection/disks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/releases"
@@ -32,6 +33,7 @@ type Hub struct {
 	commits  *controller.Commits
 	Manager  *devices.Manager
 	Alarms   Alarms // set before the hub runs, since it needs modules that are made later
+	Disks    *disks.Service
 	drivers  []devices.Driver
 	events   eventLog         // nil if the node stores no events
 	alerts   eventLog         // the alert log
@@ -83,6 +85,8 @@ type Config struct {
 	Events   eventLog
 	Alerts   eventLog
 	History  history
+	// ReadHistory is for the forecasts of disks. If it is nil, there are none.
+	ReadHistory disks.Reader
 	// Values is told of the values that are confirmed to their writers.
 	Values *store.Checkpoint
 	// ProfilesIn returns the profiles as a batch would leave them, and DriversWith makes the drivers
@@ -99,6 +103,9 @@ func New(cfg Config) (*Hub, error) {
 		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{}, releases: cfg.Releases,
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
+	}
+	if cfg.ReadHistory != nil {
+		h.Disks = disks.New(disks.Config{Env: cfg.Env, Router: cfg.Router, Read: cfg.ReadHistory, Checks: h.checksOfRow})
 	}
 	var err error
 	options := devices.Config{Drivers: cfg.Drivers, Sink: h.Sink, Log: h.log}

@@ -10,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/server/internal/collection/disks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
 	"banyan/store"
@@ -34,6 +35,7 @@ type sinkSlots struct {
 	path   model.Path
 	run    tree.SlotRun
 	listed atomic.Pointer[[]tree.Slot] // nil until list is called
+	disk   *disks.Disk                 // nil unless the context has a forecast
 }
 
 func (s *sinkSlots) has(variable int) bool { return variable >= 0 && variable < int(s.run.Count) }
@@ -94,7 +96,7 @@ func (p *contextSink) bind(c *tree.Context) {
 	if s := p.slots.Load(); s != nil && s.run == c.Slots && s.path == c.Path {
 		return
 	}
-	p.slots.Store(&sinkSlots{path: c.Path, run: c.Slots})
+	p.slots.Store(&sinkSlots{path: c.Path, run: c.Slots, disk: p.hub.Disks.Follow(c, p.publishForecast)})
 }
 
 // current returns the slots to publish to. It first creates a child that is still pending.
@@ -135,8 +137,14 @@ func (s *sinkSlots) batchOf(updates []devices.Update) *tree.Batch {
 
 func (s *sinkSlots) add(batch *tree.Batch, updates []devices.Update) {
 	for i := range updates {
-		if u := &updates[i]; s.has(u.Variable) {
-			batch.Add(s.run.First+tree.Slot(u.Variable), model.Sample{Value: u.Value, Quality: u.Quality, Source: u.Source})
+		u := &updates[i]
+		if !s.has(u.Variable) {
+			continue
+		}
+		sample := model.Sample{Value: u.Value, Quality: u.Quality, Source: u.Source}
+		batch.Add(s.run.First+tree.Slot(u.Variable), sample)
+		if s.disk != nil && u.Variable == s.disk.Used {
+			s.addForecast(batch, sample)
 		}
 	}
 }
@@ -328,7 +336,7 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 	if known := h.schemas[schema]; known != nil {
 		return known, nil
 	}
-	encoded, err := proto.NewSchema(*schema)
+	encoded, err := proto.NewSchema(disks.Extend(*schema))
 	if err != nil {
 		return nil, err
 	}
