@@ -121,6 +121,7 @@ test('folders can be chosen, and the engineer of a site adds devices there', asy
   await net.at('hq', 'create', '/devices/annex/pump', 'simulator');
   const page = await visit('reports?type=availability');
   const dialog = page.getByRole('dialog');
+  await page.getByText(/more settings$/).click();
   await button(page, 'Choose…').first().click();
   await dialog.getByLabel(/annex\s+folder/).check();
   await submit(page, 'Choose');

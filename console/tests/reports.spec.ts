@@ -1,6 +1,7 @@
 import { expect } from '@playwright/test';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { inspect } from './accessible';
 import { Network } from './network';
 import { test } from './story';
 
@@ -26,13 +27,15 @@ test('make a consumption report, download it, save it, and lose its site', async
     await page.evaluate(() => (location.hash = '#/reports?type=consumption'));
     await page.getByLabel('Variables').fill('setpoint');
     await page.getByLabel('Period').fill('2025-11-01..2025-11-07');
+    await page.getByText(/more settings$/).click();
     await page.getByLabel(/Time ?zone/).fill('UTC');
     await page.getByRole('button', { name: 'Run', exact: true }).click();
     await expect(page.getByRole('row', { name: '2025-11-04' }).first()).toContainText(/12.*reset/s);
     await expect(page.getByRole('img', { name: 'Consumption' })).toBeVisible();
-    await page.screenshot({ path: join(outputDir, 'report.png') });
+    await inspect(page, 'report');
 
     const download = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'Download' }).click();
     await page.getByRole('button', { name: 'CSV' }).click();
     expect(readFileSync(await (await download).path(), 'utf8')).toContain('berlin,2025-11-02,55,');
 

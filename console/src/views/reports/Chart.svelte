@@ -1,11 +1,16 @@
 <!-- A chart of a report. Its numbers are in the report's tables. -->
 <script lang="ts">
+  import { duration, HOUR } from '../../format/time';
   import type { Chart } from './report';
 
   let { chart }: { chart: Chart } = $props();
 
-  const text = (value?: number) => value?.toLocaleString('en', { maximumFractionDigits: 3 }) ?? 'no data';
-  const heading = $derived(chart.title + (chart.unit ? ` (${chart.unit})` : ''));
+  const isTime = $derived(chart.unit === 'hours');
+  function text(value?: number): string {
+    if (value === undefined || value === null) return 'no data';
+    return isTime ? duration(Math.round(value * HOUR)) : value.toLocaleString('en', { maximumFractionDigits: 3 });
+  }
+  const heading = $derived(chart.title + (chart.unit && !isTime ? ` (${chart.unit})` : ''));
   const points = $derived(chart.series.flatMap((series) => series.points));
   const totals = $derived(
     chart.categories.map((_, i) => chart.series.reduce((sum, { points }) => sum + (points[i]?.value ?? 0), 0)),

@@ -1,10 +1,12 @@
 <!-- The settings of one report, its result, and what can be done with it. The URL has the settings. -->
 <script lang="ts">
+  import { untrack } from 'svelte';
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
   import { call } from '../../api/tree';
-  import type { Child, Kind } from '../../api/types';
+  import type { Child, FieldSpec, Kind } from '../../api/types';
   import { title } from '../../format/paths';
+  import { plural } from '../../format/words';
   import CreateDialog from '../../forms/CreateDialog.svelte';
   import { toDraft } from '../../forms/draft';
   import Field from '../../forms/Field.svelte';
@@ -17,7 +19,9 @@
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import Menu, { type MenuItem } from '../../ui/Menu.svelte';
   import Value from '../../ui/Value.svelte';
+  import Area from './Area.svelte';
   import { DELIVERY, run, save, type ReportType } from './report';
   import Result from './Result.svelte';
   import Stored from './Stored.svelte';
@@ -44,12 +48,36 @@
   const ready = $derived(Boolean(path ?? (!type.needs || settings[type.needs])));
   const report = new Resource(async (signal) => (ready ? run(query, signal) : undefined));
 
-  function submit(event: SubmitEvent) {
-    event.preventDefault();
+  const isBasic = ({ name }: FieldSpec) => ['period', 'step', 'target', type.needs].includes(name);
+  const paths = $derived(fields.find((spec) => spec.name === 'paths'));
+  const rest = $derived(fields.filter((spec) => !isBasic(spec)));
+  /** A link may have set what is folded away. */
+  const unfolded = untrack(() => rest.some(({ name }) => name !== 'timezone' && route.params[name]));
+
+  function valueOf(spec: FieldSpec) {
+    const standard = toDraft(spec, reading(spec.name)?.value ?? spec.default);
+    const draft = drafts[spec.name];
+    return typeof standard === 'boolean' && draft ? draft === 'true' : (draft ?? standard);
+  }
+
+  function apply(changed: Record<string, string> = {}) {
     const before = applied;
-    route.go(route.with(drafts));
+    route.go(route.with({ ...drafts, ...changed }));
     if (applied === before) report.refresh();
   }
+
+  function submit(event: SubmitEvent) {
+    event.preventDefault();
+    apply();
+  }
+
+  const downloads = Object.entries({ pdf: 'PDF', xlsx: 'Excel', csv: 'CSV', html: 'HTML' }).map(
+    ([format, label]): MenuItem => ({
+      label,
+      icon: 'download',
+      run: () => action.run(() => save({ ...query, format }, `report.${format}`)),
+    }),
+  );
 
   const keep = (delivery: Record<string, string> = {}) =>
     openDialog(CreateDialog, {
@@ -70,6 +98,18 @@
   }
 </script>
 
+{#snippet field(spec: FieldSpec)}
+  <div class={{ wide: ['query', 'paths', 'maintenance'].includes(spec.name) }} title={spec.description}>
+    <Field
+      {spec}
+      kind={kind.name}
+      required={!path && spec.name === type.needs}
+      value={valueOf(spec)}
+      onchange={(draft) => (drafts = { ...drafts, [spec.name]: String(draft) })}
+    />
+  </div>
+{/snippet}
+
 <header class="bar">
   <div class="grow title">
     <h1>{saved ? title(saved) : type.title}</h1>
@@ -81,17 +121,9 @@
       {:else}{kind.description}{/if}
     </p>
   </div>
-  <div class="row" role="group" aria-label="Download">
-    {#each ['pdf', 'xlsx', 'csv', 'html'] as format (format)}
-      <button
-        class="button"
-        disabled={!report.value || action.busy}
-        onclick={() => action.run(() => save({ ...query, format }, `report.${format}`))}
-      >
-        <Icon name="download" size={14} />{format.toUpperCase()}
-      </button>
-    {/each}
-  </div>
+  {#if report.value}
+    <Menu label="Download" trigger="button" items={downloads}><Icon name="download" size={14} />Download</Menu>
+  {/if}
   {#if path}
     {#if reading('channel')?.value && session.can(path, 'operate')}
       <button class="button" disabled={action.busy} onclick={() => action.run(mail)}>
@@ -112,22 +144,20 @@
 
 <div class="scroll">
   {#if path && (reading('schedule')?.value || Number(reading('stored_runs')?.value))}<Stored {path} />{/if}
-  <form class="pad" onsubmit={submit}>
-    {#each fields as spec (spec.name)}
-      <div
-        class={{ wide: spec.name === 'query' || spec.name === 'paths', double: spec.name === 'maintenance' }}
-        title={spec.description}
-      >
-        <Field
-          {spec}
-          kind={kind.name}
-          required={!path && spec.name === type.needs}
-          value={drafts[spec.name] ?? toDraft(spec, reading(spec.name)?.value ?? spec.default)}
-          onchange={(draft) => (drafts = { ...drafts, [spec.name]: String(draft) })}
-        />
-      </div>
-    {/each}
-    <button class="button primary"><Icon name="play" />Run</button>
+  <form class="pad stack tight" onsubmit={submit}>
+    <div class="fields">
+      {#if paths}<Area paths={String(valueOf(paths))} onchange={(chosen) => apply({ paths: chosen })} />{/if}
+      {#each fields.filter(isBasic) as spec (spec.name)}{@render field(spec)}{/each}
+      <button class="button primary"><Icon name="play" />Run</button>
+    </div>
+    {#if rest.length}
+      <details open={unfolded}>
+        <summary>{plural(rest.length, 'more setting')}</summary>
+        <div class="fields">
+          {#each rest as spec (spec.name)}{@render field(spec)}{/each}
+        </div>
+      </details>
+    {/if}
   </form>
   {#if action.problem}<div class="pad"><Failure problem={action.problem} /></div>{/if}
   {#if ready}
@@ -151,18 +181,20 @@
     min-width: 240px;
   }
   form {
+    border-bottom: 1px solid var(--line);
+  }
+  .fields {
     display: grid;
-    grid-template-columns: repeat(auto-fill, minmax(140px, 1fr));
+    grid-template-columns: repeat(auto-fill, minmax(160px, 1fr));
     gap: 10px 12px;
     align-items: end;
-    border-bottom: 1px solid var(--line);
+  }
+  details .fields {
+    padding-top: 8px;
   }
   /* The descriptions are tooltips here, so that the result is on the first screen. */
   form :global([id$='-hint']) {
     display: none;
-  }
-  .double {
-    grid-column: span 2;
   }
   .wide {
     grid-column: 1 / -1;
