@@ -49,7 +49,7 @@ test('build a dashboard in place, and command a device from it', async ({ net, v
   await expect(titles(page)).toHaveText(['Site plan', 'Target', 'Command']);
   await widget(page, 'Site plan').getByTitle('Drag to resize').hover();
   await page.mouse.down();
-  await page.mouse.move(590, 300, { steps: 3 });
+  await page.mouse.move(590, 338, { steps: 3 });
   await page.mouse.up();
   await button(page, 'Save').click();
   await expect(button(page, 'Edit')).toBeVisible();

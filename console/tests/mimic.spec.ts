@@ -176,10 +176,9 @@ test('draw a mimic in the editor; its SVG runs no script and loads nothing', asy
     page.on('request', (request) => request.url().includes('from-svg') && seen.push(request.url()));
 
     await button(page, 'Dashboard actions').click();
-    await button(page, 'Variables…').click();
-    await button(page, 'Add a variable').click();
+    await button(page, 'Add a host picker…').click();
     await fill(page, { Name: 'pump', Pattern: '/*/devices/*', 'Path or label contains': 'booster' });
-    await expect(page.getByRole('dialog')).toContainText('Matches 1: Booster pump');
+    await expect(page.getByRole('dialog')).toContainText('Offers 1: Booster pump');
     await submit(page, 'Save');
     await expect(page).toHaveURL(/var-pump=/);
 

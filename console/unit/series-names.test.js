@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { namesOf } from '../src/history/names';
 
 vi.mock('../src/api/tree', () => ({}));
-vi.mock('../src/state/labels.svelte', () => ({ labelOf: (path) => path }));
+vi.mock('../src/state/labels.svelte', () => ({ fullLabelOf: (path) => path }));
 
 test('two alerts of one device are named by their definitions', () => {
   const sites = { of: () => '', title: () => '' };

@@ -115,6 +115,8 @@ const HOST_COLUMNS = new Map([
   ['host.interface', ['up', 'received_bytes', 'sent_bytes', 'receive_errors', 'send_errors']],
 ]);
 
-/** The columns that the layout or the driver chooses for a table, if any. */
-export const chosenColumns = (context: Context | undefined, table: string, kind: string) =>
-  context?.layout?.tables?.find((t) => t.name === table)?.values ?? HOST_COLUMNS.get(kind);
+/** The columns that the layout or the driver chooses for a table, if any. The node adds a disk's forecast. */
+export function chosenColumns(context: Context | undefined, table: string, kind: string): string[] | undefined {
+  const chosen = context?.layout?.tables?.find((t) => t.name === table)?.values ?? HOST_COLUMNS.get(kind);
+  return chosen?.flatMap((name) => (name === 'used_percent' ? [name, 'days_until_full'] : name));
+}

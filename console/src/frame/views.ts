@@ -103,6 +103,7 @@ export const MENU: Entry[] = [
     views: [
       lazy('devices', 'Devices', () => import('../views/devices/Devices.svelte'), { tab: 'List', key: 'v' }),
       { id: 'tree', title: 'Tree', key: 't', component: Tree },
+      lazy('disks', 'Disks', () => import('../views/disks/Disks.svelte')),
       lazy('cables', 'Cables', () => import('../views/network/map/SiteNetwork.svelte')),
       section('removed'),
       section('profiles', { used: ['device-profile'] }),

@@ -1,10 +1,11 @@
 <!-- The past of one variable, read from its owner. -->
 <script lang="ts">
+  import { untrack } from 'svelte';
   import { Resource } from '../api/resource.svelte';
   import { describe } from '../api/tree';
   import { HOUR } from '../format/time';
   import { caption } from '../format/words';
-  import { labelOf } from '../state/labels.svelte';
+  import { fullLabelOf } from '../state/labels.svelte';
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
   import Dialog from '../ui/Dialog.svelte';
@@ -17,7 +18,15 @@
   import ShiftPicker from './ShiftPicker.svelte';
   import States from './States.svelte';
 
-  let { path, name, type: known, close }: { path: string; name: string; type: string; close: () => void } = $props();
+  interface Props {
+    path: string;
+    name: string;
+    type: string;
+    /** How far back it reaches at first. */
+    last?: number;
+    close: () => void;
+  }
+  let { path, name, type: known, last = HOUR, close }: Props = $props();
 
   // A reading without a value does not tell its type, and only the owner can delete history.
   const configures = $derived(session.can(path, 'configure'));
@@ -27,7 +36,7 @@
   let deletions = $state(0);
   const type = $derived(context.value?.variables.find((v) => v.name === name)?.type ?? known);
 
-  let period = $state.raw<Period>(HOUR);
+  let period = $state.raw<Period>(untrack(() => last));
   let shift = $state(0);
   const address = $derived(`${path}:${name}`);
   const explore = $derived(
@@ -35,7 +44,7 @@
   );
 </script>
 
-<Dialog help="form/chart" title="{labelOf(path)}: {caption(name)}" {close} wide>
+<Dialog help="form/chart" title="{fullLabelOf(path)}: {caption(name)}" {close} wide>
   <div class="row wrapping">
     <PeriodPicker {period} onchange={(chosen) => (period = chosen)} />
     <span class="grow"></span>
@@ -43,7 +52,14 @@
   </div>
   <div class="card">
     {#key deletions}
-      {#if isCharted(type)}<Plot variables={[address]} {period} {shift} table onzoom={(range) => (period = range)} />
+      {#if isCharted(type)}<Plot
+          variables={[address]}
+          {period}
+          {shift}
+          table
+          forecast
+          onzoom={(range) => (period = range)}
+        />
       {:else}<States {address} {period} />{/if}
     {/key}
   </div>

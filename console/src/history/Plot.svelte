@@ -4,19 +4,21 @@
   import { SvelteSet } from 'svelte/reactivity';
   import { Resource } from '../api/resource.svelte';
   import { csv, download } from '../format/download';
-  import { duration, MINUTE, SECOND } from '../format/time';
+  import { DAY, duration, MINUTE, SECOND } from '../format/time';
   import { alerts } from '../state/alerts.svelte';
   import { clock } from '../state/clock.svelte';
+  import { fullLabelOf } from '../state/labels.svelte';
   import { useSites } from '../state/overview.svelte';
   import Empty from '../ui/Empty.svelte';
   import Loaded from '../ui/Loaded.svelte';
   import Chart from './Chart.svelte';
   import type { Limits, Line } from './draw';
+  import { dateText, daysText, loadForecasts, USED } from './forecast';
   import Legend from './Legend.svelte';
   import { loadMarks, withOpen } from './marks';
   import { namesOf } from './names';
   import { gridOf, iso, rangeOf, refreshOf, type Period, type Range } from './period';
-  import { loadQuery, loadVariables, merged } from './series';
+  import { loadQuery, loadVariables, merged, type Series } from './series';
   import { shownLimits, shownSeries } from './traffic';
   import Warnings from './Warnings.svelte';
 
@@ -31,6 +33,8 @@
     limits?: Limits;
     /** Whether the legend is a table of statistics. */
     table?: boolean;
+    /** Says when disks will be full, and in a chart of a day or more draws the way there. */
+    forecast?: boolean;
     /** A warning that the caller shows itself. */
     said?: string;
     onzoom: (range: Range) => void;
@@ -43,6 +47,7 @@
     shift = 0,
     limits = {},
     table = false,
+    forecast = false,
     said,
     onzoom,
   }: Props = $props();
@@ -61,8 +66,9 @@
         query ? loadQuery(query, unit, grid, by, signal) : loadVariables(variables, grid, by, signal),
       ),
     );
-    const [{ draw }, ...loaded] = await Promise.all([import('./draw'), ...parts]);
-    return { draw, grid, ...merged(loaded) };
+    const disks = untrack(() => loadForecasts(forecast && typeof period === 'number' ? variables : [], signal));
+    const [{ draw }, forecasts, ...loaded] = await Promise.all([import('./draw'), disks, ...parts]);
+    return { draw, grid, forecasts, ...merged(loaded) };
   });
   const every = $derived(typeof period === 'number' ? refreshOf(period) : 5 * MINUTE);
   const failing = $derived(
@@ -99,11 +105,19 @@
       ),
     ),
   );
+  const daysOf = ({ labels, shift }: Series) =>
+    labels.__name__ === USED && !shift ? past.value?.forecasts.get(labels.path ?? '') : undefined;
+  function fullAt(one: Series): number | undefined {
+    const days = daysOf(one);
+    const { from = 0, until = 0 } = past.value?.grid ?? {};
+    return days === undefined || until - from < DAY ? undefined : until + days * DAY;
+  }
   const lines = $derived.by((): Line[] => {
     const names = JSON.parse(nameText) as string[];
     const keys = series.map((one) => JSON.stringify(one.labels));
     return series.map((one, i) => ({
       ...(query ? one : shownSeries(one)),
+      fullAt: fullAt(one),
       style: keys.indexOf(keys[i] ?? ''),
       name: `${names[i]}${one.shift ? `, ${duration(one.shift)} earlier` : ''}`,
     }));
@@ -140,6 +154,17 @@
         {#if picture}
           <Chart {picture} {draw} {onzoom} label="Chart of {lines.map((line) => line.name).join(', ')}" />
         {/if}
+        {#each lines as line, i (i)}
+          {const days = $derived(daysOf(line))}
+          {#if days !== undefined}
+            <p class="soft forecast">
+              <bdi>{fullLabelOf(line.labels.path ?? '')}</bdi> will be full in {daysText(days)}, around {dateText(
+                days,
+                grid.until,
+              )}, if it goes on filling as it has.
+            </p>
+          {/if}
+        {/each}
         <Legend {lines} {hidden} {table} />
         {#if table || all.length > lines.length}
           <p class="hint foot">
@@ -177,6 +202,10 @@
     flex-direction: column;
     min-width: 0;
     min-height: 0;
+  }
+  .forecast {
+    flex: none;
+    padding: 2px 16px;
   }
   .foot {
     flex: none;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { DAY, HOUR } from '../format/time';
+  import { DAY, duration, HOUR } from '../format/time';
 
   let { shift = $bindable() }: { shift: number } = $props();
 </script>
@@ -10,4 +10,7 @@
   <option value={DAY}>With a day earlier</option>
   <option value={7 * DAY}>With a week earlier</option>
   <option value={364 * DAY}>With 52 weeks earlier</option>
+  {#if ![0, HOUR, DAY, 7 * DAY, 364 * DAY].includes(shift)}<option value={shift}>
+      With {duration(shift)} earlier
+    </option>{/if}
 </select>

@@ -1,7 +1,7 @@
 <!-- The chosen variables as chips, with the button that changes them. -->
 <script lang="ts">
   import { caption } from '../format/words';
-  import { labelOf } from '../state/labels.svelte';
+  import { fullLabelOf } from '../state/labels.svelte';
   import { openDialog } from '../state/overlays.svelte';
   import Icon from '../ui/Icon.svelte';
   import { splitAddress } from './series';
@@ -21,11 +21,11 @@
   {#each chosen as address, i (i)}
     {const [path, name] = $derived(splitAddress(address))}
     <span class="chip row" title={address}>
-      <span class="clip"><span class="soft">{labelOf(path)}</span> {caption(name)}</span>
+      <span class="clip"><span class="soft">{fullLabelOf(path)}</span> {caption(name)}</span>
       <button
         type="button"
         class="button quiet compact"
-        aria-label="Remove {caption(name)} of {labelOf(path)}"
+        aria-label="Remove {caption(name)} of {fullLabelOf(path)}"
         onclick={() => onchoose(chosen.toSpliced(i, 1))}
       >
         <Icon name="close" size={12} />

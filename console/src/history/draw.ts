@@ -4,14 +4,17 @@ import 'uplot/dist/uPlot.min.css';
 import { timeTicks } from '../format/time';
 import { toneOf } from '../format/tones';
 import type { AlertMark } from './marks';
-import { formatted, isDotted, colourOf } from './names';
+import { isDotted, colourOf } from './names';
 import type { Grid, Range } from './period';
 import type { Series } from './series';
+import { tickSteps, tickTexts } from './ticks';
 
 export interface Line extends Series {
   name: string;
   /** Chooses colour and pattern. A series and its earlier self share them. */
   style: number;
+  /** When the disk whose level it is will be full. */
+  fullAt?: number;
 }
 
 export interface Limits {
@@ -47,12 +50,6 @@ function palette(element: HTMLElement) {
   };
 }
 type Palette = ReturnType<typeof palette>;
-
-/** Rounding can give neighbouring ticks one text; then they get all their digits. */
-function valueAxis(values: number[], unit: string) {
-  const texts = values.map((value) => formatted(value, unit));
-  return new Set(texts).size === texts.length ? texts : values.map((v) => `${Number(v.toPrecision(12))} ${unit}`);
-}
 
 function scaleOf(unit: string, { min, max, warning, critical }: Limits): uPlot.Scale {
   if (unit === 'bool') return { range: [-0.1, 1.1] };
@@ -116,11 +113,12 @@ function backdrop(plot: uPlot, { grid, lines, marks, limits }: Picture, colour: 
   // Hatched to full height where no series has a good value, and along the axis where some have none.
   const [whole, some] = [new Path2D(), new Path2D()];
   grid.times.forEach((time, i) => {
-    const absent = present.filter((line) => line.values[i] === null || line.breaks?.includes(i)).length;
+    // A series' first step has a gap by nature, until its first reading.
+    const existing = present.filter(({ begins }) => !begins || i > begins);
+    const absent = existing.filter((line) => line.values[i] === null || line.breaks?.includes(i));
     const [left, width] = [x(time), x(grid.times[i + 1] ?? time + grid.step) - x(time)];
-    if (first && absent === present.length) whole.rect(left, bbox.top, width, bbox.height);
-    else if (present.some((line) => line.breaks && (line.values[i] === null || line.breaks.includes(i))))
-      some.rect(left, bbox.top + bbox.height - 3 * pixel, width, 3 * pixel);
+    if (absent.length && absent.length === existing.length) whole.rect(left, bbox.top, width, bbox.height);
+    else if (absent.some((line) => line.breaks)) some.rect(left, bbox.top + bbox.height - 3 * pixel, width, 3 * pixel);
   });
   ctx.fillStyle = colour('--unknown-mark', 0.7);
   ctx.fill(some);
@@ -135,6 +133,28 @@ function backdrop(plot: uPlot, { grid, lines, marks, limits }: Picture, colour: 
   [ctx.strokeStyle, ctx.lineWidth] = [colour('--unknown-mark', 0.2), 1.5 * pixel];
   ctx.setLineDash([]);
   ctx.stroke();
+  ctx.restore();
+}
+
+/** Continues the line of each disk to where it is full. */
+function forecasts(plot: uPlot, { grid, lines }: Picture, colour: Palette, zoom: number) {
+  const { ctx, bbox } = plot;
+  const pixel = uPlot.pxRatio * zoom;
+  ctx.save();
+  ctx.beginPath();
+  ctx.rect(bbox.left, bbox.top - pixel, bbox.width, bbox.height);
+  ctx.clip();
+  ctx.setLineDash([2 * pixel, 4 * pixel]);
+  ctx.lineWidth = 2 * pixel;
+  for (const { fullAt, values, unit, style } of lines) {
+    const level = values.findLast((value) => value !== null);
+    if (fullAt === undefined || level === undefined) continue;
+    ctx.beginPath();
+    ctx.moveTo(plot.valToPos(grid.until, 'x', true), plot.valToPos(level, `y${unit}`, true));
+    ctx.lineTo(plot.valToPos(fullAt, 'x', true), plot.valToPos(100, `y${unit}`, true));
+    ctx.strokeStyle = colour(colourOf(style));
+    ctx.stroke();
+  }
   ctx.restore();
 }
 
@@ -194,12 +214,17 @@ export function draw(into: HTMLElement, size: { width: number; height: number },
     grid: { ...axis.grid, show: i === 0 },
     space: 36 * zoom,
     splits: unit === 'bool' ? [0, 1] : undefined,
-    values: (_, values) => valueAxis(values, unit),
+    ...(tickSteps(unit) && { incrs: tickSteps(unit) }),
+    values: (_, values) => tickTexts(values, unit),
     size: (_, texts: string[] | null) => zoom * (20 + 6.4 * Math.max(3, ...(texts ?? []).map((text) => text.length))),
   }));
-  const scales = Object.fromEntries(units.map((unit, i) => [`y${unit}`, scaleOf(unit, i ? {} : limits)]));
+  // The future gets at most as much room as the past.
+  const ahead = lines.flatMap(({ fullAt }) => (fullAt === undefined ? [] : [fullAt - grid.until]));
+  const until = grid.until + Math.min(grid.until - grid.from, 1.05 * Math.max(0, ...ahead));
+  const limitsOf = (unit: string, i: number) => (ahead.length && unit === '%' ? { max: 100 } : i ? {} : limits);
+  const scales = Object.fromEntries(units.map((unit, i) => [`y${unit}`, scaleOf(unit, limitsOf(unit, i))]));
   // Computed here and not when uPlot asks, so that the caller's effect follows the time zone.
-  const ticks = timeTicks(grid.from, grid.until, Math.max(2, (size.width - 80) / 76));
+  const ticks = timeTicks(grid.from, until, Math.max(2, (size.width - 80) / 76));
   const timeAxis = { splits: () => ticks.map(({ time }) => time), values: () => ticks.map(({ text }) => text) };
   const plot: uPlot = new uPlot(
     {
@@ -207,17 +232,20 @@ export function draw(into: HTMLElement, size: { width: number; height: number },
       height: size.height * zoom,
       ms: 1,
       padding: [10 * zoom, units.length > 1 ? 0 : 16 * zoom, 0, 0],
-      scales: { x: { range: [grid.from, grid.until] }, ...scales },
+      scales: { x: { range: [grid.from, until] }, ...scales },
       axes: [{ ...axis, ...timeAxis, space: 1, size: 28 * zoom, grid: { show: false } }, ...axes],
       series: [{}, ...lines.map((line) => seriesOf(line, picture, colour, zoom))],
       legend: { show: false },
       cursor: { y: false, points: { size: 6 }, drag: { setScale: false }, bind: { dblclick: () => null } },
       hooks: {
         drawAxes: [(plot) => backdrop(plot, picture, colour, zoom)],
+        draw: [(plot) => forecasts(plot, picture, colour, zoom)],
         setCursor: [
           ({ cursor: { idx, left = -1 }, over }) =>
             on.point(
-              typeof idx === 'number' && left >= 0 ? { index: idx, left: (left + over.offsetLeft) / zoom } : undefined,
+              typeof idx === 'number' && left >= 0 && plot.posToVal(left, 'x') <= grid.until
+                ? { index: idx, left: (left + over.offsetLeft) / zoom }
+                : undefined,
             ),
         ],
         setSelect: [

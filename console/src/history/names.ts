@@ -1,13 +1,13 @@
 import { quantity } from '../format/values';
 import { caption } from '../format/words';
-import { labelOf } from '../state/labels.svelte';
+import { fullLabelOf } from '../state/labels.svelte';
 import type { Sites } from '../state/overview.svelte';
 import type { Labels } from './prometheus';
 
-/** Names series by what tells them apart: variable, device, site and other labels. */
+/** Names series by what tells them apart: device and part, variable, site and other labels. */
 export function namesOf(all: Labels[], sites: Sites): string[] {
   const parts = all.map(({ __name__: name, path, node, alertname, ...others }) => [
-    path ? labelOf(path) : '',
+    path ? fullLabelOf(path) : '',
     alertname ?? (name ? caption(name) : ''),
     path ? sites.title(sites.of(path)) : node ? sites.titleOf(node) : '',
     // The other labels of a context follow from its path.

@@ -21,8 +21,8 @@ export const labelValues = async (label: string, match?: string, signal?: AbortS
 
 /** The names of the numeric variables, each with the description of one. Those without come last. */
 export async function metrics(signal?: AbortSignal) {
-  const { data } = await get<Record<string, { help: string }[]>>('metadata', { limit: 5000 }, signal);
-  const all = Object.entries(data).map(([name, [about]]) => ({ name, help: about?.help ?? '' }));
+  const { data } = await get<Record<string, { help: string; unit?: string }[]>>('metadata', { limit: 5000 }, signal);
+  const all = Object.entries(data).map(([name, [about]]) => ({ name, help: about?.help ?? '', unit: about?.unit }));
   return all.sort((a, b) => Number(!a.help) - Number(!b.help));
 }
 

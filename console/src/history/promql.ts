@@ -43,7 +43,7 @@ const tokens = (text: string): string[] => text.match(TOKEN) ?? [];
 const isName = (token: string) => /^[a-zA-Z_:]/.test(token);
 const isString = (token: string) => /^["'`]/.test(token);
 const isBlank = (token: string) => /^[\s#]/.test(token);
-const escaped = (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
+export const escaped = (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 
 /** A selector for a variable. Names with dots or dashes, and keywords, have to be quoted. */
 export function selector(name: string, matchers: string[] = []): string {

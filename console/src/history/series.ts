@@ -19,6 +19,8 @@ export interface Series {
   max?: Column;
   /** The steps in which an outage began. It may be shorter than a step. */
   breaks?: number[];
+  /** The first step in which it existed. Nothing is missing before that. */
+  begins?: number;
   /** The share of each step that had a good value; all of it where absent. */
   weights?: number[];
   /** How much earlier it was, for a series that is drawn for comparison. */
@@ -84,6 +86,18 @@ function columnsOf(history: History, times: number[]) {
   return out;
 }
 
+/** The step in which a variable's history begins. Rollups do not tell that from the end of an earlier outage. */
+async function beginning(address: string, history: History, times: number[], signal: AbortSignal): Promise<number> {
+  const [start = 0] = times;
+  const first = Date.parse(history.rollups[0]?.time ?? '');
+  const complete = !history.missing.length && !(Date.parse(history.kept_from ?? '') > start);
+  if (!complete || typeof history.initial === 'number' || !(first > start)) return 0;
+  const query = { from: iso(start - 1), until: iso(start), limit: 1 };
+  const earlier = await api<History>('GET', at('history', address), { query, signal }).catch(() => undefined);
+  const mayHaveExisted = !earlier || earlier.previous || earlier.samples_from || earlier.missing.length;
+  return mayHaveExisted ? 0 : times.findLastIndex((time) => time <= first);
+}
+
 export async function loadVariable(address: string, grid: Grid, shift: number, signal: AbortSignal): Promise<Loaded> {
   const times = grid.times.map((time) => time - shift);
   const query = { from: iso(times[0] ?? 0), until: iso(grid.until - shift), step: durationText(grid.step) };
@@ -100,7 +114,11 @@ export async function loadVariable(address: string, grid: Grid, shift: number, s
   // A door that was open for a moment must show as open, not as 3 % open.
   const values = unit === 'bool' ? columns.max : columns.values;
   const { corrected = 0 } = history;
-  return { series: [{ labels: { path, __name__: name }, unit, shift, corrected, ...columns, values }], warnings };
+  const begins = shift ? 0 : await beginning(address, history, times, signal);
+  return {
+    series: [{ labels: { path, __name__: name }, unit, shift, corrected, ...columns, values, begins }],
+    warnings,
+  };
 }
 
 /** One variable that fails does not hide the others. */
@@ -131,7 +149,10 @@ export async function loadQuery(query: string, unit: string, grid: Grid, shift: 
       }
     }
   }
-  return { series: [...all.values()], warnings: [...steps.warnings, ...last.warnings] };
+  const warnings = [...steps.warnings, ...last.warnings];
+  // A query does not say why a series has no value. Unless a node is missing, it begins with its first.
+  if (!warnings.length) for (const one of all.values()) one.begins = one.values.findIndex((value) => value !== null);
+  return { series: [...all.values()], warnings };
 }
 
 export const merged = (parts: Loaded[]): Loaded => ({

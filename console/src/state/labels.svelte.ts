@@ -1,7 +1,7 @@
 // The labels of contexts that the console knows only by their paths, as in queries and alerts.
 import { api, at } from '../api/http';
 import { children } from '../api/tree';
-import { base, parent } from '../format/paths';
+import { base, lineage, parent } from '../format/paths';
 import { MINUTE } from '../format/time';
 
 const MAX = 50_000;
@@ -10,7 +10,7 @@ const PARALLEL = 4;
 /** From so many wanted labels in one folder, listing it is cheaper than asking for each. */
 const LISTED = 20;
 
-const known = new Map<string, { label: string; asked: number }>();
+const known = new Map<string, { label: string; kind?: string; asked: number }>();
 /** The paths whose labels are still to be fetched, by folder. */
 const wanted = new Map<string, Set<string>>();
 let version = $state(0);
@@ -32,6 +32,21 @@ export function labelOf(path: string): string {
   return shownLabel(path, entry.label) || base(path);
 }
 
+function kindOf(path: string): string {
+  labelOf(path);
+  return known.get(path)?.kind ?? '';
+}
+
+/** The kinds of parts have a dot, as in snmp.interfaces. What is behind a broker is a device in its own right. */
+const isPart = (kind: string) => kind.includes('.') && !kind.startsWith('mqtt.');
+
+/** The label of a context, after that of its device if it is a part: "db01 · /var". */
+export function fullLabelOf(path: string): string {
+  const isOwner = (kind: string) => !['', 'folder'].includes(kind) && !isPart(kind);
+  const device = isPart(kindOf(path)) && lineage(parent(path)).findLast((above) => isOwner(kindOf(above)));
+  return device ? `${labelOf(device)} · ${labelOf(path)}` : labelOf(path);
+}
+
 /** A node calls its own context "This node", which is wrong on the tiers above. */
 export function shownLabel(path: string, label = ''): string {
   return label === 'This node' && path !== '/system' ? 'The node' : label;
@@ -48,8 +63,8 @@ async function work(): Promise<void> {
     }
     for (const path of paths) {
       paths.delete(path);
-      await api<{ label?: string }>('GET', at('settings', path)).then(
-        ({ label }) => learn(path, label),
+      await api<{ label?: string; kind?: string }>('GET', at('settings', path)).then(
+        ({ label, kind }) => learn(path, label, kind),
         () => {}, // gone, or not visible: the name will do
       );
     }
@@ -63,16 +78,17 @@ async function list(folder: string, paths: Set<string>): Promise<void> {
   let after: string | undefined;
   do {
     const page = await children(folder, { after });
-    for (const child of page.children) if (paths.delete(child.path)) learn(child.path, child.label);
+    for (const child of page.children) if (paths.delete(child.path)) learn(child.path, child.label, child.kind);
     after = page.next;
   } while (after && paths.size >= LISTED);
 }
 
 /** Every view that shows labels is drawn again, so several labels are announced together. */
-function learn(path: string, label = ''): void {
+function learn(path: string, label = '', kind?: string): void {
   const entry = known.get(path);
-  if (!entry || entry.label === label) return;
+  if (!entry || (entry.label === label && entry.kind === kind)) return;
   entry.label = label;
+  entry.kind = kind;
   if (announcing) return;
   announcing = true;
   setTimeout(() => {

@@ -1,8 +1,8 @@
-<!-- Chooses addresses in the form that a dashboard stores: from its node, and following its variables. -->
+<!-- Chooses addresses in the form that a dashboard stores: from its node, and following its pickers. -->
 <script lang="ts">
   import VariableList from '../../history/VariableList.svelte';
   import { resolve, stored } from './model';
-  import { fillPath, following, type Scope } from './variables';
+  import { fillPath, following, type Scope } from './pickers';
 
   interface Props {
     root: string;

@@ -26,6 +26,8 @@
   interface Props {
     widget: Widget;
     period: Period;
+    /** It begins a new line of the grid. */
+    leading?: boolean;
     editing?: {
       items: MenuItem[];
       edit: () => void;
@@ -34,7 +36,7 @@
       drop: () => void;
     };
   }
-  let { widget, period, editing }: Props = $props();
+  let { widget, period, leading = false, editing }: Props = $props();
 
   const BODIES: Record<WidgetType, Component<{ widget: Widget; period: Period }>> = {
     value: ValueWidget,
@@ -64,6 +66,8 @@
     route.to('explore', {
       v: addresses.join(' '),
       q: widget.query && confined(widget.query, board.root),
+      unit: widget.unit,
+      shift: widget.compare,
       ...paramsOf(period),
     }),
   );
@@ -88,7 +92,7 @@
 </script>
 
 <section
-  class={['card', { editing, over, half: width <= 3 && ['value', 'gauge', 'command'].includes(widget.type) }]}
+  class={['card', { editing, over, leading, half: width <= 3 && ['value', 'gauge', 'command'].includes(widget.type) }]}
   aria-label={title}
   data-type={widget.type}
   style:--width={width}
@@ -150,6 +154,9 @@
     grid-column: span var(--width);
     grid-row: span var(--height);
   }
+  .leading {
+    grid-column: 1 / span var(--width);
+  }
   .head {
     flex: none;
     gap: 0;
@@ -208,7 +215,8 @@
     content: '';
   }
   @media (max-width: 760px) {
-    section {
+    section,
+    .leading {
       grid-column: span 2;
     }
     [data-type='plan'] {

@@ -4,7 +4,7 @@
   import { Action, Resource } from '../../api/resource.svelte';
   import { describe, remove } from '../../api/tree';
   import { toastRemoved } from '../../changes/removal';
-  import { title } from '../../format/paths';
+  import { join, parent, title } from '../../format/paths';
   import { enterWall } from '../../frame/wall';
   import { paramsOf, periodOf } from '../../history/period';
   import PeriodPicker from '../../history/PeriodPicker.svelte';
@@ -22,11 +22,12 @@
   import { Choices } from './choices.svelte';
   import DetailsDialog from './DetailsDialog.svelte';
   import { Draft, drafts } from './draft.svelte';
+  import DuplicateDialog from './DuplicateDialog.svelte';
   import Grid from './Grid.svelte';
   import { dashboardOf, saveWidgets, type Dashboard } from './model';
   import Pickers from './Pickers.svelte';
+  import PickersDialog from './PickersDialog.svelte';
   import { removeUnused } from './plans';
-  import VariablesDialog from './VariablesDialog.svelte';
   import WidgetDialog from './WidgetDialog.svelte';
 
   let { path }: { path: string } = $props();
@@ -77,17 +78,23 @@
     const text = 'The dashboard will be removed for everyone. The values that it shows are not affected.';
     const own: MenuItem[] = [
       { label: 'Name and range…', icon: 'edit', run: () => openDialog(DetailsDialog, { dashboard }) },
-      { label: 'Variables…', icon: 'rows', run: () => openDialog(VariablesDialog, { dashboard }) },
+      {
+        label: dashboard.pickers.length ? 'Pickers…' : 'Add a host picker…',
+        icon: 'rows',
+        run: () => openDialog(PickersDialog, { dashboard, scope: choices.scope }),
+      },
       {
         label: 'Remove…',
         icon: 'remove',
         run: () => openDialog(Confirm, { title: `Remove ${name}?`, text, submit: 'Remove', run }),
       },
     ];
+    const copy: MenuItem = { label: 'Duplicate…', icon: 'copy', run: () => openDialog(DuplicateDialog, { dashboard }) };
     return [
       { label: 'Wall mode', icon: 'wall', run: enterWall },
       { label: 'Changes', icon: 'audit', run: () => route.go(route.panel({ context: path, tab: 'changes' })) },
       { label: 'Show as context', icon: 'tree', run: () => route.go(route.panel({ context: path })) },
+      ...(session.can(join(parent(path), 'new'), 'configure') ? [copy] : []),
       ...(editable ? own : []),
     ];
   }
@@ -131,19 +138,19 @@
         </p>
       {:else if saving.problem}<div class="failure"><Failure problem={saving.problem} /></div>{/if}
       {#if choices.picks.length}<Pickers {choices} {root} />{/if}
-      {#if dashboard.variables.length !== choices.picks.length}
+      {#if dashboard.pickers.length !== choices.picks.length}
         <Loaded from={choices.lists}><span></span></Loaded>
       {:else if unpicked}
         <Empty
           icon="search"
           title={unpicked.wanted
             ? `${unpicked.wanted} is not among the choices`
-            : `Nothing matches ${unpicked.variable.pattern}`}
-          text="It does not exist, does not match the dashboard's variable, or you do not have the right to see it."
+            : `Nothing matches ${unpicked.picker.pattern}`}
+          text="It does not exist, does not match the picker, or you do not have the right to see it."
         />
       {:else if (draft ?? dashboard).widgets.length}
         <!-- Nothing of the previous pick survives a switch: no value, no chart and no open command. -->
-        {#key choices.key}<Grid {dashboard} draft={wall ? undefined : draft} {period} scope={choices.scope} />{/key}
+        {#key choices.key}<Grid {dashboard} draft={wall ? undefined : draft} {period} {choices} />{/key}
       {:else}
         <Empty icon="dashboards" title="This dashboard is empty" text="Widgets show values, charts, alerts and more.">
           {#if editable}<button class="button primary" onclick={() => add(dashboard)}>Add a widget</button>{/if}

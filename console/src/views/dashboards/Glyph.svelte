@@ -1,6 +1,7 @@
 <!-- A symbol in the calm style of ISA-101: solid if on, hollow if off, dashed with a question mark if unknown. -->
 <script lang="ts">
-  import { ROTATING, type SymbolName, type SymbolState } from './symbols';
+  import type { SymbolName } from './model';
+  import { ROTATING, type SymbolState } from './symbols';
 
   interface Props {
     symbol: SymbolName;

@@ -1,28 +1,53 @@
-<!-- The widgets of a dashboard in twelve columns, in their order. -->
+<!-- The widgets of a dashboard in twelve columns, in their order. A picker may repeat some of them in rows. -->
 <script lang="ts">
+  import Pager from '../../device/Pager.svelte';
   import type { Period } from '../../history/period';
   import { openDialog } from '../../state/overlays.svelte';
+  import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import type { MenuItem } from '../../ui/Menu.svelte';
   import Cell from './Cell.svelte';
+  import { namesOfChoices, type Choices } from './choices.svelte';
   import type { Draft } from './draft.svelte';
   import type { Dashboard, Widget } from './model';
   import { Board, provideBoard } from './values.svelte';
-  import { filled, type Scope } from './variables';
+  import { filled, rowsOf, type Choice, type Row } from './pickers';
   import WidgetDialog from './WidgetDialog.svelte';
 
-  let { dashboard, draft, period, scope }: { dashboard: Dashboard; draft?: Draft; period: Period; scope: Scope } =
+  let { dashboard, draft, period, choices }: { dashboard: Dashboard; draft?: Draft; period: Period; choices: Choices } =
     $props();
+
+  /** So many rows are repeated at a time, since each loads its own charts. */
+  const PAGE = 12;
+  const sites = useSites();
+  const scope = $derived(choices.scope);
+  const repeating = $derived(draft ? undefined : choices.picks.find((pick) => pick.every));
+  const name = $derived(repeating?.picker.name);
+  let first = $state(0);
+  const pageText = $derived(JSON.stringify(repeating?.all.slice(first, first + PAGE) ?? []));
 
   /** The dashboard is reloaded all the time; its widgets start over only if they have changed. */
   const text = $derived(JSON.stringify(dashboard.widgets));
   const cells = $derived(draft?.cells ?? (JSON.parse(text) as Widget[]).map((widget, key) => ({ key, widget })));
-  const shown = $derived(cells.map((cell) => ({ ...cell, filled: filled(cell.widget, scope) })));
+  const rows = $derived.by(() => {
+    const widgets = cells.map((cell) => cell.widget);
+    const all: Row[] = name
+      ? rowsOf(widgets, name, JSON.parse(pageText) as Choice[])
+      : [{ widgets: [...cells.keys()] }];
+    return all.map(({ choice, widgets: indexes }) => {
+      const own = name && choice ? new Map([...scope, [name, choice]]) : scope;
+      const shown = indexes
+        .flatMap((i) => cells[i] ?? [])
+        .map((cell) => ({ ...cell, filled: filled(cell.widget, own) }));
+      return { id: `${indexes[0]} ${choice?.path}`, choice, shown };
+    });
+  });
   const root = $derived(dashboard.root);
+  const headings = $derived(namesOfChoices(repeating?.all ?? [], root, sites));
   provideBoard(
     new Board(
       () => root,
-      () => shown.map((cell) => cell.filled),
+      () => rows.flatMap((row) => row.shown.map((cell) => cell.filled)),
     ),
   );
   let picked = -1;
@@ -46,10 +71,14 @@
 </script>
 
 <div class={['grid', { wall: route.params.wall }]}>
-  {#each shown as cell, at (cell.key)}
-    <Cell widget={cell.filled} {period} editing={draft && editing(draft, cell, at)} />
+  {#each rows as { id, choice, shown }, i (id)}
+    {#if choice}<h2 class="clip"><bdi>{headings.get(choice.path)}</bdi></h2>{/if}
+    {#each shown as cell, at (cell.key)}
+      <Cell widget={cell.filled} {period} editing={draft && editing(draft, cell, at)} leading={i > 0 && at === 0} />
+    {/each}
   {/each}
 </div>
+{#if rows.some((row) => row.choice) || first}<Pager bind:first size={PAGE} total={repeating?.all.length ?? 0} />{/if}
 
 <style>
   .grid {
@@ -62,17 +91,25 @@
     overflow: auto;
     padding: 12px;
   }
+  h2 {
+    grid-column: 1 / -1;
+    align-self: end;
+    padding-left: 4px;
+  }
   /* Nobody scrolls a wall display, so the rows share its height. */
   .wall {
     grid-auto-rows: minmax(24px, 1fr);
   }
   @media (max-width: 760px) {
     .grid {
-      grid-auto-flow: dense;
       grid-auto-rows: 44px;
       grid-template-columns: repeat(2, minmax(0, 1fr));
       gap: 8px;
       padding: 8px;
+    }
+    /* Filling holes would move a widget into the row of another device. */
+    .grid:not(:has(> h2)) {
+      grid-auto-flow: dense;
     }
   }
 </style>

@@ -6,7 +6,7 @@
   import Addresses from './Addresses.svelte';
   import type { Pin } from './model';
   import { ROTATING, SYMBOLS, symbolOf } from './symbols';
-  import type { Scope } from './variables';
+  import type { Scope } from './pickers';
 
   let { root, scope, pin = $bindable() }: { root: string; scope: Scope; pin: Pin } = $props();
 

@@ -11,7 +11,7 @@
   import PinForm from './PinForm.svelte';
   import { encodedPlan } from './plans';
   import { symbolOf } from './symbols';
-  import { fillPath, type Scope } from './variables';
+  import { fillPath, type Scope } from './pickers';
 
   interface Props {
     root: string;

@@ -5,9 +5,12 @@
   import { Resource } from '../../api/resource.svelte';
   import { find } from '../../api/tree';
   import { title } from '../../format/paths';
+  import { parseDuration } from '../../format/time';
   import { SEVERITIES } from '../../format/tones';
   import { capital } from '../../format/words';
+  import { durationText } from '../../history/period';
   import QueryInput from '../../history/QueryInput.svelte';
+  import ShiftPicker from '../../history/ShiftPicker.svelte';
   import { BITS_PER_BYTE, isTraffic } from '../../history/traffic';
   import { useSites } from '../../state/overview.svelte';
   import Dialog from '../../ui/Dialog.svelte';
@@ -18,7 +21,7 @@
   import PlanEditor from './PlanEditor.svelte';
   import { upload } from './plans';
   import { tidy } from './symbols';
-  import { filled, type Scope } from './variables';
+  import { filled, type Scope } from './pickers';
 
   interface Props {
     dashboard: Dashboard;
@@ -33,7 +36,7 @@
   const OWN: Record<WidgetType, (keyof Widget)[]> = {
     value: [...LIMITS],
     gauge: [...LIMITS, 'min', 'max'],
-    chart: [...LIMITS, 'min', 'max'],
+    chart: [...LIMITS, 'min', 'max', 'compare'],
     table: [...LIMITS],
     alerts: ['path', 'severity'],
     status: ['path'],
@@ -153,13 +156,21 @@
 
   {#if type.variables}
     <div class="stack tight">
-      <div class="row">
+      <div class="row wrapping">
         <div class="segments" role="group" aria-label="Source">
           <button type="button" aria-pressed={!byQuery} onclick={() => (byQuery = false)}>
             {type.variables > 1 ? 'Variables' : 'Variable'}
           </button>
           <button type="button" aria-pressed={byQuery} onclick={() => (byQuery = true)}>PromQL</button>
         </div>
+        {#if draft.type === 'chart'}
+          <span class="grow"></span>
+          <ShiftPicker
+            bind:shift={
+              () => parseDuration(draft.compare ?? '') || 0, (by) => (draft.compare = by ? durationText(by) : undefined)
+            }
+          />
+        {/if}
       </div>
       <div class="row wrapping">
         {#if byQuery}

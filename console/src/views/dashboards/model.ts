@@ -7,8 +7,6 @@ import type { Tone } from '../../format/tones';
 import { isNumeric } from '../../format/values';
 import { splitAddress } from '../../history/series';
 import type { IconName } from '../../ui/icons';
-import type { SymbolName } from './symbols';
-import type { Variable } from './variables';
 
 export const COLUMNS = 12;
 export const MAX_HEIGHT = 16;
@@ -46,6 +44,8 @@ export interface Control {
   value?: string;
 }
 
+export type SymbolName = 'pump' | 'valve' | 'breaker' | 'tank' | 'fan' | 'door' | 'lamp';
+
 export interface Pin {
   variable: string;
   x: number;
@@ -74,11 +74,26 @@ export interface Widget {
   low?: boolean;
   min?: number;
   max?: number;
+  /** A duration: a chart also draws its series as they were so much earlier. */
+  compare?: string;
   path?: string;
   severity?: string;
   pins?: Pin[];
   text?: string;
   target?: string;
+}
+
+/** Lets the viewer choose a context. Pickers are stored in the setting `variables`. */
+export interface Picker {
+  name: string;
+  label?: string;
+  pattern: string;
+  /** Words that occur in the path or the label. */
+  contains?: string;
+  tags?: string;
+  kind?: string;
+  /** The widgets that follow it are shown for each of its choices, until the viewer picks one. */
+  repeat?: boolean;
 }
 
 export interface Dashboard {
@@ -87,7 +102,7 @@ export interface Dashboard {
   root: string;
   description: string;
   range: number;
-  variables: Variable[];
+  pickers: Picker[];
   widgets: Widget[];
 }
 
@@ -114,9 +129,9 @@ export function dashboardOf(context: Context): Dashboard {
   const widgets: unknown = JSON.parse(setting('widgets') || '[]');
   if (!Array.isArray(widgets)) throw new Error('The widgets of this dashboard are not a list');
   const range = parseDuration(setting('range')) || 6 * HOUR;
-  const variables: unknown = JSON.parse(setting('variables') || '[]');
-  if (!Array.isArray(variables)) throw new Error('The variables of this dashboard are not a list');
-  return { context, root, description: setting('description'), range, variables, widgets };
+  const pickers: unknown = JSON.parse(setting('variables') || '[]');
+  if (!Array.isArray(pickers)) throw new Error('The pickers of this dashboard are not a list');
+  return { context, root, description: setting('description'), range, pickers, widgets };
 }
 
 /** An object from a form, without the fields that were left empty. */

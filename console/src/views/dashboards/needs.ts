@@ -6,7 +6,7 @@ import { labelValues } from '../../history/prometheus';
 import { confined, selectorsOf } from '../../history/promql';
 import { splitAddress } from '../../history/series';
 import { dashboardOf, resolve, watchedBy, type Dashboard, type Widget } from './model';
-import { fillPath, matches } from './variables';
+import { fillPath, matches } from './pickers';
 
 /** Beyond this many contexts, their folders stand for them. A display has at most 100 paths. */
 const LISTED = 20;
@@ -53,12 +53,12 @@ function areaOf({ type, path = '/' }: Widget): string[] {
   return [type === 'alerts' ? '/**/alerts' : '/**/devices'];
 }
 
-async function shownBy({ root, variables, widgets }: Dashboard, signal?: AbortSignal): Promise<string[]> {
-  // A variable may stand for anything that its pattern matches, and so may a segment that has its name.
-  const patterns = new Map(variables.map(({ name, pattern }) => [name, { path: pattern, label: '' }]));
+async function shownBy({ root, pickers, widgets }: Dashboard, signal?: AbortSignal): Promise<string[]> {
+  // A picker may stand for anything that its pattern matches, and so may a segment that has its name.
+  const patterns = new Map(pickers.map(({ name, pattern }) => [name, { path: pattern, label: '' }]));
   const widened = (path: string) => fillPath(path, patterns).replace(/[^/*]+\*[^/]*|\*[^/*]+/g, '*');
   const named = [
-    ...variables.map(({ pattern }) => pattern),
+    ...pickers.map(({ pattern }) => pattern),
     ...widgets.flatMap(watchedBy).map((address) => splitAddress(address)[0]),
     ...widgets.flatMap(areaOf),
   ];

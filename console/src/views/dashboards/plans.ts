@@ -65,11 +65,14 @@ export async function upload({ context }: Dashboard, image: string): Promise<str
   return path;
 }
 
+export const picturesBelow = async (path: string) =>
+  (await children(path)).children.filter((c) => c.kind === 'site-plan');
+
 /** Removes the uploaded images that no widget shows any more. */
 export async function removeUnused({ context, root }: Dashboard, widgets: Widget[]): Promise<void> {
   if (widgets.some((widget) => widget.type === 'plan' && widget.path?.includes('${'))) return; // it may be any
   const used = widgets.map((widget) => resolve(root, widget.path ?? '/'));
-  const all = (await children(context.path)).children;
-  const unused = all.filter((c) => c.kind === 'site-plan' && UPLOADED.test(base(c.path)) && !used.includes(c.path));
+  const all = await picturesBelow(context.path);
+  const unused = all.filter((c) => UPLOADED.test(base(c.path)) && !used.includes(c.path));
   if (unused.length) await apply(unused.map(({ path }) => ({ path, remove: {} })));
 }

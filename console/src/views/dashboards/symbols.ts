@@ -1,5 +1,5 @@
 // The symbols of a mimic diagram, and the state that a value puts them in.
-import { clamp, compact, type Pin } from './model';
+import { clamp, compact, type Pin, type SymbolName } from './model';
 import type { Shown } from './values.svelte';
 
 /** The words for on and off. A tank has a level instead. */
@@ -11,9 +11,7 @@ export const SYMBOLS = {
   fan: ['Running', 'Stopped'],
   door: ['Open', 'Closed'],
   lamp: ['On', 'Off'],
-} satisfies Record<string, string[]>;
-
-export type SymbolName = keyof typeof SYMBOLS;
+} satisfies Record<SymbolName, string[]>;
 
 export const ROTATING: (SymbolName | undefined)[] = ['pump', 'valve', 'breaker', 'door'];
 

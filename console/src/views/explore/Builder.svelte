@@ -9,6 +9,8 @@
   import Failure from '../../ui/Failure.svelte';
 
   const COMBINED = { '': 'Each device', sum: 'Total', avg: 'Average', max: 'Highest', min: 'Lowest', count: 'Count' };
+  /** The node names one unit for each name. Others than these often differ between devices, like W and kW. */
+  const UNITS = ['%', 'B', 'B/s', 'bit/s'];
 
   const sites = useSites();
   const choice = $derived(Object.fromEntries(new URLSearchParams(route.params.build)));
@@ -26,7 +28,9 @@
     const series = selector(next.name ?? '', next.node ? [`node=${JSON.stringify(next.node)}`] : []);
     const by = next.by ? ` by (${selector(next.by).replace(/[{}]/g, '')}) ` : '';
     const q = next.combine ? `${next.combine}${by}(${series})` : series;
-    route.go(route.with({ q, build: String(new URLSearchParams(next as Record<string, string>)) }));
+    const declared = names.value?.find((one) => one.name === next.name)?.unit;
+    const unit = UNITS.find((one) => one === declared && next.combine !== 'count');
+    route.go(route.with({ q, unit, build: String(new URLSearchParams(next as Record<string, string>)) }));
   }
 </script>
 

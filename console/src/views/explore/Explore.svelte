@@ -30,16 +30,18 @@
   const query = $derived(mode === 'variables' ? '' : (route.params.q ?? ''));
   const period = $derived(periodOf(route.params, 6 * HOUR));
   const shift = $derived(Math.max(0, parseDuration(route.params.shift ?? '')));
+  const unit = $derived(query ? route.params.unit : undefined);
   const shown = $derived(Boolean(variables.length || query));
   let text = $derived(query);
   let plot = $state<Plot>();
 
   const go = (params: Params) => route.go(route.with(params));
   const show = (chosen: Period) => go(paramsOf(chosen));
-  const run = () => go({ q: text.trim(), mode, build: undefined });
+  const run = () => go({ q: text.trim(), mode, build: undefined, unit: text.trim() === query ? unit : undefined });
 
   const items = $derived.by(() => {
-    const widget = { type: 'chart' as const, ...(query ? { query } : { variables }) };
+    const compare = shift ? durationText(shift) : undefined;
+    const widget = { type: 'chart' as const, ...(query ? { query, unit } : { variables }), compare };
     const list: MenuItem[] = [{ label: 'Download CSV', icon: 'download', run: () => plot?.saveCsv() }];
     if (session.canAnywhere('configure'))
       list.unshift({ label: 'Add to a dashboard…', icon: 'dashboards', run: () => openDialog(AddDialog, { widget }) });
@@ -68,7 +70,9 @@
     {/if}
   </div>
   {#if shown}
-    <div class="result"><Plot bind:this={plot} {variables} {query} {period} {shift} table onzoom={show} /></div>
+    <div class="result">
+      <Plot bind:this={plot} {variables} {query} {unit} {period} {shift} table forecast onzoom={show} />
+    </div>
   {:else if mode === 'variables'}
     <Empty
       icon="explore"

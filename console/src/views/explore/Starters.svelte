@@ -10,8 +10,8 @@
 
   const MAX = 6;
 
-  function chartsOf({ context, root, variables, widgets }: Dashboard) {
-    if (variables.length) return []; // its charts depend on what is picked there
+  function chartsOf({ context, root, pickers, widgets }: Dashboard) {
+    if (pickers.length) return []; // its charts depend on what is picked there
     return widgets
       .filter((widget) => widget.type === 'chart' && widget.title)
       .map((widget) => ({

@@ -41,6 +41,11 @@ var cases = map[string]string{
 	`[{"type":"plan","path":"/plans/hall","pins":[{"variable":"/a:b","x":0,"y":100}]}]`:                  "",
 	list(maxWidgets, `{"type":"map"}`): "",
 
+	`[{"type":"chart","query":"a","compare":"7d"}]`:   "",
+	`[{"type":"chart","query":"a","compare":"week"}]`: "is not a duration",
+	`[{"type":"chart","query":"a","compare":"-7d"}]`:  "is not a duration",
+	`[{"type":"value","query":"a","compare":"7d"}]`:   `no field "compare"`,
+
 	``:                                      "line 1 is not valid JSON",
 	"[\n{\"type\":\"map\"},\n]":             "line 3 is not valid JSON",
 	`null`:                                  "as a JSON list",
@@ -111,6 +116,10 @@ func TestVariablesAreValidated(t *testing.T) {
 		{`[{"name":"Pump","pattern":"/*"}]`, `[]`, "small letter"},
 		{`[{"name":"a","pattern":"devices"}]`, `[]`, "does not begin with /"},
 		{`[{"name":"a","Pattern":"/*"}]`, `[]`, `no field "Pattern"`},
+		{`[{"name":"a","pattern":"/**/devices/**","kind":"snmp","repeat":true}]`, `[]`, ""},
+		{`[{"name":"a","pattern":"/*","kind":"snmp,host"}]`, `[]`, "not the name of a kind"},
+		{`[{"name":"a","pattern":"/*","repeat":"yes"}]`, `[]`, "true or false for repeat"},
+		{`[{"name":"a","pattern":"/*","repeat":true},{"name":"b","pattern":"/*","repeat":true}]`, `[]`, "only one picker can repeat"},
 		{list(2, `{"name":"a","pattern":"/*"}`), `[]`, "variable 2: the name a is taken"},
 		{list(9, `{}`), `[]`, "at most 8"},
 	} {

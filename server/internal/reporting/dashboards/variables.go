@@ -24,10 +24,14 @@ type variable struct {
 	Pattern  string `json:"pattern"`
 	Contains string `json:"contains"`
 	Tags     string `json:"tags"`
+	Kind     string `json:"kind"`
+	// Repeat shows the widgets that use it once for each context.
+	Repeat bool `json:"repeat"`
 }
 
 var (
 	variableName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,31}$`)
+	kindName     = regexp.MustCompile(`^[\w.-]{0,128}$`)
 	placeholder  = regexp.MustCompile(`\$\{([^}]*)\}`)
 	// matcherValue finds the strings of label matchers, the only place in a query that takes variables.
 	matcherValue = regexp.MustCompile(`[=~]\s*("[^"]*"|'[^']*'|` + "`[^`]*`)")
@@ -42,13 +46,20 @@ func parseVariables(text string) (names []string, err error) {
 	if len(list) > maxVariables {
 		return nil, fmt.Errorf("there are %d variables, at most %d are allowed", len(list), maxVariables)
 	}
+	repeated := ""
 	for i, raw := range list {
 		var v variable
 		if err = v.decode(raw); err == nil && slices.Contains(names, v.Name) {
 			err = fmt.Errorf("the name %s is taken", v.Name)
 		}
+		if err == nil && v.Repeat && repeated != "" {
+			err = fmt.Errorf("only one picker can repeat, and %s does", repeated)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("variable %d: %w", i+1, err)
+		}
+		if v.Repeat {
+			repeated = v.Name
 		}
 		names = append(names, v.Name)
 	}
@@ -58,13 +69,16 @@ func parseVariables(text string) (names []string, err error) {
 func (v *variable) decode(raw json.RawMessage) error {
 	var given map[string]any
 	if json.Unmarshal(raw, &given) != nil || json.Unmarshal(raw, v) != nil {
-		return errors.New("write it as an object of texts")
+		return errors.New("write it as an object of texts, with true or false for repeat")
 	}
-	if err := checkKeys(given, "name label pattern contains tags", "a variable"); err != nil {
+	if err := checkKeys(given, "name label pattern contains tags kind repeat", "a variable"); err != nil {
 		return err
 	}
 	if !variableName.MatchString(v.Name) {
 		return fmt.Errorf("the name %.40q must be a small letter and up to 31 of a-z 0-9 _", v.Name)
+	}
+	if !kindName.MatchString(v.Kind) {
+		return fmt.Errorf("the kind %.40q is not the name of a kind, like snmp", v.Kind)
 	}
 	if _, err := model.ParsePattern(v.Pattern); err != nil {
 		return err

@@ -25,7 +25,7 @@ const (
 var fields = map[string]string{
 	"value":   "variables query unit warning critical low",
 	"gauge":   "variables query unit warning critical low min max",
-	"chart":   "variables query unit warning critical low min max",
+	"chart":   "variables query unit warning critical low min max compare",
 	"table":   "variables query unit warning critical low",
 	"alerts":  "path severity",
 	"status":  "path",
@@ -48,6 +48,7 @@ type widget struct {
 	Low       bool     `json:"low"`
 	Min       *float64 `json:"min"`
 	Max       *float64 `json:"max"`
+	Compare   string   `json:"compare"`
 	Path      string   `json:"path"`
 	Severity  string   `json:"severity"`
 	Pins      []pin    `json:"pins"`
@@ -77,7 +78,7 @@ func parseWidgets(text string, variables []string, checkQuery func(string) (stri
 			err = w.fillVariables(variables)
 		}
 		if err == nil {
-			err = errors.Join(w.checkNumbers(), w.checkSource(checkQuery), w.checkPlaces())
+			err = errors.Join(w.checkNumbers(), w.checkCompare(), w.checkSource(checkQuery), w.checkPlaces())
 		}
 		if err != nil {
 			return nil, fmt.Errorf("widget %d: %s", i+1, strings.ReplaceAll(err.Error(), "\n", "; "))
@@ -152,6 +153,17 @@ func (w *widget) checkNumbers() error {
 		return errors.New("warning is above critical: swap them, or set low if low values are bad")
 	case both && w.Low && *w.Warning < *w.Critical:
 		return errors.New("warning must not be below critical where low values are bad")
+	}
+	return nil
+}
+
+func (w *widget) checkCompare() error {
+	if w.Compare == "" {
+		return nil
+	}
+	earlier, err := model.ParseDuration(w.Compare)
+	if err != nil || earlier < minRange || earlier > maxRange {
+		return fmt.Errorf("compare %.40q is not a duration between 1m and 366d, like 7d", w.Compare)
 	}
 	return nil
 }

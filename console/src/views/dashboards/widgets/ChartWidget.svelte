@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { parseDuration } from '../../../format/time';
   import { paramsOf, type Period } from '../../../history/period';
   import Plot from '../../../history/Plot.svelte';
   import { confined } from '../../../history/promql';
@@ -21,6 +22,7 @@
   variables={widget.variables?.map((address) => resolve(board.root, address))}
   query={widget.query && confined(widget.query, board.root)}
   unit={widget.unit}
+  shift={parseDuration(widget.compare ?? '') || 0}
   limits={widget}
   said={missing?.detail}
   {period}

@@ -1,6 +1,7 @@
 <!-- A value or a symbol on a plan, with its controls below it. -->
 <script lang="ts">
   import { namesOf } from '../../../history/names';
+  import { labelOf } from '../../../state/labels.svelte';
   import { useSites } from '../../../state/overview.svelte';
   import { route } from '../../../state/route.svelte';
   import Mark from '../../../ui/Mark.svelte';
@@ -17,7 +18,7 @@
   const [board, sites] = [useBoard(), useSites()];
   const shown = $derived(board.shown(pin.variable, { type: 'plan' }));
   const [name = ''] = $derived(namesOf([shown.labels], sites));
-  const label = $derived(pin.label || name.split(' · ')[0]);
+  const label = $derived(pin.label || labelOf(shown.labels.path ?? ''));
   const href = $derived(route.panel({ context: shown.labels.path }));
   const symbol = $derived(symbolOf(pin));
 </script>

@@ -1,0 +1,25 @@
+// When disks are full, as the nodes that poll them forecast it.
+import { api, at } from '../api/http';
+import type { Reading } from '../api/types';
+import { DAY, monthAndDay } from '../format/time';
+import { plural } from '../format/words';
+import { splitAddress } from './series';
+
+export const USED = 'used_percent';
+export const DAYS = 'days_until_full';
+
+/** The days until full of those addresses that are the level of a disk with a current forecast, by path. */
+export async function loadForecasts(addresses: string[], signal: AbortSignal): Promise<Map<string, number>> {
+  const paths = addresses.map(splitAddress).flatMap(([path, name]) => (name === USED ? [path] : []));
+  // A chart does without: its row may be no disk, or its node too old.
+  const read = (path: string) =>
+    api<Reading>('GET', at('values', `${path}:${DAYS}`), { signal }).catch(() => undefined);
+  const readings = await Promise.all(paths.map(read));
+  return new Map(
+    readings.flatMap((r) => (r?.quality === 'good' && r.value !== null ? [[r.path, Number(r.value)]] : [])),
+  );
+}
+
+export const daysText = (days: number) => (days < 1 ? 'less than a day' : plural(Math.round(days), 'day'));
+
+export const dateText = (days: number, now: number) => monthAndDay(now + days * DAY);
