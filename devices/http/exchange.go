@@ -185,7 +185,8 @@ func (x *exchange) finish(answer *http.Response) error {
 	defer answer.Body.Close()
 	var body bytes.Buffer
 	to := io.Discard
-	needed := o.judges() || x.device.values != nil
+	quoted := o.quotesPage(answer)
+	needed := o.judges() || x.device.values != nil || quoted
 	if needed {
 		to = &body
 	}
@@ -198,20 +199,32 @@ func (x *exchange) finish(answer *http.Response) error {
 		return x.problem(err)
 	}
 	x.read = true
+	contentType := answer.Header.Get("Content-Type")
+	var hasExpected, hasExcluded bool
 	if needed {
 		text, whole := unpacked(answer, body.Bytes(), o.maxBody)
 		x.judged, x.body, x.complete = o.judges(), text, x.complete && whole
-		x.matches = o.matches(text, answer.Header.Get("Content-Type"))
+		hasExpected = o.matches(text, contentType)
+		hasExcluded = o.hasExcluded(text, contentType)
 	}
+	mayHaveExcluded := o.excludes != "" && !x.complete
+	x.matches = hasExpected && !hasExcluded && !mayHaveExcluded
+
 	switch {
+	case quoted:
+		return fmt.Errorf("the status is %d %s%s", x.status, http.StatusText(x.status), o.excerpt(x.body, contentType))
 	case !o.isExpected(x.status):
 		return fmt.Errorf("the status is %d %s", x.status, http.StatusText(x.status))
-	case x.judged && !x.matches && !x.complete:
+	case !x.judged || x.matches:
+		return nil
+	case hasExcluded:
+		return fmt.Errorf("the body contains %.100q", o.excludes)
+	case hasExpected:
+		return fmt.Errorf("only the first %d bytes of the body were searched for the unwanted text: raise max_body", size)
+	case !x.complete:
 		return fmt.Errorf("the expected text is not in the first %d bytes of the body", size)
-	case x.judged && !x.matches:
-		return fmt.Errorf("the expected text is not in the body of %d bytes", size)
 	}
-	return nil
+	return fmt.Errorf("the expected text is not in the body of %d bytes", size)
 }
 
 // unpacked is up to limit bytes of a body that the server compressed, as some do without being asked.

@@ -11,11 +11,21 @@ func (o *options) matches(body []byte, contentType string) bool {
 	has := func(text []byte) bool {
 		return bytes.Contains(text, []byte(o.contains)) && (o.pattern == nil || o.pattern.Match(text))
 	}
-	if has(body) {
-		return true
-	}
+	return has(body) || has(decoded(body, contentType))
+}
 
+// hasExcluded does the same for the text that must not be there.
+func (o *options) hasExcluded(body []byte, contentType string) bool {
+	has := func(text []byte) bool { return bytes.Contains(text, []byte(o.excludes)) }
+	return o.excludes != "" && (has(body) || has(decoded(body, contentType)))
+}
+
+// decoded returns a body in UTF-8, or as it is if that fails.
+func decoded(body []byte, contentType string) []byte {
 	encoding, _, _ := charset.DetermineEncoding(body, contentType)
-	decoded, err := encoding.NewDecoder().Bytes(body)
-	return err == nil && has(decoded)
+	text, err := encoding.NewDecoder().Bytes(body)
+	if err != nil {
+		return body
+	}
+	return text
 }

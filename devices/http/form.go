@@ -5,6 +5,7 @@ import "banyan/model"
 var form = model.Form{
 	{Setting: "url", Basic: true, Example: "https://www.example.org"},
 	{Setting: "body_contains", Basic: true},
+	{Setting: "body_excludes", Basic: true},
 	{Setting: "poll_interval", Basic: true},
 	{Setting: "method", Choices: []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"}},
 	{Setting: "body", Syntax: model.SyntaxLines},

@@ -24,6 +24,8 @@ type options struct {
 	password      string
 	expected      []statusRange
 	contains      string
+	excludes      string
+	quotes        bool
 	pattern       *regexp.Regexp // nil for none
 	maxBody       int64
 	maxRedirects  int
@@ -41,6 +43,7 @@ func parse(s devices.Settings) (options, error) {
 	o := options{
 		method: s["method"].Text(), body: s["body"].Text(), username: s["username"].Text(), password: s["password"].Text(),
 		contains: s["body_contains"].Text(), maxBody: s["max_body"].Int64(), http2: s["http2"].Bool(), keepAlive: s["keep_alive"].Bool(),
+		excludes: s["body_excludes"].Text(),
 	}
 	redirects := s["max_redirects"].Int64()
 	switch {
@@ -50,10 +53,19 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("body", "it has %d bytes, at most %d are allowed", len(o.body), maxText)
 	case int64(len(o.contains)) > o.maxBody:
 		return o, devices.BadSetting("body_contains", "it has %d bytes, and max_body is %d", len(o.contains), o.maxBody)
+	case int64(len(o.excludes)) > o.maxBody:
+		return o, devices.BadSetting("body_excludes", "it has %d bytes, and max_body is %d", len(o.excludes), o.maxBody)
+	case o.excludes != "" && o.method == http.MethodHead:
+		return o, devices.BadSetting("body_excludes", "the method HEAD gets no body to look at")
 	case o.username == "" && o.password != "":
 		return o, devices.BadSetting("username", "it is missing, and password is set")
 	}
 	o.maxRedirects = int(redirects)
+
+	// A page can repeat credentials in any encoding, and what it shows to them is not for every viewer.
+	hasCredentials := o.username+s["secret_headers"].Text()+s["proxy_username"].Text() != ""
+	o.quotes = s["quote_errors"].Bool() && !hasCredentials
+
 	for _, step := range []func(devices.Settings) error{o.parseURL, o.parseHeaders, o.parseExpected, o.parseProxy} {
 		if err := step(s); err != nil {
 			return o, err
@@ -205,5 +217,5 @@ func (o *options) isExpected(status int) bool {
 	return slices.ContainsFunc(o.expected, func(r statusRange) bool { return status >= r.from && status <= r.to })
 }
 
-// judges reports whether the body is checked against contains or a pattern.
-func (o *options) judges() bool { return o.contains != "" || o.pattern != nil }
+// judges reports whether the body is checked against a text or a pattern.
+func (o *options) judges() bool { return o.contains != "" || o.excludes != "" || o.pattern != nil }

@@ -55,6 +55,8 @@ var schema = &model.Schema{
 		configure("expected_status", model.String("200-399"), "", "Accepted status codes, as comma-separated numbers and ranges like 200,204,300-399."),
 		configure("body_contains", model.String(""), "", "Text that has to be in the body."),
 		configure("body_pattern", model.String(""), "", "RE2 regular expression that has to match the body."),
+		configure("body_excludes", model.String(""), "", "Text that must not be in the body, such as an error message."),
+		configure("quote_errors", model.Bool(false), "", "Whether last_error, and so the alert, quotes the beginning of an error page. A device that sends credentials never does."),
 		configure("max_body", model.Int64(1<<20), "B", "Maximum number of body bytes to read, 0 to 4194304. The rest is ignored."),
 		configure("max_redirects", model.Int64(5), "", "Maximum number of redirects to follow, 0 to 20. With 0, the redirect itself is the response."),
 		configure("http2", model.Bool(true), "", "Whether HTTP/2 is offered, over TLS."),
