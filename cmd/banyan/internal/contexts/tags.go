@@ -18,7 +18,7 @@ func newTags(c *cli.Invocation) *cobra.Command {
 		Short: "Show or change the tags of a context",
 		Long: `Show the tags of a context and where each comes from, or set and remove some. Tags are
 inherited downwards, and the nearest value wins. The tags of /system apply to everything the node
-owns. Tags are labels in queries, and select alerts in routes.
+owns. Tags are labels in queries, and select alerts in routes. KEY alone means KEY=true.
 
 The tags of a mount point are stored at this node, and override those of the site's /system.`,
 		Example: `  banyan tags /system site=berlin env=prod
@@ -37,7 +37,10 @@ The tags of a mount point are stored at this node, and override those of the sit
 				change[key] = ""
 			}
 			for _, pair := range args[1:] {
-				key, value, _ := strings.Cut(pair, "=")
+				key, value, hasValue := strings.Cut(pair, "=")
+				if !hasValue {
+					value = "true"
+				}
 				if value == "" {
 					return cli.Usagef(cmd, "%q has no value: write KEY=VALUE, or --remove KEY", pair)
 				}
