@@ -114,6 +114,8 @@ var matrixArguments = map[string][]string{
 	"checks:replay": {"from={hour ago}", `changes={"columns":[{"name":"path","type":"string"},{"name":"kind","type":"string"},{"name":"setting","type":"string"},` +
 		`{"name":"value","type":"string"}],"rows":[["/alerts/hot","alert","when","value > 95"],["/checks/a","check-override","check","certificate"]]}`},
 	"checks:set": {"check=certificate", "delay=2s"}, "checks:unset": {"check=certificate"}, "checks:accept": {"path={root}/devices"},
+	"devices:scan": {"addresses=,"},
+
 	"discover": {"subnet=no subnet"}, "download": {"id={run}"}, "log": {"run=1"}, "cancel": {"run=1"}, "behind": {"position=1"},
 	"acknowledge": {"id={id}"}, "unacknowledge": {"id={id}"}, "shelve": {"id={id}", "until={in an hour}"}, "unshelve": {"id={id}"}, "assign": {"id={id}"},
 	"comment": {"id={id}", "comment=seen"}, "clear": {"id={id}"}, "escalate": {"id={id}"},

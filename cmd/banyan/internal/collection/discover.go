@@ -27,6 +27,8 @@ type discoverFlags struct {
 	stdin  string
 	create string
 	each   time.Duration
+
+	machines bool
 }
 
 func newDiscover(c *cli.Invocation) *cobra.Command {
@@ -39,8 +41,14 @@ list of prefixes, ranges and addresses, with at most 4096 addresses in total.
 
 --hint gives a setting to use for every address; pass secrets with --stdin to keep them out
 of the process list. --create adds each new device to the tree. When interrupted, or up to
-2 s before --timeout (default 10m), the command ends with the devices found so far.`,
-		Example: `  banyan discover 10.0.0.0/24 --kinds snmp --hint community=public
+2 s before --timeout (default 10m), the command ends with the devices found so far.
+
+--machines tries each address as "banyan add" does, and shows one row for each machine with the
+best way to monitor it. SUBNET may then also hold host names and URLs, hints are SNMP settings,
+and --create leaves out the machines that a device monitors already.`,
+		Example: `  banyan discover 10.0.0.0/24 --machines
+  banyan discover "$(cat websites.txt)" --machines --create /devices/web
+  banyan discover 10.0.0.0/24 --kinds snmp --hint community=public
   echo "$COMMUNITY" | banyan discover 10.0.0.0/22 --stdin community --create /devices/hall
   banyan discover 10.0.5.0/24 --kinds bacnet
   banyan discover 192.168.7.1-192.168.7.40 --at /sites/berlin/devices`,
@@ -57,7 +65,11 @@ of the process list. --create adds each new device to the tree. When interrupted
 			if err != nil {
 				return err
 			}
-			if err = discover(cmd.Context(), c, at, given); err == nil && d.kinds == "" && !c.JSON {
+			if d.machines {
+				return scanMachines(cmd.Context(), c, at, given)
+			}
+			err = discover(cmd.Context(), c, model.Address{Path: at, Name: "discover"}, given, printDiscovered)
+			if err == nil && d.kinds == "" && !c.JSON {
 				c.Note("To find building controllers, which takes a broadcast, add --kinds bacnet.")
 			}
 			return err
@@ -70,13 +82,19 @@ of the process list. --create adds each new device to the tree. When interrupted
 	flags.StringVar(&d.stdin, "stdin", "", "`NAME` of a hint to read from standard input")
 	flags.StringVar(&d.create, "create", "", "create devices below this `PATH` on the scanning node")
 	flags.DurationVar(&d.each, "each", 0, "timeout per address (default 2s)")
+	flags.BoolVar(&d.machines, "machines", false, "find all that \"banyan add\" recognises, with one row for each machine")
 	return cmd
 }
 
-// arguments returns the arguments for the function discover.
+// arguments returns the arguments for the function discover, or for scan.
 func (d *discoverFlags) arguments(c *cli.Invocation, cmd *cobra.Command, subnet string) (cli.Named, error) {
 	given := cli.Named{Texts: map[string]string{"subnet": subnet}, Values: map[string]*structpb.Value{}}
-	if d.kinds != "" {
+	switch {
+	case d.machines && d.kinds != "":
+		return given, cli.Usagef(cmd, "--machines chooses the kind itself: leave out --kinds")
+	case d.machines:
+		given.Texts = map[string]string{"addresses": subnet}
+	case d.kinds != "":
 		given.Texts["kinds"] = d.kinds
 	}
 	if d.each != 0 {
@@ -114,14 +132,15 @@ func hintsTable(texts map[string]string) (*structpb.Value, error) {
 	return structpb.NewValue(map[string]any{"columns": []any{column("name"), column("value")}, "rows": rows})
 }
 
-func discover(interrupted context.Context, c *cli.Invocation, at model.Path, given cli.Named) error {
+// discover calls discover or scan, and shows the answer.
+func discover(interrupted context.Context, c *cli.Invocation, address model.Address, given cli.Named, show func(*cli.Invocation, *apiv1.CallResponse) error) error {
 	// The first interrupt cancels the scan but waits for its results; a second one ends the program.
 	ctx, node, stop, err := c.Connect(context.WithoutCancel(interrupted))
 	if err != nil {
 		return err
 	}
 	defer stop()
-	address := model.Address{Path: at, Name: "discover"}
+	at := address.Path
 	defer context.AfterFunc(interrupted, func() {
 		_, _ = node.Call(ctx, model.Address{Path: at, Name: "cancel_discovery"}, cli.Named{})
 	})()
@@ -137,7 +156,7 @@ func discover(interrupted context.Context, c *cli.Invocation, at model.Path, giv
 	if c.JSON {
 		return c.PrintResults(address, answer)
 	}
-	return printDiscovered(c, answer)
+	return show(c, answer)
 }
 
 // showProgress shows a progress line on a terminal. The returned function stops and clears it.
@@ -204,13 +223,18 @@ func printDiscovered(c *cli.Invocation, answer *apiv1.CallResponse) error {
 	if problems := cli.Result(answer, "problems"); problems != "" {
 		c.Note("The scan was incomplete: %s", cli.Clean(problems))
 	}
+	noteEnd(c, answer, fmt.Sprintf("%d devices", len(found.Rows)))
+	return nil
+}
+
+// noteEnd says what a complete scan has found, or else why it ended.
+func noteEnd(c *cli.Invocation, answer *apiv1.CallResponse, found string) {
 	switch ended := cli.Result(answer, "ended"); ended {
 	case "complete":
-		c.Note("Scanned %s addresses and found %d devices.", cli.Clean(cli.Result(answer, "done")), len(found.Rows))
+		c.Note("Scanned %s addresses and found %s.", cli.Clean(cli.Result(answer, "done")), found)
 	case "deadline":
 		c.Note("Timed out after %s of %s addresses; raise --timeout.", cli.Clean(cli.Result(answer, "done")), cli.Clean(cli.Result(answer, "total")))
 	default:
 		c.Note("Ended after %s of %s addresses: %s.", cli.Clean(cli.Result(answer, "done")), cli.Clean(cli.Result(answer, "total")), cli.Clean(ended))
 	}
-	return nil
 }

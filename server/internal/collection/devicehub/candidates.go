@@ -16,7 +16,6 @@ import (
 const (
 	portNodeExporter    = 9100
 	portWindowsExporter = 9182
-	portLinePrinter     = 515
 )
 
 // addressSettings names the setting that holds the address, for each kind that can be proposed.
@@ -85,7 +84,8 @@ func (a typedAddress) asURL(scheme string, port uint16, path string) string {
 type candidate struct {
 	kind, address string
 	version       string // of SNMP, unless it is the default
-	mayPrint      bool   // its port is a guess, and a printer would print what is sent there
+	mayPrint      bool   // a printer would print what it sends, so it waits for a printerTest
+	withheld      bool   // it was not polled for that reason
 
 	trial devices.Trial
 	err   error
@@ -146,16 +146,44 @@ func (c *candidate) answered() bool {
 
 func (c *candidate) works() bool { return c.answered() && c.err == nil }
 
-// pollCandidates polls the kinds in parallel, and the candidates of one kind in turn until one works.
-func pollCandidates(ctx context.Context, at typedAddress, all []*candidate, poll func(context.Context, *candidate)) {
-	byKind := map[string][]*candidate{}
-	var risky *candidate
-	spooler := &candidate{kind: "tcp", address: at.withPort(portLinePrinter)}
+// pollFunc polls a candidate, and stores the outcome in it.
+type pollFunc func(context.Context, *candidate)
+
+// pollCandidates polls the candidates. Those that may print come last, and only if the host passes the test.
+func pollCandidates(ctx context.Context, test *printerTest, all []*candidate, poll pollFunc) {
+	var safe, risky []*candidate
 	for _, c := range all {
 		if c.mayPrint {
-			risky = c
-			c = spooler
+			risky = append(risky, c)
+		} else {
+			safe = append(safe, c)
 		}
+	}
+	if len(risky) == 0 {
+		pollKinds(ctx, safe, poll)
+		return
+	}
+
+	var polls sync.WaitGroup
+	polls.Go(func() { test.begin(ctx, poll) })
+	pollKinds(ctx, safe, poll)
+	polls.Wait()
+
+	withheld, err := test.verdict(ctx, safe, poll)
+	if err == nil {
+		pollKinds(ctx, risky, poll)
+		return
+	}
+	for _, c := range risky {
+		c.withheld = withheld
+		c.err = err
+	}
+}
+
+// pollKinds polls the kinds in parallel, and the candidates of one kind in turn until one works.
+func pollKinds(ctx context.Context, all []*candidate, poll pollFunc) {
+	byKind := map[string][]*candidate{}
+	for _, c := range all {
 		byKind[c.kind] = append(byKind[c.kind], c)
 	}
 
@@ -163,22 +191,14 @@ func pollCandidates(ctx context.Context, at typedAddress, all []*candidate, poll
 	for _, alternatives := range byKind {
 		polls.Go(func() {
 			for _, c := range alternatives {
-				if poll(ctx, c); c.works() {
+				poll(ctx, c)
+				if c.works() {
 					return
 				}
 			}
 		})
 	}
 	polls.Wait()
-
-	isPrinter := func(c *candidate) bool { return slices.Contains(c.trial.Profiles, "printer") }
-	switch {
-	case risky == nil:
-	case spooler.answered() || slices.ContainsFunc(all, isPrinter):
-		risky.err = model.Errorf(model.KindUnsupported, "not tried, because the host seems to be a printer")
-	default:
-		poll(ctx, risky)
-	}
 }
 
 // bestCandidates returns one candidate for each kind that has answered, the best first.

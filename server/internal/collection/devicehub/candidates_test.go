@@ -41,7 +41,7 @@ func TestCandidates(t *testing.T) {
 		}
 		name := func(one *candidate) string { return one.kind + one.version + " " + one.address }
 		all := at.candidates()
-		pollCandidates(t.Context(), at, all, func(_ context.Context, one *candidate) {
+		pollCandidates(t.Context(), &printerTest{at: at}, all, func(_ context.Context, one *candidate) {
 			one.trial = devices.Trial{Good: 1, Values: map[string]model.Value{"series": model.Int64(1), "status": model.Int64(200)}}
 			switch service := c.services[name(one)]; service {
 			case "ok":

@@ -85,9 +85,33 @@ type discoveryRequest struct {
 	addresses []netip.Addr
 	drivers   []devices.Driver            // each a Discoverer or a Surveyor
 	hints     map[string]devices.Settings // by kind
-	timeout   time.Duration
-	create    bool
-	under     model.Path
+	searchOptions
+}
+
+// searchOptions are the arguments that discover and scan share.
+type searchOptions struct {
+	timeout time.Duration
+	create  bool
+	under   model.Path
+}
+
+func searchOptionsOf(arguments []model.Argument) (searchOptions, error) {
+	given := func(name string) model.Value { return devices.Argument(arguments, name) }
+	o := searchOptions{timeout: guessTimeout, create: given("create").Bool(), under: controller.DevicesPath}
+	if v := given("timeout"); !v.IsNone() {
+		o.timeout = v.Duration()
+	}
+	if o.timeout < 100*time.Millisecond || o.timeout > 30*time.Second {
+		return o, model.Errorf(model.KindInvalid, "timeout is outside of 100ms to 30s")
+	}
+	if v := given("under"); !v.IsNone() {
+		var err error
+		o.under, err = model.ParsePath(v.Text())
+		if err != nil || !controller.DevicesPath.Contains(o.under) {
+			return o, model.Errorf(model.KindInvalid, "under must be a path below %s", controller.DevicesPath)
+		}
+	}
+	return o, nil
 }
 
 // discover runs a discovery and returns what it found.
@@ -96,27 +120,7 @@ func (k *folderController) discover(ctx context.Context, arguments []model.Argum
 	if err != nil {
 		return nil, err
 	}
-	asking, end, err := k.discovery.begin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer end()
-	asking, stop := context.WithDeadline(asking, discoverUntil(ctx, time.Now()))
-	defer stop()
-	hub := k.hub
-	now := model.TimeOf(time.Now())
-	show := func(state string, done, found int) {
-		hub.publish(variableDiscoveryState, model.String(state), model.Instant(now),
-			model.Int64(int64(done)), model.Int64(int64(len(w.addresses))), model.Int64(int64(found)))
-	}
-	show(discoveryRunning, 0, 0)
-	var shown time.Time
-	sweep := &devices.Sweep{Hints: w.hints, Timeout: w.timeout, Log: hub.log, Progress: func(done, found int) {
-		if at := time.Now(); at.Sub(shown) >= progressEvery {
-			shown = at
-			show(discoveryRunning, done, found)
-		}
-	}}
+	sweep := &devices.Sweep{Hints: w.hints, Timeout: w.timeout, Log: k.hub.log}
 	for _, d := range w.drivers {
 		switch d := d.(type) {
 		case devices.Surveyor:
@@ -126,7 +130,51 @@ func (k *folderController) discover(ctx context.Context, arguments []model.Argum
 		}
 	}
 
-	swept := sweep.Run(asking, w.addresses)
+	return k.track(ctx, len(w.addresses), func(asking context.Context, progress func(done, found int)) searched {
+		sweep.Progress = progress
+		swept := sweep.Run(asking, w.addresses)
+		return searched{done: swept.Done, found: len(swept.Found), results: func() []model.Argument {
+			return []model.Argument{
+				{Name: "found", Value: k.sightings(ctx, w, swept.Found, by)},
+				{Name: "problems", Value: model.String(strings.Join(swept.Problems, "; "))},
+			}
+		}}
+	})
+}
+
+// searched is the outcome of probing addresses.
+type searched struct {
+	done, found int
+	results     func() []model.Argument // also creates the devices, if that was requested
+}
+
+// track runs a search as the one discovery of the node: it can be cancelled, ends before the
+// caller's deadline, and publishes its progress. The search must not call progress concurrently.
+func (k *folderController) track(
+	ctx context.Context, total int, search func(ctx context.Context, progress func(done, found int)) searched,
+) ([]model.Argument, error) {
+	asking, end, err := k.discovery.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+	asking, stop := context.WithDeadline(asking, discoverUntil(ctx, time.Now()))
+	defer stop()
+
+	since := model.TimeOf(time.Now())
+	show := func(state string, done, found int) {
+		k.hub.publish(variableDiscoveryState, model.String(state), model.Instant(since),
+			model.Int64(int64(done)), model.Int64(int64(total)), model.Int64(int64(found)))
+	}
+	show(discoveryRunning, 0, 0)
+	var shown time.Time
+	s := search(asking, func(done, found int) {
+		if at := time.Now(); at.Sub(shown) >= progressEvery {
+			shown = at
+			show(discoveryRunning, done, found)
+		}
+	})
+
 	ended := discoveryComplete
 	switch {
 	case errors.Is(context.Cause(asking), errDiscoveryCancelled), errors.Is(ctx.Err(), context.Canceled):
@@ -134,15 +182,14 @@ func (k *folderController) discover(ctx context.Context, arguments []model.Argum
 	case asking.Err() != nil:
 		ended = discoveryDeadline
 	}
-	table := k.sightings(ctx, w, swept.Found, by)
-	now = model.TimeOf(time.Now())
-	show(ended, swept.Done, len(swept.Found))
-	hub.log.Info("discovery ended", "how", ended, "asked", swept.Done, "of", len(w.addresses), "found", len(swept.Found))
-	return []model.Argument{
-		{Name: "ended", Value: model.String(ended)}, {Name: "done", Value: model.Int64(int64(swept.Done))},
-		{Name: "total", Value: model.Int64(int64(len(w.addresses)))}, {Name: "found", Value: table},
-		{Name: "problems", Value: model.String(strings.Join(swept.Problems, "; "))},
-	}, nil
+	results := s.results()
+	since = model.TimeOf(time.Now())
+	show(ended, s.done, s.found)
+	k.hub.log.Info("discovery ended", "how", ended, "asked", s.done, "of", total, "found", s.found)
+	return append([]model.Argument{
+		{Name: "ended", Value: model.String(ended)}, {Name: "done", Value: model.Int64(int64(s.done))},
+		{Name: "total", Value: model.Int64(int64(total))},
+	}, results...), nil
 }
 
 // discoverUntil returns when probing must stop so that the results reach the caller before its
@@ -161,21 +208,13 @@ func discoverUntil(ctx context.Context, now time.Time) time.Time {
 // discoveryRequest parses the arguments of discover.
 func (h *Hub) discoveryRequest(arguments []model.Argument) (*discoveryRequest, error) {
 	given := func(name string) model.Value { return devices.Argument(arguments, name) }
-	w := &discoveryRequest{timeout: 2 * time.Second, create: given("create").Bool(), under: controller.DevicesPath}
+	w := &discoveryRequest{}
 	var err error
 	if w.addresses, err = devices.Addresses(given("subnet").Text()); err != nil {
 		return nil, err
 	}
-	if v := given("timeout"); !v.IsNone() {
-		w.timeout = v.Duration()
-	}
-	if w.timeout < 100*time.Millisecond || w.timeout > 30*time.Second {
-		return nil, model.Errorf(model.KindInvalid, "timeout is outside of 100ms to 30s")
-	}
-	if v := given("under"); !v.IsNone() {
-		if w.under, err = model.ParsePath(v.Text()); err != nil || !controller.DevicesPath.Contains(w.under) {
-			return nil, model.Errorf(model.KindInvalid, "under must be a path below %s", controller.DevicesPath)
-		}
+	if w.searchOptions, err = searchOptionsOf(arguments); err != nil {
+		return nil, err
 	}
 	if w.drivers, err = h.discoverers(given("kinds").Text()); err != nil {
 		return nil, err

@@ -24,17 +24,20 @@ type equipment struct {
 // knownDevices holds the paths of existing devices, and the root for those that the caller may not view.
 type knownDevices map[equipment]model.Path
 
-func (h *Hub) knownDevices(by access.Principal) knownDevices {
-	var all []tree.Context // equipmentOf reads the tree, which a visit must not
+// ownDevices returns copies, so that the caller can read the tree, which a visit must not.
+func (h *Hub) ownDevices() (all []tree.Context) {
 	h.tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
 		if controller.Own(c) && h.kinds[c.Schema.Kind] {
 			all = append(all, *c)
 		}
 		return true
 	})
+	return all
+}
 
+func (h *Hub) knownDevices(by access.Principal) knownDevices {
 	known := knownDevices{}
-	for _, c := range all {
+	for _, c := range h.ownDevices() {
 		for _, e := range h.equipmentOf(&c) {
 			if h.router.Sees(by, &c) {
 				known[e] = c.Path

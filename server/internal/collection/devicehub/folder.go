@@ -77,6 +77,7 @@ var DevicesSchema = model.Schema{
 			}},
 		testFunction,
 		proposeFunction,
+		scanFunction,
 	}, sitetrial.Functions),
 }
 
@@ -101,6 +102,8 @@ func (k *folderController) Call(
 		return k.test(ctx, arguments, by)
 	case FunctionPropose:
 		return k.hub.propose(ctx, arguments, by)
+	case FunctionScan:
+		return k.scan(ctx, arguments, by)
 	case FunctionProfiles:
 		return []model.Argument{{Name: "profiles", Value: k.profiles()}}, nil
 	}

@@ -66,25 +66,32 @@ func (h *Hub) propose(ctx context.Context, arguments []model.Argument, by access
 	defer stop()
 
 	refusals := make([]error, len(all))
-	pollCandidates(ctx, at, all, func(ctx context.Context, c *candidate) {
+	pollCandidates(ctx, &printerTest{at: at}, all, func(ctx context.Context, c *candidate) {
 		texts := c.trialSettings(at)
 		index := slices.Index(all, c) // the test for a printer is not among them
-		if index >= 0 {
-			maps.Copy(texts, hints)
+		if index < 0 {
+			_ = h.inspect(ctx, c, texts, by)
+			return
 		}
-
-		var settings devices.Settings
-		if settings, c.err = h.mayTest(ctx, c.kind, texts, by); c.err == nil {
-			c.trial, c.err = h.Manager.Inspect(ctx, c.kind, settings)
-			c.noteRedirect()
-		} else if index >= 0 {
-			refusals[index] = c.err
-		}
+		maps.Copy(texts, hints)
+		refusals[index] = h.inspect(ctx, c, texts, by)
 	})
 	if !slices.Contains(refusals, nil) {
 		return nil, refusals[len(all)-1]
 	}
 	return []model.Argument{{Name: "found", Value: h.proposals(at, all, by)}, {Name: "tried", Value: failedAttempts(all)}}, nil
+}
+
+// inspect polls a candidate with the given settings, unless the caller could not create such a device.
+func (h *Hub) inspect(ctx context.Context, c *candidate, texts map[string]string, by access.Principal) (refusal error) {
+	settings, err := h.mayTest(ctx, c.kind, texts, by)
+	if err != nil {
+		c.err = err
+		return err
+	}
+	c.trial, c.err = h.Manager.Inspect(ctx, c.kind, settings)
+	c.noteRedirect()
+	return nil
 }
 
 // candidatesFor returns the candidates of the wanted kind, or of any, to which all hints apply.
@@ -167,16 +174,28 @@ func (c *candidate) reported(variable string) string {
 }
 
 func (h *Hub) proposals(at typedAddress, all []*candidate, by access.Principal) model.Value {
-	table := textTable("kind", "address", "profile", "checks", "name", "label", "description", "settings", "problem")
-	table.Columns = append(table.Columns, model.Column{Name: "device", Type: model.TypeRef})
+	table := proposalTable()
 	for _, c := range bestCandidates(at, all) {
 		label := labelOf(cmp.Or(c.reported("name"), at.Host))
-		settings, _ := json.Marshal(c.settings()) // texts can always be encoded
-		row := textRow(c.kind, c.address, strings.Join(c.trial.Profiles, ", "), strings.Join(c.trial.Checks, ", "),
-			h.freeName(label, by), label, c.reported("description"), string(settings), c.problem())
-		table.Rows = append(table.Rows, append(row, h.existing(c, by)))
+		name := h.freeName(controller.DevicesPath, label, nil, by)
+		table.Rows = append(table.Rows, c.row(name, label, h.existing(c, by)))
 	}
 	return model.TableValue(table)
+}
+
+// proposalTable returns an empty table for the rows of candidates, with further columns of text.
+func proposalTable(more ...string) *model.Table {
+	table := textTable("kind", "address", "profile", "checks", "name", "label", "description", "settings", "problem")
+	table.Columns = append(table.Columns, model.Column{Name: "device", Type: model.TypeRef})
+	table.Columns = append(table.Columns, textTable(more...).Columns...)
+	return table
+}
+
+func (c *candidate) row(name, label string, device model.Value) []model.Value {
+	settings, _ := json.Marshal(c.settings()) // texts can always be encoded
+	row := textRow(c.kind, c.address, strings.Join(c.trial.Profiles, ", "), strings.Join(c.trial.Checks, ", "),
+		name, label, c.reported("description"), string(settings), c.problem())
+	return append(row, device)
 }
 
 func failedAttempts(all []*candidate) model.Value {
@@ -189,12 +208,15 @@ func failedAttempts(all []*candidate) model.Value {
 	return model.TableValue(table)
 }
 
-// freeName returns a name for a label that nothing in /devices has, as far as the caller may see.
-func (h *Hub) freeName(label string, by access.Principal) string {
+// freeName returns a name for a label that is not reserved, and that nothing in the folder has, as
+// far as the caller may see.
+func (h *Hub) freeName(folder model.Path, label string, reserved map[string]bool, by access.Principal) string {
 	base := new(devices.Namer).Segment(strings.ToLower(label))
 	for name, n := base, 2; ; n++ {
-		path, _ := controller.DevicesPath.Child(name) // a Namer's segments are valid, and leave room for a suffix
-		if c, taken := h.tree.Lookup(path); !taken || !h.router.Sees(by, &c) {
+		path, _ := folder.Child(name) // a Namer's segments are valid, and leave room for a suffix
+		c, taken := h.tree.Lookup(path)
+		inUse := taken && h.router.Sees(by, &c)
+		if !inUse && !reserved[name] {
 			return name
 		}
 		name = base + "-" + strconv.Itoa(n)
@@ -203,21 +225,21 @@ func (h *Hub) freeName(label string, by access.Principal) string {
 
 // existing returns a device with the candidate's kind and address that the caller may see, or no value.
 func (h *Hub) existing(c *candidate, by access.Principal) model.Value {
-	plain := func(address string) string { return strings.TrimSuffix(address, "/") }
-	var same []tree.Context
-	h.tree.Walk(controller.DevicesPath, nil, func(d *tree.Context) bool {
-		if controller.Own(d) && d.Schema.Kind == c.kind && plain(d.SettingNamed(addressSettings[c.kind]).Text()) == plain(c.address) {
-			same = append(same, *d)
-		}
-		return true
-	})
-
-	for i := range same {
-		if h.router.Sees(by, &same[i]) {
-			return model.Ref(model.Address{Path: same[i].Path})
+	for _, d := range h.ownDevices() {
+		if keyOf(&d) == c.key() && h.router.Sees(by, &d) {
+			return model.Ref(model.Address{Path: d.Path})
 		}
 	}
 	return model.Value{}
+}
+
+// key is equal for candidates that poll the same thing.
+func (c *candidate) key() string { return c.kind + " " + strings.TrimSuffix(c.address, "/") }
+
+// keyOf returns the key that a device has as a candidate.
+func keyOf(d *tree.Context) string {
+	c := candidate{kind: d.Schema.Kind, address: d.SettingNamed(addressSettings[d.Schema.Kind]).Text()}
+	return c.key()
 }
 
 func textTable(columns ...string) *model.Table {

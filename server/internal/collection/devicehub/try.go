@@ -71,21 +71,32 @@ func (k *folderController) test(ctx context.Context, arguments []model.Argument,
 	return []model.Argument{{Name: "values", Value: model.Int64(int64(good))}, {Name: "took", Value: model.Duration(time.Since(began))}}, nil
 }
 
-// mayTest parses the settings of a device, and fails unless the caller could create it.
-func (h *Hub) mayTest(ctx context.Context, kind string, texts map[string]string, by access.Principal) (devices.Settings, error) {
-	var err error
-	edit, settings := router.Edit{Op: controller.OpCreate, Kind: kind}, devices.Settings{}
-	schema := h.all[kind].Schema
+// typedSettings returns the settings of a device, by name and as the arguments that create it.
+func (h *Hub) typedSettings(kind string, texts map[string]string) (devices.Settings, []model.Argument, error) {
+	var arguments []model.Argument
+	settings, schema := devices.Settings{}, h.all[kind].Schema
 	for _, name := range sortedKeys(texts) {
 		at := schema.SettingIndex(name)
 		if at < 0 {
-			return nil, model.Errorf(model.KindInvalid, "the kind %s has no setting %.64q", kind, name)
+			return nil, nil, model.Errorf(model.KindInvalid, "the kind %s has no setting %.64q", kind, name)
 		}
-		if settings[name], err = model.ParseText(schema.Settings[at].Type, texts[name]); err != nil { // its text may quote a secret
-			return nil, devices.BadSetting(name, "it is not a valid %s", schema.Settings[at].Type)
+		v, err := model.ParseText(schema.Settings[at].Type, texts[name])
+		if err != nil { // its text may quote a secret
+			return nil, nil, devices.BadSetting(name, "it is not a valid %s", schema.Settings[at].Type)
 		}
-		edit.Settings = append(edit.Settings, model.Argument{Name: name, Value: settings[name]})
+		settings[name] = v
+		arguments = append(arguments, model.Argument{Name: name, Value: v})
 	}
+	return settings, arguments, nil
+}
+
+// mayTest parses the settings of a device, and fails unless the caller could create it.
+func (h *Hub) mayTest(ctx context.Context, kind string, texts map[string]string, by access.Principal) (devices.Settings, error) {
+	settings, arguments, err := h.typedSettings(kind, texts)
+	if err != nil {
+		return nil, err
+	}
+	edit := router.Edit{Op: controller.OpCreate, Kind: kind, Settings: arguments}
 	if method := strings.ToUpper(texts["method"]); kind == "http" && !slices.Contains([]string{"", "GET", "HEAD", "OPTIONS"}, method) {
 		return nil, &model.Error{
 			Kind: model.KindUnsupported, Detail: "a test sends only GET, HEAD or OPTIONS, because the audit log does not record its settings",

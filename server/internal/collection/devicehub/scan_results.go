@@ -1,0 +1,156 @@
+package devicehub
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
+	"banyan/tree"
+)
+
+// The outcomes of a scan for one machine.
+const (
+	outcomeNew       = "new"
+	outcomeMonitored = "monitored"
+	outcomeCreated   = "created"
+	outcomeFailed    = "failed" // it could not be created
+	outcomeSilent    = "silent"
+)
+
+// table returns the rows of a scan, and creates the devices if that was requested.
+func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
+	table := proposalTable("target", "outcome", "note")
+	monitors := s.hub.monitors(s.by)
+	names, seen := map[string]bool{}, map[string]bool{}
+	for _, m := range machines {
+		c, outcome, note := m.best, outcomeNew, m.note()
+		switch {
+		case c != nil && seen[c.key()]: // as for a host that is also listed with its port
+			continue
+		case c != nil:
+			seen[c.key()] = true
+		case m.listed || note != "":
+			c = m.silent()
+			outcome = outcomeSilent
+		default:
+			continue
+		}
+
+		label := labelOf(cmp.Or(c.reported("name"), m.title()))
+		name := s.hub.freeName(s.under, label, names, s.by)
+		names[name] = true
+
+		device := monitors[c.key()]
+		if device.IsNone() && m.isHost() {
+			device = monitors[strings.ToLower(m.Host)]
+		}
+		switch {
+		case outcome == outcomeSilent:
+		case !device.IsNone():
+			outcome = outcomeMonitored
+		case s.create:
+			outcome = outcomeCreated
+			var err error
+			device, err = s.add(ctx, c, name, label)
+			if err != nil {
+				outcome = outcomeFailed
+				c.err = err
+			}
+		}
+		table.Rows = append(table.Rows, append(c.row(name, label, device), textRow(m.text, outcome, note)...))
+	}
+	return model.TableValue(table)
+}
+
+// title names a machine that reports no name. The port or the path tells the targets of one host apart.
+func (t *target) title() string {
+	switch {
+	case t.url != nil:
+		return t.url.Host + strings.TrimSuffix(t.url.Path, "/")
+	case t.Port != 0:
+		return t.withPort(t.Port)
+	}
+	return t.Host
+}
+
+// note says what was left untried, unless SNMP has told what the machine is.
+func (m *machine) note() string {
+	i := slices.IndexFunc(m.all, func(c *candidate) bool { return c.withheld })
+	isKnownPrinter := m.best != nil && slices.Contains(m.best.trial.Profiles, "printer")
+	if i < 0 || isKnownPrinter {
+		return ""
+	}
+	return fmt.Sprintf("Port %d was %s.", cmp.Or(m.port(), portNodeExporter), m.all[i].problem())
+}
+
+// silent stands for a target where nothing has answered. A URL can be added as a website all the
+// same, unless its polls might print.
+func (m *machine) silent() *candidate {
+	i := slices.IndexFunc(m.all, func(c *candidate) bool { return c.kind == "http" })
+	if m.url != nil && i >= 0 && !m.all[i].mayPrint {
+		return m.all[i]
+	}
+	if m.note() != "" {
+		return &candidate{}
+	}
+	return &candidate{err: model.Errorf(model.KindUnavailable, "nothing answers there")}
+}
+
+// add creates a device with the caller's rights.
+func (s *scanner) add(ctx context.Context, c *candidate, name, label string) (model.Value, error) {
+	path, err := s.under.Child(name)
+	if err != nil {
+		return model.Value{}, err
+	}
+	_, settings, err := s.hub.typedSettings(c.kind, s.withHints(c, c.settings()))
+	if err != nil {
+		return model.Value{}, err
+	}
+	_, err = s.hub.router.Execute(ctx, s.by, router.Request{Op: controller.OpCreate, Path: path, Kind: c.kind, Label: label, Arguments: settings})
+	if err != nil {
+		return model.Value{}, err
+	}
+	return model.Ref(model.Address{Path: path}), nil
+}
+
+// monitors returns the devices that the caller may see, by their key and by their hosts in lower case.
+func (h *Hub) monitors(by access.Principal) map[string]model.Value {
+	found := map[string]model.Value{}
+	for _, d := range h.ownDevices() {
+		if !h.router.Sees(by, &d) {
+			continue
+		}
+		for _, key := range append(h.hostsOf(&d), keyOf(&d)) {
+			if found[key].IsNone() {
+				found[key] = model.Ref(model.Address{Path: d.Path})
+			}
+		}
+	}
+	return found
+}
+
+// hostsOf returns the host that a device polls, and the IP address at which it has last reached that.
+func (h *Hub) hostsOf(d *tree.Context) (hosts []string) {
+	values := []model.Value{d.SettingNamed("address"), d.SettingNamed("host"), d.SettingNamed("url"), d.SettingNamed("server")}
+	if d.SettingNamed("proxy").Text() == "" {
+		for _, variable := range []string{"ip_address", "server_address"} {
+			reading, _ := h.tree.Read(model.Address{Path: d.Path, Name: variable}) // most kinds lack it
+			values = append(values, reading.Sample.Value)
+		}
+	}
+
+	for _, v := range values {
+		if ip, is := addressIn(v); is {
+			hosts = append(hosts, ip.String())
+		} else if at, err := parseAddress(v.Text()); err == nil {
+			hosts = append(hosts, strings.ToLower(at.Host))
+		}
+	}
+	return hosts
+}
