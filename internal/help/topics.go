@@ -135,6 +135,8 @@ var topics = map[string]string{
 	"form/retire":              "reference/when-things-change#retire-a-site",
 	"form/rota-feed":           "reference/on-call#calendar-feed",
 	"form/rota-override":       "reference/on-call#overrides",
+	"form/scan":                "reference/devices#scanning",
+	"form/move-devices":        "reference/device-list#in-the-console",
 	"form/tags":                "reference/contexts#tags",
 	"form/time-zone":           "reference/time-zones",
 	"form/totp":                "reference/sign-in#two-factor-authentication",

@@ -8,6 +8,7 @@
   import Identity from '../device/Identity.svelte';
   import { BACNET_OBJECT, isDevice } from '../device/layout';
   import { base, join, lineage, parent, title, within } from '../format/paths';
+  import { tagText } from '../format/tags';
   import { duration, parseDuration } from '../format/time';
   import CallDialog from '../forms/CallDialog.svelte';
   import ConfirmEdit from '../forms/ConfirmEdit.svelte';
@@ -207,7 +208,7 @@
   });
 </script>
 
-<header>
+<header class={{ 'of-device': context && isDevice(context) }}>
   <div class="row wrapping">
     <h2 class="clip" title={name}><bdi>{name}</bdi></h2>
     {#if context}<span class="badge wide-only" title={context.description}>{context.kind}</span>{/if}
@@ -239,7 +240,7 @@
   {#if context?.tags}
     <div class="row wrapping tags">
       {#each Object.entries(context.tags) as [key, value] (key)}
-        <span class="badge" title="Set by {context.tag_sources?.[key]}">{key}={value}</span>
+        <span class="badge" title="Set by {context.tag_sources?.[key]}">{tagText(`${key}=${value}`)}</span>
       {/each}
     </div>
   {/if}
@@ -280,6 +281,12 @@
   header {
     flex: none;
     padding: 14px var(--header-inset, 16px) 6px 16px;
+  }
+  /* A device has more tabs than fit in a line. A phone scrolls them. */
+  @media (min-width: 761px) {
+    header ~ :global(nav) {
+      flex-wrap: wrap;
+    }
   }
   h2 {
     font-size: 16px;

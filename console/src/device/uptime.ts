@@ -57,4 +57,5 @@ export async function loadUptime(path: string, days: number, signal: AbortSignal
 }
 
 /** Rounded down, so that only a device without downtime has 100. */
-export const percentUp = ({ observed, down }: Uptime) => Math.floor((1 - down / observed) * 10_000) / 100;
+export const percentUp = ({ observed, down }: Pick<Uptime, 'observed' | 'down'>) =>
+  Math.floor((1 - down / observed) * 10_000) / 100;

@@ -67,6 +67,7 @@
   const recommended: Record<string, Draft> = {
     protect_commands: true,
     fit_memory: true,
+    quote_errors: true,
     staged: true,
     ignore_topics:
       'homeassistant/+/+/config, homeassistant/+/+/+/config, zigbee2mqtt/bridge/info, zigbee2mqtt/bridge/definitions',

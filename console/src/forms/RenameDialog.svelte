@@ -3,6 +3,7 @@
   import { change } from '../api/tree';
   import type { Context } from '../api/types';
   import { title } from '../format/paths';
+  import { parseTags, tagText } from '../format/tags';
   import { toast } from '../state/overlays.svelte';
   import { session } from '../state/session.svelte';
   import Dialog from '../ui/Dialog.svelte';
@@ -17,7 +18,7 @@
   const ownTags = $derived(
     Object.entries(context.tags ?? {}).filter(([key]) => context.tag_sources?.[key] === context.path),
   );
-  const ownTagsText = $derived(ownTags.map(([key, value]) => `${key}=${value}`).join('\n'));
+  const ownTagsText = $derived(ownTags.map(([key, value]) => tagText(`${key}=${value}`)).join('\n'));
   const ownLabel = $derived(isNode && context.label === 'This node' ? '' : (context.label ?? ''));
   let saved = $derived({
     label: ownLabel,
@@ -46,11 +47,7 @@
   /** The change to the context's own tags, in which an empty value removes one. */
   function changedTags() {
     const changed = new Map(ownTags.map(([key]) => [key, '']));
-    for (const line of tags.split('\n').filter((text) => text.trim())) {
-      const [, key, value] = /^\s*([^=\s]+)\s*=\s*(\S.*?)\s*$/.exec(line) ?? [];
-      if (!key || !value) throw new Error(`"${line}" is not a tag. Write one KEY=VALUE a line, such as env=prod`);
-      changed.set(key, value);
-    }
+    for (const [key, value] of tags.split('\n').flatMap(parseTags)) changed.set(key, value);
     return Object.fromEntries(changed);
   }
 
@@ -84,6 +81,8 @@
   {#if hasTags}<label class="field">
       <span>Tags</span>
       <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={tags}></textarea>
-      <span class="hint">One KEY=VALUE a line, for queries and alert routes. Everything below inherits them.</span>
+      <span class="hint">
+        A word or KEY=VALUE a line, for queries and alert routes. Everything below inherits them.
+      </span>
     </label>{/if}
 </Dialog>

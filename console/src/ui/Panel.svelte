@@ -28,6 +28,10 @@
     box-shadow: var(--shadow);
     animation: enter 0.12s ease-out;
   }
+  /* A device has tables, charts and many tabs. */
+  aside:has(:global(.of-device)) {
+    width: min(max(560px, 76%), 1000px, 100%);
+  }
   a {
     position: absolute;
     top: 14px;

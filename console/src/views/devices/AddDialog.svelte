@@ -14,6 +14,7 @@
   import Loaded from '../../ui/Loaded.svelte';
   import { addressSetting, deviceForm } from './devices';
   import { propose, titleOf, type Findings } from './propose';
+  import ScanDialog from './ScanDialog.svelte';
 
   let { site, close }: { site: string; close: () => void } = $props();
 
@@ -47,7 +48,17 @@
   const label = $derived(typedLabel ?? chosen?.label ?? '');
   const name = $derived(typedName ?? (slug(typedLabel ?? '') || (chosen?.name ?? '')));
 
+  /** Several addresses or a subnet are for a scan. */
+  function scanned(addresses: string): boolean {
+    const isMany = /\S\s+\S|^[\d.]+\/\d+$/.test(addresses.trim());
+    if (!isMany) return false;
+    openDialog(ScanDialog, { site, addresses });
+    close();
+    return true;
+  }
+
   async function detect() {
+    if (scanned(address)) return;
     answer = { asked, ...(await propose(site, address, hints)) };
     index = 0;
   }
@@ -93,8 +104,11 @@
         spellcheck="false"
         aria-describedby="{id}-hint"
         bind:value={address}
+        onpaste={(e) => scanned(e.clipboardData?.getData('text') ?? '') && e.preventDefault()}
       />
-      <span class="hint" id="{id}-hint">A URL, host name or IP address, for the node to try.</span>
+      <span class="hint" id="{id}-hint">
+        A URL, host name or IP address, for the node to try. Or paste a list of them.
+      </span>
     </div>
     {#if sites.remote.length}<SitePicker bind:site label="At node" {offers} />{/if}
   </div>

@@ -3,23 +3,35 @@
   import { healthKey } from '../../format/order';
   import { title } from '../../format/paths';
   import type { Column, Sort } from '../../ui/sort.svelte';
-  import { shortName, valuesKey, valueText } from './devices';
+  import { shortName, tagsOf, valuesKey, valueText } from './devices';
+  import { folderOf, folderTitle, rootOf } from './folders';
 
-  export const columnsOf = (siteOf: (device: Child) => string): Column<Child>[] => [
-    { title: 'Device', by: title },
-    { title: 'Status', by: healthKey },
-    { title: 'Site', by: siteOf },
-    { title: 'Address', by: (d) => d.device?.address },
-    { title: 'Kind', by: (d) => d.kind, class: 'roomy' },
-    { title: 'Model', by: (d) => d.device?.model ?? d.device?.description, class: 'roomy' },
-    { title: 'Serial number', by: (d) => d.device?.serial_number, class: 'spacious' },
-    { title: 'Version', by: (d) => d.device?.software_version, class: 'roomy' },
-    { title: 'Key values', by: valuesKey, class: 'values' },
+  /** A column has at least `width` pixels, and gets a share of the rest if it `grows`. */
+  type ListColumn = Column<Child> & { width: number; grows?: number };
+
+  export const columnsOf = (siteOf: (device: Child) => string): ListColumn[] => [
+    { title: 'Device', by: title, width: 150, grows: 5 },
+    { title: 'Status', by: healthKey, width: 116 },
+    { title: 'Site', by: siteOf, width: 90, grows: 3 },
+    { title: 'Folder', by: (d) => folderOf(d) || undefined, width: 80, grows: 2 },
+    { title: 'Address', by: (d) => d.device?.address, width: 110, grows: 3 },
+    { title: 'Kind', by: (d) => d.kind, width: 76 },
+    { title: 'Model', by: (d) => d.device?.model ?? d.device?.description, width: 90, grows: 3 },
+    { title: 'Serial number', by: (d) => d.device?.serial_number, width: 110, grows: 2 },
+    { title: 'Version', by: (d) => d.device?.software_version, width: 70, grows: 2 },
+    { title: 'Tags', by: (d) => tagsOf(d).join() || undefined, width: 90, grows: 3 },
+    { title: 'Key values', by: valuesKey, width: 260, grows: 1 },
   ];
+
+  /** The columns in the order in which they get room. */
+  const RANKS = 'Device,Status,Site,Address,Folder,Key values,Tags,Kind,Model,Version,Serial number'.split(',');
+  const GAP = 12;
 </script>
 
 <script lang="ts">
   import Health from '../../context/Health.svelte';
+  import UptimeBar from '../../device/UptimeBar.svelte';
+  import { tagText } from '../../format/tags';
   import { quantity } from '../../format/values';
   import { caption } from '../../format/words';
   import { labelOf } from '../../state/labels.svelte';
@@ -31,7 +43,7 @@
 
   interface Props {
     items: Child[];
-    columns: Column<Child>[];
+    columns: ListColumn[];
     sort: Sort;
     siteOf: (device: Child) => string;
     /** The paths of the selected devices. */
@@ -46,6 +58,30 @@
   const present = $derived(new Set(items.map((device) => device.path)));
   const count = $derived(checked.size && items.filter((device) => checked.has(device.path)).length);
   const explained = $derived(items.some((device) => device.device?.matches));
+
+  /** A column that no listed device fills is left out, such as Model for websites. */
+  const filled = $derived.by(() => {
+    const isFilled = ({ title, by }: ListColumn) =>
+      items.some((device) => (title === 'Site' ? device.via?.length : by?.(device) !== undefined));
+    return columns.filter((column) => ['Device', 'Status', 'Key values'].includes(column.title) || isFilled(column));
+  });
+  const shown = $derived.by(() => {
+    if (narrow) {
+      const place = filled.find(({ title }) => ['Site', 'Folder'].includes(title))?.title ?? 'Site';
+      return columns.filter(({ title }) => ['Device', 'Status', place, 'Address'].includes(title));
+    }
+    let room = width - 4 * GAP;
+    const ranked = filled.toSorted((a, b) => RANKS.indexOf(a.title) - RANKS.indexOf(b.title));
+    const fitting = ranked.filter((column) => (room -= column.width + GAP) >= 0);
+    return filled.filter((column) => fitting.includes(column));
+  });
+  const has = $derived(new Set(shown.map((column) => column.title)));
+  const tracks = $derived(
+    narrow
+      ? 'minmax(0, 1fr) 132px'
+      : shown.map(({ width, grows }) => (grows ? `minmax(${width}px, ${grows}fr)` : `${width}px`)).join(' '),
+  );
+
   const held = new Held(
     () => items,
     (device) => device.path,
@@ -77,7 +113,32 @@
   <bdi class="ends" title={hint}><span class="clip">{head}</span><span>{tail}</span></bdi>
 {/snippet}
 
-<div class={['view devices', { selects, narrow, tight: width < 1100, wide: width >= 1400 }]} bind:clientWidth={width}>
+{#snippet cell(text = '', hint = text)}
+  <span role="gridcell" class={['clip number', text ? 'soft' : 'muted']} title={hint}><bdi>{text || '–'}</bdi></span>
+{/snippet}
+
+{#snippet keyValues({ path, kind, status, stale, device }: Child)}
+  {const values = $derived(device?.values ?? [])}
+  <!-- svelte-ignore a11y_interactive_supports_focus (it only formats its tooltip on demand) -->
+  <span
+    role="gridcell"
+    class="values"
+    onpointerenter={(e) => (e.currentTarget.title = values.map(valueText).join('\n'))}
+  >
+    {#if kind === 'http'}<UptimeBar {path} {status} />{/if}
+    {#each values as { name, value, unit, quality }, i (i)}
+      <span class={['value', { stale: quality !== 'good' }]}>
+        <span class="muted">{shortName(name)}</span>
+        {#if quality === 'good' || stale}
+          <span class="number">{quantity(value, unit)}</span>
+          {#if quality !== 'good'}<span class="unseen">last known</span>{/if}
+        {:else}unknown{/if}
+      </span>
+    {:else}<span class="muted">–</span>{/each}
+  </span>
+{/snippet}
+
+<div class={['view devices', { selects, narrow }]} style:--tracks={tracks} bind:clientWidth={width}>
   <div role="table" aria-label="Columns">
     <div class="grid-row head" role="row">
       {#if selects}
@@ -91,7 +152,7 @@
           />
         </span>
       {/if}
-      <SortHeaders {columns} {sort} grid />
+      <SortHeaders columns={shown} {sort} grid />
     </div>
   </div>
   <VirtualList
@@ -107,7 +168,7 @@
   >
     {#snippet row(one)}
       {#if present.has(one.path)}
-        {const { address, model, description, serial_number: serial, values = [] } = $derived(one.device ?? {})}
+        {const { address, model, description, serial_number: serial } = $derived(one.device ?? {})}
         {const version = $derived(one.device?.software_version)}
         {const matches = $derived(matchesOf(one))}
         <div class={['grid-row', { stale: one.stale }]}>
@@ -124,36 +185,23 @@
           {/if}
           <span role="gridcell" class="name">{@render clipped(title(one), `${title(one)}\n${one.path}`)}</span>
           <span role="gridcell" class="clip"><Health of={one} /></span>
-          <span role="gridcell" class="soft">{@render clipped(siteOf(one))}</span>
-          <span role="gridcell" class="soft clip number" title={address}>{address ?? '–'}</span>
-          <span role="gridcell" class="soft clip roomy">{one.kind}</span>
-          <span
-            role="gridcell"
-            class={['clip roomy', model ? 'soft' : 'muted']}
-            title={[model, serial && `Serial number ${serial}`, version && `Version ${version}`, description]
-              .filter(Boolean)
-              .join('\n')}
-          >
-            <bdi>{model ?? description ?? '–'}</bdi>
-          </span>
-          <span role="gridcell" class="soft clip spacious" title={serial}><bdi>{serial ?? '–'}</bdi></span>
-          <span role="gridcell" class="soft clip roomy" title={version}><bdi>{version ?? '–'}</bdi></span>
-          <!-- svelte-ignore a11y_interactive_supports_focus (it only formats its tooltip on demand) -->
-          <span
-            role="gridcell"
-            class="values"
-            onpointerenter={(e) => (e.currentTarget.title = values.map(valueText).join('\n'))}
-          >
-            {#each values as value, i (i)}
-              <span class={['value', { stale: value.quality !== 'good' }]}>
-                <span class="muted">{shortName(value.name)}</span>
-                {#if value.quality === 'good' || one.stale}
-                  <span class="number">{quantity(value.value, value.unit)}</span>
-                {:else}?{/if}
-                {#if value.quality !== 'good'}<span class="unseen">{value.reason ?? value.quality}</span>{/if}
-              </span>
-            {:else}<span class="muted">–</span>{/each}
-          </span>
+          {#if has.has('Site')}<span role="gridcell" class="soft">{@render clipped(siteOf(one))}</span>{/if}
+          {#if has.has('Folder')}{@render cell(folderTitle(rootOf(one.path), folderOf(one)))}{/if}
+          {#if has.has('Address')}{@render cell(address)}{/if}
+          {#if has.has('Kind')}{@render cell(one.kind)}{/if}
+          {#if has.has('Model')}
+            {const facts = $derived([
+              model,
+              serial && `Serial number ${serial}`,
+              version && `Version ${version}`,
+              description,
+            ])}
+            {@render cell(model ?? description, facts.filter(Boolean).join('\n'))}
+          {/if}
+          {#if has.has('Serial number')}{@render cell(serial)}{/if}
+          {#if has.has('Version')}{@render cell(version)}{/if}
+          {#if has.has('Tags')}{@render cell(tagsOf(one).map(tagText).join(', '))}{/if}
+          {#if has.has('Key values')}{@render keyValues(one)}{/if}
           {#if matches}<span role="gridcell" class="match muted small clip" title={matches}>{matches}</span>{/if}
         </div>
       {:else}<div class="grid-row"><span role="gridcell" class="muted match">No longer listed</span></div>{/if}
@@ -163,27 +211,12 @@
 
 <style>
   .devices {
-    --columns: var(--check,) minmax(0, 5fr) 116px minmax(0, 4.4fr) minmax(0, 3.4fr) 72px minmax(0, 3.2fr) var(--serial,)
-      minmax(0, 2.4fr) 296px;
+    --columns: var(--check,) var(--tracks);
     --first: 1;
   }
   .selects {
     --check: 16px;
     --first: 2;
-  }
-  .wide {
-    --serial: minmax(0, 3fr);
-  }
-  .tight {
-    --columns: var(--check,) minmax(0, 5fr) 124px minmax(0, 3fr) minmax(0, 3.4fr) minmax(0, 4fr);
-  }
-  .narrow {
-    --columns: var(--check,) minmax(0, 1fr) 132px;
-  }
-  .devices:not(.wide) :global(.spacious),
-  .tight :global(.roomy),
-  .narrow :global(.values) {
-    display: none;
   }
   .grid-row {
     align-content: center;

@@ -6,6 +6,7 @@
   import { csv, download } from '../../format/download';
   import { natural, sortBy } from '../../format/order';
   import { title } from '../../format/paths';
+  import { tagText } from '../../format/tags';
   import { caption, plural } from '../../format/words';
   import MaintenanceButton from '../../maintenance/MaintenanceButton.svelte';
   import { openDialog } from '../../state/overlays.svelte';
@@ -21,9 +22,11 @@
   import LeftOut from '../alerts/LeftOut.svelte';
   import DeviceList, { columnsOf } from './DeviceList.svelte';
   import { atSite, hasTags, isConfigured, loadDevices, sheet, STATUSES, tagsOf } from './devices';
-  import DiscoverDialog from './DiscoverDialog.svelte';
+  import { foldersOf, inFolder, type Move } from './folders';
   import ImportDialog from './ImportDialog.svelte';
+  import MoveDialog from './MoveDialog.svelte';
   import RemoveDialog from './RemoveDialog.svelte';
+  import ScanDialog from './ScanDialog.svelte';
   import SettingsDialog from './SettingsDialog.svelte';
   import TagsDialog from './TagsDialog.svelte';
   import Unreachable from './Unreachable.svelte';
@@ -32,7 +35,7 @@
   const PAUSE = 250;
 
   const sites = useSites();
-  const { q = '', status = '', site = '', kind = '', tag = '', sort: order = '' } = $derived(route.params);
+  const { q = '', status = '', site = '', kind = '', folder = '', tag = '', sort: order = '' } = $derived(route.params);
   const set = (params: Params) => route.replace(route.with(params));
   /** A tag's value may have any character but a line break. */
   const tags = $derived([...new Set(tag.split('\n').filter(Boolean))]);
@@ -68,20 +71,28 @@
   const byName = $derived(sortBy(all, title, false));
   const anyStatus = $derived.by(() => {
     const tagged = hasTags(tags);
-    return byName.filter((d) => atSite(d.path, !d.via?.length, site) && (!kind || d.kind === kind) && tagged(d));
+    const isPlaced = (d: Child) => atSite(d.path, !d.via?.length, site) && (!folder || inFolder(d, folder));
+    return byName.filter((d) => isPlaced(d) && (!kind || d.kind === kind) && tagged(d));
   });
   const byStatus = $derived(Map.groupBy(anyStatus, (device) => device.status));
   const items = $derived(sort.apply(status ? (byStatus.get(status) ?? []) : anyStatus, columns));
   const choices = (values: string[]) => [...new Set(values)].filter(Boolean).sort(natural);
   const kinds = $derived(choices([kind, ...all.map((device) => device.kind ?? '')]));
+  const folders = $derived(new Map([...(folder ? [[folder, folder] as const] : []), ...foldersOf(all)]));
   const otherTags = $derived(choices(all.flatMap(tagsOf)).filter((one) => !tags.includes(one)));
 
   let checked = $state.raw(new Set<string>());
   /** No action reaches a device that is not listed. */
   const selection = $derived(checked.size ? items.filter((device) => checked.has(device.path)) : []);
   const configured = $derived(selection.filter(isConfigured));
-  const filter = $derived([q, status, site, kind, tag].join('\0'));
-  const filtered = $derived(Boolean(q || status || site || kind || tag));
+  const filter = $derived([q, status, site, kind, folder, tag].join('\0'));
+  const filtered = $derived([q, status, site, kind, folder, tag].some(Boolean));
+
+  /** What has moved stays selected, to be tagged next. */
+  function follow(moves: Move[]) {
+    const moved = new Map(moves.map(({ path, to }) => [path, to]));
+    checked = new Set([...checked].map((path) => moved.get(path) ?? path));
+  }
 
   function addTag({ currentTarget: select }: { currentTarget: HTMLSelectElement }) {
     set({ tag: [...tags, select.value].join('\n') });
@@ -120,9 +131,20 @@
         <option value="">Any kind</option>
         {#each kinds as one (one)}<option value={one}>{one}</option>{/each}
       </select>
+      {#if folders.size}
+        <select
+          class="input"
+          aria-label="Folder"
+          value={folder}
+          onchange={(e) => set({ folder: e.currentTarget.value })}
+        >
+          <option value="">Any folder</option>
+          {#each folders as [one, name] (one)}<option value={one}>{name}</option>{/each}
+        </select>
+      {/if}
       <select class="input" aria-label="Tag" disabled={!otherTags.length} onchange={addTag}>
         <option value="">{tags.length ? 'Add a tag' : 'Any tag'}</option>
-        {#each otherTags as one (one)}<option value={one}>{one}</option>{/each}
+        {#each otherTags as one (one)}<option value={one}>{tagText(one)}</option>{/each}
       </select>
     </div>
     {#each tags as one (one)}
@@ -131,13 +153,13 @@
         aria-label="Remove the filter {one}"
         onclick={() => set({ tag: tags.filter((other) => other !== one).join('\n') })}
       >
-        <bdi class="clip">{one}</bdi><Icon name="close" />
+        <bdi class="clip">{tagText(one)}</bdi><Icon name="close" />
       </button>
     {/each}
     {#if session.canAnywhere('configure')}
       <div class="row add">
         {#if !session.tenant}
-          <button class="button" onclick={() => openDialog(DiscoverDialog, { site: site || '/' })}>
+          <button class="button" onclick={() => openDialog(ScanDialog, { site: site || '/' })}>
             <Icon name="discover" />Scan
           </button>
         {/if}
@@ -177,6 +199,13 @@
         >
           <Icon name="edit" />Settings…
         </button>
+        <button
+          class="button"
+          disabled={!configured.length}
+          onclick={() => openDialog(MoveDialog, { devices: configured, moved: follow })}
+        >
+          <Icon name="folder" />Move…
+        </button>
         <button class="button" onclick={() => openDialog(TagsDialog, { devices: selection, siteOf })}>
           <Icon name="tag" />Tags…
         </button>
@@ -210,10 +239,11 @@
     margin-right: 8px;
   }
   .bar :global(.search) {
-    flex-basis: 240px;
+    flex-basis: 220px;
   }
   .filters {
-    flex: 0 1 560px;
+    flex: 1 1 440px;
+    max-width: 640px;
     min-width: 0;
   }
   select {

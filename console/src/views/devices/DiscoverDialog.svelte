@@ -1,18 +1,17 @@
-<!-- Scans a subnet from a node, shows what answered, and adds it on request. -->
+<!-- Scans a subnet for devices of given kinds, such as BACnet, and adds them on request. -->
 <script lang="ts">
   import { Problem } from '../../api/http';
-  import { Readings } from '../../api/readings.svelte';
   import { Action } from '../../api/resource.svelte';
   import { byName, call, isTable, records } from '../../api/tree';
   import type { Table, Value } from '../../api/types';
   import { join } from '../../format/paths';
   import { plural } from '../../format/words';
   import SitePicker from '../../forms/SitePicker.svelte';
-  import { toastFailure } from '../../state/overlays.svelte';
   import DataTable from '../../ui/DataTable.svelte';
   import Dialog from '../../ui/Dialog.svelte';
+  import ScanProgress from './ScanProgress.svelte';
 
-  let { site, close }: { site: string; close: () => void } = $props();
+  let { site, subnet = '', close }: { site: string; subnet?: string; close: () => void } = $props();
 
   type Found = Record<string, string>;
 
@@ -22,7 +21,6 @@
 
   const id = $props.id();
   const action = new Action();
-  let subnet = $state('');
   let kinds = $state('');
   let community = $state('');
   let bbmd = $state('');
@@ -31,8 +29,6 @@
   let added = $state(false);
 
   const folder = $derived(join(site, 'devices'));
-  const readings = new Readings(() => (action.busy ? [folder] : []));
-  const progress = (name: string) => Number(readings.get(folder, `discovery_${name}`)?.value ?? 0);
   const fresh = $derived(records(results?.found).filter((row) => !row.device).length);
   const named = $derived(kinds.split(/[ ,]+/).filter(Boolean));
   const seeks = (kind: string) => named.length === 0 || named.includes(kind);
@@ -100,7 +96,7 @@
 
 <Dialog
   help="form/discover"
-  title="Discover devices"
+  title="Scan by kind"
   submit={results ? `Add ${plural(fresh, 'device')}` : 'Scan'}
   onsubmit={results && (added || !fresh) ? undefined : scan}
   wide={Boolean(results)}
@@ -165,19 +161,7 @@
       </div>
     {/if}
   {/if}
-  {#if action.busy}
-    <div class="row">
-      <progress class="grow" aria-label="Scan" max={progress('total') || 1} value={progress('done')}></progress>
-      <span class="number muted">{progress('found')} found</span>
-      <button
-        type="button"
-        class="button compact"
-        onclick={() => call(`${folder}:cancel_discovery`).catch(toastFailure)}
-      >
-        Stop
-      </button>
-    </div>
-  {/if}
+  {#if action.busy}<ScanProgress {folder} />{/if}
   {#snippet footer()}
     {#if results && !action.busy}<button type="button" class="button" onclick={() => (results = undefined)}>
         Back
@@ -190,8 +174,5 @@
   :global(td):has(> .add) {
     position: sticky;
     right: 0;
-  }
-  progress {
-    accent-color: var(--accent-solid);
   }
 </style>

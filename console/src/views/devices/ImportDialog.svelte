@@ -4,18 +4,20 @@
   import { asProblem } from '../../api/http';
   import { Action, Resource } from '../../api/resource.svelte';
   import { apply, kinds } from '../../api/tree';
-  import { join } from '../../format/paths';
+  import { base, join } from '../../format/paths';
   import { caption, plural } from '../../format/words';
   import { readStored } from '../../forms/changes';
   import SitePicker from '../../forms/SitePicker.svelte';
-  import { toast } from '../../state/overlays.svelte';
+  import { openDialog, toast } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { loadDevices } from './devices';
-  import { guess, OWN, settingTargets } from './columns';
-  import { followMoves, readSheet, toDevices, toStep, type Sheet, type Step } from './spreadsheet';
+  import { guess, guessByCells, isAddress, isURL, OWN, settingTargets } from './columns';
+  import { folderIn } from './folders';
+  import MoveDialog from './MoveDialog.svelte';
+  import { followMoves, readSheet, toDevices, toStep, withoutHeader, type Sheet, type Step } from './spreadsheet';
 
   let { site, close }: { site: string; close: () => void } = $props();
 
@@ -25,21 +27,32 @@
   const action = new Action();
   const drivers = new Resource(async (signal) => (await kinds(join(site, 'devices'), signal)).filter((k) => k.device));
   let file = $state.raw<File>();
-  let sheet = $state.raw<Sheet>();
+  let read = $state.raw<Sheet>();
+  let hasHeader = $state(true);
   let kind = $state('');
   let chosen = $state<Record<number, string>>({});
 
+  const sheet = $derived(read && !hasHeader ? withoutHeader(read) : read);
   const folder = $derived(join(site, 'devices'));
   const specs = $derived((drivers.value ?? []).filter((k) => !kind || k.name === kind).flatMap((k) => k.settings));
   const settings = $derived(settingTargets(specs.map((s) => s.name)));
   const needsKind = $derived(!kind && !sheet?.columns.some((header) => header.trim().toLowerCase() === 'kind'));
-  const targets = $derived(guess(sheet?.columns ?? [], settings, needsKind).map((target, i) => chosen[i] ?? target));
+  const guessed = $derived(
+    hasHeader ? guess(read?.columns ?? [], settings, needsKind) : guessByCells(read?.columns ?? []),
+  );
+  const targets = $derived(guessed.map((target, i) => chosen[i] ?? target));
   const skipped = $derived(sheet?.columns.filter((_, i) => !targets[i]) ?? []);
   const isSecret = (target?: string) => specs.some((s) => s.name === target && s.secret);
 
   function open(picked: File | undefined) {
-    [file, sheet, chosen] = [picked, undefined, {}];
-    if (picked) void action.run(async () => (sheet = await readSheet(picked)));
+    [file, read, chosen] = [picked, undefined, {}];
+    if (!picked) return;
+    void action.run(async () => {
+      read = await readSheet(picked);
+      const namesColumns = guess(read.columns, settings, needsKind).some(Boolean);
+      hasHeader = !read.columns.some(isURL) && (namesColumns || !read.columns.some(isAddress));
+      if (read.columns.some(isURL)) kind ||= 'http';
+    });
   }
 
   /** The comparison of the rows with the devices that exist. */
@@ -57,7 +70,8 @@
   const steps = $derived(plan.problem ? [] : (plan.value ?? []));
   const added = $derived(steps.filter((step) => step.edit?.create).length);
   const updates = $derived(steps.filter((step) => step.edit?.change));
-  const unchanged = $derived(steps.length - added - updates.length);
+  const misplaced = $derived(steps.filter((step) => step.to));
+  const unchanged = $derived(steps.filter((step) => !step.edit && !step.to).length);
 
   /** `outcome` says what a refusal leaves behind. */
   async function send(batch: Step[], dryRun: boolean, outcome: string, headers?: Batch) {
@@ -74,6 +88,7 @@
   /** If the rows belong to several nodes, all check theirs before any is changed. */
   async function submit() {
     const summary = `Imported ${plural(added, 'device')}${updates.length ? ` and updated ${updates.length}` : ''}`;
+    const stayed = misplaced.length;
     const sent = steps.filter((step) => step.edit);
     const batches = [...Map.groupBy(sent, (step) => sites.of(step.path)?.path).values()];
     const nothing = 'Nothing was imported.';
@@ -81,7 +96,7 @@
     const headers = newBatch(batches.length);
     for (const [i, batch] of batches.entries())
       await send(batch, false, i ? `The rows of ${plural(i, 'other node')} were imported.` : nothing, headers);
-    toast(summary);
+    toast(stayed ? `${summary}. ${plural(stayed, 'device')} stayed in another folder than the list names` : summary);
     close();
   }
 </script>
@@ -120,9 +135,18 @@
       }}
     />
     <span class="row"><Icon name="upload" /><strong>{file?.name ?? 'Choose or drop a CSV or Excel file'}</strong></span>
-    <span class="hint">One device a row. The first row names the columns, such as name, address, folder and tags.</span>
+    <span class="hint">One device a row, with columns such as name, address, folder and tags.</span>
   </label>
   {#if sheet}
+    <label class="row">
+      <input type="checkbox" bind:checked={hasHeader} onchange={() => (chosen = {})} />
+      The first row names the columns, and is not a device
+    </label>
+    {#if read && read.rows[0]?.line !== 2}
+      <p class="notice wrap" data-tone="warning">
+        Reading begins at the row with “{read.columns[0]}”. Any text above it is taken for a title, and left out.
+      </p>
+    {/if}
     <div class="boxed">
       <table class="table">
         <thead>
@@ -170,6 +194,31 @@
       {#if sites.of(site)?.stale}
         <p class="notice" data-tone="warning">The site is unreachable: this compares with its last known settings.</p>
       {/if}
+    {/if}
+    {#if misplaced.length}
+      <div class="notice" data-tone="warning">
+        <p class="grow">
+          The list names another folder for {plural(misplaced.length, 'device')}. Importing moves none.
+        </p>
+        <button type="button" class="button" onclick={() => openDialog(MoveDialog, { devices: misplaced })}>
+          Move…
+        </button>
+      </div>
+      <div class="boxed">
+        <table class="table" aria-label="Other folders">
+          <thead><tr><th>Row</th><th>Device</th><th>Is in</th><th>The list says</th></tr></thead>
+          <tbody>
+            {#each misplaced as { line, path, to = '' } (line)}
+              <tr>
+                <td class="number">{line}</td>
+                <th scope="row">{base(path)}</th>
+                <td>{folderIn(path) || 'No folder'}</td>
+                <td>{folderIn(to) || 'No folder'}</td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </div>
     {/if}
     {#if updates.length}
       <div class="boxed">

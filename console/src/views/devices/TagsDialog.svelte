@@ -1,6 +1,7 @@
 <!-- Sets and removes tags on several devices. Their other tags stay. -->
 <script lang="ts">
   import type { Child } from '../../api/types';
+  import { parseTags } from '../../format/tags';
   import { plural } from '../../format/words';
   import { toast } from '../../state/overlays.svelte';
   import Dialog from '../../ui/Dialog.svelte';
@@ -19,11 +20,7 @@
   /** An empty value removes a tag. */
   function changes(): Record<string, string> {
     const tags = new Map(removed.match(/[^\s,]+/g)?.map((key) => [key, '']));
-    for (const line of added.split('\n').filter((text) => text.trim())) {
-      const [, key, value] = /^\s*([^=\s]+)\s*=\s*(\S.*?)\s*$/.exec(line) ?? [];
-      if (!key || !value) throw new Error(`"${line}" is not a tag. Write one KEY=VALUE a line, such as env=prod`);
-      tags.set(key, value);
-    }
+    for (const [key, value] of added.split('\n').flatMap(parseTags)) tags.set(key, value);
     return Object.fromEntries(tags);
   }
 
@@ -43,8 +40,8 @@
 >
   <label class="field">
     <span>Set</span>
-    <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={added}></textarea>
-    <span class="hint">One KEY=VALUE a line. Other tags stay as they are.</span>
+    <textarea class="input mono" rows="3" placeholder="e.g. critical" bind:value={added}></textarea>
+    <span class="hint">One a line: a word, or KEY=VALUE. Other tags stay as they are.</span>
   </label>
   <label class="field">
     <span>Remove</span>

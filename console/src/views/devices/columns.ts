@@ -51,6 +51,18 @@ export function guess(headers: string[], settings: string[], needsKind: boolean)
   return targets;
 }
 
+export const isURL = (cell = '') => /^\s*https?:\/\//i.test(cell);
+
+/** Whether a cell is a URL, an IP address or a host name with a domain. */
+export const isAddress = (cell: string) =>
+  isURL(cell) || /^\s*([\w-]+(\.[\w-]+)+(:\d+)?|\[?[\da-f]*:[\da-f]*:[\da-f:]*(\]:\d+)?)\s*$/i.test(cell);
+
+/** The targets in a list without a header, from its first row: only the address can be told. */
+export function guessByCells(cells: string[]): string[] {
+  const address = cells.some(isURL) ? cells.findIndex(isURL) : cells.findIndex(isAddress);
+  return cells.map((_, i) => (i === address ? 'address' : ''));
+}
+
 /** The settings that a column can fill. "address" stands for whichever holds a kind's address. */
 export function settingTargets(names: string[]): string[] {
   const addressed = names.some((name) => ADDRESS_SETTINGS.includes(name));

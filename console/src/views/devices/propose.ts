@@ -1,8 +1,9 @@
-// Asks a node what answers at an address.
+// Asks a node what answers at an address, or at many.
 import { asProblem, Problem } from '../../api/http';
-import { byName, call, records } from '../../api/tree';
+import { byName, call, kinds, records } from '../../api/tree';
 import { join } from '../../format/paths';
 import { hintsOf } from '../../forms/trial';
+import { chosenFor } from './devices';
 
 type Column = 'kind' | 'address' | 'profile' | 'checks' | 'name' | 'label' | 'description' | 'problem' | 'device';
 
@@ -37,7 +38,39 @@ export async function propose(site: string, address: string, hints: Record<strin
   });
 
   const { found, tried } = byName(answer.results);
-  const withHints = (row: Record<string, string>) =>
-    ({ ...row, settings: { ...hints, ...JSON.parse(row.settings ?? '{}') } }) as Proposal;
-  return { found: records(found).map(withHints), tried: records(tried) };
+  return { found: await proposalsOf(site, found, () => hints), tried: records(tried) };
+}
+
+/** Completes the settings of each row with its hints, and with what the console chooses where the node has it. */
+async function proposalsOf<T extends Proposal>(site: string, found: unknown, hintsFor: (kind?: string) => object) {
+  const offered = await kinds(join(site, 'devices')).catch(() => []);
+  return records(found).map((row) => {
+    const chosen = chosenFor(offered.find((kind) => kind.name === row.kind));
+    return { ...row, settings: { ...chosen, ...hintsFor(row.kind), ...JSON.parse(row.settings ?? '{}') } } as T;
+  });
+}
+
+export type Machine = Proposal & Record<'target' | 'outcome' | 'note', string>;
+
+export interface Scan {
+  ended: string;
+  done: number;
+  total: number;
+  machines: Machine[];
+}
+
+/** The hints are settings of SNMP. */
+export async function scan(site: string, addresses: string, hints: Record<string, string>): Promise<Scan> {
+  const values = { addresses, hints: hintsOf(hints) };
+  const answer = await call(`${join(site, 'devices')}:scan`, { values }).catch((error) => {
+    if (asProblem(error).kind !== 'not-found') throw error;
+    throw new Problem({
+      detail: 'Nothing was scanned: that node runs an older release, or you may not add devices there.',
+      remedy: 'Upgrade it, or choose “BACnet or one kind…”, which older releases can do.',
+    });
+  });
+
+  const { ended, done, total, found } = byName(answer.results);
+  const machines = await proposalsOf<Machine>(site, found, (kind) => (kind === 'snmp' ? hints : {}));
+  return { ended: String(ended), done: Number(done), total: Number(total), machines };
 }

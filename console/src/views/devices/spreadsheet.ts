@@ -1,9 +1,11 @@
 // Turns the rows of a spreadsheet into edits that create or update devices.
-import { api } from '../../api/http';
+import { api, asProblem } from '../../api/http';
 import type { Child, Edit, Kind } from '../../api/types';
 import { base, join, segments, slug } from '../../format/paths';
+import { parseTags } from '../../format/tags';
 import { differences, type Stored } from '../../forms/changes';
-import { addressSetting } from './devices';
+import { addressSetting, chosenFor } from './devices';
+import { rootOf } from './folders';
 
 export interface Sheet {
   columns: string[];
@@ -21,12 +23,20 @@ export async function readSheet(file: File): Promise<Sheet> {
   return api('POST', 'spreadsheets', { body: { name: file.name, content: url.slice(url.lastIndexOf(',') + 1) } });
 }
 
+/** The sheet with its first row as a device, and columns that are named by their numbers. */
+export function withoutHeader({ columns, rows }: Sheet): Sheet {
+  const first = { line: (rows[0]?.line ?? 2) - 1, cells: columns };
+  return { columns: columns.map((_, i) => `Column ${i + 1}`), rows: [first, ...rows] };
+}
+
 /** The device that a row describes. Empty cells are left out. */
 export interface Listed {
   line: number;
   path: string;
   /** What the row says of its place, besides its name. */
   place?: 'path' | 'folder';
+  /** Where the row puts a device that is somewhere else. */
+  wanted?: string;
   kind: Kind;
   name?: string;
   label?: string;
@@ -39,17 +49,14 @@ const toSegment = (text: string) => (/^[\w.-]+$/.test(text) ? text : slug(text))
 /** Takes away the quotes that an export puts before what would be run as a formula. */
 const unguarded = (text: string) => text.replace(/(^|[;\n])'(?=\s*[=+@-])/g, '$1');
 
-/** Reads "env=prod, floor=2". A value may have a comma, unless another KEY= follows it. */
+/** Reads "critical, env=prod, floor=2". A value may have a comma, unless another KEY= follows it. */
 function toTags(text: string, line: number): Record<string, string> {
-  const pairs = text.split(/[,;\n]\s*(?=[^\s,;=]+\s*=)/).filter(Boolean);
-  return Object.fromEntries(
-    pairs.map((pair) => {
-      const [, key, value] = /^([^=\s,;]+)\s*=\s*(\S.*?)\s*$/.exec(pair) ?? [];
-      if (!key || !value)
-        throw new Error(`Row ${line}: “${pair}” is not a tag like env=prod. Correct it, or leave the column out`);
-      return [key, value];
-    }),
-  );
+  const parts = text.split(/\n|[,;]\s*(?=[^\s,;=]+\s*=)/);
+  try {
+    return Object.fromEntries(parts.flatMap(parseTags));
+  } catch (error) {
+    throw new Error(`Row ${line}: ${asProblem(error).message}. Correct it, or leave the column out`, { cause: error });
+  }
 }
 
 /** The settings among the cells of a row, with the address under the name that the kind has for it. */
@@ -99,7 +106,8 @@ export function toDevices(
 
     const place = whole ? 'path' : below ? 'folder' : undefined;
     const tags = toTags(unguarded(filled['@tags'] ?? ''), line);
-    return { line, path, place, kind, name: name === segment ? undefined : name, label, tags, texts };
+    const wanted = whole && below ? join(rootOf(path), ...folders, base(path)) : undefined;
+    return { line, path, place, wanted, kind, name: name === segment ? undefined : name, label, tags, texts };
   });
 }
 
@@ -114,15 +122,16 @@ export function followMoves(listed: Listed[], present: Map<string, Child>): List
 
   return listed.map((row) => {
     if (present.has(row.path)) return row;
+    const unknown = { ...row, path: row.wanted ?? row.path, wanted: undefined };
     const named = namesakes.get(key(row.path, row.kind.name))?.filter(({ path }) => !claimed.has(path)) ?? [];
     const host = addressOf(row)?.replace(/^\w+:\/\/([^/?#]*).*/, '$1');
-    if (!host && row.place === 'folder') return row;
+    if (!host && row.place === 'folder') return unknown;
     const sameAddress = named.filter(({ device }) => device?.address === host);
     const [moved, other] = row.place || sameAddress.length ? sameAddress : named;
-    if (!moved) return row;
+    if (!moved) return unknown;
     if (other) throw new Error(`Row ${row.line} could be ${moved.path} or ${other.path}: give its folder`);
     claimed.add(moved.path);
-    return { ...row, path: moved.path };
+    return { ...row, path: moved.path, wanted: row.place && unknown.path };
   });
 }
 
@@ -132,6 +141,8 @@ export interface Step {
   path: string;
   edit?: Edit;
   changes: string[];
+  /** The path that the row asks for, if the device is in another folder. */
+  to?: string;
 }
 
 /** An existing device gets only the cells that differ, and keeps its other settings and tags. */
@@ -140,7 +151,12 @@ export function toStep(row: Listed, stored: Stored | undefined, shown: Child | u
   if (!stored && texts.url && !texts.url.includes('://'))
     throw new Error(`Row ${line}: a new device needs its whole URL, not only ${texts.url}`);
   if (!stored)
-    return { line, path, changes: [], edit: { path, create: { kind: kind.name, label: label ?? name, tags, texts } } };
+    return {
+      line,
+      path,
+      changes: [],
+      edit: { path, create: { kind: kind.name, label: label ?? name, tags, texts: { ...chosenFor(kind), ...texts } } },
+    };
   if (stored.kind !== kind.name)
     throw new Error(
       `Row ${line}: ${path} is of the kind ${stored.kind}, which cannot change. Remove or rename it first`,
@@ -161,5 +177,6 @@ export function toStep(row: Listed, stored: Stored | undefined, shown: Child | u
     tags: Object.fromEntries(retagged),
     texts: Object.fromEntries(Object.entries(texts).filter(([setting]) => differing.has(setting))),
   };
-  return { line, path, changes, edit: changes.length ? { path, change } : undefined };
+  const to = row.wanted === path ? undefined : row.wanted;
+  return { line, path, to, changes, edit: changes.length ? { path, change } : undefined };
 }
