@@ -348,7 +348,8 @@ test('add and discover BACnet devices that share an address', async ({ site }) =
   await expect(link(page, 'Supply air')).toBeVisible();
   await page.getByRole('link', { name: 'Close panel' }).click();
 
-  await button(page, 'Discover').click();
+  await button(page, 'Scan').click();
+  await submit(page, 'BACnet or one kind…');
   await dialog.getByLabel('Addresses').fill('127.0.0.1');
   await fill(page, { Kinds: 'bacnet', Port: site.address.split(':')[1] ?? '', BBMD: site.address });
   await inspect(page, 'discover');

@@ -83,7 +83,8 @@ test('discover on a given port', async ({ visit }, { outputDir }) => {
   const { port } = server.address() as AddressInfo;
   try {
     const page = await visit(`admin?section=devices&site=${BERLIN}`);
-    await button(page, 'Discover').click();
+    await button(page, 'Scan').click();
+    await submit(page, 'BACnet or one kind…');
     await page.getByRole('dialog').getByLabel('Addresses').fill('127.0.0.1');
     await fill(page, { Kinds: 'tcp', Port: String(port) });
     await page.screenshot({ path: join(outputDir, 'port.png') });

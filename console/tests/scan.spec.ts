@@ -37,7 +37,7 @@ test('scan a subnet and add some of it', async ({ own, alice: page }) => {
     MAX_STEPS,
   );
   await listed(page, 2);
-  await expect.poll(() => own.at('hq', 'devices')).toMatch(/app01 +ok .*prometheus[^]*app03 +ok .*prometheus/);
+  await expect.poll(() => own.at('hq', 'devices')).toMatch(/app01 .*prometheus.* 25 %[^]*app03 .*prometheus.* 25 %/);
 
   await button(page, 'Add device').click();
   await fill(page, { Address: `${subnet}.0/29` });
@@ -70,6 +70,7 @@ test('add 30 websites, and see one fail', async ({ own, alice: page }) => {
   const failed = page.getByRole('row').filter({ has: page.getByLabel(/^Select .*shop2$/) });
   await expect(failed).toContainText(/Latency\s*unknown/);
   await expect(failed.getByRole('img', { name: /^Up for \d\d?(\.\d+)? %/ })).toBeVisible();
+  await page.screenshot({ path: test.info().outputPath('bars.png') });
   await inspect(page, 'websites');
 
   await page.setViewportSize({ width: 1360, height: 900 });
@@ -102,6 +103,7 @@ test('organise 50 devices', async ({ own, alice: page }) => {
   expect(await own.at('hq', 'get', '/alerts/till:watch')).toContain('/devices/shop-floor/till-7');
   expect(await own.at('hq', 'tags', '/devices/shop-floor/till-49')).toMatch(/critical +true/);
   await inspect(page, 'organised');
+  await button(page, 'Clear selection').click();
   await go(page, 'devices');
   await listed(page, 51);
   await page.getByLabel('Folder', { exact: true }).selectOption({ label: 'Shop floor' });

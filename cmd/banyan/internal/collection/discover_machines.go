@@ -14,7 +14,11 @@ import (
 func scanMachines(ctx context.Context, c *cli.Invocation, at model.Path, given cli.Named) error {
 	err := discover(ctx, c, model.Address{Path: at, Name: "scan"}, given, printMachines)
 	if model.KindOf(err) == model.KindNotFound {
-		return fmt.Errorf("%w (--at must be the folder devices of a node; if that runs an older release, upgrade it or leave out --machines)", err)
+		return &model.Error{
+			Kind: model.KindNotFound, Op: "discover", Path: at,
+			Detail: "nothing was scanned: that node runs an older release, or this is not a folder of devices that you may see",
+			Remedy: "upgrade the node, or leave out --machines",
+		}
 	}
 	return err
 }

@@ -118,6 +118,7 @@
             {one === 'ok' ? 'OK' : caption(one)}{current.value ? ` (${byStatus.get(one)?.length ?? 0})` : ''}
           </option>{/each}
       </select>
+{#if site || sites.remote.length}
       <select class="input" aria-label="Site" value={site} onchange={(e) => set({ site: e.currentTarget.value })}>
         <option value="">All sites</option>
         {#each sortBy(sites.all, (one) => sites.title(one), false) as one (one.via?.join() ?? '')}
@@ -127,6 +128,7 @@
         {/each}
         {#if site && !sites.all.some((one) => one.path === site)}<option value={site}>{site}</option>{/if}
       </select>
+{/if}
       <select class="input" aria-label="Kind" value={kind} onchange={(e) => set({ kind: e.currentTarget.value })}>
         <option value="">Any kind</option>
         {#each kinds as one (one)}<option value={one}>{one}</option>{/each}
@@ -239,10 +241,10 @@
     margin-right: 8px;
   }
   .bar :global(.search) {
-    flex-basis: 220px;
+    flex: 1 1 200px;
   }
   .filters {
-    flex: 1 1 440px;
+    flex: 8 1 440px;
     max-width: 640px;
     min-width: 0;
   }

@@ -14,7 +14,7 @@
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { loadDevices } from './devices';
-  import { guess, guessByCells, isAddress, isURL, OWN, settingTargets } from './columns';
+  import { guess, guessByCells, isAddress, isData, isURL, OWN, settingTargets } from './columns';
   import { folderIn } from './folders';
   import MoveDialog from './MoveDialog.svelte';
   import { followMoves, readSheet, toDevices, toStep, withoutHeader, type Sheet, type Step } from './spreadsheet';
@@ -50,7 +50,7 @@
     void action.run(async () => {
       read = await readSheet(picked);
       const namesColumns = guess(read.columns, settings, needsKind).some(Boolean);
-      hasHeader = !read.columns.some(isURL) && (namesColumns || !read.columns.some(isAddress));
+      hasHeader = !read.columns.some(isData) && (namesColumns || !read.columns.some(isAddress));
       if (read.columns.some(isURL)) kind ||= 'http';
     });
   }

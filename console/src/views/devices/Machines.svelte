@@ -78,6 +78,9 @@
   .check {
     width: 16px;
   }
+  input {
+    vertical-align: middle;
+  }
   .table td {
     padding-block: 6px;
     overflow-wrap: anywhere;

@@ -53,6 +53,9 @@ export function guess(headers: string[], settings: string[], needsKind: boolean)
 
 export const isURL = (cell = '') => /^\s*https?:\/\//i.test(cell);
 
+/** Whether a cell cannot be the name of a column. */
+export const isData = (cell: string) => isURL(cell) || /^\s*\d+(\.\d+){3}/.test(cell);
+
 /** Whether a cell is a URL, an IP address or a host name with a domain. */
 export const isAddress = (cell: string) =>
   isURL(cell) || /^\s*([\w-]+(\.[\w-]+)+(:\d+)?|\[?[\da-f]*:[\da-f]*:[\da-f:]*(\]:\d+)?)\s*$/i.test(cell);

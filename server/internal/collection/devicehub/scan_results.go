@@ -86,7 +86,8 @@ func (m *machine) note() string {
 	if i < 0 || isKnownPrinter {
 		return ""
 	}
-	return fmt.Sprintf("Port %d was %s.", cmp.Or(m.port(), portNodeExporter), m.all[i].problem())
+	reason := strings.TrimPrefix(m.all[i].problem(), "not tried, ")
+	return fmt.Sprintf("Nothing was sent to port %d, %s.", cmp.Or(m.port(), portNodeExporter), reason)
 }
 
 // silent stands for a target where nothing has answered. A URL can be added as a website all the

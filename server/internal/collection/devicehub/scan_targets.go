@@ -1,6 +1,7 @@
 package devicehub
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -25,8 +26,12 @@ func parseTargets(list string) ([]*target, error) {
 	seen := map[string]*target{}
 	for i, entry := range splitList(list) {
 		expanded, err := expand(entry)
-		if err != nil { // the entry is not quoted, because it may hold a password
-			return nil, fmt.Errorf("entry %d of the list: %w", i+1, err)
+		var refusal *model.Error
+		if errors.As(err, &refusal) { // the entry is not quoted, because it may hold a password
+			refusal.Detail = fmt.Sprintf("entry %d of the list: %s", i+1, refusal.Detail)
+		}
+		if err != nil {
+			return nil, err
 		}
 		for _, t := range expanded {
 			if earlier := seen[t.text]; earlier != nil {
