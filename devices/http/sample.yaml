@@ -13,6 +13,8 @@ password: ""
 expected_status: "200,204"
 body_contains: ok
 body_pattern: "(?i)status.*ok"
+body_excludes: "Database error"
+quote_errors: false
 max_body: 1048576
 max_redirects: 5
 http2: true

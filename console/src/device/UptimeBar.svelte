@@ -8,7 +8,7 @@
   import { percentUp } from './uptime';
 
   /** The bar follows a change of the device's `status`. */
-  let { path, status }: { path: string; status: string } = $props();
+  let { path, status }: { path: string; status?: string } = $props();
 
   /** Rows that only scroll past ask for nothing, and a new state has time to be recorded. */
   const PAUSE = 1000;

@@ -118,17 +118,17 @@
             {one === 'ok' ? 'OK' : caption(one)}{current.value ? ` (${byStatus.get(one)?.length ?? 0})` : ''}
           </option>{/each}
       </select>
-{#if site || sites.remote.length}
-      <select class="input" aria-label="Site" value={site} onchange={(e) => set({ site: e.currentTarget.value })}>
-        <option value="">All sites</option>
-        {#each sortBy(sites.all, (one) => sites.title(one), false) as one (one.via?.join() ?? '')}
-          <option value={one.path}>
-            {sites.title(one)}{one.via?.length ? '' : ' (this node)'}{one.stale ? ', unreachable' : ''}
-          </option>
-        {/each}
-        {#if site && !sites.all.some((one) => one.path === site)}<option value={site}>{site}</option>{/if}
-      </select>
-{/if}
+      {#if site || sites.remote.length}
+        <select class="input" aria-label="Site" value={site} onchange={(e) => set({ site: e.currentTarget.value })}>
+          <option value="">All sites</option>
+          {#each sortBy(sites.all, (one) => sites.title(one), false) as one (one.via?.join() ?? '')}
+            <option value={one.path}>
+              {sites.title(one)}{one.via?.length ? '' : ' (this node)'}{one.stale ? ', unreachable' : ''}
+            </option>
+          {/each}
+          {#if site && !sites.all.some((one) => one.path === site)}<option value={site}>{site}</option>{/if}
+        </select>
+      {/if}
       <select class="input" aria-label="Kind" value={kind} onchange={(e) => set({ kind: e.currentTarget.value })}>
         <option value="">Any kind</option>
         {#each kinds as one (one)}<option value={one}>{one}</option>{/each}

@@ -112,7 +112,7 @@
         {id}
         class="input mono"
         rows="5"
-        placeholder={'e.g. 10.0.4.0/24\nhttps://shop.example.com'}
+        placeholder="e.g. 10.0.4.0/24 or https://shop.example.com"
         autocapitalize="off"
         spellcheck="false"
         aria-describedby="{id}-hint"
