@@ -241,12 +241,15 @@
     margin-right: 8px;
   }
   .bar :global(.search) {
-    flex: 1 1 200px;
+    flex: 1 1 250px;
   }
   .filters {
-    flex: 8 1 440px;
+    flex: 1 1 460px;
     max-width: 640px;
     min-width: 0;
+  }
+  .filters:has(> :nth-child(5)) {
+    flex-basis: 590px;
   }
   select {
     flex: 1;
