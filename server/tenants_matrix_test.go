@@ -176,6 +176,14 @@ func (r *running) addRESTWays(ways map[string]func(aim) probe) {
 				a = maps.Clone(a)
 				a["from"], a["until"] = "2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z"
 			}
+			if strings.HasSuffix(pattern, "/changes") || strings.HasSuffix(pattern, "/undos") { // a change's ID has its own form
+				a = maps.Clone(a)
+				a["id"] = "0b0000000001"
+				if method != http.MethodPost { // these take a path instead
+					query := slices.DeleteFunc(slices.Clone(query), func(name string) bool { return name == "id" })
+					return a.route(pattern, query)
+				}
+			}
 			p := a.route(pattern, query)
 			if operation.RequestBody.Content != nil {
 				p.body = a.body(fields)

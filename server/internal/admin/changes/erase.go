@@ -41,7 +41,8 @@ func (s *Service) choose(ctx context.Context, q *query, passes func(*change) boo
 
 // erase deletes changes of this node, for its administrator.
 func (s *Service) erase(ctx context.Context, who access.Principal, q *query) (*answer, error) {
-	if s.cfg.Links.Mounted(q.Paths[0]) {
+	visible := s.cfg.Router.Decider().MayMatchBelow(who, q.Paths[0]) // or the refusal would show that a site is there
+	if visible && s.cfg.Links.Mounted(q.Paths[0]) {
 		return nil, &model.Error{Kind: model.KindDenied, Detail: "only an administrator of the node that owns them can erase changes", Remedy: "sign in there"}
 	}
 	system := access.Entity{Path: controller.SystemPath, Kind: controller.KindNode}
