@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -72,18 +73,18 @@ func (p *Policies) deciderOf(cfg access.Config) *access.Decider {
 // read collects the access configuration from the tree. A user with invalid rules gets no rights.
 func (p *Policies) read() access.Config {
 	cfg := access.Config{Node: p.node, People: map[string]*access.Policy{}, Foreign: map[access.Person]*access.Policy{}, Grants: p.Grants()}
-	roles := p.Roles(p.Tree)
+	roles, rotas := p.Roles(p.Tree), rotaRules(p.Tree)
 	for _, c := range controller.DirectlyBelow(p.Tree, controller.UsersPath) {
 		if c.Schema.Kind == controller.KindUser && c.SettingNamed(SettingEnabled).Bool() {
-			p.addPerson(&cfg, &c, roles)
+			p.addPerson(&cfg, &c, roles, rotas)
 		}
 	}
 	p.readForeign(p.Tree, &cfg)
 	return cfg
 }
 
-func (p *Policies) addPerson(cfg *access.Config, c *tree.Context, roles map[string][]access.Rule) {
-	policy, err := PolicyOf(c, roles)
+func (p *Policies) addPerson(cfg *access.Config, c *tree.Context, roles, rotas map[string][]access.Rule) {
+	policy, err := policyOf(c, roles, rotas[c.Path.Base()])
 	if err != nil {
 		p.log.Error("a user's rules cannot be used", "user", c.Path, "error", err)
 		policy, _ = access.NewPolicy(nil)
@@ -102,7 +103,7 @@ func (p *Policies) readForeign(of controller.View, cfg *access.Config) {
 			p.log.Error("a foreign user cannot be used", "user", c.Path, "error", err)
 			continue
 		}
-		policy, err := PolicyOf(&c, nil)
+		policy, err := policyOf(&c, nil, nil)
 		if err != nil {
 			p.log.Error("a foreign user's rules cannot be used", "user", c.Path, "error", err)
 			policy, _ = access.NewPolicy(nil)
@@ -123,20 +124,27 @@ func (p *Policies) For(view controller.View, who access.Principal) *access.Decid
 			for _, name := range controller.SplitList(c.SettingNamed(SettingRoles).Text()) {
 				roles[name], _ = p.role(view, name)
 			}
-			p.addPerson(&cfg, &c, roles)
+			p.addPerson(&cfg, &c, roles, rotaRules(view))
 		}
 	}
 	return p.deciderOf(cfg)
 }
 
-func PolicyOf(c *tree.Context, roles map[string][]access.Rule) (*access.Policy, error) {
+func policyOf(c *tree.Context, roles map[string][]access.Rule, ownRotas []access.Rule) (*access.Policy, error) {
 	rules, err := rulesOf(c.SettingNamed(SettingRules))
 	if err != nil {
 		return nil, err
 	}
 	var has []access.Role
+	all := slices.Clone(rules)
 	for _, name := range controller.SplitList(c.SettingNamed(SettingRoles).Text()) {
 		has = append(has, access.Role{Name: name, Rules: roles[name]})
+		all = append(all, roles[name]...)
+	}
+
+	room := max(access.MaxRules-len(all), 0)
+	if len(ownRotas) > 0 && slices.ContainsFunc(all, takesRelated) {
+		has = append(has, access.Role{Name: RoleOwnRotas, Rules: ownRotas[:min(len(ownRotas), room)]})
 	}
 	return access.NewPolicy(rules, has...)
 }

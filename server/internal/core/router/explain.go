@@ -122,13 +122,16 @@ func (r *Router) originOf(who access.Principal, d *access.Decision) string {
 	if !there {
 		return ""
 	}
-	policy, err := auth.PolicyOf(&user, r.rules.Roles(r.tree))
+	policy, err := r.rules.PolicyOfUser(r.tree, &user)
 	if err != nil {
 		return ""
 	}
 	role, rule := policy.Origin(d.Rule)
-	if role == "" {
+	switch role {
+	case "":
 		return fmt.Sprintf("rule %d of user %s", rule, who.Chain.Person.Name)
+	case auth.RoleOwnRotas:
+		return "the rota names the user"
 	}
 	return fmt.Sprintf("rule %d of role %s", rule, role)
 }
