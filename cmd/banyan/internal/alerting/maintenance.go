@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"strings"
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -47,15 +46,18 @@ it. During a window, alerts stay listed, but nobody is notified and no correctiv
 
 // window is a maintenance window of one node.
 type window struct {
-	Path     string   `json:"path"`
-	State    string   `json:"state"`
-	Paths    string   `json:"paths"` // in the tree of its node
-	From     string   `json:"from,omitempty"`
-	Until    string   `json:"until,omitempty"`
-	Comment  string   `json:"comment,omitempty"`
-	Via      []string `json:"via,omitempty"`
-	Stale    string   `json:"stale,omitempty"`
-	notBegun bool
+	Path       string   `json:"path"`
+	State      string   `json:"state"`
+	Paths      string   `json:"paths"` // in the tree of its node
+	From       string   `json:"from,omitempty"`
+	Until      string   `json:"until,omitempty"`
+	Comment    string   `json:"comment,omitempty"`
+	Via        []string `json:"via,omitempty"`
+	Stale      string   `json:"stale,omitempty"`
+	notBegun   bool
+	recurs     bool
+	inEffect   string // "true", "false", or empty if its node does not say
+	endedEarly string
 }
 
 // fetchWindows returns the windows of all tiers that are not over: all, or those with a name or a path.
@@ -83,6 +85,9 @@ func fetchWindows(ctx context.Context, at *cli.Client, name string) ([]window, e
 			return ""
 		}
 		w := window{Path: e.GetPath(), State: "current", Paths: text("paths"), From: text("from"), Until: text("until"), Comment: text("comment"), Via: e.GetVia(), Stale: e.GetStale()}
+		w.recurs = text("at") != ""
+		w.inEffect = text("in_effect")
+		w.endedEarly = text("ended_early")
 		if until, err := model.ParseTime(w.Until); err == nil && until <= now {
 			continue
 		}
@@ -92,7 +97,7 @@ func fetchWindows(ctx context.Context, at *cli.Client, name string) ([]window, e
 			w.State = "off"
 		case w.notBegun:
 			w.State = "planned"
-		case text("at") != "":
+		case w.recurs:
 			w.State = "recurring"
 		}
 		all = append(all, w)
@@ -154,77 +159,3 @@ func (o *windowOutcomes) add(verb, path string, request *apiv1.RequestInfo, done
 }
 
 func (o *windowOutcomes) result() error { return cmp.Or(o.failed, o.queued) }
-
-func newMaintenanceEnd(c *cli.Invocation) *cobra.Command {
-	return &cobra.Command{
-		Use:   "end NAME",
-		Short: "End a maintenance window early, or cancel a planned one",
-		Long: `End the windows with this name on all nodes, or the one at this path. One that has begun is kept
-with an earlier end, for availability reports; a planned one is removed. For an unreachable node
-the request is queued, and a window that is still queued is cancelled.`,
-		Example: "  banyan maintenance end 20260131-180000-3fa2c1",
-		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if args[0] == "" {
-				return cli.Usagef(cmd, "name a window")
-			}
-			_, at, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-			ctx, o := cmd.Context(), &windowOutcomes{Invocation: c} // --timeout applies to each request
-			cancelled, err := cancelWindows(ctx, at, args[0], o)
-			if err != nil {
-				return err
-			}
-			windows, err := fetchWindows(ctx, at, args[0])
-			if err != nil {
-				return err
-			}
-			if len(windows)+cancelled == 0 {
-				return &model.Error{Kind: model.KindNotFound, Detail: "no current or planned window is called " + cli.Clean(args[0]), Remedy: "list them with `banyan maintenance`"}
-			}
-			for _, w := range windows {
-				endWindow(ctx, at, &w, o)
-			}
-			return o.result()
-		},
-	}
-}
-
-// cancelWindows cancels the queued requests that would create a window, and counts them.
-func cancelWindows(ctx context.Context, at *cli.Client, name string, o *windowOutcomes) (count int, err error) {
-	for q := (&apiv1.RequestsRequest{Limit: 1000}); ; {
-		page, err := cli.AskPage(ctx, at, "requests", model.Address{}, at.Trees.Requests, q)
-		if err != nil {
-			return 0, err
-		}
-		for _, r := range page.GetRequests() {
-			if q.After = r.GetId(); r.GetOperation() == "create" && isWindow(r.GetPath(), name) && strings.HasSuffix(path.Dir(r.GetPath()), "/maintenance") {
-				_, err := cli.AskPage(ctx, at, "cancel", model.Address{}, at.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: r.GetId()})
-				o.add("cancelled", r.GetPath(), nil, cli.DoneJSON{Mirrored: true}, err)
-				count++
-			}
-		}
-		if !page.GetMore() {
-			return count, nil
-		}
-	}
-}
-
-func endWindow(ctx context.Context, at *cli.Client, w *window, o *windowOutcomes) {
-	deadline := ""
-	if len(w.Via) > 0 {
-		deadline = maxQueued.String()
-	}
-	if w.notBegun {
-		done, err := cli.AskPage(ctx, at, "remove", model.Address{}, at.Trees.Remove, &apiv1.RemoveRequest{Path: w.Path, Until: deadline})
-		o.add("cancelled", w.Path, done.GetRequest(), cli.DoneJSON{Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
-		return
-	}
-	done, err := cli.AskPage(ctx, at, "set", model.Address{}, at.Trees.Set, &apiv1.SetRequest{
-		Address: w.Path + ":until", Text: model.TimeOf(time.Now()).String(), Until: deadline,
-	})
-	o.add("ended", w.Path, done.GetRequest(), cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()}, err)
-}

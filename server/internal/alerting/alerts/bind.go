@@ -108,6 +108,7 @@ func (e *engine) applyChanges(rightsChanged bool) {
 		}
 	}
 
+	e.refreshOwnDelays()
 	e.releaseUnbound()
 	e.publish()
 	controller.Signal(e.reschedule)
@@ -131,6 +132,7 @@ func (e *engine) forget(path model.Path) {
 	}
 	if !there || c.Schema.Kind != KindMaintenance {
 		delete(e.windows, path)
+		delete(e.inEffect, path)
 	}
 	if d := e.definitions[path]; d != nil && (!there || c.ID != d.id) {
 		e.remove(d)
@@ -158,6 +160,7 @@ func (e *engine) configure(c *tree.Context) *definition {
 	}
 	if c.Schema.Kind == KindMaintenance {
 		delete(e.windows, c.Path)
+		delete(e.inEffect, c.Path)
 		if w, err := parseWindow(c.Path, c.SettingNamed); err != nil {
 			e.Log.Error("a maintenance window cannot be used", "path", c.Path, "error", err)
 		} else {
@@ -302,6 +305,8 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 	in.check = check
 	in.mounted = !controller.Own(c)
 	in.device = isDevice(c.Schema) || in.kind == devices.KindAvailability && d.path.Base() == builtin.DeviceDown
+
+	e.applyOwnDelay(in)
 
 	if grow := int(in.slot) + 1 - len(e.bySlot); grow > 0 {
 		e.bySlot = append(e.bySlot, make([]*instance, grow)...)

@@ -129,6 +129,7 @@ func (e *engine) refreshChecks(all bool) {
 	if len(changed) == 0 {
 		return
 	}
+	e.refreshOwnDelays()
 	others := map[*definition]bool{} // binding them anew would skip samples
 	for path, d := range e.definitions {
 		others[d] = d.builtin != builtinChecks && path != diskFullPath && path != certificatePath
@@ -261,7 +262,7 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 		}
 		states = append(states, state.Listed(in.quality, in.level > in.counted()))
 	})
-	return append(states, e.goneStates(below)...)
+	return slices.Concat(states, e.goneStates(below), e.ownDelayStates(below))
 }
 
 func (e *engine) eachCheck(below model.Path, visit func(*instance)) {

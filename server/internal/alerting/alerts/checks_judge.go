@@ -266,8 +266,11 @@ func (e *engine) periodic(in *instance) bool {
 }
 
 func (in *instance) policy() *lifecycle.Policy {
-	if in.check != nil {
+	switch {
+	case in.check != nil:
 		return &in.check.policy
+	case in.own != nil:
+		return &in.own.policy
 	}
 	return &in.def.policy
 }

@@ -10,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/schedule"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
@@ -86,6 +87,12 @@ func (windows) Check(_ context.Context, p *controller.Proposal) error {
 	}
 	if err := w.fitRights(p); err != nil {
 		return err
+	}
+
+	// Whoever ends one occurrence should not decide with their rights about all later ones.
+	endsThisTime := len(p.Settings) == 1 && p.Settings[0].Name == schedule.SettingEndedEarly
+	if p.Op != controller.OpCreate && endsThisTime {
+		return nil
 	}
 	return runas.Sign(p)
 }

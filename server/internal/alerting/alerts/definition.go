@@ -19,6 +19,7 @@ import (
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
+	"banyan/store"
 )
 
 // Limits of a definition.
@@ -61,6 +62,7 @@ type spec struct {
 	onEvents              bool
 	log                   model.Log
 	whenEvent, clearEvent *condition.Condition
+	words                 store.Words // that the message of an event must have to raise an alert
 	by                    []string
 
 	actions      map[string]*corrective.Action // by kind of transition
@@ -113,6 +115,8 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 		return nil, err
 	}
 	switch onVariables, onEvents := get(settingWatch).Text() != "", get(settingLog).Text() != ""; {
+	case get(settingText).Text() != "" && !onEvents:
+		err = invalid.Setting(settingText, "set log=event too", "only a definition on events looks for words")
 	case s.builtin == builtinChecks: // each check has its own conditions
 	case get(series.SettingQuery).Text() != "":
 		err = s.parseQuery(get)
@@ -255,10 +259,13 @@ func (s *spec) parseEvents(get func(string) model.Value) (err error) {
 			return invalid.Setting(name, "to count events or to notice missing ones, use a rule with log=alert", "this setting applies to variables only")
 		}
 	}
-	if get(settingWhen).Text() == "" {
+	if get(settingWhen).Text() == "" && get(settingText).Text() == "" {
 		return invalid.Setting(settingWhen, `set it like when='name == "incident"'`, "the definition has no condition")
 	}
-	if s.whenEvent, err = condition.Parse(get(settingWhen).Text()); err != nil {
+	if s.words, err = store.ParseWords(get(settingText).Text()); err != nil {
+		return invalid.In(settingText, err)
+	}
+	if s.whenEvent, err = condition.Optional(get(settingWhen).Text()); err != nil {
 		return invalid.In(settingWhen, err)
 	}
 	if s.clearEvent, err = condition.Optional(get(settingClear).Text()); err != nil {
@@ -301,7 +308,7 @@ func (s *spec) parseActions(get func(string) model.Value) error {
 
 // readsAnew lists the settings that decide what a definition reads or does. Whoever changes one
 // becomes its author.
-var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingLog, settingWhen, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingUnchangedFor, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
+var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingLog, settingWhen, settingText, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingUnchangedFor, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
 
 // changesAuthor reports whether setting these values makes a user the author. With corrective
 // actions, anything but disabling does: any setting could make an action run.

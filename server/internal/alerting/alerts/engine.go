@@ -46,6 +46,7 @@ type engine struct {
 
 	definitions map[model.Path]*definition
 	windows     map[model.Path]*window
+	inEffect    map[model.Path]bool      // what was last published for each window
 	records     map[model.Path]*instance // by the path of their contexts
 	timers      timers
 	bindings
@@ -131,6 +132,7 @@ type instance struct {
 	began       model.Time              // when that was; zero after a restart
 	inputsAdded time.Time               // when an upgrade added all those inputs; zero if any is older
 	check       *checked                // nil unless a check decides it
+	own         *ownDelay               // nil unless it is of device-down, and an override applies
 	level       rule.Level              // of its latest input, if it has levels
 	critical    lifecycle.Timer         // for how long that has been critical
 	life        blind.Handle

@@ -114,7 +114,7 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 				continue
 			}
 			clears := s.clearEvent != nil && s.clearEvent.Holds(subject)
-			if !clears && !s.whenEvent.Holds(subject) {
+			if !clears && !s.isRaisedBy(subject) {
 				continue
 			}
 			if entity := e.Subjects.OfEvent(c.Path, kind, event); s.author.seesEvent(decider, entity, there) {
@@ -131,6 +131,11 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 	}
 	e.cursors[log] = max(after, page.Reached)
 	return page.Full || page.Reached > after && page.Reached < last, true, nil
+}
+
+func (s *spec) isRaisedBy(event *condition.Subject) bool {
+	hasWords := len(s.words) == 0 || s.words.In(event.Message)
+	return hasWords && s.whenEvent.Holds(event)
 }
 
 func (m *match) part(name string) string {

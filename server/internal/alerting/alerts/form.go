@@ -19,6 +19,7 @@ var definitionForm = model.Form{
 	{Setting: "query", Syntax: model.SyntaxCode},
 	{Setting: "clear", Syntax: model.SyntaxCode, Example: "value < 75"},
 	{Setting: "log", Choices: []string{"event", "alert"}},
+	{Setting: "text", Example: `"link down"`},
 	{Setting: "by", Choices: []string{"path", "source", "name", "message", "node"}, Open: true, List: true},
 	{Setting: "on_raise", Syntax: model.SyntaxCode},
 	{Setting: "on_clear", Syntax: model.SyntaxCode},
@@ -34,4 +35,5 @@ var maintenanceForm = model.Form{
 	{Setting: "at", Syntax: model.SyntaxClock},
 	{Setting: "days", Choices: schedule.DayChoices, Open: true, List: true},
 	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
+	{Setting: "ended_early", Internal: true},
 }

@@ -143,6 +143,7 @@ func (e *engine) endOfWindow(path model.Path) model.Time {
 // updateWindows finds the windows that are in effect, and applies them to the own alerts.
 func (e *engine) updateWindows(rightsChanged bool) {
 	open := *e.findWindows(e.now)
+	e.publishWindows(open)
 	switch {
 	// The first pass also ends the windows that stored alerts name, and that closed while the node was down.
 	case !e.windowsApplied:
@@ -161,6 +162,24 @@ func (e *engine) updateWindows(rightsChanged bool) {
 		}
 	}
 	e.changed()
+}
+
+// publishWindows sets the variable in_effect of the windows for which it has changed.
+func (e *engine) publishWindows(open windowSet) {
+	for path, w := range e.windows {
+		inEffect := slices.Contains(open, w)
+		if was, published := e.inEffect[path]; published && was == inEffect {
+			continue
+		}
+		c, there := e.Tree.Lookup(path)
+		if !there || c.Schema.VariableIndex(variableInEffect) < 0 {
+			continue
+		}
+		e.inEffect[path] = inEffect
+		var batch tree.Batch
+		batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(variableInEffect)), model.Sample{Value: model.Bool(inEffect), Source: e.now})
+		e.Tree.Publish(&batch)
+	}
 }
 
 func (e *engine) applyWindows(in *instance) {

@@ -71,6 +71,9 @@ func (r *replayer) definition(c *tree.Context) (*replay.Definition, error) {
 	if c.Path == diskFullPath || c.Path == certificatePath {
 		d.Caveats = []string{"while this definition is unchanged, a check decides its alerts; the replay uses its own condition"}
 	}
+	if c.Path == checks.Beside(c.Path, deviceDownPath) {
+		d.Caveats = []string{"the replay uses this definition's delay, also for a device that has one of its own"}
+	}
 	return d, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/replay"
+	"banyan/server/internal/alerting/alerts/schedule"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/runas"
 )
@@ -29,6 +30,7 @@ const (
 	settingLog         = "log"
 	settingWhen        = "when"
 	settingClear       = "clear"
+	settingText        = "text"
 	settingMessage     = "message"
 	settingSeverity    = "severity"
 	settingDescription = "description"
@@ -46,6 +48,8 @@ const (
 	variableWarning
 	variableProblemAt
 )
+
+const variableInEffect = "in_effect" // of a maintenance window
 
 // severityOfEvent as a definition's severity takes that of the event.
 const severityOfEvent = "event"
@@ -99,9 +103,10 @@ var definitionSchema = model.Schema{
 		duration("action_window", time.Hour, "The period for action_limit."),
 		text(settingBuiltin, "Written by the node: the name of a built-in definition."),
 	}, series.Settings, runas.Settings, levelSettings, series.AlertingSettings, []model.Setting{
-		duration(settingUnchangedFor, 0, "Raises the alert when the value has not changed for this long; 0 is off. With it, when only selects."),
+		duration(settingUnchangedFor, 0, "Raises the alert when the value has not changed for this long; 0 is off. The condition then only chooses which variables are watched."),
 		duration(settingAgainAfter, 0, "For jobs: an active alert notifies again, even if acknowledged, for another value, or for the same one reported this much later; 0 is off."),
 		flag(settingReportBlind, true, "Whether blind-limit is raised when a value that it watches becomes bad, gone or silent."),
+		text(settingText, "On events: words that the message must have, exactly as in a search. With it, when is optional."),
 	}),
 	Functions: []model.Function{replay.Function},
 	Variables: []model.Variable{
@@ -157,6 +162,8 @@ var maintenanceSchema = model.Schema{
 		text("days", "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
 		setting("timezone", model.TypeString, model.String("UTC"), "The time zone of at and days, like Europe/Berlin."),
 		text("comment", "What the window is for."),
-	}, runas.Settings),
-	Variables: []model.Variable{runas.Variable},
+	}, runas.Settings, []model.Setting{
+		text(schedule.SettingEndedEarly, "The times at which single occurrences of a recurring window were ended, separated by commas."),
+	}),
+	Variables: []model.Variable{runas.Variable, {Name: variableInEffect, Type: model.TypeBool, Description: "Whether the window applies now."}},
 }

@@ -27,6 +27,9 @@ func (s *Service) LongestDelay(override *tree.Context) (longest time.Duration) {
 	})
 	for _, path := range paths {
 		rules, _ := s.Rules(path)
+		if down := s.DownRule(path); down != nil {
+			rules = append(rules, down)
+		}
 		for _, r := range rules {
 			if r.Name == override.SettingNamed(settingCheck).Text() {
 				longest = max(longest, r.Wait)

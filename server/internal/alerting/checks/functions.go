@@ -146,6 +146,9 @@ func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Pa
 	for _, name := range selectors {
 		values[name] = given[name]
 	}
+	if values[settingCheck].Text() == availability && s.declared(s.cfg.Tree, Scope(folder))[availability] == nil {
+		values[settingCheck] = model.String(DeviceDown.Name)
+	}
 	wanted, err := parseOverride(folder, func(name string) model.Value { return values[name] })
 	if err != nil {
 		return nil, err

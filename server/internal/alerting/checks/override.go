@@ -169,7 +169,13 @@ func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
 func (s *Service) fits(in controller.View, o *override) error {
 	all := s.declared(in, Scope(o.path))
 	named := all[o.check]
-	if len(named) == 0 {
+	switch {
+	case len(named) > 0:
+	case o.check == DeviceDown.Name:
+		return o.fitsDeviceDown()
+	case o.check == availability:
+		return invalid.Setting(settingCheck, "write "+DeviceDown.Name, "there is no check %q", o.check)
+	default:
 		return invalid.Setting(settingCheck, yamlfile.DidYouMean(o.check, slices.Sorted(maps.Keys(all))), "there is no check %.64q", o.check)
 	}
 	named = slices.DeleteFunc(named, func(c *profiles.DeviceCheck) bool { return !rule.HasNumber(c) })

@@ -23,28 +23,30 @@ const maxAwaited = 256
 // resolver finds the rules for a context. The engine feeds it the same changes of the tree that it
 // applies itself, so a device and the overrides that moved with it are never seen apart.
 type resolver struct {
-	compiler  rule.Compiler
-	partLost  *rule.Check
-	devices   map[model.Path]*device
-	awaited   map[*device]bool // their checks are not known yet
-	overrides map[model.Path]*override
-	byCheck   map[string][]*override // most specific first
-	tagged    map[model.Path]string  // Extra, which holds the tags, of the contexts that have any
-	byTags    bool                   // an override selects by tags
-	byFacts   bool                   // one selects by patterns
-	factsRead time.Time
-	quiet     map[model.Path]switches // by scope
-	upgraded  map[model.Path]bool     // the switches whose notify_new is yet to be stored as false
+	compiler   rule.Compiler
+	partLost   *rule.Check
+	deviceDown *rule.Check
+	devices    map[model.Path]*device
+	awaited    map[*device]bool // their checks are not known yet
+	overrides  map[model.Path]*override
+	byCheck    map[string][]*override // most specific first
+	tagged     map[model.Path]string  // Extra, which holds the tags, of the contexts that have any
+	byTags     bool                   // an override selects by tags
+	byFacts    bool                   // one selects by patterns
+	factsRead  time.Time
+	quiet      map[model.Path]switches // by scope
+	upgraded   map[model.Path]bool     // the switches whose notify_new is yet to be stored as false
 
-	affected map[model.Path]bool // devices that Changed has yet to return
-	scopes   map[model.Path]bool // those that Sync has yet to return
-	reorder  bool                // during Sync
+	affected    map[model.Path]bool // devices that Changed has yet to return
+	scopes      map[model.Path]bool // those that Sync has yet to return
+	reorder     bool                // during Sync
+	downChanged bool                // see DownRulesChanged
 }
 
 func newResolver() resolver {
 	return resolver{
-		partLost: new(rule.Compiler).Compile(&PartLost),
-		devices:  map[model.Path]*device{}, awaited: map[*device]bool{}, overrides: map[model.Path]*override{}, tagged: map[model.Path]string{},
+		partLost: new(rule.Compiler).Compile(&PartLost), deviceDown: new(rule.Compiler).Compile(&DeviceDown),
+		devices: map[model.Path]*device{}, awaited: map[*device]bool{}, overrides: map[model.Path]*override{}, tagged: map[model.Path]string{},
 		quiet: map[model.Path]switches{}, scopes: map[model.Path]bool{}, affected: map[model.Path]bool{},
 	}
 }
@@ -145,6 +147,7 @@ func (r *resolver) setOverride(path model.Path, o *override) {
 	for _, changed := range []*override{r.overrides[path], o} {
 		if changed != nil {
 			r.reorder = true
+			r.downChanged = r.downChanged || changed.check == DeviceDown.Name
 			r.affect(changed.target)
 		}
 	}
@@ -163,6 +166,7 @@ func (r *resolver) setTags(path model.Path, extra string) {
 		delete(r.tagged, path)
 	}
 	if r.byTags {
+		r.downChanged = r.downChanged || len(r.byCheck[DeviceDown.Name]) > 0
 		r.affect(path)
 	}
 }
@@ -236,6 +240,7 @@ func (s *Service) Changed(all bool) (paths []model.Path) {
 		}
 
 		d.declared = declared
+		s.downChanged = s.downChanged || hasOwnDeviceDown(declared)
 		d.byTable = map[string][]*rule.Rule{}
 		s.affected[d.path] = true
 		delete(s.awaited, d)

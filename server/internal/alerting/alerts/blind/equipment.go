@@ -197,6 +197,9 @@ func (m *Monitor) conditionOf(q *equipment) *condition {
 	q.looked = m.look
 
 	*c = condition{outage: m.Outage(q.subject), grace: Grace, since: c.since}
+	if m.DownDelay != nil && !c.outage.IsRoot() {
+		c.grace = max(c.grace, m.DownDelay(c.outage))
+	}
 	source, there := m.Tree.Lookup(q.source)
 	if !there {
 		return c
@@ -211,7 +214,7 @@ func (m *Monitor) conditionOf(q *equipment) *condition {
 	}
 
 	if !q.pushes { // a rate needs two polls, and one bad poll is no fault yet
-		c.grace = max(Grace, source.SettingNamed(devices.SettingPollInterval).Duration()*5/2)
+		c.grace = max(c.grace, source.SettingNamed(devices.SettingPollInterval).Duration()*5/2)
 		return c
 	}
 	c.hold = source.SettingNamed("stale_after").Duration()

@@ -33,6 +33,8 @@ type Config struct {
 	Selects func(definition model.Path, at model.Address) bool
 	// Outage returns the site or the device whose outage cuts a path off, or the root.
 	Outage func(model.Path) model.Path
+	// DownDelay returns how long an override lets a device be down without an alert. It may be nil.
+	DownDelay func(model.Path) time.Duration
 	// AwaitsReport reports whether a value is stale only by a restart, and its next report is not overdue.
 	AwaitsReport func(model.Address, model.Time) bool
 }

@@ -5,6 +5,7 @@ package schedule
 import (
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/internal/invalid"
@@ -13,6 +14,9 @@ import (
 )
 
 const maxLength = 7 * 24 * time.Hour
+
+// SettingEndedEarly lists times. An occurrence of a recurring window that includes one of them ends then.
+const SettingEndedEarly = "ended_early"
 
 // Schedule is the times of a one-off or recurring window. It is immutable.
 type Schedule struct {
@@ -23,6 +27,7 @@ type Schedule struct {
 	hour, minute int
 	days         schedule.Days
 	zone         *time.Location
+	endedEarly   []time.Time // in order
 }
 
 // New validates the settings of a window that concern time.
@@ -54,8 +59,28 @@ func (s *Schedule) setRecurrence(at string, get func(string) model.Value) error 
 	if s.zone, err = schedule.ParseZone(get("timezone").Text()); err != nil {
 		return invalid.In("timezone", err)
 	}
-	s.days, err = schedule.ParseDays(get("days").Text())
-	return invalid.In("days", err)
+	if s.days, err = schedule.ParseDays(get("days").Text()); err != nil {
+		return invalid.In("days", err)
+	}
+
+	for text := range strings.FieldsSeq(strings.ReplaceAll(get(SettingEndedEarly).Text(), ",", " ")) {
+		at, err := model.ParseTime(text)
+		if err != nil {
+			return invalid.In(SettingEndedEarly, err)
+		}
+		s.endedEarly = append(s.endedEarly, at.Std())
+	}
+	slices.SortFunc(s.endedEarly, time.Time.Compare)
+	return nil
+}
+
+// endOf returns when the occurrence with a start ends.
+func (s *Schedule) endOf(start time.Time) time.Time {
+	end := start.Add(s.length)
+	if i, _ := slices.BinarySearchFunc(s.endedEarly, start, time.Time.Compare); i < len(s.endedEarly) {
+		return earlier(end, s.endedEarly[i])
+	}
+	return end
 }
 
 // Open reports whether the window is in effect at a time.
@@ -91,8 +116,8 @@ func (s *Schedule) Spans(from, until time.Time) iter.Seq2[time.Time, time.Time] 
 				if !start.Before(until) {
 					return
 				}
-				end := start.Add(s.length)
-				counts := s.days[reading.Weekday()] && end.After(from)
+				end := s.endOf(start)
+				counts := s.days[reading.Weekday()] && end.After(later(start, from))
 				if counts && !yield(later(start, from), earlier(end, until)) {
 					return
 				}

@@ -49,3 +49,32 @@ func TestWindowWhenTheClocksChange(t *testing.T) {
 		}
 	}
 }
+
+func TestOneOccurrenceEndsEarly(t *testing.T) {
+	t.Parallel()
+	settings := map[string]model.Value{
+		"enabled": model.Bool(true), "at": model.String("02:00"), "duration": model.Duration(4 * time.Hour), "days": model.String("sun"), "timezone": model.String("UTC"),
+
+		// The third time lies between two occurrences, and the last is the start of one.
+		SettingEndedEarly: model.String("2026-11-08T05:00:00Z, 2026-11-08T03:00:00Z, 2026-11-10T03:00:00Z, 2026-11-22T02:00:00Z"),
+	}
+	get := func(name string) model.Value { return settings[name] }
+	s, err := New(get)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	november := time.Date(2026, time.November, 1, 0, 0, 0, 0, time.UTC)
+	var got []string
+	for start, end := range s.Spans(november, november.AddDate(0, 1, 0)) {
+		got = append(got, start.Format("2 15:04-")+end.Format("15:04"))
+	}
+	if spans, want := strings.Join(got, ", "), "1 02:00-06:00, 8 02:00-03:00, 15 02:00-06:00, 29 02:00-06:00"; spans != want {
+		t.Errorf("got %s, want %s", spans, want)
+	}
+
+	settings[SettingEndedEarly] = model.String("Sunday")
+	if _, err := New(get); err == nil {
+		t.Error("a text that is no time is accepted")
+	}
+}

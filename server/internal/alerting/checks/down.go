@@ -1,0 +1,71 @@
+package checks
+
+import (
+	"slices"
+	"sync"
+
+	"banyan/devices"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/profiles"
+	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/core/tags"
+)
+
+// DeviceDown stands for the built-in definition of that name, so that an override can give some devices
+// a delay of their own. The definition still decides everything else.
+var DeviceDown = profiles.DeviceCheck{
+	Name: "device-down", Variable: devices.VariableState, Critical: profiles.Level{When: "false"},
+	Description: "The device has not answered for longer than the delay.",
+}
+
+// availability is what `banyan add` calls DeviceDown. The functions set and unset accept that name too.
+const availability = "availability"
+
+// DownRule returns DeviceDown with the overrides that select a device, or nil if none sets a delay.
+func (s *Service) DownRule(path model.Path) *rule.Rule {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	overrides := s.byCheck[DeviceDown.Name]
+	if len(overrides) == 0 {
+		return nil
+	}
+	d := s.deviceAt(path)
+	if d == nil || hasOwnDeviceDown(d.declared) {
+		return nil // the overrides are for its profile's check of the same name
+	}
+
+	tagsOf := sync.OnceValue(func() model.Tags { return tags.NewNodeReader(s.cfg.Tree).At(path) })
+	var applied []*rule.Override
+	for _, o := range overrides {
+		if !o.Delay.IsNone() && s.selects(o, d, path, tagsOf) {
+			applied = append(applied, &rule.Override{Name: o.Name, Delay: o.Delay})
+		}
+	}
+	if len(applied) == 0 {
+		return nil
+	}
+	return rule.New(s.deviceDown, d.path, applied)
+}
+
+func hasOwnDeviceDown(declared []profiles.DeviceCheck) bool {
+	return slices.ContainsFunc(declared, func(c profiles.DeviceCheck) bool { return c.Name == DeviceDown.Name })
+}
+
+// DownRulesChanged reports whether DownRule may answer differently since the previous call.
+func (s *Service) DownRulesChanged() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	changed := s.downChanged
+	s.downChanged = false
+	return changed
+}
+
+// fitsDeviceDown refuses an override of DeviceDown that sets anything but the delay.
+func (o *override) fitsDeviceDown() error {
+	others := []model.Value{o.Warning, o.Critical, o.Hysteresis, o.Enabled}
+	if o.Severity != 0 || slices.ContainsFunc(others, func(v model.Value) bool { return !v.IsNone() }) {
+		return invalid.Setting(settingCheck, "to stop watching a device, disable it", "only the delay of %s can be overridden", DeviceDown.Name)
+	}
+	return nil
+}
