@@ -22,6 +22,7 @@ nodes:
         kind: model
         label: City totals
         formulas: total_flow [m³/h] = sum(values("/regions/*/sites/*/devices/*:flow"))
+      /history/sites: {kind: history-copy, label: History of all sites, paths: "/regions/**"}
       /queues/work-orders: {kind: queue, label: Work orders}
       /tasks/order-repair:
         kind: task

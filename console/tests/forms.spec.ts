@@ -142,9 +142,11 @@ test('pick paths and times, see what a pattern matches, and test a device before
   await inspect('picker');
   await submit(page, 'Choose');
   await expect(page.getByLabel('Paths', { exact: true })).toHaveValue('/*/oven, /devices/access-001/**');
-  await dialog().getByLabel('Calendar').last().fill('2099-01-15T12:00');
-  await expect(page.getByLabel('Until', { exact: true })).toHaveValue(/^2099-01-1\dT\d\d:\d\d:00Z$/);
-  await submit(page, 'Cancel');
+  await fill(page, { Name: 'picked', Until: '2099-01-15T12:00' });
+  await submit(page, 'Add maintenance window');
+  await expect(dialog()).toBeHidden();
+  expect(await net.at('paris', 'get', '/maintenance/picked:until')).toMatch(/^2099-01-1\dT\d\d:\d\d:00Z/);
+  await net.at('paris', 'remove', '/maintenance/picked');
 
   const address = /127\.\d+\.\d+\.\d+:\d+/.exec(await net.at('paris', 'get', '/devices/access-001:address'))?.[0] ?? '';
   await go(page, 'devices?site=/sites/paris');

@@ -20,7 +20,7 @@ test('nodes are named by their labels', async ({ browser }) => {
     await expect(page.getByRole('banner')).toContainText('Head office');
     for (const view of ['certificates', 'fleet', 'queues']) {
       await go(page, view);
-      await expect(main.getByRole('heading', { name: new RegExp(`^${view.split('?')[0]}$`, 'i') })).toBeVisible();
+      await expect(main.getByRole('heading', { name: new RegExp(`^${view}`, 'i') })).toBeVisible();
       await expect(main.getByRole('row').filter({ hasText: 'مصفاة الشمال' })).toBeVisible();
     }
     await main.getByRole('link', { name: 'Work orders' }).click();

@@ -11,7 +11,7 @@ const expectOrder = (rows: Locator, ...texts: string[]) =>
 
 /** Makes the node answer in pages of two. */
 const shortPages = (page: Page) =>
-  page.route(/\/find\?.*kind=(device|queue)&/, (route) =>
+  page.route(/\/find\?.*(devices=true|kind=queue)&/, (route) =>
     route.continue({
       url: route
         .request()
@@ -107,11 +107,12 @@ test('contexts are in natural order, and a sort of devices covers all pages', as
     await shortPages(page);
     await go(page, 'devices');
     await page.getByLabel('Search devices').fill('Gi0/');
-    await expect(rows).toHaveCount(3);
+    const devices = page.getByRole('row', { name: /Gi0/ });
+    await expect(devices).toHaveCount(3);
     await button(page, 'Device').click();
-    await expectOrder(rows, ...natural);
+    await expectOrder(devices, ...natural);
     await page.keyboard.press('Enter');
-    await expectOrder(rows, ...natural.toReversed());
+    await expectOrder(devices, ...natural.toReversed());
     await expectAccessible(page, 'devices');
   } finally {
     await net.at('hq', 'remove', '--below', '/devices/sorted').catch(() => {});

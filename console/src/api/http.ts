@@ -1,3 +1,4 @@
+import { withoutCommands } from '../format/hints';
 import type { ProblemBody } from './types';
 
 /** How many errors of a request's parts its message lists. */
@@ -29,7 +30,7 @@ export class Problem extends Error {
     this.refusals = refusals;
     this.kind = body.kind ?? 'internal';
     this.status = body.status ?? 0;
-    this.remedy = body.remedy;
+    this.remedy = body.remedy && withoutCommands(body.remedy);
     this.field = body.name;
     this.path = body.path;
   }

@@ -90,7 +90,7 @@
       { id: 'events', label: 'Events', shown: true },
       { id: 'changes', label: 'Changes', shown: true },
       { id: 'audit', label: 'Audit', shown: session.can('/system', 'administer') },
-      { id: 'origin', label: 'Route', shown: context },
+      { id: 'origin', label: 'Origin', shown: context },
     ].filter((tab) => tab.shown);
   });
   const usual = $derived.by(() => {

@@ -1,5 +1,6 @@
 <script lang="ts">
   import type { Context, Fn } from '../api/types';
+  import { withoutCommands } from '../format/hints';
   import { caption } from '../format/words';
   import CallDialog from '../forms/CallDialog.svelte';
   import { openDialog } from '../state/overlays.svelte';
@@ -18,7 +19,7 @@
     <li class="row">
       <div class="grow">
         <strong>{caption(fn.name)}</strong>
-        <p class="hint">{fn.description}</p>
+        <p class="hint">{withoutCommands(fn.description ?? '')}</p>
       </div>
       {#if locked(fn)}<span class="badge">{locked(fn)}</span>
       {:else}<button

@@ -34,7 +34,8 @@
   import Menu, { type MenuItem } from '../ui/Menu.svelte';
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
-  import { mayAccept } from '../views/checks/accept';
+  import { mayAccept, mayOverride } from '../views/checks/accept';
+  import DownDelayDialog from '../views/checks/DownDelayDialog.svelte';
   import { copyDevice } from '../views/devices/copy';
 
   interface Props {
@@ -176,6 +177,9 @@
       });
     if (drills) list.push({ label: 'Start a drill…', icon: 'alerts', run: drill });
     if (!context || !session.can(path, 'configure')) return list;
+    const node = isDevice(context) && checkNodes.at(path).find((one) => mayOverride(one, path));
+    const longer = () => node && openDialog(DownDelayDialog, { node, path, name });
+    if (node) list.push({ label: 'Give this device longer…', icon: 'shelve', run: longer });
     const rename = context.kind === 'node' ? 'Rename site…' : 'Rename or move…';
     list.push({ label: rename, icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
     if (context.kind === 'node' && context.via?.length) return list;

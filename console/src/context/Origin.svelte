@@ -36,7 +36,7 @@
       </dd>{/if}
   </dl>
   {#if context.freshness}
-    <ol aria-label="Route to the owner">
+    <ol aria-label="Way to the owner">
       <li class="node row"><Icon name="node" />{session.nodeName}</li>
       {#each context.freshness.hops as hop (hop.path)}
         <li class="hop row wrapping">

@@ -8,6 +8,7 @@
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
   import { acknowledge, mayAct } from '../views/alerts/actions';
+  import Adjust from '../views/checks/Adjust.svelte';
   import { amount, nameOf } from '../views/checks/checks';
   import { isFailing, type Faults } from './faults.svelte';
 
@@ -36,6 +37,7 @@
         {:else if mayAct(alert)}
           <button class="button compact" onclick={() => acknowledge([alert])}>Acknowledge</button>
         {/if}
+        <Adjust {alert} compact />
       </li>
     {/each}
     {#if more}<li><a class="link" href={route.with({ tab: 'alerts' })}>{plural(more, 'more alert')}</a></li>{/if}

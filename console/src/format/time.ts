@@ -13,6 +13,18 @@ export function parseDuration(text: string): number {
   return text.startsWith('-') ? -ms : ms;
 }
 
+const UNIT_WORDS =
+  /([\d.]+)\s*(ms|s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:ours?|rs?)?|d(?:ays?)?|w(?:eeks?)?)(?![a-z])[\s,]*(?:and\s+)?/gi;
+
+/** A duration as people write it, such as "4 hours", in the form that a node reads. Any other text stays. */
+export function durationOf(typed: string): string {
+  return typed.trim().replace(UNIT_WORDS, (_, amount: string, word: string) => {
+    const unit = word.toLowerCase() === 'ms' ? 'ms' : word.charAt(0).toLowerCase();
+    const hours = { d: 24, w: 168 }[unit];
+    return hours ? `${Number(amount) * hours}h` : amount + unit;
+  });
+}
+
 /** A duration in its two largest units: "1.7 ms", "45 s", "3 h 20 min". */
 export function duration(ms: number): string {
   if (ms < 0) return `−${duration(-ms)}`;

@@ -4,6 +4,7 @@
   import { Action } from '../api/resource.svelte';
   import { call, type Answer } from '../api/tree';
   import type { Context, Fn } from '../api/types';
+  import { withoutCommands } from '../format/hints';
   import { title } from '../format/paths';
   import { caption } from '../format/words';
   import Dialog from '../ui/Dialog.svelte';
@@ -48,7 +49,7 @@
   {close}
 >
   {#if !answer}
-    <p class="soft">{fn.description}</p>
+    <p class="soft">{withoutCommands(fn.description ?? '')}</p>
     {#each fn.parameters as spec (spec.name)}
       <Field
         spec={{ ...spec, secret: SECRETS.includes(spec.name) }}

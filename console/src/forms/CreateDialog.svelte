@@ -5,6 +5,7 @@
   import { create, kinds } from '../api/tree';
   import type { FieldSpec, Kind } from '../api/types';
   import { lossesOf } from '../api/withdrawal';
+  import { withoutCommands } from '../format/hints';
   import { join, slug } from '../format/paths';
   import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
@@ -19,6 +20,7 @@
   import Field from './Field.svelte';
   import Folded from './Folded.svelte';
   import KindPicker from './KindPicker.svelte';
+  import { forPreset } from './presets';
   import { existing, freeName, mayRoute, routeTo } from './routing';
   import SitePicker from './SitePicker.svelte';
   import { trialOf } from './trial';
@@ -79,7 +81,8 @@
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
   const folder = $derived(place || (kind?.folder ?? '/'));
   const kindName = $derived(kind?.name ?? '');
-  const unused = new Resource(async (signal) => kindName && freeName(join(site, folder), kindName, signal));
+  const stem = $derived((kindName === 'webhook' && String(drafts.preset ?? '').replace('banyan', '')) || kindName);
+  const unused = new Resource(async (signal) => kindName && freeName(join(site, folder), stem, signal));
   const name = $derived(typedName ?? (slug(label) || (unused.value ?? '')));
   const path = $derived(join(site, folder, name));
   const valueOf = (name: string) => drafts[name] ?? kind?.settings.find((s) => s.name === name)?.default;
@@ -99,6 +102,12 @@
   const tried = $derived(JSON.stringify([site, kind?.name, drafts]));
   let passed = $state<{ tried: string; text: string }>();
   let testing = $state(false);
+
+  function pick(name: string, preset?: string) {
+    chosen = name;
+    if (preset) drafts.preset = preset;
+    else if (name === 'webhook') delete drafts.preset;
+  }
 
   async function test() {
     if (!kind || !trial) return;
@@ -134,7 +143,7 @@
 
 {#snippet field(spec: FieldSpec)}
   <Field
-    {spec}
+    spec={kindName === 'webhook' ? forPreset(spec, drafts.preset) : spec}
     value={drafts[spec.name] ?? toDraft(spec, spec.default)}
     kind={kind?.name}
     {site}
@@ -158,12 +167,12 @@
   <Loaded from={offered}>
     {#snippet children(all)}
       {#if !kind}
-        <KindPicker kinds={all} onpick={(name) => (chosen = name)} />
+        <KindPicker kinds={all} onpick={pick} />
       {:else}
         <div class="row">
           <p class="grow soft">
             {#if all.length > 1}<strong>{kind.name}:</strong>{/if}
-            {kind.description}
+            {withoutCommands(kind.description ?? '')}
           </p>
           {#if all.length > 1}<button type="button" class="button compact" onclick={() => (chosen = '')}>
               Change kind

@@ -1,8 +1,11 @@
 <!-- One control of a generated form, chosen by what its kind declares. -->
 <script lang="ts">
   import type { FieldSpec } from '../api/types';
-  import { caption } from '../format/words';
+  import { fromLocalInput, toLocalInput } from '../format/time';
+  import { withoutCommands } from '../format/hints';
+  import { caption, lead } from '../format/words';
   import { session } from '../state/session.svelte';
+  import { zone } from '../state/zone.svelte';
   import Choice from './Choice.svelte';
   import { controlOf, placeholder } from './controls';
   import type { Draft } from './draft';
@@ -52,6 +55,13 @@
   const isClock = $derived(control.syntax === 'clock' && /^(\d\d:\d\d)?$/.test(String(value)));
   const common = $derived({ id, disabled, required, 'aria-invalid': invalid, 'aria-describedby': `${id}-hint` });
   const typed = (event: { currentTarget: { value: string } }) => onchange(event.currentTarget.value);
+  const description = $derived(control.syntax === 'cron' ? '' : withoutCommands(spec.description ?? ''));
+  let unfolded = $state(false);
+
+  function pickTime(text: string) {
+    const time = fromLocalInput(text);
+    onchange(Number.isNaN(time) ? '' : new Date(time).toISOString().replace('.000', ''));
+  }
 </script>
 
 <div
@@ -76,6 +86,15 @@
   {:else if typeof value === 'string'}
     {#if hasOptions(control)}
       <Choice {control} {kind} {site} {value} optional={!spec.default && !required} attributes={common} {onchange} />
+    {:else if spec.type === 'time'}
+      <input
+        class="input"
+        {...common}
+        type="datetime-local"
+        title="In {zone.name}"
+        value={Number.isNaN(Date.parse(value)) ? '' : toLocalInput(Date.parse(value))}
+        onchange={(event) => pickTime(event.currentTarget.value)}
+      />
     {:else if control.syntax === 'cron'}
       <Schedule {value} attributes={common} {onchange} />
     {:else if control.syntax === 'lines' || value.includes('\n')}
@@ -95,7 +114,7 @@
           placeholder={example}
           oninput={typed}
         />
-        {#if !disabled && (naming || spec.type === 'time')}
+        {#if !disabled && naming}
           <Picker {naming} {value} root={treeOf(site)} of="{id}-caption" {onchange} />
         {/if}
       </div>
@@ -105,7 +124,17 @@
       </datalist>
     {/if}
   {/if}
-  <p class="hint" id="{id}-hint">{control.syntax === 'cron' ? '' : spec.description}</p>
+  <p class="hint" id="{id}-hint">
+    {unfolded ? description : lead(description)}
+    {#if !unfolded && lead(description) !== description}<button
+        type="button"
+        class="link"
+        tabindex="-1"
+        onclick={() => (unfolded = true)}
+      >
+        Details
+      </button>{/if}
+  </p>
 </div>
 
 <style>

@@ -3,8 +3,9 @@
   import type { Kind } from '../api/types';
   import { caption, lead } from '../format/words';
 
-  let { kinds, onpick }: { kinds: Kind[]; onpick: (name: string) => void } = $props();
+  let { kinds, onpick }: { kinds: Kind[]; onpick: (name: string, preset?: string) => void } = $props();
 
+  /** Each has a group, the kind with its preset if it has one, a title and a remark. */
   const KNOWN = [
     ['Equipment', 'snmp', 'SNMP', 'Switches, routers, UPS, printers'],
     ['Equipment', 'modbus', 'Modbus', 'Meters, drives and controllers'],
@@ -32,6 +33,17 @@
     ['Logs and events', 'amqp', 'AMQP', 'Consume a RabbitMQ queue'],
     ['Logs and events', 'kafka', 'Kafka', 'Consume a topic'],
     ['Logs and events', 'nats', 'NATS JetStream', 'Consume a stream'],
+    ['To people', 'email', 'Email', 'Through your mail server'],
+    ['To people', 'webhook ntfy', 'ntfy', 'Push messages to a phone'],
+    ['To people', 'webhook slack', 'Slack', 'Messages in a channel'],
+    ['To people', 'webhook teams', 'Microsoft Teams', 'Messages in a channel'],
+    ['To people', 'webhook telegram', 'Telegram', 'Messages from a bot'],
+    ['To people', 'webhook twilio', 'SMS', 'Text messages through Twilio'],
+    ['To people', 'webhook pagerduty', 'PagerDuty', 'Incidents that page'],
+    ['To people', 'xmpp', 'XMPP', 'Chat messages'],
+    ['To other systems', 'webhook', 'Webhook', 'JSON to any URL'],
+    ['To other systems', 'alertmanager', 'Alertmanager', 'Alerts for Prometheus’s router'],
+    ['To other systems', 'heartbeat', 'Heartbeat', 'Tells a watchdog that this node works'],
     ['Sinks', 'postgres-sink', 'PostgreSQL', 'A row for each record, exactly once'],
     ['Sinks', 'kafka-sink', 'Kafka', 'JSON messages in a topic'],
     ['Sinks', 'nats-sink', 'NATS JetStream', 'JSON messages in a stream'],
@@ -41,7 +53,7 @@
   ] as const;
 
   const groups = $derived.by(() => {
-    const listed = KNOWN.filter(([, name]) => kinds.some((k) => k.name === name));
+    const listed = KNOWN.filter(([, name]) => kinds.some((k) => k.name === name.split(' ')[0]));
     const others = kinds.filter((k) => !listed.some(([, name]) => name === k.name));
     return Map.groupBy(
       [...listed, ...others.map((k) => ['Other', k.name, caption(k.name), lead(k.description)] as const)],
@@ -55,7 +67,8 @@
     <div class="kinds">
       {#if groups.size > 1}<h3>{group}</h3>{/if}
       {#each members as [, name, title, about] (name)}
-        <button type="button" class="choice" value={name} onclick={() => onpick(name)}>
+        {const [kind = '', preset] = $derived(name.split(' '))}
+        <button type="button" class="choice" value={name} onclick={() => onpick(kind, preset)}>
           <span><strong>{title}</strong> <span class="hint">{about}</span></span>
         </button>
       {/each}

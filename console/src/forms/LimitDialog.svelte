@@ -5,6 +5,7 @@
   import { Resource } from '../api/resource.svelte';
   import { change, create, describe, remove } from '../api/tree';
   import { join, slug, title } from '../format/paths';
+  import { durationOf } from '../format/time';
   import { caption } from '../format/words';
   import { splitAddress } from '../history/series';
   import { toast } from '../state/overlays.svelte';
@@ -96,14 +97,14 @@
     } else if (hasThreshold) {
       await add(`is ${limit.below ? 'low' : 'high'}`, settingsOf(plain));
     } else if (limit.missing?.trim()) {
-      await add('is silent', { missing_for: limit.missing.trim() });
+      await add('is silent', { missing_for: durationOf(limit.missing) });
     }
     toast(`${saved ? 'Changed' : 'Added'} the alert definition at ${node}`);
     close();
   }
 
   async function saveFrozen() {
-    const length = unchanged.trim();
+    const length = durationOf(unchanged);
     if (length === (frozen?.unchanged ?? '')) return;
 
     const texts = { unchanged_for: length };

@@ -1,17 +1,14 @@
-<!-- Fills a text field without typing: with a time, or with contexts or variables of a node's tree. -->
+<!-- Fills a text field without typing: with contexts or variables of a node's tree. -->
 <script lang="ts">
   import { join } from '../format/paths';
   import { splitAddress } from '../history/series';
   import VariablePicker from '../history/VariablePicker.svelte';
   import { openDialog } from '../state/overlays.svelte';
-  import { fromLocalInput, toLocalInput } from '../format/time';
-  import { zone } from '../state/zone.svelte';
   import PathPicker from './PathPicker.svelte';
   import { items, relativeTo, type Naming } from './paths';
 
   interface Props {
-    /** Undefined for a time. */
-    naming: Naming | undefined;
+    naming: Naming;
     value: string;
     root: string;
     /** The ID of the field's caption. */
@@ -44,25 +41,8 @@
         onchoose,
       });
   }
-
-  function pickTime(text: string) {
-    const time = fromLocalInput(text);
-    if (!Number.isNaN(time)) onchange(new Date(time).toISOString().replace('.000', ''));
-  }
 </script>
 
-{#if naming}
-  <button type="button" class="button" aria-haspopup="dialog" aria-describedby={of} onclick={() => open(naming)}>
-    Choose…
-  </button>
-{:else}
-  <input
-    class="input fit"
-    type="datetime-local"
-    aria-label="Calendar"
-    aria-describedby={of}
-    title="In {zone.name}"
-    value={Number.isNaN(Date.parse(value)) ? '' : toLocalInput(Date.parse(value))}
-    onchange={(event) => pickTime(event.currentTarget.value)}
-  />
-{/if}
+<button type="button" class="button" aria-haspopup="dialog" aria-describedby={of} onclick={() => open(naming)}>
+  Choose…
+</button>

@@ -41,6 +41,6 @@ export function arrange<T extends FieldSpec>(specs: T[], kind: string, valueOf: 
 export function placeholder({ type, secret }: FieldSpec, { example, min, max }: Control): string {
   if (secret) return 'Secret: never shown again';
   if (max && !example) return `${min} to ${max}`;
-  example ??= { duration: '30s, 5m, 2h', time: '2030-01-31T18:00:00Z' }[type];
+  example ??= type === 'duration' ? '30s, 5m, 2h' : undefined;
   return example ? `e.g. ${example}` : '';
 }

@@ -1,6 +1,7 @@
 // Conversions between the API's values and what form controls hold.
 import { isTable, type Input } from '../api/tree';
 import type { FieldSpec, Table } from '../api/types';
+import { durationOf } from '../format/time';
 
 export type Draft = string | boolean | Table;
 
@@ -47,7 +48,7 @@ export function toInput(specs: FieldSpec[], drafts: Record<string, Draft>): Inpu
     if (draft === undefined) continue;
     if (typeof draft !== 'string' || type === 'string') input.values[name] = draft;
     else if (draft.trim() === '') input.values[name] = null;
-    else input.texts[name] = draft.trim();
+    else input.texts[name] = type === 'duration' ? durationOf(draft) : draft.trim();
   }
   return input;
 }

@@ -1,7 +1,9 @@
 // A limit on one variable, and what it would have raised according to its node's own replay.
 import { Problem } from '../api/http';
 import { ask, describe, find, records } from '../api/tree';
+import { withoutCommands } from '../format/hints';
 import { join } from '../format/paths';
+import { durationOf } from '../format/time';
 import type { AlertMark } from '../history/marks';
 import { iso, type Range } from '../history/period';
 import { splitAddress } from '../history/series';
@@ -45,6 +47,8 @@ export const inUnit = (limit: Limit, unit: string): Limit => ({
   warning: plain(limit.warning, unit),
   critical: plain(limit.critical, unit),
   hysteresis: plain(limit.hysteresis, unit),
+  delay: durationOf(limit.delay),
+  missing: durationOf(limit.missing ?? ''),
 });
 
 /** The settings of an alert definition that has this limit. */
@@ -86,7 +90,7 @@ export async function replay(site: string, address: string, limit: Limit, range:
     const texts = { from: iso(range.from), changes: changes.join('\n') };
     const results = await ask(`${join(site, 'alerts/checks')}:test`, texts, signal);
     for (const note of String(results.notes ?? '').split('\n'))
-      if (note) notes.add(note.replace('set missing_for', 'fill in “No data for”'));
+      if (note) notes.add(withoutCommands(note).replace('set missing_for', 'fill in “No data for”'));
     const severity = limit.warning.trim() ? 'warning' : 'critical';
     return records(results.alerts).map(({ raised = '', cleared, value }) => ({
       id: `${severity} ${raised}`,

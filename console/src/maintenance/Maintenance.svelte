@@ -7,19 +7,19 @@
   import CreateDialog from '../forms/CreateDialog.svelte';
   import PathPicker from '../forms/PathPicker.svelte';
   import { clock } from '../state/clock.svelte';
-  import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
+  import { openDialog } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
-  import Confirm from '../ui/Confirm.svelte';
   import Empty from '../ui/Empty.svelte';
   import Icon from '../ui/Icon.svelte';
   import Loaded from '../ui/Loaded.svelte';
   import SortedTable from '../ui/SortedTable.svelte';
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
+  import EndDialog from './EndDialog.svelte';
   import MaintenanceDialog from './MaintenanceDialog.svelte';
-  import { end, isOver, isPlanned, loadWindows, type Window } from './windows';
+  import { isInEffect, isOver, isPlanned, loadWindows, type Window } from './windows';
 
   const sites = useSites();
   const over = new Set<string>();
@@ -38,33 +38,17 @@
   const mayEnd = ({ parts }: Window) =>
     !parts.length || session.canRelatedAnywhere('operate') || parts.some((part) => session.can(part.path, 'configure'));
 
-  function stateOf({ parts }: Window): string {
+  function stateOf(window: Window): string {
+    const { parts } = window;
     const first = parts.find((part) => part.enabled !== 'false');
     if (!first) return parts.length ? 'Switched off' : 'Queued';
-    return isPlanned(first, clock.now) ? 'Planned' : first.at ? 'Recurring' : 'Current';
+    return isPlanned(first, clock.now) ? 'Planned' : first.at && !isInEffect(window) ? 'Recurring' : 'Current';
   }
 
   const verbOf = ({ parts }: Window) => (parts.every((part) => isPlanned(part, clock.now)) ? 'Cancel' : 'End');
 
-  function confirmEnd(window: Window) {
-    const [verb, name] = [verbOf(window), nameOf(window)];
-    openDialog(Confirm, {
-      title: `${verb} the maintenance of ${name}?`,
-      text:
-        verb === 'Cancel'
-          ? 'The window is removed from all its nodes.'
-          : `Alerts that are still active are notified at once.${window.parts[0]?.at ? ' The window does not recur.' : ''}`,
-      submit: `${verb} maintenance`,
-      run: async () => {
-        const left = await end(window);
-        const reasons = left.map(
-          ({ path, state, detail }) => `${nodeOf(path)}: ${state === 'queued' ? 'queued until it answers' : detail}`,
-        );
-        if (left.length) toastFailure(`The window of ${name} is not over everywhere. ${reasons.join('; ')}`);
-        else toast(verb === 'End' ? 'Maintenance ended' : 'Maintenance cancelled');
-      },
-    });
-  }
+  const confirmEnd = (window: Window) =>
+    openDialog(EndDialog, { window, name: nameOf(window), verb: verbOf(window), nodeOf });
 
   const choose = () =>
     openDialog(PathPicker, {
@@ -88,9 +72,7 @@
   <div class="bar">
     <h1 class="grow">Maintenance</h1>
     {#if session.canAnywhere('configure') || session.canRelatedAnywhere('operate')}
-      <button class="button quiet wide-only" title="A recurring window, or one with patterns" onclick={advanced}>
-        Advanced…
-      </button>
+      <button class="button quiet wide-only" title="A window with patterns" onclick={advanced}> Advanced… </button>
       <button class="button primary" onclick={choose}><Icon name="maintenance" />Maintenance for…</button>
     {/if}
   </div>

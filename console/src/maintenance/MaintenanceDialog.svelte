@@ -13,7 +13,8 @@
   import Icon from '../ui/Icon.svelte';
   import Loaded from '../ui/Loaded.svelte';
   import Status from '../ui/Status.svelte';
-  import { newName, start, targetsOf, type Outcome, type Target } from './plan';
+  import { newName, start, targetsOf, type Outcome, type Target, type Times, type Weekly } from './plan';
+  import WeeklyFields from './WeeklyFields.svelte';
 
   let { paths, label, close }: { paths: string[]; label?: string; close: () => void } = $props();
 
@@ -27,8 +28,8 @@
   const WORDS = { done: 'Saved', queued: 'Queued', refused: 'Refused', unknown: 'Not confirmed' };
   const sites = useSites();
   const name = newName();
-  /** 0 stands for the times in `from` and `until`. */
-  let length = $state(2 * HOUR);
+  let length = $state<number | 'planned' | 'weekly'>(2 * HOUR);
+  let weekly = $state<Weekly>({ days: [], at: '02:00', hours: 2 });
   let from = $state(toLocalInput(clock.read()));
   let until = $state(toLocalInput(clock.read() + 2 * HOUR));
   let comment = $state('');
@@ -40,18 +41,31 @@
   const possible = $derived(targets.filter((target) => !target.obstacle));
   const nodeOf = ({ site }: Target) => sites.title(site) || session.nodeName;
 
-  async function submit() {
+  /** The times that the form gives, and the same in words. */
+  function chosenTimes(): [Times, string] {
+    if (length === 'weekly') {
+      if (!weekly.days.length) throw new Error('Choose at least one day');
+      return [{ ...weekly, timezone: zone.name }, 'every week'];
+    }
     const now = clock.read();
-    const times = length ? { until: now + length } : { from: fromLocalInput(from), until: fromLocalInput(until, true) };
+    const times =
+      length === 'planned'
+        ? { from: fromLocalInput(from), until: fromLocalInput(until, true) }
+        : { until: now + length };
     if (!(times.until > Math.max(now, times.from ?? 0)))
       throw new Error('The end must lie after the start, and in the future');
+    const begins = times.from && times.from > now ? `from ${exact(times.from)} ` : '';
+    return [times, `${begins}until ${exact(times.until)}`];
+  }
+
+  async function submit() {
+    const [times, when] = chosenTimes();
     const answers = await start(targets, name, [...subject].slice(0, 60).join(''), comment, times);
     if (answers.some(({ state }) => state !== 'done')) {
       outcomes = answers;
       return;
     }
-    const begins = times.from && times.from > now ? ` from ${exact(times.from)}` : '';
-    toast(`${subject}: in maintenance${begins} until ${exact(times.until)}`);
+    toast(`${subject}: in maintenance ${when}`);
     close();
   }
 </script>
@@ -59,9 +73,10 @@
 <Dialog
   help="form/maintenance"
   title="Maintenance for {subject}"
-  submit={length ? 'Start maintenance' : 'Plan maintenance'}
+  submit={typeof length === 'number' ? 'Start maintenance' : 'Plan maintenance'}
   onsubmit={outcomes ? undefined : submit}
   disabled={!sites.value || possible.length === 0}
+  wide
   {close}
 >
   {#if outcomes}
@@ -88,12 +103,15 @@
     </dl>
   {:else}
     <div class="segments" role="group" aria-label="For how long">
-      {#each Object.entries({ ...LENGTHS, 'Plan…': 0 }) as [text, ms] (text)}
+      {#each Object.entries({ ...LENGTHS, 'Plan…': 'planned', 'Weekly…': 'weekly' } as const) as [text, ms] (text)}
         <button type="button" aria-pressed={length === ms} onclick={() => (length = ms)}>{text}</button>
       {/each}
     </div>
-    {#if length}
+    {#if typeof length === 'number'}
       <p class="soft">From now until {exact(clock.now + length)}.</p>
+    {:else if length === 'weekly'}
+      <WeeklyFields bind:weekly />
+      <p class="hint">In the time zone {zone.name}.</p>
     {:else}
       <div class="columns">
         <label class="field">

@@ -29,10 +29,21 @@ export interface Outcome {
   detail: string;
 }
 
-export interface Times {
-  /** Undefined is now, whatever the clock of each node says. */
-  from?: number;
-  until: number;
+export const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
+
+export interface Weekly {
+  days: string[];
+  at: string;
+  hours: number;
+}
+
+/** Without `from` it begins now, whatever the clock of each node says. */
+export type Times = { from?: number; until: number } | (Weekly & { timezone: string });
+
+function settingsOf(times: Times) {
+  if ('until' in times) return { from: times.from && iso(times.from), until: iso(times.until) };
+  const { days, at, hours, timezone } = times;
+  return { days: DAYS.filter((day) => days.includes(day)).join(','), at, duration: `${hours * 60}m`, timezone };
 }
 
 /** The longest that a request can be queued, less a margin for clocks. */
@@ -109,10 +120,11 @@ export function failureOf(error: unknown): Omit<Outcome, 'target'> {
   return { state, detail: remedy ? `${message} (${remedy})` : message };
 }
 
-async function createAt(target: Target, name: string, label: string, comment: string, { from, until }: Times) {
+async function createAt(target: Target, name: string, label: string, comment: string, times: Times) {
   if (target.obstacle) return { state: 'refused' as const, detail: target.obstacle };
   const path = join(target.root, 'maintenance', name);
-  const settings = { paths: target.paths.join(', '), comment, from: from && iso(from), until: iso(until) };
+  const settings = { paths: target.paths.join(', '), comment, ...settingsOf(times) };
+  const until = 'until' in times ? times.until : Infinity;
   const remote = Boolean(target.site?.via?.length);
   const query = { until: remote ? iso(Math.min(until, clock.read() + MAX_QUEUED)) : undefined };
   const done = await api<Done>('POST', 'contexts', { body: { path, kind: 'maintenance', label, settings }, query });

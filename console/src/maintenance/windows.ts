@@ -10,9 +10,13 @@ import { clock } from '../state/clock.svelte';
 import { failureOf, MAX_QUEUED, outcomeOf, SHARED_NAME } from './plan';
 
 type Setting = 'paths' | 'from' | 'until' | 'at' | 'duration' | 'days' | 'timezone' | 'comment' | 'author' | 'enabled';
+/** What an older node lacks. */
+type Later = 'ended_early' | 'in_effect';
 
 /** The window of one node. */
-export type Part = Record<Setting, string> & Pick<Context, 'path' | 'label' | 'stale' | 'via'>;
+export type Part = Record<Setting, string> &
+  Partial<Record<Later, string>> &
+  Pick<Context, 'path' | 'label' | 'stale' | 'via'>;
 
 /** The windows that were created together, and the requests about them that wait for a node. */
 export interface Window {
@@ -23,6 +27,8 @@ export interface Window {
 
 export const isOver = (part: Part, now: number) => Date.parse(part.until) <= now;
 export const isPlanned = (part: Part, now: number) => Date.parse(part.from) > now;
+
+export const isInEffect = ({ parts }: Window) => parts.some((part) => part.in_effect === 'true' && !part.stale);
 
 const keyOf = (path: string) => (SHARED_NAME.test(base(path)) ? base(path) : path);
 
@@ -54,7 +60,8 @@ export async function loadWindows(over: Set<string>, signal: AbortSignal): Promi
       asProblem(e).kind === 'not-found' ? undefined : Promise.reject(e),
     );
     if (!context) return;
-    const settings = Object.fromEntries(context.settings.map((s) => [s.name, String(s.value ?? '')]));
+    const values = [...context.settings, ...context.variables];
+    const settings = Object.fromEntries(values.map((s) => [s.name, String(s.value ?? '')]));
     const part = { ...settings, path, label: context.label, stale: context.stale, via: context.via } as Part;
     if (isOver(part, clock.read())) over.add(path);
     else parts.push(part);
@@ -73,22 +80,23 @@ export async function loadWindows(over: Set<string>, signal: AbortSignal): Promi
 }
 
 /** A window that has begun is kept, with an earlier end, because availability reports read it. */
-function endPart(part: Part, now: number) {
+function endPart(part: Part, now: number, thisTime: boolean) {
   const query = { until: part.via?.length ? durationText(MAX_QUEUED) : undefined };
-  return isPlanned(part, now)
-    ? api<Done>('DELETE', at('contexts', part.path), { query })
-    : api<Done>('PUT', at('values', `${part.path}:until`), { body: { text: iso(now) }, query });
+  const set = (name: string, text: string) =>
+    api<Done>('PUT', at('values', `${part.path}:${name}`), { body: { text }, query });
+  if (thisTime) return set('ended_early', [part.ended_early, iso(now)].filter(Boolean).join());
+  return isPlanned(part, now) ? api<Done>('DELETE', at('contexts', part.path), { query }) : set('until', iso(now));
 }
 
 /** Ends or cancels a window on all its nodes. Returns the paths at which that is not done, and why. */
-export async function end({ parts, queued }: Window) {
+export async function end({ parts, queued }: Window, thisTime: boolean) {
   const now = clock.read();
   const left: { path: string; state: string; detail: string }[] = [];
   const work = async () => {
-    for (const { id, path } of queued.filter((request) => request.operation === 'create'))
+    for (const { id, path } of queued.filter((request) => request.operation === 'create' && !thisTime))
       await api('DELETE', `requests/${id}`).catch((error) => left.push({ path, ...failureOf(error) }));
     await eachNode(parts, async (part) => {
-      const outcome = await endPart(part, now).then(outcomeOf, failureOf);
+      const outcome = await endPart(part, now, thisTime).then(outcomeOf, failureOf);
       if (outcome.state !== 'done') left.push({ path: part.path, ...outcome });
     });
   };

@@ -3,6 +3,7 @@
   import type { Snippet } from 'svelte';
   import { records } from '../api/tree';
   import type { Table } from '../api/types';
+  import { withoutCommands } from '../format/hints';
   import { stateKey, valueKey } from '../format/order';
   import { isAbnormal, toneOf } from '../format/tones';
   import { isNumeric } from '../format/values';
@@ -58,7 +59,7 @@
       <tr>
         {#each columns as { name, type, index } (index)}
           <td class={{ right: isNumeric(type), prose: PROSE.includes(name) }}>
-            <Value value={row[index]} {type} {name} />
+            <Value value={name === 'remedy' ? withoutCommands(String(row[index] ?? '')) : row[index]} {type} {name} />
           </td>
         {/each}
         {#if actions}<td class="right">{@render actions(records({ ...table, rows: [row] })[0] ?? {})}</td>{/if}

@@ -43,9 +43,11 @@
       error instanceof Problem && error.kind === 'not-found' ? { children: [] } : Promise.reject(error);
     return (kind ? find({ ...query, path: folder, kind }, signal) : list(folder, query, signal)).catch(absent);
   }, 5000);
-  /** An alert definition has either a watch or a query. */
-  const shown = (path: string, name: string) =>
-    listing.get(path, name === 'watch' && listing.get(path, 'query')?.value ? 'query' : name);
+  /** An alert definition watches variables, a query or events. */
+  function shown(path: string, name: string) {
+    const instead = name === 'watch' && ['query', 'text', 'log'].find((other) => listing.get(path, other)?.value);
+    return listing.get(path, instead || name);
+  }
   /** The built-in alerts have a list of their own. */
   const isOwn = (child: Child) => !isBuiltIn(child, listing.get(child.path, 'builtin')?.value);
   /** The condition of an alert definition that has levels instead of an expression. */

@@ -60,7 +60,7 @@
           {/snippet}
         </SortedTable>
         {#if more}<p class="pad muted">
-            These are the newest {requests.length}. <code>banyan requests --all</code> lists all.
+            These are the newest {requests.length}.
           </p>{/if}
       </div>
     {/if}

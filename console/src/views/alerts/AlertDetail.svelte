@@ -4,8 +4,9 @@
   import { api } from '../../api/http';
   import { Readings } from '../../api/readings.svelte';
   import { Action, Resource } from '../../api/resource.svelte';
-  import type { AlertDetail } from '../../api/types';
+  import type { Alert, AlertDetail } from '../../api/types';
   import WhatChanged from '../../changes/WhatChanged.svelte';
+  import { HOUR } from '../../format/time';
   import { toneOf } from '../../format/tones';
   import { capital, caption, plural } from '../../format/words';
   import HistoryLink from '../../history/HistoryLink.svelte';
@@ -24,6 +25,7 @@
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import Value from '../../ui/Value.svelte';
+  import Adjust from '../checks/Adjust.svelte';
   import OfAlert from '../incidents/OfAlert.svelte';
   import ActionDialog from './ActionDialog.svelte';
   import { mayAct, perform, person, stateOf } from './actions';
@@ -52,6 +54,12 @@
   });
 
   const run = (body: AlertAction) => action.run(() => perform(current ? [current] : [], body));
+
+  /** The events of its device, or else of its subject, from an hour before it was raised until an hour after. */
+  function eventsAround({ device, path, since }: Alert): string {
+    const [from, until] = [-HOUR, HOUR].map((offset) => new Date(Date.parse(since) + offset).toISOString());
+    return route.to('events', { q: `path:${device ?? path}`, from, until });
+  }
 
   function addComment(event: SubmitEvent) {
     event.preventDefault();
@@ -91,6 +99,7 @@
             <Icon name="user" />Assign…
           </button>
           <MaintenanceButton paths={[current.device ?? current.path]} label={labelOf(current.device ?? current.path)} />
+          {#if !isDrill(id)}<Adjust alert={current} />{/if}
           {#if current.active && !current.variable}<button class="button" onclick={() => run({ action: 'clear' })}>
               Clear
             </button>{/if}
@@ -164,7 +173,7 @@
       {#if !display.active}<Notified id={alert.id} />{/if}
       <div class="row timeline">
         <h3 class="grow">Timeline</h3>
-        <a class="link small" href={route.to('events', { q: `path:${alert.path}` })}>Events of this context</a>
+        <a class="link small" href={eventsAround(alert)}>Events at that time</a>
       </div>
       <ol>
         {#each detail.value?.timeline ?? [] as entry, i (i)}

@@ -2,19 +2,29 @@
 <script lang="ts">
   import { stateKey } from '../../format/order';
   import { toneOf } from '../../format/tones';
-  import { capital } from '../../format/words';
+  import { capital, caption } from '../../format/words';
   import { within } from '../../format/paths';
   import { labelOf } from '../../state/labels.svelte';
   import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
-  import { session } from '../../state/session.svelte';
   import Icon from '../../ui/Icon.svelte';
   import type { Sort } from '../../ui/sort.svelte';
   import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
-  import { accept, mayAccept } from './accept';
-  import { amount, amountKey, isAcceptable, isProblem, nameOf, sourceOf, threshold, type Check } from './checks';
+  import { accept, mayAccept, mayOverride } from './accept';
+  import {
+    amount,
+    amountKey,
+    DEVICE_DOWN,
+    isAcceptable,
+    isProblem,
+    nameOf,
+    sourceOf,
+    threshold,
+    type Check,
+  } from './checks';
+  import DownDelayDialog from './DownDelayDialog.svelte';
   import OverrideDialog from './OverrideDialog.svelte';
 
   interface Props {
@@ -46,9 +56,21 @@
       .filter(Boolean)
       .join(' · ') || check.label;
 
+  /** A check of one name can look at several values of a part. */
+  const namesakes = $derived(Map.groupBy(checks, (check) => `${check.path} ${check.check}`));
+  const valueOf = (check: Check) =>
+    Number(namesakes.get(`${check.path} ${check.check}`)?.length) > 1 ? caption(check.variable) : '';
+
+  function override(check: Check) {
+    const { node, path, label } = check;
+    if (check.check === DEVICE_DOWN) openDialog(DownDelayDialog, { node, path, name: label });
+    else openDialog(OverrideDialog, { check });
+  }
+
   const summary = (check: Check) =>
     [
       check.warning && `warning ${threshold(check, 'warning')}`,
+      check.check === DEVICE_DOWN && `after ${amount(check.delay, '')}`,
       check.critical && `critical ${threshold(check, 'critical')}`,
     ]
       .filter(Boolean)
@@ -91,6 +113,7 @@
             <a class="soft" href={route.panel({ context: check.path, tab: 'checks' })} title={check.path}>
               {where(check)}
             </a>
+            {#if valueOf(check)}<span class="muted">{valueOf(check)}</span>{/if}
             {#if check.severity}<span class="badge" title="The severity of its alerts">
                 Alerts: {check.severity}
               </span>{/if}
@@ -122,12 +145,12 @@
               Accept
             </button>
           {/if}
-          {#if check.check && (session.can(check.node.path, 'configure') || session.canRelated(check.path, 'configure')) && session.can(check.path, 'configure')}
+          {#if check.check && mayOverride(check.node, check.path)}
             <button
               class="button compact quiet"
               aria-label="Override {name}"
               title="Override thresholds, or switch it off"
-              onclick={() => openDialog(OverrideDialog, { check })}
+              onclick={() => override(check)}
             >
               <Icon name="edit" size={13} />
             </button>

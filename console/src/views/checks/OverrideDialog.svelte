@@ -4,7 +4,7 @@
   import { Action, Resource } from '../../api/resource.svelte';
   import { call, describe } from '../../api/tree';
   import { join, lineage, within } from '../../format/paths';
-  import { duration, parseDuration } from '../../format/time';
+  import { duration, durationOf, parseDuration } from '../../format/time';
   import { capital, lead } from '../../format/words';
   import { toDraft } from '../../forms/draft';
   import { inUnit } from '../../forms/limit';
@@ -114,6 +114,7 @@
 
   async function save() {
     const values = Object.fromEntries(changed.map((name) => [name, drafts[name]?.trim() || 'default']));
+    if (values.delay) values.delay = durationOf(values.delay);
     await call(`${check.node.path}:set`, { texts: { path: target, check: check.check, ...narrowed, ...values } });
     toast(`Saved at ${site}`);
     close();

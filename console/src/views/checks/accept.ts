@@ -9,6 +9,9 @@ import Confirm from '../../ui/Confirm.svelte';
 export const mayAccept = (node: CheckNode, path: string) =>
   (session.can(node.path, 'operate') || session.canRelated(path, 'operate')) && session.can(path, 'operate');
 
+export const mayOverride = (node: CheckNode, path: string) =>
+  (session.can(node.path, 'configure') || session.canRelated(path, 'configure')) && session.can(path, 'configure');
+
 /** Asks whether the present state is the expected one: of the part with a label, or of all below a path. */
 export function accept(node: CheckNode, path: string, part?: string): void {
   openDialog(Confirm, {

@@ -39,7 +39,7 @@ export const isAcceptable = (check: Check) =>
 /** The part of a path that belongs to a node. */
 export const partOf = (node: CheckNode, path: string) => (within(node.root, path) ? join(node.root, 'devices') : path);
 
-async function page(node: CheckNode, path: string, offset: string, problems: boolean, signal: AbortSignal) {
+async function page(node: CheckNode, path: string, offset: string, problems: boolean, signal?: AbortSignal) {
   const results = await ask(`${node.path}:list`, { path: partOf(node, path), offset, problems: `${problems}` }, signal);
   const checks = records(results.checks).map(
     (row) => ({ ...row, node, key: `${row.path} ${row.check} ${row.variable}` }) as Check,
@@ -49,6 +49,15 @@ async function page(node: CheckNode, path: string, offset: string, problems: boo
     unwatched: String(results.unwatched ?? ''),
     next: String(results.next) === '0' ? undefined : String(results.next),
   };
+}
+
+/** The check that stands for the built-in alert of that name. It is listed only where an override gives it a delay. */
+export const DEVICE_DOWN = 'device-down';
+
+/** One check of a device or a part. Without a variable, it is the first of its name. */
+export async function checkAt(node: CheckNode, path: string, name: string, variable?: string, signal?: AbortSignal) {
+  const { checks } = await page(node, path, '0', false, signal);
+  return checks.find((c) => c.path === path && c.check === name && c.variable === (variable || c.variable));
 }
 
 const ORDER = [...PROBLEMS, 'ok', 'disabled', 'unused'];
@@ -105,6 +114,7 @@ export const amountKey = (text: string) =>
 /** A value or a threshold with its unit. A state, such as "down", stays as it is. */
 export function amount(text: string, unit: string): string {
   if (text === '') return '–';
+  if (text === 'true' || text === 'false') return text === 'true' ? 'Yes' : 'No';
   if (DURATION.test(text)) return duration(parseDuration(text));
   return Number.isFinite(Number(text)) ? quantity(Number(text), unit) : text;
 }

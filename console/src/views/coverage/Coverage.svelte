@@ -10,7 +10,7 @@
   import Status from '../../ui/Status.svelte';
   import Tabs from '../../ui/Tabs.svelte';
   import Time from '../../ui/Time.svelte';
-  import { loadCoverage } from './coverage';
+  import { groupsOf, loadCoverage } from './coverage';
   import Entries from './Entries.svelte';
   import Hole from './Hole.svelte';
 
@@ -55,13 +55,14 @@
       {#if show === 'sites'}<Entries entries={sites} noun="Site" />
       {:else if show === 'devices'}<Entries entries={listed.value?.devices ?? devices} noun="Device" />
       {:else if holes.length}
+        {const groups = $derived(groupsOf(holes))}
         <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
         <div class="scroll" role="region" aria-label="Holes" tabindex="0">
           <ul>
-            {#each holes.slice(first, first + PAGE) as hole, i (i)}<Hole {hole} {labels} />{/each}
+            {#each groups.slice(first, first + PAGE) as group, i (i)}<Hole {group} {labels} />{/each}
           </ul>
         </div>
-        <Pager bind:first size={PAGE} total={holes.length} />
+        <Pager bind:first size={PAGE} total={groups.length} />
       {:else}
         <Empty
           icon="coverage"

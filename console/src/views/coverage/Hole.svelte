@@ -1,9 +1,10 @@
-<!-- One hole, with what can be done about it. -->
+<!-- A hole, or the same hole at several sites, with what can be done about it. -->
 <script lang="ts">
   import { remove } from '../../api/tree';
   import { toastRemoved } from '../../changes/removal';
-  import type { CoverageHole } from '../../api/types';
+  import { withoutCommands } from '../../format/hints';
   import { base } from '../../format/paths';
+  import { plural } from '../../format/words';
   import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
@@ -11,10 +12,10 @@
   import Confirm from '../../ui/Confirm.svelte';
   import Status from '../../ui/Status.svelte';
   import AcceptDialog from './AcceptDialog.svelte';
-  import { toneOfCoverage } from './coverage';
-  import { mayCreateIn, remedyOf } from './remedies';
+  import { toneOfCoverage, type Group } from './coverage';
+  import { HINTS, mayCreateIn, remedyOf } from './remedies';
 
-  let { hole, labels }: { hole: CoverageHole; labels: Map<string, string | undefined> } = $props();
+  let { group, labels }: { group: Group; labels: Map<string, string | undefined> } = $props();
 
   const NAMED = 4;
   const QUESTIONS: Record<string, string> = {
@@ -26,9 +27,12 @@
   };
 
   const sites = useSites();
-  const remedy = $derived(remedyOf(hole));
+  const [hole] = $derived(group);
+  const several = $derived(group.length > 1);
+  const remedy = $derived(remedyOf(group));
   const devices = $derived(hole.devices ?? []);
-  const acceptAt = $derived(['/', hole.site].find((site) => mayCreateIn(site, '/coverage')));
+  const acceptAt = $derived(['/', ...(several ? [] : [hole.site])].find((site) => mayCreateIn(site, '/coverage')));
+  const hint = $derived(HINTS.get(hole.cause) ?? withoutCommands(hole.remedy));
   const sentence = (text: string) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
   const reopen = (path: string) =>
@@ -43,7 +47,7 @@
 <li>
   <span class="state"><Status word={hole.state} tone={toneOfCoverage(hole.state, hole.aspect)} /></span>
   <div class="where">
-    <strong><bdi>{sites.titleOf(hole.node)}</bdi></strong>
+    <strong><bdi>{several ? plural(group.length, 'site') : sites.titleOf(hole.node)}</bdi></strong>
     <p class="hint">{QUESTIONS[hole.aspect] ?? hole.aspect}</p>
   </div>
   <div class="about">
@@ -51,22 +55,28 @@
     <p class="hint">
       {#if hole.accepted_by}Reason: <bdi>{hole.reason}</bdi>
       {:else}
-        {#each sentence(hole.remedy).split('`') as part, i (i)}{#if i % 2}<code>{part}</code>{:else}{part}{/if}{/each}
+        {#each sentence(hint).split('`') as part, i (i)}{#if i % 2}<code>{part}</code>{:else}{part}{/if}{/each}
       {/if}
     </p>
   </div>
   <div class="row wrapping devices">
-    {#each devices.slice(0, NAMED) as path (path)}
-      <a class="badge" title={path} href={route.panel({ context: path })}>
-        <bdi>{labels.get(path) || base(path)}</bdi>
-      </a>
+    {#if several}
+      {#each group as one, i (i)}
+        <a class="badge" href={route.to('coverage', { path: one.site })}><bdi>{sites.titleOf(one.node)}</bdi></a>
+      {/each}
     {:else}
-      {#if hole.aspect !== 'routes'}<span class="muted">The whole site</span>{/if}
-    {/each}
-    {#if devices.length > NAMED}
-      <a class="link small" href={route.to('coverage', { show: 'devices', path: hole.path })}>
-        and {devices.length - NAMED} more
-      </a>
+      {#each devices.slice(0, NAMED) as path (path)}
+        <a class="badge" title={path} href={route.panel({ context: path })}>
+          <bdi>{labels.get(path) || base(path)}</bdi>
+        </a>
+      {:else}
+        {#if hole.aspect !== 'routes'}<span class="muted">The whole site</span>{/if}
+      {/each}
+      {#if devices.length > NAMED}
+        <a class="link small" href={route.to('coverage', { show: 'devices', path: hole.path })}>
+          and {devices.length - NAMED} more
+        </a>
+      {/if}
     {/if}
   </div>
   <div class="row actions">
@@ -78,7 +88,7 @@
     {:else}
       {#if remedy}<button class="button compact" onclick={remedy.run}>{remedy.label}</button>{/if}
       {#if acceptAt}
-        <button class="button compact quiet" onclick={() => openDialog(AcceptDialog, { hole, at: acceptAt })}>
+        <button class="button compact quiet" onclick={() => openDialog(AcceptDialog, { group, at: acceptAt })}>
           Accept…
         </button>
       {/if}

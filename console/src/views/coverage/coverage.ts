@@ -1,5 +1,5 @@
 import { api } from '../../api/http';
-import type { Coverage } from '../../api/types';
+import type { Coverage, CoverageHole } from '../../api/types';
 import type { Tone } from '../../format/tones';
 
 export const loadCoverage = (query: { path?: string; summary?: boolean; mqtt?: boolean }, signal: AbortSignal) =>
@@ -10,4 +10,12 @@ export function toneOfCoverage(state: string, aspect: string): Tone {
   if (state === 'hole') return ['notified', 'routes'].includes(aspect) ? 'error' : 'warning';
   if (state === 'unknown') return 'unknown';
   return state === 'covered' ? 'normal' : 'off';
+}
+
+/** Holes that say the same, each at its own site. The first stands for what they share. */
+export type Group = [CoverageHole, ...CoverageHole[]];
+
+export function groupsOf(holes: CoverageHole[]): Group[] {
+  const keyOf = (hole: CoverageHole) => [hole.state, hole.aspect, hole.cause, hole.detail, hole.accepted_by].join('\n');
+  return [...Map.groupBy(holes, keyOf).values()] as Group[];
 }

@@ -1,6 +1,5 @@
 // What one click does about each cause of a hole.
 import { describe, write } from '../../api/tree';
-import type { CoverageHole } from '../../api/types';
 import { join } from '../../format/paths';
 import CreateDialog from '../../forms/CreateDialog.svelte';
 import { openDialog, toast } from '../../state/overlays.svelte';
@@ -8,11 +7,22 @@ import { route } from '../../state/route.svelte';
 import { session } from '../../state/session.svelte';
 import Confirm from '../../ui/Confirm.svelte';
 import QuietDialog from '../checks/QuietDialog.svelte';
+import type { Group } from './coverage';
 
 interface Remedy {
   label: string;
   run: () => void;
 }
+
+/** The node's own hints for these causes are commands. Here a button does the same. */
+export const HINTS = new Map([
+  ['no-copy', 'keep a copy of it at this node'],
+  ['no-own-copy', 'include the history in the backups, or run a cluster'],
+  ['no-own-backup', 'set up backups to a folder on another machine, or run a cluster'],
+  ['no-backup', 'a site sends backups by itself once it has a recovery key, which its own administrator creates'],
+  ['old-backup', 'the health checks of the site say why'],
+  ['quiet-checks', 'review them, and switch their notifications on'],
+]);
 
 export const mayCreateIn = (site: string, folder: string, right = 'configure') =>
   session.can(join(site, folder, 'new'), right);
@@ -49,25 +59,37 @@ function takeOver(path: string) {
   });
 }
 
-export function remedyOf({ cause, site, context, path, devices }: CoverageHole): Remedy | undefined {
+/** A remedy that is stored at this node mends the hole at all sites of the group. */
+export function remedyOf(group: Group): Remedy | undefined {
+  const [{ cause, site, context, path, devices }] = group;
+  const several = group.length > 1;
   const home = session.tenant?.home ?? '/';
   switch (cause) {
     case 'no-route':
-      return adding('route', '/routes', devices ? [home, site] : [home]);
+      return adding('route', '/routes', devices && !several ? [home, site] : [home]);
     case 'no-heartbeat':
       return adding('heartbeat', '/channels', ['/']);
     case 'no-copy':
-      return adding('history-copy', '/history', ['/'], { paths: join(site, '**') });
-    case 'only-reachability':
-      return going('Choose a value', route.to('tree', { path }));
-    case 'no-alert':
-      return going('Open definitions', route.to('tree', { path: join(devices ? site : home, 'alerts') }));
+      return adding('history-copy', '/history', ['/'], {
+        paths: group.map((hole) => join(hole.site, '**')).join(', '),
+      });
     case 'quiet-checks':
       return { label: 'Review checks', run: () => openDialog(QuietDialog, {}) };
     case 'no-own-backup':
-      return session.can('/system', 'administer') ? going('Set up backups', route.to('backup')) : undefined;
     case 'no-own-copy':
-      return going('Open storage', route.panel({ context: '/history/storage' }));
+      return session.can('/system', 'administer') ? going('Set up backups', route.to('backup')) : undefined;
+  }
+  if (several) return undefined; // each site's link leads to its own hole
+
+  switch (cause) {
+    case 'only-reachability':
+      return going('Choose a value', route.to('tree', { path }));
+    case 'no-alert':
+      return going('Open built-in alerts', route.to('built-in', { site: devices ? site : undefined }));
+    case 'no-backup':
+    case 'old-backup':
+      if (session.can(join(site, 'system'), 'administer')) return going('Check health', route.to('health', { site }));
+      break;
     case 'stopped-route':
     case 'stopped-channel':
       if (session.can(path, 'configure')) return { label: 'Take over', run: () => takeOver(path) };

@@ -11,11 +11,13 @@
   import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import Mark from '../../ui/Mark.svelte';
   import Panel from '../../ui/Panel.svelte';
+  import AlertOnDialog from './AlertOnDialog.svelte';
   import { count, histogram, iso, type Range } from './counts';
   import EventDetail from './EventDetail.svelte';
   import EventList from './EventList.svelte';
@@ -140,6 +142,11 @@
     >
       <Icon name={isLive ? 'pause' : 'play'} size={13} />Live
     </button>
+    {#if session.canAnywhere('configure') && query.trim() && !filter.saved}
+      <button class="button" onclick={() => openDialog(AlertOnDialog, { filter })}>
+        <Icon name="alerts" />Alert on this
+      </button>
+    {/if}
     <button class="button" onclick={() => openDialog(ExportDialog, { search: search() })}>
       <Icon name="download" />Export
     </button>

@@ -1,0 +1,63 @@
+<!-- Changes what raises an alert, from wherever the alert is shown. -->
+<script lang="ts">
+  import { call } from '../../api/tree';
+  import type { Alert } from '../../api/types';
+  import { base } from '../../format/paths';
+  import { caption } from '../../format/words';
+  import { useCheckNodes, type CheckNode } from '../../state/checks.svelte';
+  import { openDialog, toast, toastFailure } from '../../state/overlays.svelte';
+  import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
+  import Confirm from '../../ui/Confirm.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Menu, { type MenuItem } from '../../ui/Menu.svelte';
+  import { subjectOf } from '../alerts/names';
+  import { mayOverride } from './accept';
+  import { checkAt, DEVICE_DOWN } from './checks';
+  import DownDelayDialog from './DownDelayDialog.svelte';
+
+  let { alert, compact = false }: { alert: Alert; compact?: boolean } = $props();
+
+  const nodes = useCheckNodes();
+
+  async function override(node: CheckNode, name: string) {
+    const check = await checkAt(node, alert.path, name, alert.variable);
+    if (!check) throw new Error('Its check is not known until the device answers');
+    const { default: OverrideDialog } = await import('./OverrideDialog.svelte');
+    openDialog(OverrideDialog, { check });
+  }
+
+  function stopWatching(node: CheckNode, check: string) {
+    const { path } = alert;
+    openDialog(Confirm, {
+      title: `Stop watching ${subjectOf(alert)}?`,
+      text: `The check “${caption(check)}” is switched off for it alone, and its alert ends. Its other checks go on. You can switch it on again on the device's Checks tab.`,
+      submit: 'Stop watching',
+      run: () =>
+        call(`${node.path}:set`, { texts: { path, check, enabled: 'false' } }).then(() => toast('Switched off')),
+    });
+  }
+
+  const items = $derived.by((): MenuItem[] => {
+    const { path, definition, labels } = alert;
+    const node = nodes.at(path).find((one) => mayOverride(one, path));
+    const check = labels?.check;
+    if (node && base(definition) === DEVICE_DOWN) {
+      const run = () => openDialog(DownDelayDialog, { node, path, name: subjectOf(alert) });
+      return [{ label: 'Give this device longer…', icon: 'shelve', run }];
+    }
+    if (node && check && alert.variable)
+      return [
+        { label: 'Change its limit or delay…', icon: 'edit', run: () => override(node, check).catch(toastFailure) },
+        { label: 'Stop watching this part…', icon: 'silent', run: () => stopWatching(node, check) },
+      ];
+    const open = () => route.go(route.panel({ context: definition, tab: 'settings' }));
+    return session.can(definition, 'configure') ? [{ label: 'Change its definition…', icon: 'edit', run: open }] : [];
+  });
+</script>
+
+{#if items.length}
+  <Menu label="Adjust…" trigger={compact ? 'button compact quiet' : 'button'} {items}>
+    <Icon name="edit" size={compact ? 13 : undefined} />{compact ? '' : 'Adjust…'}
+  </Menu>
+{/if}

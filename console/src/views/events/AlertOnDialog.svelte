@@ -1,0 +1,109 @@
+<!-- Defines an alert on what a search finds. Most events stay at their node, so each searched node gets a definition. -->
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { SvelteMap, SvelteSet } from 'svelte/reactivity';
+  import { asProblem } from '../../api/http';
+  import { create } from '../../api/tree';
+  import type { Site } from '../../api/types';
+  import { join } from '../../format/paths';
+  import { SEVERITIES } from '../../format/tones';
+  import { capital, plural } from '../../format/words';
+  import { eachNode } from '../../state/checks.svelte';
+  import { toast } from '../../state/overlays.svelte';
+  import { useSites } from '../../state/overview.svelte';
+  import { session } from '../../state/session.svelte';
+  import Dialog from '../../ui/Dialog.svelte';
+  import { definitionOf, isSearched, namesPaths } from './alertOn';
+  import { format, type Filter } from './query';
+
+  let { filter, close }: { filter: Filter; close: () => void } = $props();
+
+  const ENDS = { '15m': '15 minutes', '1h': 'an hour', '24h': 'a day' };
+  const sites = useSites();
+  let label = $state(untrack(() => [...(filter.text?.replaceAll('"', '') || format(filter))].slice(0, 60).join('')));
+  let severity = $state('warning');
+  let quiet = $state('1h');
+  const unticked = new SvelteSet<string>();
+  const added = new SvelteSet<string>();
+  const refusals = new SvelteMap<string, string>();
+  /** It has none of the search's words. The event that records its creation would raise the first alert. */
+  const name = `log${crypto.randomUUID().slice(0, 6)}`;
+
+  const owner = $derived(sites.of(session.tenant?.home ?? filter.path ?? '/')?.path ?? '/');
+  const searched = $derived(sites.all.filter((site) => isSearched(filter, site.path, owner)));
+  const folderAt = ({ path }: Site) => join(path === owner ? (session.tenant?.home ?? path) : path, 'alerts');
+
+  function obstacleAt(site: Site): string {
+    if (!session.can(join(folderAt(site), 'new'), 'configure')) return 'You may not define alerts there.';
+    if (site.path !== '/' && namesPaths(filter)) return 'The condition names paths, which are different there.';
+    return site.stale ? 'It cannot be reached.' : '';
+  }
+
+  const chosen = $derived(searched.filter((site) => !obstacleAt(site) && !unticked.has(site.path)));
+
+  async function save() {
+    refusals.clear();
+    await eachNode(chosen, async (site) => {
+      if (added.has(site.path)) return;
+      const input = { values: { ...definitionOf(filter, site.path), severity }, texts: { clear_after: quiet } };
+      await create(join(folderAt(site), name), 'alert', label, input).then(
+        () => added.add(site.path),
+        (error) => refusals.set(site.path, asProblem(error).message),
+      );
+    });
+    if (refusals.size) throw new Error(`It was not added at ${plural(refusals.size, 'node')}`);
+    toast(
+      `Added the alert definition at ${chosen.length > 1 ? plural(chosen.length, 'node') : sites.title(chosen[0])}`,
+    );
+    close();
+  }
+</script>
+
+<Dialog
+  help="form/event-alert"
+  title="Alert on this"
+  submit="Add alert"
+  onsubmit={save}
+  disabled={!chosen.length}
+  {close}
+>
+  <p class="soft">
+    From now on, each event that the search <strong><bdi>{format(filter)}</bdi></strong> finds raises an alert. The events
+    of one sender share an alert, which counts them.
+  </p>
+  <label class="field"><span>Name</span><input class="input" required bind:value={label} /></label>
+  <div class="columns">
+    <label class="field">
+      <span>Severity</span>
+      <select class="input" bind:value={severity}>
+        {#each SEVERITIES.slice(0, 3) as one (one)}<option value={one}>{capital(one)}</option>{/each}
+      </select>
+    </label>
+    <label class="field">
+      <span>It ends after</span>
+      <select class="input" bind:value={quiet}>
+        {#each Object.entries(ENDS) as [value, text] (value)}<option {value}>{capital(text)} without one</option>{/each}
+      </select>
+    </label>
+  </div>
+  <div class="stack tight" role="group" aria-label="Nodes">
+    {#each searched as site (site.path)}
+      {const obstacle = $derived(obstacleAt(site))}
+      {const remark = $derived(added.has(site.path) ? 'Added.' : refusals.get(site.path) || obstacle)}
+      {#if searched.length > 1 || remark}
+        <label class="row wrapping">
+          <input
+            type="checkbox"
+            checked={chosen.includes(site)}
+            disabled={Boolean(obstacle) || added.has(site.path)}
+            onchange={() => unticked.delete(site.path) || unticked.add(site.path)}
+          />
+          <span>At <bdi>{sites.title(site)}</bdi></span><span class="hint wrap">{capital(remark)}</span>
+        </label>
+      {/if}
+    {/each}
+  </div>
+  {#if searched.length > 1}<p class="hint">
+      Each node gets a definition of its own. A site that joins later has none.
+    </p>{/if}
+</Dialog>
