@@ -1,4 +1,5 @@
 // The tasks of a first week, each in at most ten clicks and fields. None types a path, a pattern or an expression.
+// Those with scans, charts and status pages are in scan.spec.ts, chart-tasks.spec.ts and status-pages.spec.ts.
 import { request, type Locator, type Page } from '@playwright/test';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

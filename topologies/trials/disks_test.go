@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -42,6 +43,7 @@ windows_logical_disk_free_bytes{volume="C:"} 50
 
 // The console's story of disks has the Linux exporter, the list, rights and the alert.
 func TestEachKindOfDiskIsForecast(t *testing.T) {
+	needs.Time(t)
 	recording := filepath.Join(t.TempDir(), "host.snmprec")
 	if err := os.WriteFile(recording, []byte(halfFullHost), 0o600); err != nil {
 		t.Fatal(err)

@@ -81,8 +81,6 @@
   {#if hasTags}<label class="field">
       <span>Tags</span>
       <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={tags}></textarea>
-      <span class="hint">
-        A word or KEY=VALUE a line, for queries and routes. Everything below inherits them.
-      </span>
+      <span class="hint"> A word or KEY=VALUE a line, for queries and routes. Everything below inherits them. </span>
     </label>{/if}
 </Dialog>
