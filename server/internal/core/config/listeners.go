@@ -119,6 +119,8 @@ func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
 			limits.Most = cfg.Ceilings.Connections
 		case DoorStatus:
 			limits.Bench = nil // its visitors must not keep users and links from their handshakes
+			// A burst of visitors comes from one proxy, and none of them ever authenticates.
+			limits.Room, limits.Bytes = 1024, 32<<10
 		case DoorLinks:
 			// Slightly longer than pki's handshake timeout, so that pki fires first and logs the
 			// reason.
