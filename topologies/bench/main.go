@@ -72,6 +72,7 @@ var roles = map[string]func(*options) error{
 	"prober":             func(o *options) error { return runProber(o.address, o.dir, o.path, o.lasts) },
 	"probes":             runProbes,
 	"flood":              func(o *options) error { return topologies.SendFlood(o.address) },
+	"visitors":           runVisitors,
 	"gauge":              runGauge,
 	"nats-server":        runNATSServer,
 	"events-producer":    runEventsProducer,

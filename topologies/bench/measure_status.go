@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -25,9 +24,9 @@ const (
 )
 
 type statusResult struct {
-	served, failed atomic.Int64
-	isBusy         atomic.Bool
-	cpu            time.Duration // of the node, in the busy phases
+	visits
+	isBusy atomic.Bool
+	cpu    time.Duration // of the node, in the busy phases
 
 	mu          sync.Mutex // guards the delays
 	quiet, busy []float64  // from a sample to its alert's arrival at a webhook, in ms
@@ -52,8 +51,13 @@ func measureStatus(ctx context.Context, o *options) (*statusResult, error) {
 			return err
 		}
 
+		visitors, err := startVisitors("http://" + address + "/status/main")
+		if err != nil {
+			return err
+		}
+		defer visitors.stop()
 		for range statusRounds {
-			if err := r.round(ctx, n, "http://"+address+"/status/main"); err != nil {
+			if err := r.round(ctx, n, visitors); err != nil {
 				return err
 			}
 		}
@@ -62,7 +66,7 @@ func measureStatus(ctx context.Context, o *options) (*statusResult, error) {
 }
 
 // round runs a quiet phase and a busy one.
-func (r *statusResult) round(ctx context.Context, n *node, url string) error {
+func (r *statusResult) round(ctx context.Context, n *node, visitors *process) error {
 	if err := pause(ctx, statusPhase); err != nil {
 		return err
 	}
@@ -72,7 +76,12 @@ func (r *statusResult) round(ctx context.Context, n *node, url string) error {
 	}
 
 	r.isBusy.Store(true)
-	r.visit(ctx, url)
+	if err := visitors.tell("visit"); err != nil {
+		return err
+	}
+	if err := visitors.result(&r.visits); err != nil {
+		return err
+	}
 	r.isBusy.Store(false)
 
 	after, err := cpu(n.pid())
@@ -126,48 +135,17 @@ func (r *statusResult) ServeHTTP(_ http.ResponseWriter, q *http.Request) {
 	}
 }
 
-// visit sends the requests of one phase on schedule, however slow the answers are.
-func (r *statusResult) visit(ctx context.Context, url string) {
-	var visitors sync.WaitGroup
-	began := time.Now()
-	for i := range int(statusPhase.Seconds() * statusRate) {
-		time.Sleep(time.Until(began.Add(time.Duration(i) * time.Second / statusRate)))
-		visitors.Go(func() {
-			if fetchesPage(ctx, url, fmt.Sprint("198.51.100.", i%statusVisitors)) {
-				r.served.Add(1)
-			} else {
-				r.failed.Add(1)
-			}
-		})
-	}
-	visitors.Wait()
-}
-
-func fetchesPage(ctx context.Context, url, visitor string) bool {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return false
-	}
-	request.Header.Set("X-Forwarded-For", visitor)
-	request.Header.Set("Accept-Encoding", "gzip") // given here, it is not unpacked
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return false
-	}
-	defer response.Body.Close()
-	_, err = io.Copy(io.Discard, response.Body)
-	return err == nil && response.StatusCode == http.StatusOK
-}
-
 func (r *statusResult) report() {
 	if min(len(r.quiet), len(r.busy)) == 0 {
 		fmt.Printf("STATUS %d alerts arrived without visitors, and %d with them: %s\n", len(r.quiet), len(r.busy), verdictOf(false))
 		return
 	}
 	p95 := func(delays []float64) float64 { return slices.Sorted(slices.Values(delays))[len(delays)*95/100] }
-	fmt.Printf("STATUS %d requests a second for a page of %d services: %d served, %d failed; the node used %.2f of a CPU\n",
-		statusRate, statusServices, r.served.Load(), r.failed.Load(), r.cpu.Seconds()/(statusRounds*statusPhase).Seconds())
+	rate := float64(r.Served) / r.Took.Seconds()
+	heldRate := r.Failed == 0 && rate >= 0.98*statusRate
+	fmt.Printf("STATUS %.0f requests a second for a page of %d services: %d served, %d failed; the node used %.2f of a CPU\n",
+		rate, statusServices, r.Served, r.Failed, r.cpu.Seconds()/r.Took.Seconds())
 	fmt.Printf("STATUS %d alerts took %.2f ms at the median and %.2f ms at p95; %d without visitors took %.2f ms and %.2f ms (%.2f of the median; target: 1.1): %s\n",
 		len(r.busy), median(r.busy), p95(r.busy), len(r.quiet), median(r.quiet), p95(r.quiet), median(r.busy)/median(r.quiet),
-		verdictOf(noSlower(r.busy, r.quiet) && r.failed.Load() == 0))
+		verdictOf(noSlower(r.busy, r.quiet) && heldRate))
 }
