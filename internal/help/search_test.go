@@ -64,7 +64,7 @@ func TestBeginnersFindTheirAnswers(t *testing.T) {
 		"notifications through proxy":           "guides/common-questions#can-notifications",
 		"retry failed notification":             "guides/common-questions#is-a-notification-lost",
 		"config in git":                         "guides/common-questions#can-i-keep",
-		"status page":                           "guides/common-questions#is-there-a-public",
+		"status page":                           "reference/status-pages",
 		"delete old data":                       "guides/common-questions#how-long",
 		"not getting emails":                    "guides/mail-alerts#if-no-mail-arrives",
 		"remote site offline":                   "guides/remote-site#when-the",

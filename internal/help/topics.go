@@ -112,7 +112,7 @@ var topics = map[string]string{
 	"form/disk-alert":          "reference/disks#alert-before-a-disk-is-full",
 	"form/discover":            "reference/devices#discovery",
 	"form/drill":               "reference/drills",
-	"form/event-alert": "reference/alerts#definitions-on-events",
+	"form/event-alert":         "reference/alerts#definitions-on-events",
 	"form/event-export":        "reference/events#exporting-results",
 	"form/network-test":        "reference/support#test-the-network",
 	"form/standby":             "reference/standby",
