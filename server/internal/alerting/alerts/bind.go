@@ -273,8 +273,10 @@ func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
 	}
 	for i := range c.Schema.Variables {
 		v := &c.Schema.Variables[i]
-		if w.names(v.Name) && d.author.sees(e.decider, c.Path, c.Schema.Kind, model.EntryVariable, v.Name) && !e.leftToCheck(d, c, v.Name) {
-			e.attach(d, model.Address{Path: c.Path, Name: v.Name}.String(), c, i, nil)
+		at := model.Address{Path: c.Path, Name: v.Name}
+		selected := w.names(v.Name) && !d.leavesOut(at)
+		if selected && d.author.sees(e.decider, c.Path, c.Schema.Kind, model.EntryVariable, v.Name) && !e.leftToCheck(d, c, v.Name) {
+			e.attach(d, at.String(), c, i, nil)
 		}
 	}
 }
@@ -461,5 +463,6 @@ func (e *engine) awaitsVariable(in *instance) bool {
 func (d *definition) selects(in *instance) bool { return d.watchesVariable(in.path, in.variable) }
 
 func (d *definition) watchesVariable(path model.Path, variable string) bool {
-	return slices.ContainsFunc(d.watches, func(w watch) bool { return w.pattern.Matches(path) && w.names(variable) })
+	named := slices.ContainsFunc(d.watches, func(w watch) bool { return w.pattern.Matches(path) && w.names(variable) })
+	return named && !d.leavesOut(model.Address{Path: path, Name: variable})
 }

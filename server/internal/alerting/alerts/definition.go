@@ -24,10 +24,11 @@ import (
 
 // Limits of a definition.
 const (
-	maxWatches   = 64
-	maxDuration  = 366 * 24 * time.Hour
-	maxFlapCount = 100
-	maxActions   = 10_000
+	maxWatches    = 64
+	maxExceptions = 256
+	maxDuration   = 366 * 24 * time.Hour
+	maxFlapCount  = 100
+	maxActions    = 10_000
 )
 
 // spec is the parsed settings of a definition. It is immutable.
@@ -44,6 +45,7 @@ type spec struct {
 	basis                              string // changes with the settings that decide when an alert clears
 
 	watches     []watch
+	except      []watch
 	kinds       []string
 	when, clear *condition.OnValue
 	levels      *rule.Limits // nil without thresholds
@@ -117,6 +119,8 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	switch onVariables, onEvents := get(settingWatch).Text() != "", get(settingLog).Text() != ""; {
 	case get(settingText).Text() != "" && !onEvents:
 		err = invalid.Setting(settingText, "set log=event too", "only a definition on events looks for words")
+	case get(settingExcept).Text() != "" && (!onVariables || s.builtin != ""):
+		err = invalid.Setting(settingExcept, "", "only a definition of your own with watch can leave variables out")
 	case s.builtin == builtinChecks: // each check has its own conditions
 	case get(series.SettingQuery).Text() != "":
 		err = s.parseQuery(get)
@@ -177,25 +181,45 @@ func (s *spec) parseTexts(get func(string) model.Value) error {
 // basisOfEvents is the basis of all alerts that events raise and clear.
 const basisOfEvents = "events"
 
-func (s *spec) parseVariables(get func(string) model.Value) (err error) {
-	const hint = "write it like /devices/*:temperature; * is one segment and ** is any number"
-	for i, item := range controller.SplitList(get(settingWatch).Text()) {
+const watchHint = "write it like /devices/*:temperature; * is one segment and ** is any number"
+
+// parseWatches reads a setting that selects variables.
+func parseWatches(setting, list string) (watches []watch, err error) {
+	for i, item := range controller.SplitList(list) {
 		text, variable, found := strings.Cut(item, ":")
 		pattern, err := model.ParsePattern(text)
 		switch {
 		case err != nil:
-			return invalid.Setting(settingWatch, hint, "item %d: %v", i+1, err)
+			return nil, invalid.Setting(setting, watchHint, "item %d: %v", i+1, err)
 		case !found || model.CheckName(strings.ReplaceAll(variable, "*", "x")) != nil:
-			return invalid.Setting(settingWatch, hint, "item %d names no variable after %s", i+1, pattern)
+			return nil, invalid.Setting(setting, watchHint, "item %d names no variable after %s", i+1, pattern)
 		}
 		w := watch{pattern: pattern, variable: variable}
 		if !strings.Contains(item, "*") {
 			w.exact = model.Address{Path: pattern.Prefix(), Name: variable}
 		}
-		s.watches = append(s.watches, w)
+		watches = append(watches, w)
+	}
+	return watches, nil
+}
+
+// leavesOut reports whether the setting except selects a variable.
+func (s *spec) leavesOut(at model.Address) bool {
+	return slices.ContainsFunc(s.except, func(w watch) bool { return w.names(at.Name) && w.pattern.Matches(at.Path) })
+}
+
+func (s *spec) parseVariables(get func(string) model.Value) (err error) {
+	if s.watches, err = parseWatches(settingWatch, get(settingWatch).Text()); err != nil {
+		return err
 	}
 	if n := len(s.watches); n == 0 || n > maxWatches {
-		return invalid.Setting(settingWatch, hint, "it has %d items, and needs 1 to %d", n, maxWatches)
+		return invalid.Setting(settingWatch, watchHint, "it has %d items, and needs 1 to %d", n, maxWatches)
+	}
+	if s.except, err = parseWatches(settingExcept, get(settingExcept).Text()); err != nil {
+		return err
+	}
+	if n := len(s.except); n > maxExceptions {
+		return invalid.Setting(settingExcept, "use patterns", "it has %d items; the limit is %d", n, maxExceptions)
 	}
 	if get(settingWhen).Equal(builtin.Definitions[s.builtin][settingWhen]) {
 		s.kinds = builtin.Kinds[s.builtin]
@@ -308,7 +332,7 @@ func (s *spec) parseActions(get func(string) model.Value) error {
 
 // readsAnew lists the settings that decide what a definition reads or does. Whoever changes one
 // becomes its author.
-var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingLog, settingWhen, settingText, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingUnchangedFor, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
+var readsAnew = []string{series.SettingQuery, series.SettingLabels, series.SettingAnnotations, series.SettingOffset, settingWatch, settingExcept, settingLog, settingWhen, settingText, settingClear, settingWarningAt, settingCriticalAt, settingHysteresis, settingDirection, settingUnchangedFor, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
 
 // changesAuthor reports whether setting these values makes a user the author. With corrective
 // actions, anything but disabling does: any setting could make an action run.

@@ -13,6 +13,7 @@ var definitionForm = model.Form{
 	{Setting: "when", Basic: true, Syntax: model.SyntaxCode, Example: "value > 80"},
 	{Setting: "severity", Basic: true, Choices: []string{"debug", "info", "notice", "warning", "error", "critical", "event"}},
 	{Setting: "message", Basic: true},
+	{Setting: "except", Syntax: model.SyntaxVariables, List: true},
 	{Setting: "missing_for", Example: "1h"},
 	{Setting: "unchanged_for", Example: "6h"},
 	{Setting: "notify_again_after", Example: "20h"},

@@ -66,7 +66,8 @@ func (r *replayer) definition(c *tree.Context) (*replay.Definition, error) {
 	query := c.SettingNamed(series.SettingQuery).Text()
 	d := &replay.Definition{
 		Policy: s.policy, Rule: s.rule, Query: r.engine.rangeOf(r.Who, query), Inputs: func() ([]model.Address, error) { return r.inputs(query) },
-		Watch: c.SettingNamed(settingWatch).Text(), Mounted: s.mounted, When: s.when, Clear: s.clear, MissingFor: s.missingFor, IsDevice: isDevice,
+		Watch: c.SettingNamed(settingWatch).Text(), LeavesOut: s.leavesOut, Mounted: s.mounted,
+		When: s.when, Clear: s.clear, MissingFor: s.missingFor, IsDevice: isDevice,
 	}
 	if c.Path == diskFullPath || c.Path == certificatePath {
 		d.Caveats = []string{"while this definition is unchanged, a check decides its alerts; the replay uses its own condition"}

@@ -30,6 +30,7 @@ const (
 	settingLog         = "log"
 	settingWhen        = "when"
 	settingClear       = "clear"
+	settingExcept      = "except"
 	settingText        = "text"
 	settingMessage     = "message"
 	settingSeverity    = "severity"
@@ -107,6 +108,7 @@ var definitionSchema = model.Schema{
 		duration(settingAgainAfter, 0, "For jobs: an active alert notifies again, even if acknowledged, for another value, or for the same one reported this much later; 0 is off."),
 		flag(settingReportBlind, true, "Whether blind-limit is raised when a value that it watches becomes bad, gone or silent."),
 		text(settingText, "On events: words that the message must have, exactly as in a search. With it, when is optional."),
+		text(settingExcept, "The variables to leave out, written like watch."),
 	}),
 	Functions: []model.Function{replay.Function},
 	Variables: []model.Variable{

@@ -52,7 +52,7 @@ var (
 // cannot move.
 var Forms = map[string]map[string]Form{
 	"alert": {
-		"watch": patternList, "when": code, "clear": code, "query": code, "on_raise": patterns, "on_clear": patterns, "on_escalate": patterns,
+		"watch": patternList, "except": patternList, "when": code, "clear": code, "query": code, "on_raise": patterns, "on_clear": patterns, "on_escalate": patterns,
 	},
 	"maintenance":         {"paths": coveringList},
 	"accepted-hole":       {"paths": covering},

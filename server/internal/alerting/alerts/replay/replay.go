@@ -53,6 +53,7 @@ type Definition struct {
 	Caveats  []string // why the result may differ from what the node would have done
 
 	Watch       string
+	LeavesOut   func(model.Address) bool // may be nil
 	Mounted     bool
 	When, Clear *condition.OnValue
 	MissingFor  time.Duration

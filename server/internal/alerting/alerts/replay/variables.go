@@ -47,7 +47,8 @@ func (r *run) variables(ctx context.Context, s *Source) error {
 		}
 		selection.Each(s.Tree, s.Decider, s.Who, func(c *tree.Context, v *model.Variable) {
 			at := model.Address{Path: c.Path, Name: v.Name}
-			covered := r.Mounted || controller.Own(c)
+			leftOut := r.LeavesOut != nil && r.LeavesOut(at)
+			covered := !leftOut && (r.Mounted || controller.Own(c))
 			if covered && !seen[at] && archive.Recordable(v.Type) {
 				seen[at] = true
 				all = append(all, &watched{at: at, context: *c})
