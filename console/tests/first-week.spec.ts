@@ -141,6 +141,38 @@ test('change the limit of one disk, and then stop watching it', async () => {
   await expect.poll(alertsAtDepot).not.toMatch(/"critical"/);
 });
 
+test('give one device another limit than the others, and leave one out', async () => {
+  await net.at(
+    'depot',
+    'create',
+    '/alerts/warm',
+    'alert',
+    'watch=/devices/*:setpoint',
+    'warning_at=60',
+    'message={label} is warm',
+  );
+  for (const name of ['Oven', 'Kiln', 'Room']) {
+    await net.at('depot', 'create', `/devices/${name.toLowerCase()}`, 'simulator', '--label', name, 'poll_interval=1s');
+    await expect(() => net.at('depot', 'set', `/devices/${name.toLowerCase()}:setpoint`, '70')).toPass();
+  }
+  const warm = page.getByRole('row', { name: /is warm/ }).filter({ hasNotText: /Cleared|Withdrawn/ });
+  const adjust = (name: string) => [view('Alerts'), row(`${name} is warm`), press('Adjust…')];
+
+  await task(
+    ...adjust('Oven'),
+    press('Change its limit or delay…'),
+    () => page.getByLabel('Warn above').fill('80'),
+    confirm('Save'),
+  );
+  await task(...adjust('Kiln'), press('Stop watching this part…'), confirm('Stop watching'));
+  await expect(warm).toHaveText([/Room/]);
+  await net.at('depot', 'set', '/devices/oven:setpoint', '85');
+  await expect(warm.filter({ hasText: 'Oven is warm' })).toBeVisible();
+
+  await net.at('depot', 'move', '/devices/kiln', '/devices/furnace');
+  expect(await net.at('depot', 'get', '/alerts/warm:except')).toContain('/devices/furnace:setpoint');
+});
+
 test('plan maintenance every week, and end it this time only', async () => {
   const now = new Date(Date.now() - 60_000);
   const day = now.toLocaleDateString('en', { weekday: 'short' });

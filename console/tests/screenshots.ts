@@ -1,7 +1,8 @@
 // `make screenshots`: every view of the demo's city, in both themes, into bin/screenshots. They are taken
 // again with 1,500 more devices and 300 more alerts, also on a phone, and checked with axe-core.
-import { expect, type APIRequestContext, type Page } from '@playwright/test';
+import { expect, type APIRequestContext, type Browser, type Page } from '@playwright/test';
 import axe from 'axe-core';
+import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { crowd, office } from './crowd';
 import { banyan, Network } from './network';
@@ -68,7 +69,6 @@ const DESKTOP: Record<string, Shot> = {
   queues: { url: 'queues' },
   fleet: { url: 'fleet' },
   tasks: { url: 'tasks' },
-  devices: { url: 'devices' },
   'add-device': { url: 'devices', then: press('Add device') },
   definitions: { url: `definitions?site=${BERLIN}` },
   'add-alert': { url: 'definitions', then: press('Add alert definition') },
@@ -126,6 +126,17 @@ async function capture(page: Page, shots: Record<string, Shot>, prefix = '') {
   }
 }
 
+/** Every view of the menu, on a small laptop and on a phone. */
+async function tour(browser: Browser, net: Network, prefix: string) {
+  const menu = readFileSync(`${root}/console/src/frame/views.ts`, 'utf8');
+  const ids = [...menu.matchAll(/(?:id: |section\(|lazy\()\s*'([\w-]+)'/g)].map(([, id = '']) => id);
+  for (const width of [1360, 390]) {
+    const page = await net.signIn(browser, 'hq', 'admin', { viewport: { width, height: 800 } });
+    await capture(page, Object.fromEntries(ids.map((url) => [url, { url }])), `${prefix}-${width}-`);
+    await page.context().close();
+  }
+}
+
 /** Makes several things go wrong, and has an operator deal with some of them. */
 async function incidents(city: Network) {
   const faults = { berlin: ['pump-1', 'door'], hamburg: ['feeder-b'], lisbon: ['chiller-2'] };
@@ -174,6 +185,14 @@ async function chatter(city: Network, node: string, request: APIRequestContext):
   return () => clearInterval(timer);
 }
 
+test('a single node', async ({ browser }) => {
+  test.setTimeout(600_000);
+  const net = await Network.up(
+    'network: single\nnodes: {hq: {devices: {/devices/local: {kind: host, label: Server}}}}\n',
+  );
+  await tour(browser, net, 'single').finally(() => net.down());
+});
+
 test('screenshots', async ({ browser, request }) => {
   test.setTimeout(1_500_000);
   const city = new Network();
@@ -186,6 +205,7 @@ test('screenshots', async ({ browser, request }) => {
     await incidents(city);
     const page = await city.signIn(browser, 'hq');
     await capture(page, DESKTOP);
+    await tour(browser, city, 'demo');
     const phone = await city.signIn(browser, 'hq', 'admin', { viewport: { width: 390, height: 844 } });
     await capture(phone, PHONE);
 

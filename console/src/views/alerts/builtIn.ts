@@ -8,7 +8,7 @@ import { WORDS } from './builtInWords';
 const wordsFor = (name: string) => (Object.hasOwn(WORDS, name) ? WORDS[name] : undefined);
 
 /** `builtin` is the definition's setting of that name. Until it has arrived, the name decides. */
-export function isBuiltIn({ kind, path }: Child, builtin: unknown): boolean {
+export function isBuiltIn({ kind, path }: Pick<Child, 'kind' | 'path'>, builtin: unknown): boolean {
   return kind === 'alert' && Boolean(builtin === undefined ? wordsFor(base(path)) : builtin);
 }
 

@@ -5,20 +5,26 @@
   import { base } from '../../format/paths';
   import { caption } from '../../format/words';
   import { useCheckNodes, type CheckNode } from '../../state/checks.svelte';
+  import { labelOf } from '../../state/labels.svelte';
   import { openDialog, toast, toastFailure } from '../../state/overlays.svelte';
+  import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
   import Confirm from '../../ui/Confirm.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Menu, { type MenuItem } from '../../ui/Menu.svelte';
+  import { isBuiltIn } from '../alerts/builtIn';
   import { subjectOf } from '../alerts/names';
   import { mayOverride } from './accept';
   import { checkAt, DEVICE_DOWN } from './checks';
+  import { definitionOf, leaveOut } from './definition';
   import DownDelayDialog from './DownDelayDialog.svelte';
+  import OwnLimitDialog from './OwnLimitDialog.svelte';
 
   let { alert, compact = false }: { alert: Alert; compact?: boolean } = $props();
 
   const nodes = useCheckNodes();
+  const sites = useSites();
 
   async function override(node: CheckNode, name: string) {
     const check = await checkAt(node, alert.path, name, alert.variable);
@@ -38,6 +44,24 @@
     });
   }
 
+  /** For a definition that a user has made. */
+  function ownItems(): MenuItem[] {
+    const about = alert;
+    const load = () => definitionOf(about, sites.of(about.definition)?.path ?? '/');
+    const change = async () => openDialog(OwnLimitDialog, { alert: about, definition: await load() });
+    const stop = () =>
+      openDialog(Confirm, {
+        title: `Stop watching ${subjectOf(about)}?`,
+        text: `The definition “${labelOf(about.definition)}” no longer watches this variable, and the alert ends.`,
+        submit: 'Stop watching',
+        run: async () => leaveOut(await load(), about.variable),
+      });
+    return [
+      { label: 'Change its limit or delay…', icon: 'edit', run: () => change().catch(toastFailure) },
+      { label: 'Stop watching this part…', icon: 'silent', run: stop },
+    ];
+  }
+
   const items = $derived.by((): MenuItem[] => {
     const { path, definition, labels } = alert;
     const node = nodes.at(path).find((one) => mayOverride(one, path));
@@ -51,8 +75,10 @@
         { label: 'Change its limit or delay…', icon: 'edit', run: () => override(node, check).catch(toastFailure) },
         { label: 'Stop watching this part…', icon: 'silent', run: () => stopWatching(node, check) },
       ];
+    if (!session.can(definition, 'configure')) return [];
+    const isOwn = alert.variable && !isBuiltIn({ kind: 'alert', path: definition }, undefined);
     const open = () => route.go(route.panel({ context: definition, tab: 'settings' }));
-    return session.can(definition, 'configure') ? [{ label: 'Change its definition…', icon: 'edit', run: open }] : [];
+    return [...(isOwn ? ownItems() : []), { label: 'Open its definition', icon: 'alerts', run: open }];
   });
 </script>
 
