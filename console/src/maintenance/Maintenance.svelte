@@ -19,7 +19,7 @@
   import Time from '../ui/Time.svelte';
   import EndDialog from './EndDialog.svelte';
   import MaintenanceDialog from './MaintenanceDialog.svelte';
-  import { isInEffect, isOver, isPlanned, loadWindows, type Window } from './windows';
+  import { isInEffect, isOver, isPlanned, loadWindows, timesOf, type Window } from './windows';
 
   const sites = useSites();
   const over = new Set<string>();
@@ -92,13 +92,14 @@
           columns={[
             { title: 'State', by: stateOf, class: 'wide-only' },
             { title: 'Window', by: nameOf },
-            { title: 'Starts', by: (w) => timeKey(w.parts[0]?.from || undefined), class: 'wide-only' },
-            { title: 'Ends', by: (w) => timeKey(w.parts[0]?.until || undefined) },
+            { title: 'Starts', by: (w) => timeKey(timesOf(w).starts), class: 'wide-only' },
+            { title: 'Ends', by: (w) => timeKey(timesOf(w).ends) },
             { title: 'Actions' },
           ]}
         >
           {#snippet children(window)}
             {const first = $derived(window.parts[0])}
+            {const { starts, ends } = $derived(timesOf(window))}
             <tr>
               <td class="wide-only"><span class="badge">{stateOf(window)}</span></td>
               <td class="fill about">
@@ -113,7 +114,7 @@
                         parseDuration(first.duration),
                       )}
                     {/if}
-                    {#if isPlanned(first, clock.now)}· starts <Time at={first.from} />{/if}
+                    {#if Date.parse(starts ?? '') > clock.now}· starts <Time at={starts} />{/if}
                     {#if first.author}· by {first.author}{/if}
                   </p>
                 {/if}
@@ -133,10 +134,10 @@
                   {/each}
                 </div>
               </td>
-              <td class="wide-only"><Time at={first?.from} /></td>
+              <td class="wide-only"><Time at={starts} /></td>
               <td>
-                {#if first?.until}<time datetime={first.until} title={exact(first.until)}>
-                    in {duration(Math.ceil((Date.parse(first.until) - clock.now) / MINUTE) * MINUTE)}
+                {#if ends}<time datetime={ends} title={exact(ends)}>
+                    in {duration(Math.ceil((Date.parse(ends) - clock.now) / MINUTE) * MINUTE)}
                   </time>{:else}<span class="muted">–</span>{/if}
               </td>
               <td class="right">

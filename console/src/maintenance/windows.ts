@@ -11,7 +11,7 @@ import { failureOf, MAX_QUEUED, outcomeOf, SHARED_NAME } from './plan';
 
 type Setting = 'paths' | 'from' | 'until' | 'at' | 'duration' | 'days' | 'timezone' | 'comment' | 'author' | 'enabled';
 /** What an older node lacks. */
-type Later = 'ended_early' | 'in_effect';
+type Later = 'ended_early' | 'in_effect' | 'next_change';
 
 /** The window of one node. */
 export type Part = Record<Setting, string> &
@@ -29,6 +29,13 @@ export const isOver = (part: Part, now: number) => Date.parse(part.until) <= now
 export const isPlanned = (part: Part, now: number) => Date.parse(part.from) > now;
 
 export const isInEffect = ({ parts }: Window) => parts.some((part) => part.in_effect === 'true' && !part.stale);
+
+/** When a window starts and ends. For one that recurs, it is the present occurrence's end or the next one's start. */
+export function timesOf(window: Window): { starts?: string; ends?: string } {
+  const { at, from, until, next_change } = window.parts[0] ?? {};
+  if (!at) return { starts: from || undefined, ends: until || undefined };
+  return isInEffect(window) ? { ends: next_change || undefined } : { starts: next_change || from || undefined };
+}
 
 const keyOf = (path: string) => (SHARED_NAME.test(base(path)) ? base(path) : path);
 

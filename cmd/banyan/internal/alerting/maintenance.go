@@ -58,6 +58,7 @@ type window struct {
 	recurs     bool
 	inEffect   string // "true", "false", or empty if its node does not say
 	endedEarly string
+	endsOnce   bool // its node can end one occurrence
 }
 
 // fetchWindows returns the windows of all tiers that are not over: all, or those with a name or a path.
@@ -88,6 +89,7 @@ func fetchWindows(ctx context.Context, at *cli.Client, name string) ([]window, e
 		w.recurs = text("at") != ""
 		w.inEffect = text("in_effect")
 		w.endedEarly = text("ended_early")
+		_, w.endsOnce = cli.ReadingOf(info, "ended_early")
 		if until, err := model.ParseTime(w.Until); err == nil && until <= now {
 			continue
 		}

@@ -77,6 +77,12 @@ func endThisTime(ctx context.Context, at *cli.Client, name string, o *windowOutc
 	if len(windows) == 0 {
 		return noSuchWindow(name)
 	}
+	if i := slices.IndexFunc(windows, func(w window) bool { return w.recurs && !w.endsOnce }); i >= 0 {
+		return &model.Error{
+			Kind: model.KindUnsupported, Detail: "the node of " + cli.Clean(windows[i].Path) + " runs an earlier release, which cannot end one occurrence; nothing was changed",
+			Remedy: "upgrade that node, or end the window for good and plan it again",
+		}
+	}
 	windows = slices.DeleteFunc(windows, func(w window) bool { return w.notBegun || w.inEffect == "false" && w.Stale == "" })
 	if len(windows) == 0 {
 		return &model.Error{Kind: model.KindConflict, Detail: "the window " + cli.Clean(name) + " is not in effect now", Remedy: "to end it for good, leave out --this-time"}

@@ -132,7 +132,7 @@ func (e *engine) forget(path model.Path) {
 	}
 	if !there || c.Schema.Kind != KindMaintenance {
 		delete(e.windows, path)
-		delete(e.inEffect, path)
+		delete(e.phases, path)
 	}
 	if d := e.definitions[path]; d != nil && (!there || c.ID != d.id) {
 		e.remove(d)
@@ -160,7 +160,7 @@ func (e *engine) configure(c *tree.Context) *definition {
 	}
 	if c.Schema.Kind == KindMaintenance {
 		delete(e.windows, c.Path)
-		delete(e.inEffect, c.Path)
+		delete(e.phases, c.Path)
 		if w, err := parseWindow(c.Path, c.SettingNamed); err != nil {
 			e.Log.Error("a maintenance window cannot be used", "path", c.Path, "error", err)
 		} else {

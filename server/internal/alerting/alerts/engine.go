@@ -46,7 +46,7 @@ type engine struct {
 
 	definitions map[model.Path]*definition
 	windows     map[model.Path]*window
-	inEffect    map[model.Path]bool      // what was last published for each window
+	phases      map[model.Path]phase     // what was last published for each window
 	records     map[model.Path]*instance // by the path of their contexts
 	timers      timers
 	bindings

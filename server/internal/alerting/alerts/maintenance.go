@@ -164,20 +164,37 @@ func (e *engine) updateWindows(rightsChanged bool) {
 	e.changed()
 }
 
-// publishWindows sets the variable in_effect of the windows for which it has changed.
+// phase is where a window stands in its schedule.
+type phase struct {
+	inEffect   bool
+	nextChange model.Time // zero for none
+}
+
+// publishWindows sets the variables of the windows whose phase has changed.
 func (e *engine) publishWindows(open windowSet) {
 	for path, w := range e.windows {
-		inEffect := slices.Contains(open, w)
-		if was, published := e.inEffect[path]; published && was == inEffect {
+		now := phase{inEffect: slices.Contains(open, w)}
+		was, published := e.phases[path]
+		overdue := was.nextChange != 0 && was.nextChange <= e.now
+		if published && was.inEffect == now.inEffect && !overdue {
 			continue
 		}
 		c, there := e.Tree.Lookup(path)
-		if !there || c.Schema.VariableIndex(variableInEffect) < 0 {
+		if !there || c.Schema.VariableIndex(variableNextChange) < 0 {
 			continue
 		}
-		e.inEffect[path] = inEffect
+
+		if now.inEffect {
+			now.nextChange = w.End(e.now)
+		} else if !w.Open(e.now) { // otherwise it has lost its author
+			now.nextChange = w.NextStart(e.now)
+		}
+		e.phases[path] = now
+
 		var batch tree.Batch
-		batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(variableInEffect)), model.Sample{Value: model.Bool(inEffect), Source: e.now})
+		slot := func(name string) tree.Slot { return c.Slots.First + tree.Slot(c.Schema.VariableIndex(name)) }
+		batch.Add(slot(variableInEffect), model.Sample{Value: model.Bool(now.inEffect), Source: e.now})
+		batch.Add(slot(variableNextChange), model.Sample{Value: controller.InstantOrNone(now.nextChange), Source: e.now})
 		e.Tree.Publish(&batch)
 	}
 }

@@ -50,7 +50,11 @@ const (
 	variableProblemAt
 )
 
-const variableInEffect = "in_effect" // of a maintenance window
+// Variables of a maintenance window.
+const (
+	variableInEffect   = "in_effect"
+	variableNextChange = "next_change"
+)
 
 // severityOfEvent as a definition's severity takes that of the event.
 const severityOfEvent = "event"
@@ -167,5 +171,9 @@ var maintenanceSchema = model.Schema{
 	}, runas.Settings, []model.Setting{
 		text(schedule.SettingEndedEarly, "The times at which single occurrences of a recurring window were ended, separated by commas."),
 	}),
-	Variables: []model.Variable{runas.Variable, {Name: variableInEffect, Type: model.TypeBool, Description: "Whether the window applies now."}},
+	Variables: []model.Variable{
+		runas.Variable,
+		{Name: variableInEffect, Type: model.TypeBool, Description: "Whether the window applies now."},
+		{Name: variableNextChange, Type: model.TypeTime, Description: "When it ends if it applies now, and otherwise when it next begins."},
+	},
 }

@@ -83,7 +83,7 @@ func New(cfg Config) *Service {
 		Config: &s.Config, changed: func() { s.index.Wake() }, hasCause: func(path model.Path) bool { return s.index.HasCause(path) },
 		write: make(chan struct{}, 1), reschedule: make(chan struct{}, 1), correct: make(chan struct{}, 1),
 		definitions: map[model.Path]*definition{}, windows: map[model.Path]*window{}, records: map[model.Path]*instance{},
-		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})}, inEffect: map[model.Path]bool{},
+		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})}, phases: map[model.Path]phase{},
 	}
 	s.engine.blind = blind.New(blind.Config{
 		Env: &s.Config.Env, History: cfg.History, Lock: &s.engine.mu, Selects: s.engine.selectsForBlind, Outage: s.engine.outageAt,

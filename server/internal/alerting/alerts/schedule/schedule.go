@@ -163,3 +163,12 @@ func (s *Schedule) End(now model.Time) model.Time {
 	}
 	return model.TimeOf(end)
 }
+
+// NextStart returns when a window that is not in effect next begins, or zero if it never will.
+func (s *Schedule) NextStart(now model.Time) model.Time {
+	from := max(now, s.from).Std()
+	for start := range s.Spans(from, from.Add(2*maxLength)) {
+		return model.TimeOf(start)
+	}
+	return 0
+}

@@ -73,6 +73,10 @@ func TestOneOccurrenceEndsEarly(t *testing.T) {
 		t.Errorf("got %s, want %s", spans, want)
 	}
 
+	if next := s.NextStart(model.TimeOf(november.AddDate(0, 0, 7).Add(4 * time.Hour))); next.String() != "2026-11-15T02:00:00Z" {
+		t.Errorf("after an early end, the next start is %v", next)
+	}
+
 	settings[SettingEndedEarly] = model.String("Sunday")
 	if _, err := New(get); err == nil {
 		t.Error("a text that is no time is accepted")
