@@ -162,6 +162,9 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		if err := furnish(ctx, n); err != nil {
 			return err
 		}
+		if err := shareRecoveryKey(ctx, n); err != nil {
+			return err
+		}
 		dismiss, err := staffControlRoom(ctx, n)
 		if err != nil {
 			return err
