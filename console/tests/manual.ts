@@ -1,17 +1,18 @@
 // `npx playwright test --project manual`: follows the browser steps of the guides, and saves their pictures in docs/images.
 // Forms that name example.com are never tested or saved, so nothing leaves the machine.
 import { expect, type Page } from '@playwright/test';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { office } from './crowd';
 import { button, fill, go, submit } from './fixtures';
-import { banyan, Network } from './network';
+import { Network, program } from './network';
 import { test } from './story';
 
 const root = resolve(import.meta.dirname, '../..');
+const BERLIN = '/regions/north/sites/berlin';
 const viewport = { width: 1280, height: 800 };
 
 /** Saves the open dialog, or else the whole page, with a palette that keeps the file small. */
@@ -186,22 +187,49 @@ test('a first node', async ({ browser }) => {
 test('the demo', async ({ browser }) => {
   test.setTimeout(600_000);
   const city = new Network();
-  // The demo leaves its history and its dashboards in the directory.
-  await banyan('demo', '--dir', city.dir, '--refreshes', '1');
-  await city.topology('up', `${root}/topologies/demo-city.yaml`, '--detach');
+  const demo = spawn(program, ['demo', '--dir', city.dir, '--every', '10m'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const ended = once(demo, 'exit');
   try {
+    await Promise.race([once(demo.stdout.resume(), 'data'), ended]);
     const page = await city.signIn(browser, 'hq', 'admin', { viewport: { width: 1440, height: 900 } });
+    await open(page, 'dashboards');
+    await page.getByRole('link', { name: /Air handler/ }).click();
+    await page.waitForTimeout(60_000); // for its charts, and for the first backups
+    await picture(page, 'air-handler');
+
     const faults = { berlin: ['pump-1', 'door'], hamburg: ['feeder-b'], lisbon: ['chiller-2'] };
     for (const [node, devices] of Object.entries(faults)) {
       for (const device of devices) await city.at(node, 'call', `/devices/${device}:fault`, 'for=1h');
     }
     await city.at('lisbon', 'call', '/devices/meter:disconnect', 'for=1h');
-    await city.topology('stop', 'oslo');
     const alerts = async () => (await city.at('hq', 'alerts', '--json')).split('\n').length;
     await expect.poll(alerts, { timeout: 120_000, intervals: [2000] }).toBeGreaterThan(6);
     await open(page, 'situation');
     await picture(page, 'situation');
+
+    const pumps = [1, 2, 3].map((n) => `${BERLIN}/devices/pump-${n}:bearing_temperature`).join('+');
+    for (const [name, view] of Object.entries({
+      dashboard: 'dashboards?path=/dashboards/city',
+      'site-plan': `dashboards?path=${BERLIN}/dashboards/waterworks`,
+      mimic: `dashboards?path=${BERLIN}/dashboards/station`,
+      explore: `explore?last=1d&v=${pumps}`,
+      tree: `tree?path=${BERLIN}/devices/pump-1`,
+    })) {
+      await open(page, view);
+      await picture(page, name);
+    }
+    await open(page, 'incidents');
+    await page
+      .getByRole('main')
+      .getByRole('link', { name: /bearing/ })
+      .first()
+      .click();
+    await button(page, 'Acknowledge').first().click();
+    await page.getByRole('checkbox').first().click();
+    await picture(page, 'incident');
   } finally {
+    demo.kill();
+    await ended;
     await city.down();
   }
 });
