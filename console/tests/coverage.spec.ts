@@ -79,3 +79,30 @@ test('find the holes from Situation, mend some and accept one', async ({ browser
   await inspect(page, 'phone');
   await page.context().close();
 });
+
+test('equal holes are one row, and one click mends them at all sites', async ({ browser }) => {
+  const sites = await Network.up(`
+network: equal
+nodes: {hq: {}, a: &site {devices: {/devices/pump: {kind: simulator, poll_interval: 1s}}}, b: *site}
+links:
+  - {provider: a, consumer: hq, dials: provider, export: &all {paths: ["/**"], right: configure}, mount: /sites/a}
+  - {provider: b, consumer: hq, dials: provider, export: *all, mount: /sites/b}
+`);
+  try {
+    await expect.poll(() => sites.at('hq', 'coverage', '--json')).toMatch(/"silent": ?2/);
+    const page = await sites.signIn(browser, 'hq');
+    await go(page, 'coverage');
+    const hole = (text: string) => page.getByRole('listitem').filter({ hasText: text });
+    await expect(hole('No route would take').getByRole('link')).toHaveText(['a', 'b']);
+    await expect(hole('history has no copy')).toHaveText([/2 sites/]);
+    await expect(page.getByRole('main')).not.toContainText('banyan ');
+    await inspect(page, 'equal');
+
+    await button(page, 'Add history copy').click();
+    await submit(page, 'Add history copy');
+    await expect(hole('history has no copy')).toHaveCount(0);
+    await page.context().close();
+  } finally {
+    await sites.down();
+  }
+});

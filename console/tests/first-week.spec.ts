@@ -187,10 +187,10 @@ test('plan maintenance every week, and end it this time only', async () => {
   );
   await go(page, 'maintenance');
   const window = page.getByRole('row', { name: /Shop/ });
-  await expect(window).toContainText(/Current.*for 4 h/s);
+  await expect(window).toContainText(/Current.*for 4 h.*in 3 h 5/s);
 
   await task(view('Alerts'), tab('Maintenance'), press('End the maintenance of Shop'), confirm('End maintenance'));
-  await expect(window).toContainText('Recurring');
+  await expect(window).toContainText(/Recurring.*starts in 6 d/s);
   expect(await net.at('depot', 'maintenance')).toContain('recurring');
   await button(page, 'End the maintenance of Shop').click();
   await expect(page.getByLabel('This time only')).toHaveCount(0);

@@ -43,7 +43,7 @@ test('make a consumption report, download it, save it, and lose its site', async
     const change = page.getByRole('dialog', { name: 'Add meter change' });
     await change.getByLabel('Label').fill('New meter');
     await change.getByLabel('Meter', { exact: true }).fill('/sites/berlin/devices/meter:setpoint');
-    await change.getByLabel('Time', { exact: true }).fill('2025-11-04T12:00:00Z');
+    await change.getByLabel('Time', { exact: true }).fill('2025-11-04T12:00');
     await change.getByLabel('Old reading').fill('250');
     await change.getByLabel('New reading').fill('2');
     await change.getByRole('button', { name: 'Add meter change' }).click();

@@ -95,7 +95,9 @@
       <div class="row">
         <p class="grow" role="status">
           {#if replayed.problem && typed === settled}
-            Not tested: {replayed.problem.message}. {capital(replayed.problem.remedy ?? '')}
+            Not tested: {replayed.problem.message}. {replayed.problem.field === 'warning_at'
+              ? ''
+              : capital(replayed.problem.remedy ?? '')}
           {:else if result === null}<span class="muted">Enter a limit to see what it would have raised.</span>
           {:else if !result}<span class="muted">Testing…</span>
           {:else if first === undefined && result.alerts.length === 0}

@@ -12,7 +12,7 @@
   } = $props();
 
   let nav: HTMLElement;
-  const shown = $derived(current);
+  const shown = $derived(`${current} ${tabs.length}`);
   // On a phone, the current tab may lie beyond the edge.
   $effect(() => {
     void shown;

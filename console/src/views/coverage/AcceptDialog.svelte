@@ -6,14 +6,15 @@
   import { plural } from '../../format/words';
   import { toast } from '../../state/overlays.svelte';
   import Dialog from '../../ui/Dialog.svelte';
-  import type { Group } from './coverage';
+  import { oneForEachSite, type Group } from './coverage';
 
   /** `at` is the root of the node that stores the acceptance. */
   let { group, at, close }: { group: Group; at: string; close: () => void } = $props();
 
   const MAX_PATHS = 1000;
   const [hole] = $derived(group);
-  const where = $derived(group.length > 1 ? plural(group.length, 'site') : hole.node);
+  const sites = $derived(oneForEachSite(group).length);
+  const where = $derived(sites > 1 ? plural(sites, 'site') : hole.node);
   const devices = $derived(group.flatMap((one) => one.devices ?? [one.path]));
   let scope = $state(untrack(() => (devices.length > MAX_PATHS ? 'below' : 'listed')));
   let reason = $state('');

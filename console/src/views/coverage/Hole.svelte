@@ -12,7 +12,7 @@
   import Confirm from '../../ui/Confirm.svelte';
   import Status from '../../ui/Status.svelte';
   import AcceptDialog from './AcceptDialog.svelte';
-  import { toneOfCoverage, type Group } from './coverage';
+  import { oneForEachSite, toneOfCoverage, type Group } from './coverage';
   import { HINTS, mayCreateIn, remedyOf } from './remedies';
 
   let { group, labels }: { group: Group; labels: Map<string, string | undefined> } = $props();
@@ -28,9 +28,11 @@
 
   const sites = useSites();
   const [hole] = $derived(group);
-  const several = $derived(group.length > 1);
+  const atSites = $derived(oneForEachSite(group));
+  const several = $derived(atSites.length > 1);
+  let unfolded = $state(false);
   const remedy = $derived(remedyOf(group));
-  const devices = $derived(hole.devices ?? []);
+  const devices = $derived(group.flatMap((one) => one.devices ?? []));
   const acceptAt = $derived(['/', ...(several ? [] : [hole.site])].find((site) => mayCreateIn(site, '/coverage')));
   const hint = $derived(HINTS.get(hole.cause) ?? withoutCommands(hole.remedy));
   const sentence = (text: string) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
@@ -47,7 +49,7 @@
 <li>
   <span class="state"><Status word={hole.state} tone={toneOfCoverage(hole.state, hole.aspect)} /></span>
   <div class="where">
-    <strong><bdi>{several ? plural(group.length, 'site') : sites.titleOf(hole.node)}</bdi></strong>
+    <strong><bdi>{several ? plural(atSites.length, 'site') : sites.titleOf(hole.node)}</bdi></strong>
     <p class="hint">{QUESTIONS[hole.aspect] ?? hole.aspect}</p>
   </div>
   <div class="about">
@@ -61,9 +63,12 @@
   </div>
   <div class="row wrapping devices">
     {#if several}
-      {#each group as one, i (i)}
+      {#each unfolded ? atSites : atSites.slice(0, NAMED - 1) as one (one.site)}
         <a class="badge" href={route.to('coverage', { path: one.site })}><bdi>{sites.titleOf(one.node)}</bdi></a>
       {/each}
+      {#if !unfolded && atSites.length >= NAMED}
+        <button class="link small" onclick={() => (unfolded = true)}>and {atSites.length - NAMED + 1} more</button>
+      {/if}
     {:else}
       {#each devices.slice(0, NAMED) as path (path)}
         <a class="badge" title={path} href={route.panel({ context: path })}>

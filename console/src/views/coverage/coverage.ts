@@ -19,3 +19,6 @@ export function groupsOf(holes: CoverageHole[]): Group[] {
   const keyOf = (hole: CoverageHole) => [hole.state, hole.aspect, hole.cause, hole.detail, hole.accepted_by].join('\n');
   return [...Map.groupBy(holes, keyOf).values()] as Group[];
 }
+
+/** A site can have the same hole twice: for itself, and for its devices. */
+export const oneForEachSite = (group: Group) => [...new Map(group.map((hole) => [hole.site, hole])).values()];

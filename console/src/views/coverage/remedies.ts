@@ -7,7 +7,7 @@ import { route } from '../../state/route.svelte';
 import { session } from '../../state/session.svelte';
 import Confirm from '../../ui/Confirm.svelte';
 import QuietDialog from '../checks/QuietDialog.svelte';
-import type { Group } from './coverage';
+import { oneForEachSite, type Group } from './coverage';
 
 interface Remedy {
   label: string;
@@ -21,6 +21,10 @@ export const HINTS = new Map([
   ['no-own-backup', 'set up backups to a folder on another machine, or run a cluster'],
   ['no-backup', 'a site sends backups by itself once it has a recovery key, which its own administrator creates'],
   ['old-backup', 'the health checks of the site say why'],
+  [
+    'not-asked',
+    'this needs a right on the checks of each node on the way, exports that include them, and a current release',
+  ],
   ['quiet-checks', 'review them, and switch their notifications on'],
 ]);
 
@@ -62,7 +66,7 @@ function takeOver(path: string) {
 /** A remedy that is stored at this node mends the hole at all sites of the group. */
 export function remedyOf(group: Group): Remedy | undefined {
   const [{ cause, site, context, path, devices }] = group;
-  const several = group.length > 1;
+  const several = oneForEachSite(group).length > 1;
   const home = session.tenant?.home ?? '/';
   switch (cause) {
     case 'no-route':

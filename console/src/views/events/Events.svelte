@@ -142,7 +142,7 @@
     >
       <Icon name={isLive ? 'pause' : 'play'} size={13} />Live
     </button>
-    {#if session.canAnywhere('configure') && query.trim() && !filter.saved}
+    {#if session.canAnywhere('configure') && query.trim() && !filter.saved && !feed.problem}
       <button class="button" onclick={() => openDialog(AlertOnDialog, { filter })}>
         <Icon name="alerts" />Alert on this
       </button>
