@@ -88,7 +88,7 @@ test('an alert sounds by its severity until it is acknowledged or silenced', asy
   await hears(page, QUIET);
 
   await page.reload();
-  await page.getByRole('heading', { name: 'Alerts' }).click();
+  await page.getByRole('link', { name: 'Open', exact: true }).click();
   await hears(page, CRITICAL);
   await act(own, 'kiln is hot', 'shelve', '--for', '1h');
   await hears(page, QUIET);

@@ -33,6 +33,9 @@ const PLACES = Object.entries({
     ['status', 'invite', 'remove', 'rebuild'].map((verb) => [`cluster ${verb}`, 'Settings › Cluster']),
   ),
   ...Object.fromEntries(['get', 'ls', 'history', 'remove'].map((command) => [command, 'Devices › Tree'])),
+  'invite --again': 'the function invite of /links, with again,',
+  invite: 'Sites › Add a probe',
+  create: 'Ctrl-K › Add a context of any kind',
   'identity rotate': 'the Functions tab of /system',
   tunnels: 'Settings › Tunnels',
   requests: 'Settings › Queued requests',
@@ -51,6 +54,8 @@ function reworded(whole: string, verb?: string, quoted?: string, bare?: string):
   const command = quoted ?? bare ?? '';
   const [, address, value] = /^set (\S+:\w+)(?: (\S+))?$/.exec(command) ?? [];
   if (address) return value ? `set ${address} to ${value}` : `${verb ? 'change' : 'the setting'} ${address}`;
+  const [, path, name] = /^call (\S+):(\w+)$/.exec(command) ?? [];
+  if (path) return `${verb ? 'call ' : ''}the function ${name} of ${path}`;
   const place = PLACES.find(([words]) => `${command} `.startsWith(`${words} `))?.[1];
   if (!place) return whole;
   return verb ? `${/^[A-Z]/.test(verb) ? 'Open' : 'open'} ${place}` : place;
@@ -60,5 +65,8 @@ function reworded(whole: string, verb?: string, quoted?: string, bare?: string):
 export function withoutCommands(text: string): string {
   if (!text.includes('banyan ')) return text;
   const clauses = text.split(/(?<=[.;] )/);
-  return clauses.map((clause) => (ELSEWHERE.test(clause) ? clause : clause.replace(COMMAND, reworded))).join('');
+  return clauses
+    .map((clause) => (ELSEWHERE.test(clause) ? clause : clause.replace(COMMAND, reworded)))
+    .join('')
+    .replace(/,(?=[,.;]|$)/g, '');
 }

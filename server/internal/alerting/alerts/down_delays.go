@@ -19,7 +19,8 @@ type ownDelay struct {
 // applyOwnDelay looks the override of an instance up, if that is one of device-down on an own device.
 func (e *engine) applyOwnDelay(in *instance) {
 	in.own = nil
-	if in.mounted || in.def.path != checks.Beside(in.path, deviceDownPath) {
+	isDeviceDown := in.def.path.Base() == builtin.DeviceDown && in.def.path == checks.Beside(in.path, deviceDownPath)
+	if in.mounted || !isDeviceDown {
 		return
 	}
 	if r := e.Checks.DownRule(in.path); r != nil {
