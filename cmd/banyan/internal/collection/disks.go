@@ -81,7 +81,9 @@ func printDisks(c *cli.Invocation, cmd *cobra.Command, content []byte) error {
 		return nil
 	}
 	if answer.Total == 0 {
-		c.Note("No disks are known. They come from hosts, their exporters and SNMP devices.")
+		if answer.NotForecast == 0 {
+			c.Note("No disks are known. They come from hosts, their exporters and SNMP devices.")
+		}
 		return nil
 	}
 

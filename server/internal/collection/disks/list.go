@@ -99,7 +99,7 @@ func (s *Service) list(ctx context.Context, who access.Principal, below model.Pa
 			found.Disks = append(found.Disks, v.describe(row, s.cfg.Name))
 		}
 	}
-	if c, there := s.cfg.Tree.Lookup(below); len(found.Disks) == 0 && !below.IsRoot() && (!there || !controller.Sees(v.decider, who, &c)) {
+	if len(found.Disks)+len(older) == 0 && !below.IsRoot() && !v.seesAnything(below) {
 		return found, access.NotFound("list", model.Address{Path: below})
 	}
 
@@ -134,6 +134,15 @@ type viewer struct {
 func (v viewer) sees(row *tree.Context, name string) bool {
 	entity := access.Entity{Path: row.Path, Kind: row.Schema.Kind, Name: name, Sort: model.EntryVariable}
 	return v.decider.Decide(access.Question{Principal: v.who, Entity: entity, Need: model.RightView}).Allowed
+}
+
+// seesAnything looks below a path too, since a site or a folder need not be a context.
+func (v viewer) seesAnything(path model.Path) (found bool) {
+	v.tree.Walk(path, nil, func(c *tree.Context) bool {
+		found = controller.Sees(v.decider, v.who, c)
+		return !found
+	})
+	return found
 }
 
 // sample has no value if the variable is absent or hidden.
