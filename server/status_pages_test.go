@@ -238,6 +238,47 @@ func TestStatusPageBehindALink(t *testing.T) {
 	c.pageShows(mainURL, "The current state is unknown")
 }
 
+func TestStatusPageFollowsAMoveAtALowerTier(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	c := startCloud(t, true)
+	site := c.worker
+	site.ok(site.token, "create /devices/a simulator")
+	c.until(c.prefix+"/devices/a:state", "ok")
+	c.ok(c.token, "create "+mainPage+" status-page", serviceRows("A,"+c.prefix+"/devices/a"))
+	c.ok(c.token, "call "+mainPage+":publish")
+	renders := func(title string, texts ...string) {
+		t.Helper()
+		c.ok(c.token, "create "+mainPage+"/"+title+" status-notice", "title="+title) // which outdates the cache
+		c.pageShows(mainURL, append(texts, title)...)
+	}
+
+	site.ok(site.token, "move /devices/a /devices/hall/a")
+	site.ok(site.token, "create /devices/a simulator", "enabled=false")
+	c.until(c.prefix+"/devices/a:state", "disabled")
+	c.ok(c.token, "set "+mainPage+":title", "Ours")
+	renders("moved", "All services are operational", "% uptime")
+	c.eventually(func() string { return "the row keeps the old path" }, func() bool {
+		return strings.Contains(c.expectStatus("the export", http.StatusOK, c.token, "/api/v1/export/status-pages"), "/devices/hall/a")
+	})
+	c.expectStatus("the disks of a site without any", http.StatusOK, c.token, "/v1/disks?path="+c.prefix)
+}
+
+func TestNoOtherDeviceTakesOverAService(t *testing.T) {
+	t.Parallel()
+	n := startWithStatusPage(t, nil)
+	n.ok(n.token, "remove /devices/canary-sim")
+	n.ok(n.token, "create /devices/canary-sim simulator")
+	n.until("/devices/canary-sim:state", "ok")
+	n.ok(n.token, "set "+mainPage+":title", "Ours")
+	n.pageShows(mainURL, "Ours", "The current state is unknown")
+	n.until(mainPage+":author_problem", `a device of the service "Shop" is gone, or the page's author may not see it`)
+
+	n.ok(n.token, "set "+mainPage+":services", "name,device\nShop,/devices/canary-sim")
+	n.pageShows(mainURL, "All services are operational")
+	n.until(mainPage+":author_problem", "")
+}
+
 func TestTenantsStatusPage(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -4,7 +4,7 @@
 export const WORDS: Record<string, { sentence: string; when: string; severity: string; delay: string }> = {
   "alert-log": { sentence: "An entry is written to the alert log. The alert clears after an hour.", when: "!(name in [\"incident_end\", \"incident_revoked\", \"gap\"]) && !(name == \"state\" && path == \"/events\")", severity: "That of the entry", delay: "" },
   "alerts-not-stored": { sentence: "A node below cannot store alerts.", when: "false", severity: "", delay: "" },
-  "author-lost": { sentence: "A maintenance window, a scheduled report or a task with a trigger cannot act, because its author is gone or has lost the rights.", when: "value != \"\"", severity: "", delay: "" },
+  "author-lost": { sentence: "A maintenance window, a scheduled report or a task with a trigger cannot act, because its author is gone or has lost the rights. Or a published status page has lost a device.", when: "value != \"\"", severity: "", delay: "" },
   "backup-failed": { sentence: "The latest backup failed.", when: "value == \"failed\"", severity: "", delay: "" },
   "blind-limit": { sentence: "A value that a limit or a check watches was good, and has been bad, gone or silent for longer than is normal for it.", when: "false", severity: "That of the limit, at most error", delay: "At least 5m" },
   "broker-blocked": { sentence: "An MQTT client keeps sending a refused message, or max_devices keeps a device out.", when: "kind == \"mqtt-broker\" && value != \"\"", severity: "", delay: "" },

@@ -8,6 +8,7 @@
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
   import SearchField from '../../ui/SearchField.svelte';
+  import { suggestedName } from './names';
   import type { Row } from './pages';
 
   /** `tenant` is the path of the tenant whose page it is. */
@@ -22,8 +23,9 @@
 
   const isChosen = ({ path }: Child) => rows.some((row) => row.device === path);
   function toggle(device: Child) {
+    const taken = rows.map((row) => row.name);
     if (isChosen(device)) rows = rows.filter((row) => row.device !== device.path);
-    else rows.push({ name: title(device), device: device.path });
+    else rows.push({ name: suggestedName(device, taken), device: device.path });
   }
 
   function nameOf(path: string): string {
@@ -62,7 +64,14 @@
     {#each rows as row, i (row)}
       {const device = $derived(nameOf(row.device))}
       <div class="row">
-        <input class="input grow" dir="auto" required aria-label="Public name of {device}" bind:value={row.name} />
+        <input
+          class="input grow"
+          dir="auto"
+          required
+          placeholder="e.g. Online shop"
+          aria-label="Public name of {device}"
+          bind:value={row.name}
+        />
         <bdi class="muted clip grow" title={row.device}>{device}</bdi>
         <button
           type="button"

@@ -24,6 +24,7 @@ const (
 	settingLogo        = "logo"
 	settingTimezone    = "timezone"
 	settingPublication = "publication"
+	settingChosen      = "chosen"
 
 	variableVisibility = "visibility"
 	variableURL        = "url"
@@ -48,6 +49,7 @@ var pageSchema = model.Schema{
 		{Setting: settingLogo, Basic: true},
 		{Setting: settingTimezone, Basic: true, Syntax: model.SyntaxTimeZone},
 		{Setting: settingPublication, Internal: true},
+		{Setting: settingChosen, Internal: true},
 	},
 	Settings: append([]model.Setting{
 		{Name: settingTitle, Type: model.TypeString, Default: model.String("Status"), Right: model.RightAdminister, Description: "The page's heading."},
@@ -57,6 +59,7 @@ var pageSchema = model.Schema{
 		{Name: settingTimezone, Type: model.TypeString, Default: model.String("UTC"), Right: model.RightAdminister,
 			Description: "The time zone of its days and times, like Europe/Berlin."},
 		{Name: settingPublication, Type: model.TypeString, Right: model.RightAdminister, Description: "Written by the node when the page is published."},
+		{Name: settingChosen, Type: model.TypeString, Right: model.RightAdminister, Description: "Written by the node: the IDs of the devices that were chosen."},
 	}, runas.Settings...),
 	Variables: []model.Variable{
 		{Name: variableVisibility, Type: model.TypeString, Description: "published, unpublished, or not-allowed while the provider does not allow a tenant's page."},
@@ -72,9 +75,9 @@ var pageSchema = model.Schema{
 	}},
 }
 
-// implied keeps the publication and the author out of settings files.
+// implied keeps the publication, the IDs of the devices and the author out of settings files.
 func implied(c *tree.Context, setting string) bool {
-	return setting == settingPublication || runas.Implied(c, setting)
+	return setting == settingPublication || setting == settingChosen || runas.Implied(c, setting)
 }
 
 // Check lets only this node's administrators change a page, validates it, and records its author.
@@ -91,6 +94,9 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	}
 	if _, given := p.Given(settingPublication); given {
 		return invalid.Setting(settingPublication, "call publish or unpublish", "this setting is written by the node")
+	}
+	if _, given := p.Given(settingChosen); given {
+		return invalid.Setting(settingChosen, "set "+settingServices, "this setting is written by the node")
 	}
 	if err := runas.RefuseGiven(p); err != nil {
 		return err
@@ -110,6 +116,7 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	if err := checkServices(p); err != nil {
 		return err
 	}
+	choose(p)
 	return runas.Sign(p)
 }
 

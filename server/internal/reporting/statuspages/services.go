@@ -136,11 +136,11 @@ func (s *Service) authorOf(page *tree.Context) (who access.Principal, present bo
 func (s *Service) sight(page *tree.Context) sight {
 	author, present := s.authorOf(page)
 	all, _ := parseServices(page.SettingNamed(settingServices)) // Check has accepted it
-	seen, rights := sight{author: author}, s.cfg.Decider()
+	seen, rights, ids := sight{author: author}, s.cfg.Decider(), chosenOf(page)
 	for _, one := range all {
 		found := seenService{name: one.name}
 		for _, path := range one.paths {
-			if device, readable := findDevice(s.cfg.Tree, rights, author, path); readable && present {
+			if device, readable := s.locate(ids, rights, author, path); readable && present {
 				found.devices = append(found.devices, device)
 			} else {
 				found.lacks++

@@ -102,10 +102,13 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	}
 }
 
-// run keeps the variables of the pages current until ctx ends.
+// run keeps the rows and the variables of the pages current until ctx ends.
 func (s *Service) run(ctx context.Context) error {
 	for ticks := time.Tick(describeEvery); ; {
-		s.authors.Each(func(page *tree.Context, _ string) { s.describe(page) })
+		s.authors.Each(func(page *tree.Context, _ string) {
+			s.follow(ctx, page)
+			s.describe(page)
+		})
 		select {
 		case <-s.wake:
 		case <-ticks:
@@ -131,9 +134,13 @@ func (s *Service) problemOf(page *tree.Context) string {
 	return ""
 }
 
+// authorProblem raises the alert author-lost for a published page that cannot read one of its devices.
 func (s *Service) authorProblem(page *tree.Context) string {
-	if _, present := s.authorOf(page); !present && s.visibilityOf(page) == published {
+	if s.visibilityOf(page) != published {
+		return ""
+	}
+	if _, present := s.authorOf(page); !present {
 		return runas.Gone
 	}
-	return ""
+	return s.problemOf(page)
 }

@@ -39,7 +39,7 @@ var RaisedWhen = map[string]string{
 	"route-failing":       "A route names a channel that is gone, has only disabled ones, or can match no alert.",
 	"nobody-on-call":      "A [rota](on-call.md) has no user on call who can be notified.",
 	"author-lost": "A maintenance window, a scheduled report or a task with a trigger cannot act, " +
-		"because its author is gone or has lost the rights.",
+		"because its author is gone or has lost the rights. Or a published status page has lost a device.",
 	"report-failing": "A [scheduled report](reports.md#retries-and-expiry) is not stored, or has not reached a recipient.",
 	IncidentWaiting: "An [incident](incidents.md#paging) waits while none of its alerts pages at its severity, " +
 		"or is escalated to this node. Maintenance does not cover it.",
