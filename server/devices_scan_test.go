@@ -150,3 +150,22 @@ func TestScanSendsNothingToAPrinter(t *testing.T) {
 		t.Errorf("%d of 8 rows say what was left out:\n%s", got, notes)
 	}
 }
+
+func TestScanGivesEachURLARowAndALabel(t *testing.T) {
+	t.Parallel()
+	n, subnet := makeNodeWith(t, "berlin", nil), newLoopbackSubnet()
+	subnet.serve(t, "#.1:8080", "<p>Shop")
+	expect := func(pages, columns, want string) {
+		t.Helper()
+		list := textArgument("addresses", subnet.of(strings.ReplaceAll(pages, "@", "http://#.1:8080")))
+		got, err := scanRows(t.Context(), n.Node, administrator, columns, list, model.Argument{Name: "create", Value: model.Bool(true)})
+		if got != subnet.of(want) {
+			t.Errorf("got %v\n%s\nwant\n%s", err, got, subnet.of(want))
+		}
+	}
+
+	expect("@/b/ @/b @/a @/a?x=1,2", "outcome label", "created #.1:8080/b/\ncreated #.1:8080/b\ncreated #.1:8080/a\ncreated #.1:8080/a (2)")
+	expect("@/a?token=secret", "name label", "#.1-8080-a-3 #.1:8080/a (3)")
+	expect("@/b @/b/", "outcome device", "monitored /devices/#.1-8080-b-2\nmonitored /devices/#.1-8080-b")
+	expect("@ @/", "label note", "#.1:8080 It also answers as http://#.1:8080/.")
+}

@@ -226,7 +226,7 @@ func (h *Hub) freeName(folder model.Path, label string, reserved map[string]bool
 // existing returns a device with the candidate's kind and address that the caller may see, or no value.
 func (h *Hub) existing(c *candidate, by access.Principal) model.Value {
 	for _, d := range h.ownDevices() {
-		if keyOf(&d) == c.key() && h.router.Sees(by, &d) {
+		if candidateOf(&d).key() == c.key() && h.router.Sees(by, &d) {
 			return model.Ref(model.Address{Path: d.Path})
 		}
 	}
@@ -236,10 +236,9 @@ func (h *Hub) existing(c *candidate, by access.Principal) model.Value {
 // key is equal for candidates that poll the same thing.
 func (c *candidate) key() string { return c.kind + " " + strings.TrimSuffix(c.address, "/") }
 
-// keyOf returns the key that a device has as a candidate.
-func keyOf(d *tree.Context) string {
-	c := candidate{kind: d.Schema.Kind, address: d.SettingNamed(addressSettings[d.Schema.Kind]).Text()}
-	return c.key()
+// candidateOf returns what a device polls.
+func candidateOf(d *tree.Context) *candidate {
+	return &candidate{kind: d.Schema.Kind, address: d.SettingNamed(addressSettings[d.Schema.Kind]).Text()}
 }
 
 func textTable(columns ...string) *model.Table {

@@ -55,6 +55,8 @@ type machine struct {
 	*target
 	all  []*candidate
 	best *candidate // nil if nothing has answered
+
+	aliases []*machine // later targets that are the same
 }
 
 func (k *folderController) scan(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {

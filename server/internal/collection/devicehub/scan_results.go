@@ -8,9 +8,11 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/internal/clip"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -27,14 +29,12 @@ const (
 func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 	table := proposalTable("target", "outcome", "note")
 	monitors := s.hub.monitors(s.by)
-	names, seen := map[string]bool{}, map[string]bool{}
-	for _, m := range machines {
+	names, labels := map[string]bool{}, s.hub.labels(s.by)
+	for _, m := range merged(machines) {
 		c, outcome, note := m.best, outcomeNew, m.note()
 		switch {
-		case c != nil && seen[c.key()]: // as for a host that is also listed with its port
-			continue
 		case c != nil:
-			seen[c.key()] = true
+			note = strings.TrimSpace(m.aliasNote() + " " + note)
 		case m.listed || note != "":
 			c = m.silent()
 			outcome = outcomeSilent
@@ -46,9 +46,9 @@ func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 		name := s.hub.freeName(s.under, label, names, s.by)
 		names[name] = true
 
-		device := monitors[c.key()]
-		if device.IsNone() && m.isHost() {
-			device = monitors[strings.ToLower(m.Host)]
+		device := m.monitor(c, monitors)
+		if device.IsNone() {
+			label = freeLabel(label, labels)
 		}
 		switch {
 		case outcome == outcomeSilent:
@@ -68,11 +68,52 @@ func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 	return model.TableValue(table)
 }
 
+// monitor returns the device that watches a machine at any of its addresses, or no value.
+func (m *machine) monitor(c *candidate, monitors map[string]model.Value) model.Value {
+	keys := []string{exactPrefix + c.exactKey(), c.key()}
+	for _, one := range append([]*machine{m}, m.aliases...) {
+		if one.isHost() {
+			keys = append(keys, strings.ToLower(one.Host))
+		}
+	}
+	for _, key := range keys {
+		if device := monitors[key]; !device.IsNone() {
+			return device
+		}
+	}
+	return model.Value{}
+}
+
+// labels returns those of the devices that the caller may see.
+func (h *Hub) labels(by access.Principal) map[string]bool {
+	found := map[string]bool{}
+	for _, d := range h.ownDevices() {
+		if h.router.Sees(by, &d) {
+			found[d.Label] = true
+		}
+	}
+	return found
+}
+
+// freeLabel numbers a label that is taken, and takes the result. A URL's query would say more than a
+// number, but can hold a secret.
+func freeLabel(wanted string, taken map[string]bool) string {
+	label := wanted
+	for n := 2; taken[label]; n++ {
+		suffix := fmt.Sprintf(" (%d)", n)
+		label = clip.Prefix(wanted, store.MaxLabelBytes-len(suffix)) + suffix
+	}
+	taken[label] = true
+	return label
+}
+
 // title names a machine that reports no name. The port or the path tells the targets of one host apart.
 func (t *target) title() string {
 	switch {
+	case t.url != nil && t.url.Path == "/":
+		return t.url.Host
 	case t.url != nil:
-		return t.url.Host + strings.TrimSuffix(t.url.Path, "/")
+		return t.url.Host + t.url.Path
 	case t.Port != 0:
 		return t.withPort(t.Port)
 	}
@@ -120,14 +161,18 @@ func (s *scanner) add(ctx context.Context, c *candidate, name, label string) (mo
 	return model.Ref(model.Address{Path: path}), nil
 }
 
-// monitors returns the devices that the caller may see, by their key and by their hosts in lower case.
+// exactPrefix sets exact keys apart, so that the device of /b is found before that of /b/.
+const exactPrefix = "="
+
+// monitors returns the devices that the caller may see, by their keys and by their hosts in lower case.
 func (h *Hub) monitors(by access.Principal) map[string]model.Value {
 	found := map[string]model.Value{}
 	for _, d := range h.ownDevices() {
 		if !h.router.Sees(by, &d) {
 			continue
 		}
-		for _, key := range append(h.hostsOf(&d), keyOf(&d)) {
+		c := candidateOf(&d)
+		for _, key := range append(h.hostsOf(&d), c.key(), exactPrefix+c.exactKey()) {
 			if found[key].IsNone() {
 				found[key] = model.Ref(model.Address{Path: d.Path})
 			}
