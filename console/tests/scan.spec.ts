@@ -130,3 +130,46 @@ test('organise 50 devices', async ({ own, alice: page }) => {
     await expect.poll(() => own.at('hq', 'devices')).toMatch(/first[^]*second/);
   });
 });
+
+test('Scan, Import and Move share their folders, and no address becomes a public name', async ({ own, browser }) => {
+  const page = await own.signIn(browser, 'hq');
+  const site = await serve('127.0.0.1', 0, (_, response) => response.end('<p>Shop'));
+  await go(page, 'devices');
+  await expect(button(page, 'Import')).toBeVisible();
+  await page.keyboard.press('Control+k');
+  await page.keyboard.type('scan for');
+  await page.getByRole('option', { name: 'Scan for devices' }).click();
+  await fill(page, { Addresses: `${site}/b ${site}/b/` });
+  await submit(page, 'Scan');
+  await fill(page, { 'New folder': 'Hall' });
+  await submit(page, 'Add 2 devices');
+
+  const rows = ['Name;Address;Kind;Folder', 'h2;127.0.0.1:1;tcp;hall', '東京;127.0.0.1:2;tcp;Büro/大阪'];
+  const upload = async () => {
+    await button(page, 'Import').click();
+    const buffer = Buffer.from(rows.join('\n'));
+    await page.getByLabel('Spreadsheet').setInputFiles({ name: 'devices.csv', mimeType: 'text/csv', buffer });
+  };
+  await upload();
+  await submit(page, 'Import 2 devices');
+  await listed(page, 4);
+  await expect(row(page, '東京')).toContainText('Büro › 大阪');
+  expect(await own.at('hq', 'get', '/devices/Hall/h2:address')).toContain('127.0.0.1:1');
+  await upload();
+  await expect(page.getByRole('dialog').getByRole('status')).toContainText('2 unchanged');
+  await submit(page, 'Cancel');
+
+  await page.getByLabel('Select h2').check();
+  await page.getByRole('button', { name: /^Move/ }).click();
+  await fill(page, { 'New folder': 'BÜRO' });
+  await submit(page, 'Move');
+  await expect(row(page, 'h2')).toContainText('Büro');
+
+  await go(page, 'status-pages');
+  await button(page, 'New status page').click();
+  await page.getByRole('checkbox', { name: /\/b$/ }).check();
+  await page.getByRole('checkbox', { name: '東京' }).check();
+  await expect(page.getByLabel(/^Public name of .*\/b$/)).toHaveValue('');
+  await expect(page.getByLabel('Public name of 東京')).toHaveValue('東京');
+  await page.screenshot({ path: test.info().outputPath('names.png') });
+});

@@ -30,6 +30,11 @@ async function importDevices() {
   openDialog(ImportDialog, { site: '/' });
 }
 
+async function scanForDevices() {
+  const { default: ScanDialog } = await import('../views/devices/ScanDialog.svelte');
+  openDialog(ScanDialog, { site: '/' });
+}
+
 /** What the palette offers this user, given the paths of the remote sites. */
 export function commands(sites: string[]): Command[] {
   const configures = session.canAnywhere('configure');
@@ -53,6 +58,7 @@ export function commands(sites: string[]): Command[] {
     ],
     [session.can('/rotas', 'configure'), 'Add a rota', 'oncall', () => addRota(), 'new on-call oncall schedule shift'],
     [true, 'Report on uptime', 'reports', () => route.go(route.to('reports')), 'sla availability monthly pdf'],
+    [configures, 'Scan for devices', 'search', () => scanForDevices().catch(toastFailure), 'discover subnet network'],
     [configures, 'Import devices from a spreadsheet', 'upload', () => importDevices().catch(toastFailure)],
     [configures, 'Define an alert', 'alerts', () => defineAlert(), 'add new alarm trigger threshold limit'],
     [mayAddProbe(sites), 'Add a probe', 'node', () => openDialog(ProbeWizard, {}), 'new remote site agent proxy'],

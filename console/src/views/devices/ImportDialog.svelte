@@ -15,9 +15,20 @@
   import Icon from '../../ui/Icon.svelte';
   import { loadDevices } from './devices';
   import { guess, guessByCells, isAddress, isData, isURL, OWN, settingTargets } from './columns';
-  import { folderIn } from './folders';
+  import { entriesOf, folderIn } from './folders';
   import MoveDialog from './MoveDialog.svelte';
-  import { followMoves, readSheet, toDevices, toStep, withoutHeader, type Sheet, type Step } from './spreadsheet';
+  import { Places } from './naming';
+  import {
+    foldersAbove,
+    followMoves,
+    readSheet,
+    toDevices,
+    toStep,
+    withFolders,
+    withoutHeader,
+    type Sheet,
+    type Step,
+  } from './spreadsheet';
 
   let { site, close }: { site: string; close: () => void } = $props();
 
@@ -58,20 +69,26 @@
   /** The comparison of the rows with the devices that exist. */
   const plan = new Resource(async (signal) => {
     if (!sheet || !drivers.value) return undefined;
-    const rows = toDevices(sheet, targets, folder, kind, drivers.value);
+    const places = new Places((parent) => entriesOf(parent, signal));
+    const rows = await toDevices(sheet, targets, folder, kind, drivers.value, places);
     const present = new Map((await loadDevices('', signal)).map((device) => [device.path, device]));
     const listed = followMoves(rows, present);
     const stored = await readStored(
       listed.map(({ path }) => path).filter((path) => present.has(path)),
       signal,
     );
-    return listed.map((device) => toStep(device, stored.get(device.path), present.get(device.path)));
+    return { places, steps: listed.map((device) => toStep(device, stored.get(device.path), present.get(device.path))) };
   });
-  const steps = $derived(plan.problem ? [] : (plan.value ?? []));
+  const steps = $derived(plan.problem ? [] : (plan.value?.steps ?? []));
   const added = $derived(steps.filter((step) => step.edit?.create).length);
   const updates = $derived(steps.filter((step) => step.edit?.change));
   const misplaced = $derived(steps.filter((step) => step.to));
   const unchanged = $derived(steps.filter((step) => !step.edit && !step.to).length);
+
+  function moveMisplaced() {
+    const paths = misplaced.flatMap(({ to }) => to ?? []);
+    openDialog(MoveDialog, { devices: misplaced, folders: plan.value && foldersAbove(paths, plan.value.places) });
+  }
 
   /** `outcome` says what a refusal leaves behind. */
   async function send(batch: Step[], dryRun: boolean, outcome: string, headers?: Batch) {
@@ -89,7 +106,7 @@
   async function submit() {
     const summary = `Imported ${plural(added, 'device')}${updates.length ? ` and updated ${updates.length}` : ''}`;
     const stayed = misplaced.length;
-    const sent = steps.filter((step) => step.edit);
+    const sent = plan.value ? withFolders(steps, plan.value.places).filter((step) => step.edit) : [];
     const batches = [...Map.groupBy(sent, (step) => sites.of(step.path)?.path).values()];
     const nothing = 'Nothing was imported.';
     if (batches.length > 1) for (const batch of batches) await send(batch, true, nothing);
@@ -200,9 +217,7 @@
         <p class="grow">
           The list names another folder for {plural(misplaced.length, 'device')}. Importing moves none.
         </p>
-        <button type="button" class="button" onclick={() => openDialog(MoveDialog, { devices: misplaced })}>
-          Move…
-        </button>
+        <button type="button" class="button" onclick={moveMisplaced}> Move… </button>
       </div>
       <div class="boxed">
         <table class="table" aria-label="Other folders">

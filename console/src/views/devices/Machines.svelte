@@ -61,7 +61,9 @@
             {#if machine.problem}<span class="small toned" data-tone="warning">{remark(machine)}</span>{/if}
             {#if note}
               <span class="small toned" data-tone="warning">
-                {note} If it is a server, give its address with the port under Add device.
+                {note}
+                {#if note.includes('Nothing was sent')}If it is a server, give its address with the port under Add
+                  device.{/if}
               </span>
             {/if}
           </td>

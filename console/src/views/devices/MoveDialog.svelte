@@ -11,17 +11,21 @@
   import { labelOf } from '../../state/labels.svelte';
   import { toast, toastFailure } from '../../state/overlays.svelte';
   import Dialog from '../../ui/Dialog.svelte';
+  import Failure from '../../ui/Failure.svelte';
   import { loadDevices } from './devices';
   import FolderPicker from './FolderPicker.svelte';
   import { createFolder, folderAt, moveAll, rootOf, type Move } from './folders';
+  import type { Folder } from './naming';
 
   interface Props {
     /** The user chooses the folder, unless each has its new path already. */
     devices: { path: string; to?: string }[];
+    /** The new folders on those paths. */
+    folders?: Folder[];
     moved?: (moves: Move[]) => void;
     close: () => void;
   }
-  let { devices, moved, close }: Props = $props();
+  let { devices, folders = [], moved, close }: Props = $props();
 
   const action = new Action();
   const known = new Resource<Child[]>((signal) => loadDevices('', signal));
@@ -31,9 +35,18 @@
   const done = $state<Move[]>([]);
 
   const roots = $derived(new Set(devices.map(({ path }) => rootOf(path))));
+  /** The chosen folder at each node. */
+  const found = new Resource(async (signal) => {
+    const at = [...roots].map(async (root) => [root, await folderAt(root, destination, signal)] as const);
+    return new Map(await Promise.all(at));
+  });
+  function targetOf(path: string): string {
+    const folder = found.value?.get(rootOf(path));
+    return folder ? join(folder.path, base(path)) : path;
+  }
   const moves = $derived(
     devices
-      .map(({ path, to }) => ({ path, to: to ?? join(rootOf(path), folderAt(destination), base(path)) }))
+      .map(({ path, to }) => ({ path, to: to ?? targetOf(path) }))
       .filter(({ path, to }) => path !== to && !done.some((move) => move.path === path)),
   );
   const clash = $derived([...Map.groupBy(moves, (move) => move.to)].find(([, same]) => same.length > 1)?.[0]);
@@ -59,8 +72,9 @@
 
   async function submit() {
     // A node that refuses the folder or cannot be reached fails its moves too, and is named for those.
-    await Promise.allSettled([...roots].map((root) => createFolder(root, destination)));
-    await moveAll(moves, rights, done).finally(() => moved?.(done));
+    const planned = moves;
+    for (const folder of [...folders, ...(found.value?.values() ?? [])]) await createFolder(folder).catch(() => {});
+    await moveAll(planned, rights, done).finally(() => moved?.(done));
     toast(`Moved ${plural(done.length, 'device')}`, Promise.resolve({ label: 'Undo', run: moveBack }));
     close();
   }
@@ -78,6 +92,7 @@
   {#if !devices[0]?.to}
     <FolderPicker devices={known.value?.filter(({ path }) => roots.has(rootOf(path))) ?? []} bind:destination />
   {/if}
+  <Failure problem={found.problem} />
   <p class="hint">Each keeps its ID, secrets, events, history and open alerts, and stays at its node.</p>
   {#if action.busy}
     <progress aria-label="Moved" max={done.length + moves.length} value={done.length}></progress>

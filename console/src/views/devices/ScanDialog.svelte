@@ -48,16 +48,16 @@
   }
 
   async function add() {
-    const folder = join(root, folderAt(destination));
+    const folder = await folderAt(root, destination);
     const taken = new Set(present.value?.flatMap(({ path }) => lineage(path)));
     const edits = ticked.map(({ name, kind, label, settings }): Edit => {
-      let path = join(folder, name);
-      for (let n = 2; taken.has(path); n++) path = join(folder, `${name}-${n}`);
+      let path = join(folder.path, name);
+      for (let n = 2; taken.has(path); n++) path = join(folder.path, `${name}-${n}`);
       taken.add(path);
       return { path, create: { kind, label, texts: settings } };
     });
 
-    await createFolder(root, destination);
+    await createFolder(folder);
     await apply(edits);
     toast(`Added ${plural(edits.length, 'device')}`);
     close();

@@ -1,12 +1,14 @@
 // The folders of devices. A folder is named by its path below /devices, which is empty for none.
 import { api, asProblem } from '../../api/http';
 import { refreshAll } from '../../api/resource.svelte';
+import { children } from '../../api/tree';
 import type { Child } from '../../api/types';
 import { natural } from '../../format/order';
-import { join, lineage, segments, slug } from '../../format/paths';
+import { join, lineage, segments } from '../../format/paths';
 import { plural } from '../../format/words';
 import { labelOf } from '../../state/labels.svelte';
 import { isConfigured } from './devices';
+import { folderFor, type Entry, type Folder } from './naming';
 
 /** The folder /devices of a device's node or tenant. */
 export const rootOf = (path: string) => /^.*?\/devices(?=\/)/.exec(path)?.[0] ?? '';
@@ -40,18 +42,33 @@ export interface Destination {
   added: string;
 }
 
-/** A label without Latin letters is named by its code points, so that equal labels are one folder. */
-const nameOf = (label: string) =>
-  slug(label) || Array.from(label, (letter) => letter.codePointAt(0)?.toString(36)).join('');
+/** What is directly in a folder, which may not exist yet. */
+export async function entriesOf(folder: string, signal?: AbortSignal): Promise<Entry[]> {
+  const entries: Entry[] = [];
+  let after: string | undefined;
+  try {
+    do {
+      const page = await children(folder, { after }, signal);
+      entries.push(...page.children);
+      after = page.next;
+    } while (after);
+  } catch (error) {
+    if (asProblem(error).kind !== 'not-found') throw error;
+  }
+  return entries;
+}
 
-export const folderAt = ({ folder, added }: Destination) => join(folder, nameOf(added.trim())).slice(1);
+/** The folder that a destination means at one node. */
+export async function folderAt(root: string, { folder, added }: Destination, signal?: AbortSignal): Promise<Folder> {
+  const parent = join(root, folder);
+  const text = added.trim();
+  return text ? folderFor(parent, text, await entriesOf(parent, signal)) : { path: parent };
+}
 
 /** Gives a new folder its label. */
-export async function createFolder(root: string, destination: Destination): Promise<void> {
-  const label = destination.added.trim();
+export async function createFolder({ path, label }: Folder): Promise<void> {
   if (!label) return;
-  const body = { path: join(root, folderAt(destination)), kind: 'folder', label };
-  await api('POST', 'contexts', { body }).catch((error) => {
+  await api('POST', 'contexts', { body: { path, kind: 'folder', label } }).catch((error) => {
     if (asProblem(error).kind !== 'exists') throw error;
   });
 }

@@ -1,11 +1,12 @@
 // Turns the rows of a spreadsheet into edits that create or update devices.
 import { api, asProblem } from '../../api/http';
 import type { Child, Edit, Kind } from '../../api/types';
-import { base, join, segments, slug } from '../../format/paths';
+import { base, join, segments, slug, within } from '../../format/paths';
 import { parseTags } from '../../format/tags';
 import { differences, type Stored } from '../../forms/changes';
 import { addressSetting, chosenFor } from './devices';
 import { rootOf } from './folders';
+import { losesLetters, type Folder, type Places } from './naming';
 
 export interface Sheet {
   columns: string[];
@@ -44,8 +45,6 @@ export interface Listed {
   texts: Record<string, string>;
 }
 
-const toSegment = (text: string) => (/^[\w.-]+$/.test(text) ? text : slug(text));
-
 /** Takes away the quotes that an export puts before what would be run as a formula. */
 const unguarded = (text: string) => text.replace(/(^|[;\n])'(?=\s*[=+@-])/g, '$1');
 
@@ -74,15 +73,17 @@ function toSettings(cells: Record<string, string>, kind: Kind, line: number): Re
 const addressOf = ({ kind, texts }: Pick<Listed, 'kind' | 'texts'>) => texts[addressSetting(kind) ?? ''];
 
 /** One device for each row. It throws, naming the row, where one cannot become a device. */
-export function toDevices(
+export async function toDevices(
   sheet: Sheet,
   targets: string[],
   folder: string,
   defaultKind: string,
   kinds: Kind[],
-): Listed[] {
+  places: Places,
+): Promise<Listed[]> {
   const lines = new Map<string, number>();
-  return sheet.rows.map(({ line, cells }) => {
+  const listed: Listed[] = [];
+  for (const { line, cells } of sheet.rows) {
     const filled = Object.fromEntries(
       targets.map((target, i) => [target, cells[i]?.trim() ?? ''] as const).filter(([target, text]) => target && text),
     );
@@ -96,19 +97,39 @@ export function toDevices(
     const texts = toSettings(filled, kind, line);
 
     const host = addressOf({ kind, texts })?.replace(/^\w+:\/\/|\?.*/g, '');
-    const segment = name ? toSegment(name) : slug(label ?? host ?? '');
-    const folders = segments(below.replace(/^\/devices(\/|$)/, '')).map(toSegment);
+    const folders = segments(below.replace(/^\/devices(\/|$)/, ''));
+    const parent = await places.folder(whole ? rootOf(join(whole)) : folder, folders);
+    const described = label ?? host ?? '';
+    const text = name ?? (losesLetters(described) ? described : slug(described));
+    const segment = await places.name(parent, text);
     if (!whole && !segment) throw new Error(`Row ${line} has no name`);
-    if (folders.includes('')) throw new Error(`Row ${line}: the folder “${below}” needs Latin letters or digits`);
-    const path = whole ? join(whole) : join(folder, ...folders, segment);
+    const path = whole ? join(whole) : join(parent, segment);
     if (lines.has(path)) throw new Error(`Rows ${lines.get(path)} and ${line} are both named ${base(path)}`);
     lines.set(path, line);
 
     const place = whole ? 'path' : below ? 'folder' : undefined;
     const tags = toTags(unguarded(filled['@tags'] ?? ''), line);
-    const wanted = whole && below ? join(rootOf(path), ...folders, base(path)) : undefined;
-    return { line, path, place, wanted, kind, name: name === segment ? undefined : name, label, tags, texts };
+    const wanted = whole && below ? join(parent, base(path)) : undefined;
+    listed.push({ line, path, place, wanted, kind, name: name === segment ? undefined : name, label, tags, texts });
+  }
+  return listed;
+}
+
+/** The new folders above some paths, if their names do not say what was typed. Others arise with their devices. */
+export const foldersAbove = (paths: string[], places: Places): Folder[] =>
+  [...places.added]
+    .filter(([folder, label]) => label !== base(folder) && paths.some((path) => within(path, folder)))
+    .map(([path, label]) => ({ path, label }));
+
+/** Puts before the steps those that create the folders of their new devices. */
+export function withFolders(steps: Step[], places: Places): Step[] {
+  const created = steps.filter((step) => step.edit?.create);
+  const paths = created.map(({ path }) => path);
+  const first = foldersAbove(paths, places).map(({ path, label }): Step => {
+    const line = created.find((step) => within(step.path, path))?.line ?? 0;
+    return { line, path, changes: [], edit: { path, create: { kind: 'folder', label } } };
   });
+  return [...first, ...steps];
 }
 
 /**
