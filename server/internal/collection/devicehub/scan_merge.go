@@ -36,7 +36,8 @@ func merged(machines []*machine) (distinct []*machine) {
 // agent is equal for hosts at which SNMP reports the same equipment. It is empty if that is not known.
 func (m *machine) agent() string {
 	i := slices.IndexFunc(m.all, func(c *candidate) bool {
-		return c.kind == "snmp" && c.reported("name") != "" && c.reported("object_id") != ""
+		// New switches of one model have the same name, so only a serial number tells them apart.
+		return c.kind == "snmp" && c.reported("name") != "" && c.reported("serial_number") != ""
 	})
 	if i < 0 || !m.isHost() {
 		return ""

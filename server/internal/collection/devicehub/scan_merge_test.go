@@ -16,8 +16,9 @@ func TestAddressesOfOneAgentAreOneRow(t *testing.T) {
 		return &machine{target: &target{typedAddress: at, text: host, listed: listed}, all: []*candidate{c}, best: c}
 	}
 	rows := merged([]*machine{
-		agent("a", "core", "1.3.1", "", false), agent("b", "core", "1.3.1", "", false), agent("listed", "core", "1.3.1", "", true),
-		agent("model", "core", "1.3.2", "", false), agent("serial", "core", "1.3.1", "7", false),
+		agent("a", "core", "1.3.1", "5", false), agent("b", "core", "1.3.1", "5", false), agent("listed", "core", "1.3.1", "5", true),
+		agent("new", "Switch", "1.3.1", "", false), agent("new2", "Switch", "1.3.1", "", false),
+		agent("model", "core", "1.3.2", "5", false), agent("serial", "core", "1.3.1", "7", false),
 		agent("nameless", "", "1.3.1", "", false), agent("nameless2", "", "1.3.1", "", false),
 	})
 
@@ -25,7 +26,7 @@ func TestAddressesOfOneAgentAreOneRow(t *testing.T) {
 	for _, m := range rows {
 		got = append(got, m.text+m.aliasNote())
 	}
-	if want := []string{"aIt also answers as b.", "listed", "model", "serial", "nameless", "nameless2"}; !slices.Equal(got, want) {
+	if want := []string{"aIt also answers as b.", "listed", "new", "new2", "model", "serial", "nameless", "nameless2"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if rows[0].monitor(rows[0].best, map[string]model.Value{"b": model.String("device")}).IsNone() {
