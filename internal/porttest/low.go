@@ -42,8 +42,9 @@ func ReserveLow(t testing.TB, count int) int {
 	return 0
 }
 
-// lock holds a TCP port until the test ends, and checks that the UDP port is free.
-func lock(t testing.TB, port int) error {
+// lockTCP holds a TCP port until the test ends. It does so on all addresses: tests also use 127.0.0.2
+// and others, and RabbitMQ wants its port free on every one.
+func lockTCP(t testing.TB, port int) error {
 	tcp, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return err
@@ -54,7 +55,12 @@ func lock(t testing.TB, port int) error {
 	if err := syscall.Bind(tcp, &syscall.SockaddrInet4{Port: port}); err != nil {
 		return err
 	}
-	if err := syscall.SetsockoptInt(tcp, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1); err != nil {
+	return syscall.SetsockoptInt(tcp, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
+}
+
+// lock is lockTCP, and also checks that the UDP port is free.
+func lock(t testing.TB, port int) error {
+	if err := lockTCP(t, port); err != nil {
 		return err
 	}
 
