@@ -51,7 +51,8 @@ func EveryFinding(rule, root model.Path) Entity {
 // SeesAllAlerts reports whether no alert of the definition at path can be hidden from a principal.
 func (d *Decider) SeesAllAlerts(who Principal, path model.Path) bool {
 	root, definition := model.Root, Entity{Path: path}
-	if definition.resolve(d.subjects); definition.Subject != nil {
+	definition.resolve(d.subjects)
+	if definition.Subject != nil {
 		root = definition.Subject.Root
 	}
 	return d.Decide(Question{Principal: who, Entity: EveryAlert(path, root), Need: model.RightView}).Allowed

@@ -78,7 +78,8 @@ func TestSupportFlagIsReadableFor050(t *testing.T) {
 	}
 	for name, want := range map[string]bool{e.Name: true, "export": false, "export-5": false, "export-999": false} {
 		read := Export{Name: name}
-		if read.readFilterName(); read.Support != want {
+		read.readFilterName()
+		if read.Support != want {
 			t.Errorf("%s gives support: %v", name, read.Support)
 		}
 	}

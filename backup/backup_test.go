@@ -244,7 +244,8 @@ func TestDamage(t *testing.T) {
 	kindIs(t, "a newer form", try("a newer form", bytes.Replace(whole, []byte(magic+"1 "), []byte(magic+"3 "), 1)), model.KindUnsupported)
 	kindIs(t, "another file", try("another file", []byte("PK\x03\x04 something else\n")), model.KindInvalid)
 	err = try("another header", bytes.Replace(whole, []byte(`"name":"berlin"`), []byte(`"name":"munich"`), 1))
-	if kindIs(t, "another header", err, model.KindCorrupt); !strings.Contains(err.Error(), "header was changed") {
+	kindIs(t, "another header", err, model.KindCorrupt)
+	if !strings.Contains(err.Error(), "header was changed") {
 		t.Errorf("another header: %v", err)
 	}
 }
@@ -256,7 +257,8 @@ func TestWrongKeys(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "node")
 	f.key, other.key = other.key, f.key
 	_, err := f.restore(file, dir)
-	if kindIs(t, "another key", err, model.KindDenied); !strings.Contains(err.Error(), "age1") {
+	kindIs(t, "another key", err, model.KindDenied)
+	if !strings.Contains(err.Error(), "age1") {
 		t.Errorf("the recipients are not named: %v", err)
 	}
 	for text, want := range map[string]string{
@@ -285,7 +287,8 @@ func TestRestoreRefusals(t *testing.T) {
 	f := newFixture(t, "berlin")
 	file, _ := f.make()
 	_, err := f.restore(file, f.Dir)
-	if kindIs(t, "over a node", err, model.KindExists); !strings.Contains(err.Error(), "a node is there already") {
+	kindIs(t, "over a node", err, model.KindExists)
+	if !strings.Contains(err.Error(), "a node is there already") {
 		t.Error(err)
 	}
 	dir := t.TempDir()
@@ -320,7 +323,8 @@ func TestNoRoom(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(small, 0) })
 	_, err := Make(t.Context(), f.Source, filepath.Join(small, "berlin.banyan"), nil)
-	if kindIs(t, "no room for the backup", err, model.KindExhausted); !strings.Contains(err.Error(), "no room") {
+	kindIs(t, "no room for the backup", err, model.KindExhausted)
+	if !strings.Contains(err.Error(), "no room") {
 		t.Error(err)
 	}
 	if names := left(t, small); len(names) > 0 {

@@ -163,7 +163,8 @@ func TestBlockFilesNeedRoomOnlyInTheBackup(t *testing.T) {
 	}
 
 	_, err := Make(t.Context(), f.Source, filepath.Join(disk, "berlin.banyan"), nil)
-	if kindIs(t, "a backup on the node's disk", err, model.KindExhausted); !strings.Contains(fmt.Sprint(err), "are needed") {
+	kindIs(t, "a backup on the node's disk", err, model.KindExhausted)
+	if !strings.Contains(fmt.Sprint(err), "are needed") {
 		t.Errorf("it was not refused at once: %v", err)
 	}
 }

@@ -57,7 +57,8 @@ func TestRestoreAfterCut(t *testing.T) {
 			}
 		}
 		_, err := f.restore(file, dir)
-		if kindIs(t, name, err, model.KindExists); !strings.Contains(err.Error(), "was cut off") || !strings.Contains(err.Error(), "remove "+filepath.Join(dir, workName)) {
+		kindIs(t, name, err, model.KindExists)
+		if !strings.Contains(err.Error(), "was cut off") || !strings.Contains(err.Error(), "remove "+filepath.Join(dir, workName)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

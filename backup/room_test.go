@@ -72,7 +72,8 @@ func TestBackupsLeaveTheReserve(t *testing.T) {
 	f, disk := newFixture(t, "berlin"), smallDisk(t, 64<<10)
 	refused := func(what string, err error) {
 		t.Helper()
-		if kindIs(t, what, err, model.KindExhausted); !strings.Contains(err.Error(), "disk space") {
+		kindIs(t, what, err, model.KindExhausted)
+		if !strings.Contains(err.Error(), "disk space") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -102,7 +103,8 @@ func TestBackupOfEventsStopsAtTheReserve(t *testing.T) {
 	}
 
 	_, err := Make(t.Context(), f.Source, filepath.Join(disk, "berlin.banyan"), nil)
-	if kindIs(t, "the backup", err, model.KindExhausted); !strings.Contains(err.Error(), "left for alerts and events") {
+	kindIs(t, "the backup", err, model.KindExhausted)
+	if !strings.Contains(err.Error(), "left for alerts and events") {
 		t.Error(err)
 	}
 	if info, err := os.Stat(events); err != nil || info.Sys().(*syscall.Stat_t).Blocks*512 < info.Size() {
@@ -127,7 +129,8 @@ func TestSitesThatSendAtOnceLeaveRoom(t *testing.T) {
 	for n := 0; n < 3*15 && err == nil; n++ {
 		_, err = incoming[n%3].Write(make([]byte, mib))
 	}
-	if kindIs(t, "the last chunk", err, model.KindExhausted); diskspace.Of(disk).Free < reserve {
+	kindIs(t, "the last chunk", err, model.KindExhausted)
+	if diskspace.Of(disk).Free < reserve {
 		t.Errorf("%d bytes are left", diskspace.Of(disk).Free)
 	}
 }

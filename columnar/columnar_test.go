@@ -238,7 +238,8 @@ func TestDigitsAreFoundAtEveryPosition(t *testing.T) {
 		if string(template) != Template(string(text)) {
 			t.Fatalf("the template of %q is %q", text, template)
 		}
-		if putDigits(template, digits, 0, 1); !bytes.Equal(template, text) {
+		putDigits(template, digits, 0, 1)
+		if !bytes.Equal(template, text) {
 			t.Fatalf("%q came back as %q", text, template)
 		}
 	}

@@ -17,7 +17,8 @@ func (s *Scratch) column(rows int) []int64 {
 		s.columns = append(s.columns, nil)
 	}
 	column := &s.columns[s.used]
-	if s.used++; len(*column) < rows {
+	s.used++
+	if len(*column) < rows {
 		*column = make([]int64, rows)
 	}
 	return (*column)[:rows]

@@ -60,7 +60,8 @@ func (w *Writer) Add(r *Row, words []byte) error {
 	if err := e.Add(r); err != nil {
 		return err
 	}
-	if e.words.add(words); e.block.rows < w.blockRows && e.bytes < BlockBytes {
+	e.words.add(words)
+	if e.block.rows < w.blockRows && e.bytes < BlockBytes {
 		return nil
 	}
 	return w.flush()

@@ -110,7 +110,8 @@ func TestNoShippedCheckIsOKOnAnUnnamedState(t *testing.T) {
 				if !decides || !isState(point) || point.Informative || point.Type == model.TypeBool {
 					continue
 				}
-				if tried++; !failsWhenUnnamed(fails, c.Variable, point, points) {
+				tried++
+				if !failsWhenUnnamed(fails, c.Variable, point, points) {
 					t.Errorf("%s: the check %s of %s is ok if %s is in an unnamed state", p.Name, c.Name, cmp.Or(table, "the device"), point.Name)
 				}
 			}

@@ -21,7 +21,8 @@ type slowSink struct {
 }
 
 func (s slowSink) Child(segment, label string, schema *model.Schema) (devices.Publisher, error) {
-	if time.Sleep(s.takes); s.err != nil {
+	time.Sleep(s.takes)
+	if s.err != nil {
 		return nil, s.err
 	}
 	return s.Recorder.Child(segment, label, schema)

@@ -78,7 +78,8 @@ func TestTimeoutOfPacedDeviceLimitsSilence(t *testing.T) {
 		began := time.Now()
 		expect := func(at time.Duration, state string, polls int64) {
 			t.Helper()
-			if pass(time.Until(began.Add(at))); n.state(1) != state || n.polls(1) != polls {
+			pass(time.Until(began.Add(at)))
+			if n.state(1) != state || n.polls(1) != polls {
 				t.Fatalf("at %s: %s after %d polls, expected %s after %d", at, n.state(1), n.polls(1), state, polls)
 			}
 		}
@@ -151,7 +152,8 @@ func TestStormOfPrompts(t *testing.T) {
 		if got, want := fmt.Sprint(at), "[0s 1s 2s 3s 4s 10s 20s 30s]"; got != want {
 			t.Errorf("polls at %s, expected %s", got, want)
 		}
-		if pass(time.Until(began.Add(28 * time.Minute))); n.polls(1) != 10 || n.polls(2) != 2 {
+		pass(time.Until(began.Add(28 * time.Minute)))
+		if n.polls(1) != 10 || n.polls(2) != 2 {
 			t.Errorf("after the scheduled poll there are %d and %d polls, expected 10 and 2", n.polls(1), n.polls(2))
 		}
 	})
@@ -167,10 +169,12 @@ func TestWaitingForTheNodeIsNoSilence(t *testing.T) {
 			return obey(ctx, p)
 		})
 		n.want(spec(1, "a", time.Hour))
-		if pass(9500 * time.Millisecond); n.state(1) != devices.StateStarting {
+		pass(9500 * time.Millisecond)
+		if n.state(1) != devices.StateStarting {
 			t.Errorf("half a second after the pause it is %s", n.state(1))
 		}
-		if pass(time.Second); n.state(1) != devices.StateNoResponse {
+		pass(time.Second)
+		if n.state(1) != devices.StateNoResponse {
 			t.Errorf("a timeout after the pause it is %s", n.state(1))
 		}
 	})

@@ -173,7 +173,8 @@ func (r *Rows) Rename(names map[string]string) {
 			r.dropped = r.dropped || there
 			continue
 		}
-		if namer.assign(to, segment); there {
+		namer.assign(to, segment)
+		if there {
 			placed[to] = row
 		}
 	}

@@ -47,7 +47,8 @@ func (m *Manager) Inspect(ctx context.Context, kind string, given Settings) (tri
 		}
 		poll, cancel := newPace(ctx, t, false)
 		err = device.Poll(poll, &values)
-		if cancel(); !errors.Is(err, ErrReshaped) {
+		cancel()
+		if !errors.Is(err, ErrReshaped) {
 			break
 		}
 	}

@@ -77,7 +77,8 @@ func TestAdoptedConnectionKeepsItsLimits(t *testing.T) {
 		if a, l := api.listener.Stats(), links.listener.Stats(); a.Standing != 0 || l.Standing != 1 {
 			t.Errorf("the API counts %+v, and links %+v", a, l)
 		}
-		if <-time.After(time.Second); !isGone(adopted) || !isGone(late) {
+		<-time.After(time.Second)
+		if !isGone(adopted) || !isGone(late) {
 			t.Error("adopting gave it more time")
 		}
 
@@ -90,7 +91,8 @@ func TestAdoptedConnectionKeepsItsLimits(t *testing.T) {
 			_, err := io.ReadFull(adopted, make([]byte, 20))
 			read <- err
 		}()
-		if synctest.Wait(); len(read) > 0 {
+		synctest.Wait()
+		if len(read) > 0 {
 			t.Error("adopting gave it more bytes")
 		}
 
@@ -111,10 +113,12 @@ func TestAdoptedConnectionIsUnauthenticatedAgain(t *testing.T) {
 		<-time.After(time.Hour)
 
 		links.listener.Adopt(outer, outer)
-		if <-time.After(Within - time.Second); isGone(outer) {
+		<-time.After(Within - time.Second)
+		if isGone(outer) {
 			t.Error("it got no time")
 		}
-		if <-time.After(time.Second); !isGone(outer) || api.listener.Stats().Inside != 0 {
+		<-time.After(time.Second)
+		if !isGone(outer) || api.listener.Stats().Inside != 0 {
 			t.Errorf("it has stayed; the API counts %+v", api.listener.Stats())
 		}
 	})

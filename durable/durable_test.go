@@ -109,7 +109,8 @@ func TestEachStepFails(t *testing.T) {
 			for seed := range uint64(8) { // an fsync that fails keeps some of it at times
 				steps := 0
 				plan := disk.Plan{Each: func(disk.Step) syscall.Errno {
-					if steps++; steps == at {
+					steps++
+					if steps == at {
 						reached = true
 						return syscall.EIO
 					}

@@ -16,7 +16,8 @@ func (g *Group) serveMember(ctx context.Context, raw net.Conn) {
 	var q request
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	err := errors.Join(raw.SetDeadline(time.Now().Add(connectWithin)), receiveAtMost(secured, maxRequestBytes, &q))
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		_ = raw.Close()
 		return
 	}

@@ -24,7 +24,8 @@ func TestRestartAfterAFailedFsync(t *testing.T) {
 			t.Fatalf("seed %d: nothing was confirmed after the restart\n%s", seed, output)
 		}
 		l.disk.Cut()
-		if l.look(); t.Failed() {
+		l.look()
+		if t.Failed() {
 			t.Fatalf("seed %d: %d operations were confirmed before the restart, %d in all", seed, before, l.ledger.Count())
 		}
 	}

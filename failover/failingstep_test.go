@@ -41,7 +41,8 @@ func (f *failing) each(s disk.Step) syscall.Errno {
 	if s.Op != f.op || s.Name != f.name {
 		return 0
 	}
-	if f.seen++; f.seen == f.nth || f.seen > f.nth && f.on {
+	f.seen++
+	if f.seen == f.nth || f.seen > f.nth && f.on {
 		f.hit = true
 		return syscall.EIO
 	}
@@ -113,7 +114,8 @@ func TestEachFailingStep(t *testing.T) {
 				t.Errorf("after %s the node does not work: %v\n%s", f, err, output)
 			}
 			l.disk.Cut()
-			if l.look(); t.Failed() {
+			l.look()
+			if t.Failed() {
 				t.Fatalf("%s failed, the node was started again, and then the power went", f)
 			}
 		}
@@ -139,7 +141,8 @@ func stepsOfALife(t *testing.T, random *rand.Rand) (kinds map[kind]int, order []
 		mu.Lock()
 		defer mu.Unlock()
 		k := kind{s.Op, s.Name}
-		if kinds[k]++; kinds[k] == 1 {
+		kinds[k]++
+		if kinds[k] == 1 {
 			order = append(order, k)
 		}
 		return 0

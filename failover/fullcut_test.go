@@ -39,7 +39,8 @@ func TestPowerCutsOfAFullDisk(t *testing.T) {
 			t.Fatalf("cut %d: the process ended by itself: %v\n%s", cut, err, output)
 		}
 		l.disk.Cut()
-		if l.look(); t.Failed() {
+		l.look()
+		if t.Failed() {
 			t.Fatalf("after cut %d before step %d, with %d operations confirmed and %d refused", cut+1, before, l.ledger.Count(), l.refused)
 		}
 	}

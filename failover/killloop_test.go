@@ -95,7 +95,8 @@ func killOnce(t *testing.T, dir string, ledger *failovertest.Ledger, random *ran
 			t.Error(err)
 			end()
 		}
-		if count++; count == after {
+		count++
+		if count == after {
 			time.AfterFunc(delay, end)
 		}
 	}

@@ -42,9 +42,14 @@ func (g *Group) lead(ctx, life context.Context) error {
 			if g.leads() && g.report().Damaged { // it is about to try again
 				backoff.Sleep(ctx, g.Roster().Timeout)
 			}
-		} else if failures++; failures > maxFailedTerms {
+			continue
+		}
+
+		failures++
+		if failures > maxFailedTerms {
 			return ErrRestart
-		} else if failures > 1 {
+		}
+		if failures > 1 {
 			backoff.Sleep(ctx, g.Roster().Timeout)
 		}
 	}

@@ -154,7 +154,8 @@ func TestPowerCuts(t *testing.T) {
 		if l.ledger.Count() > 0 {
 			starts++
 		}
-		if l.look(); t.Failed() {
+		l.look()
+		if t.Failed() {
 			t.Fatalf("after cut %d before step %d, with %d operations confirmed", cut+1, before, l.ledger.Count())
 		}
 	}

@@ -199,11 +199,13 @@ func (q *Quorum) changesOf(group []*pending) (count int, err error) {
 			case store.Create, store.Set, store.Rebind:
 				count++
 			case store.Move:
-				if count++; !c.Path.IsRoot() {
+				count++
+				if !c.Path.IsRoot() {
 					return q.dryRun(group)
 				}
 			case store.Remove:
-				if count++; c.Below {
+				count++
+				if c.Below {
 					return q.dryRun(group)
 				}
 			}

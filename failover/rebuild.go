@@ -147,7 +147,8 @@ func (r *replica) setAside(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	if r.rebuilding.Store(true); plan.Moved {
+	r.rebuilding.Store(true)
+	if plan.Moved {
 		return nil
 	}
 	aside := filepath.Join(r.dir, ReplacedFolder, filepath.Base(plan.Folder))

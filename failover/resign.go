@@ -53,7 +53,8 @@ func (g *Group) watchDisk(ctx context.Context) {
 	defer logging.Wait()
 	for looks := 0; backoff.Sleep(ctx, diskEvery); {
 		waiting, _ := g.disk.delay()
-		if looks++; waiting < g.cfg.HungAfter {
+		looks++
+		if waiting < g.cfg.HungAfter {
 			looks = 0
 		}
 		if looks == hungLooks {

@@ -627,7 +627,8 @@ func TestLook(t *testing.T) {
 	}
 	f.publish("/a", "load", 1)
 	all()
-	if woken(); woken() {
+	woken()
+	if woken() {
 		t.Error("they are woken for what they have seen")
 	}
 	all()

@@ -219,7 +219,8 @@ func TestDeadband(t *testing.T) {
 	for i, v := range []int{5, 6, 5, 5, 7} {
 		f.number("/a", "count", float64(v))
 		f.follower.SetInterest(rules("/**", Pace{Deadband: 2}), f.now)
-		if f.pass(0); f.count["/a:count"] != 1+i/4 {
+		f.pass(0)
+		if f.count["/a:count"] != 1+i/4 {
 			t.Errorf("after whole number %d %d were told", i, f.count["/a:count"])
 		}
 	}

@@ -77,7 +77,8 @@ func TestEndOfAChunkCutsNoBatch(t *testing.T) {
 					t.Fatal(err)
 				}
 				for j := range columns.Bits {
-					if value++; int64(columns.Bits[j]) != value || int64(columns.Source[j]) != value {
+					value++
+					if int64(columns.Bits[j]) != value || int64(columns.Source[j]) != value {
 						t.Fatalf("batch %d: sample %d is %d of %d, want %d", i, j, columns.Bits[j], columns.Source[j], value)
 					}
 				}

@@ -137,7 +137,8 @@ func findHeader(records [][]Cell, wanted []string) (at, score int) {
 	}
 	score += sampledCells
 	for _, row := range records[at:min(len(records), at+50)] {
-		if score--; len(row) >= width && filledWidth(row) <= width {
+		score--
+		if len(row) >= width && filledWidth(row) <= width {
 			score += 2
 		}
 	}

@@ -85,7 +85,8 @@ func (s *splitter) field() (string, error) {
 			text.WriteByte('"')
 			s.at += 2
 		case s.text[s.at] == '"':
-			if s.at++; s.bare() != "" {
+			s.at++
+			if s.bare() != "" {
 				problem.Detail = "text follows the closing quote of this cell"
 				return "", problem
 			}

@@ -245,7 +245,8 @@ func TestBacklogIgnoresMarksThatWereNeverSent(t *testing.T) {
 	if !b.full() {
 		t.Error("an invented mark confirmed the backlog")
 	}
-	if b.returned(mark, 2*second, testBeat); b.full() {
+	b.returned(mark, 2*second, testBeat)
+	if b.full() {
 		t.Error("the mark confirmed nothing")
 	}
 }

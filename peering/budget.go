@@ -161,7 +161,8 @@ func collectAfter(share int64) {
 		return
 	}
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	if metrics.Read(live); live[0].Value.Uint64() <= 4*uint64(share) {
+	metrics.Read(live)
+	if live[0].Value.Uint64() <= 4*uint64(share) {
 		runtime.GC()
 	}
 }

@@ -43,11 +43,13 @@ func TestThreeBeatsProveBothWays(t *testing.T) {
 	}
 	run(2) // what the beginning has told is done with
 	beats = 0
-	if run(10); beats != 30 {
+	run(10)
+	if beats != 30 {
 		t.Errorf("%d beats crossed in ten intervals, want 30", beats)
 	}
 	w.paused, own = true, 0
-	if run(10); own < 7 {
+	run(10)
+	if own < 7 {
 		t.Errorf("without the provider's beats the consumer told %d of its own in ten intervals", own)
 	}
 }

@@ -117,7 +117,8 @@ func TestHeldBackSurvivesACut(t *testing.T) {
 	w.consumer.Cut()
 	berlin.publish("/a", 5, "five", 5)
 	w = join(t, m, berlin, 400*second)
-	if want(t, hq, "/berlin/a:load", "5 good"); w.samples != 2 {
+	want(t, hq, "/berlin/a:load", "5 good")
+	if w.samples != 2 {
 		t.Errorf("live again, %d samples were told at a resumption", w.samples)
 	}
 }

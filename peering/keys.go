@@ -94,7 +94,8 @@ func (t *keyTable) clear(key uint32, slots tree.SlotRun) {
 		}
 		p := t.pages[k>>keyPageBits]
 		p.slots[k%keyPageSize] = 0
-		if p.used--; p.used == 0 {
+		p.used--
+		if p.used == 0 {
 			t.pages[k>>keyPageBits] = nil
 			t.count--
 		}

@@ -173,7 +173,8 @@ func (m *Mirror) refusePermit(path model.Path, route tree.Route) bool {
 	case p.Closed && !m.enrol.here:
 		return m.refuseNode(owner, "it joined after enrolment had closed")
 	case len(m.enrol.nodes)+len(fresh) > p.Nodes:
-		if m.recount(); len(m.enrol.nodes)+len(fresh) > p.Nodes {
+		m.recount()
+		if len(m.enrol.nodes)+len(fresh) > p.Nodes {
 			return m.refuseNode(owner, fmt.Sprintf("the limit of %d nodes has been reached", len(m.enrol.nodes)))
 		}
 	}

@@ -36,7 +36,8 @@ func (*bomber) Send(*linkv1.ConsumerFrame) error { return nil }
 func (b *bomber) RecvMsg(into any) error {
 	raw, err := pb.Marshal(b.told[b.next])
 	into.(*proto.RawFrame).Bytes = raw
-	if b.next++; b.next == len(b.told) {
+	b.next++
+	if b.next == len(b.told) {
 		b.thrown()
 	}
 	return err
@@ -88,7 +89,8 @@ func TestBrakeForgives(t *testing.T) {
 		t.Errorf("after ten failures it rests for %s", left)
 	}
 	now += model.Time(penaltyReset) + 1
-	if b.record(now, why, time.Minute); b.left(now) > firstPause {
+	b.record(now, why, time.Minute)
+	if b.left(now) > firstPause {
 		t.Errorf("after a long time without one it rests for %s", b.left(now))
 	}
 }

@@ -310,7 +310,8 @@ func TestRenewalFails(t *testing.T) {
 		}
 		tries, issue, first := 0, leaf.issue, leaf.Current()
 		leaf.issue = func(now time.Time) (*tls.Certificate, error) {
-			if tries++; tries < 10 {
+			tries++
+			if tries < 10 {
 				return nil, errors.New("disk full")
 			}
 			return issue(now)

@@ -83,7 +83,8 @@ func (c *counter) count(raw []byte, descriptor protoreflect.MessageDescriptor, d
 			return nil
 		}
 		if kind == protowire.BytesType {
-			if c.left--; c.left < 0 {
+			c.left--
+			if c.left < 0 {
 				return model.Errorf(model.KindExhausted, "received a %s of more than %d parts", descriptor.Name(), maxParts)
 			}
 			field := fields.ByNumber(number)

@@ -79,7 +79,8 @@ func TestCountIsAsByHand(t *testing.T) {
 	}
 	for round := range 15 {
 		for _, n := range p.nodes() {
-			if p.drip(n); round == 9 {
+			p.drip(n)
+			if round == 9 {
 				n.compactEvents()
 			}
 		}

@@ -51,7 +51,8 @@ func (p *panel) Poll(ctx context.Context, to devices.Publisher) error {
 func (p *panel) Acknowledge(_ context.Context, key, occurrence, by string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.attempts++; p.answer == nil {
+	p.attempts++
+	if p.answer == nil {
 		p.accepted = append(p.accepted, key+" "+occurrence+" "+by)
 	}
 	return p.answer

@@ -106,7 +106,8 @@ func TestHeavyDebianPlugins(t *testing.T) {
 	n.ok(n.token, "set /devices/vague:arguments", "2\nanother cause")
 	n.untilText(func() string { return n.expectStatus("alerts", http.StatusOK, n.token, "/api/v1/alerts") }, "vague: CRITICAL: another cause")
 	add("later", "check_dummy", "2", "last")
-	if n.untilText(mail.String, "later: CRITICAL: last"); strings.Count(mail.String(), "another cause") > 0 {
+	n.untilText(mail.String, "later: CRITICAL: last")
+	if strings.Count(mail.String(), "another cause") > 0 {
 		t.Error(mail.String())
 	}
 }

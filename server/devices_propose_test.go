@@ -34,7 +34,8 @@ func TestDevicesAreProposed(t *testing.T) {
 	n := makeNodeWith(t, "berlin", nil)
 	var requests atomic.Int64
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch requests.Add(1); r.URL.Path {
+		requests.Add(1)
+		switch r.URL.Path {
 		case "/metrics":
 			_, _ = io.WriteString(w, fullLinuxHost)
 		case "/broken":

@@ -140,7 +140,8 @@ func TestHeavyLateDataAndDeletionsReachEveryWayOut(t *testing.T) {
 		}
 		return len(then) >= 4
 	})
-	if slices.Sort(ids); !slices.Equal(then, []string{"4 <null>", "<null> withdrawn", "<null> deleted", "1 <null>"}) || len(slices.Compact(ids)) != 4 {
+	slices.Sort(ids)
+	if !slices.Equal(then, []string{"4 <null>", "<null> withdrawn", "<null> deleted", "1 <null>"}) || len(slices.Compact(ids)) != 4 {
 		t.Errorf("the sink has %q with the IDs %q", then, ids)
 	}
 

@@ -127,7 +127,8 @@ func askTopology(ctx context.Context, n *linkedNode, target string, answer any) 
 	for _, route := range n.topology.Module().Routes {
 		routes.Handle(route.Pattern, route.Handler)
 	}
-	if routes.ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, target, nil)); w.Code != http.StatusOK {
+	routes.ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, target, nil))
+	if w.Code != http.StatusOK {
 		return fmt.Errorf("%s: %s", target, w.Body)
 	}
 	return json.Unmarshal(w.Body.Bytes(), answer)

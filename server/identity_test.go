@@ -64,11 +64,13 @@ func TestRootIsDue(t *testing.T) {
 		}
 	}
 	first := alone.root()
-	if look(alone); alone.root() != first {
+	look(alone)
+	if alone.root() != first {
 		t.Fatal("a young root was succeeded")
 	}
 	off.Store(int64(pki.RootLifetime * 3 / 4))
-	if look(alone); alone.root() == first || alone.IsProvisional() {
+	look(alone)
+	if alone.root() == first || alone.IsProvisional() {
 		t.Error("the root of a node without links was not succeeded when it was due")
 	}
 	alone.stop()
@@ -82,16 +84,19 @@ func TestRootIsDue(t *testing.T) {
 	berlin = clocked(t, berlin.dir, "berlin", &off)
 	first, kept = berlin.root(), system.IdentityKept{}
 	off.Store(int64(pki.RootLifetime * 3 / 4))
-	if look(berlin); berlin.root() != first {
+	look(berlin)
+	if berlin.root() != first {
 		t.Error("the root was succeeded though nobody vouched for the clock")
 	}
 	kept = system.IdentityKept{Agreed: berlin.cfg.Now(), AgreedRun: time.Now()} // as when hq had been there with that time
-	if look(berlin); berlin.root() == first || berlin.ID() != first {
+	look(berlin)
+	if berlin.root() == first || berlin.ID() != first {
 		t.Error("the root was not succeeded though another node had vouched for the clock")
 	}
 	second := berlin.root()
 	off.Store(int64(3 * pki.RootLifetime))
-	if look(berlin); !berlin.IsProvisional() || berlin.root() == second {
+	look(berlin)
+	if !berlin.IsProvisional() || berlin.root() == second {
 		t.Error("the clock was set, and the root was kept or succeeded for good")
 	}
 	if said := berlin.call("/system", "identity")["problem"].Text(); !strings.Contains(said, "provisional") {

@@ -51,7 +51,8 @@ func TestOTLPSwitchCountsOnce(t *testing.T) {
 	t.Parallel()
 	s := startOTLPSite(t, "standard_names=false", "max_series=4")
 	for i, on := range []bool{false, true, false, true} {
-		if s.standardNames(on); i == 3 {
+		s.standardNames(on)
+		if i == 3 {
 			s.restart()
 		}
 		s.export(2*i, "service.name=shop",

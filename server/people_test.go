@@ -95,7 +95,8 @@ func TestSessionsEnd(t *testing.T) {
 		if !works(token) {
 			t.Errorf("%s: the session does not work", name)
 		}
-		if end(token); works(token) {
+		end(token)
+		if works(token) {
 			t.Errorf("%s: the session goes on", name)
 		}
 	}

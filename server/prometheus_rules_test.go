@@ -117,7 +117,8 @@ func (n *ruleNode) step(input map[string]string) []apiRule {
 		n.t.Fatalf("%s", body)
 	}
 	n.clock.Store(at)
-	if n.minute++; n.minute == 1 {
+	n.minute++
+	if n.minute == 1 {
 		n.importRules()
 	}
 	var rules []apiRule

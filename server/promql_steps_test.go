@@ -48,7 +48,8 @@ func importTroubled(t *testing.T, n *Node, r *rand.Rand, address string, end tim
 		case 3, 4, 5:
 			corrections.Samples = append(corrections.Samples, &apiv1.HistorySample{Time: sample.GetTime(), Value: structpb.NewNumberValue(-count)})
 		}
-		if bad--; bad >= 0 {
+		bad--
+		if bad >= 0 {
 			sample.Quality = "bad"
 		}
 		all.Samples = append(all.Samples, sample)

@@ -86,7 +86,8 @@ func TestNativeHistogramsGiveWhatPrometheusDoes(t *testing.T) {
 			sent[i].Histograms = append(sent[i].Histograms, promql.HPoint{T: n.at(step * 10), H: nativeOf(scale, observed[i]...)})
 			request = append(request, n.native(sent[i].Metric.String(), step*10, nativeOf(scale, observed[i]...)))
 		}
-		if n.write("204", request...); step == 7 {
+		n.write("204", request...)
+		if step == 7 {
 			n.restart()
 			n.write("204", request...)
 		}

@@ -268,7 +268,8 @@ func TestHeavyConsumptionIsExactOrMarked(t *testing.T) {
 	}
 	rng.Shuffle(len(sendings), func(a, b int) { sendings[a], sendings[b] = sendings[b], sendings[a] })
 	for i, send := range sendings {
-		if send(); i == len(sendings)/2 {
+		send()
+		if i == len(sendings)/2 {
 			restart()
 		}
 	}
@@ -301,7 +302,8 @@ func checkConsumption(t *testing.T, n *running, phase string, start time.Time, m
 		onlyDropped := slices.Contains([]string{"dip", "spike", "dip, spike"}, strings.TrimPrefix(status, "estimated, "))
 		betweenSamples := phase == "with samples" && row[7] != "" && row[9] != ""
 		exact := status == "complete" || onlyDropped && betweenSamples
-		if statuses[status]++; exact && got != want || !m.faulty && status != "complete" {
+		statuses[status]++
+		if exact && got != want || !m.faulty && status != "complete" {
 			t.Errorf("%s: %v, want %v", phase, row, want)
 		}
 	}

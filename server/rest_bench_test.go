@@ -46,7 +46,8 @@ func BenchmarkGet(b *testing.B) {
 			for b.Loop() {
 				r, w := request(), httptest.NewRecorder()
 				r.Header.Set("Authorization", "Bearer "+token)
-				if handler.ServeHTTP(w, r); w.Code != http.StatusOK {
+				handler.ServeHTTP(w, r)
+				if w.Code != http.StatusOK {
 					b.Fatal(w.Code, w.Body)
 				}
 			}

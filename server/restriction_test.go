@@ -81,7 +81,8 @@ func TestHeavyNarrowingReachesWhatWasSaved(t *testing.T) {
 	n.berlin.waits("/models/m:total", func(got string) bool { return !strings.HasSuffix(got, " good") })
 
 	n.berlin.remove("/models/m")
-	if n.berlin.authors.Sweep(t.Context(), time.Now()); len(n.berlin.authors.All()) != 0 {
+	n.berlin.authors.Sweep(t.Context(), time.Now())
+	if len(n.berlin.authors.All()) != 0 {
 		t.Error("the restriction of a removed definition stays")
 	}
 }

@@ -36,7 +36,8 @@ func (p *placement) breakThings() {
 	p.admin("remove /devices/" + secretWord + "-gone")
 	p.site.until("/devices/new/orphan:state", "misconfigured")
 
-	if p.untilText(p.notified.String, "/devices/new/orphan"); leaks(p.notified.String()) {
+	p.untilText(p.notified.String, "/devices/new/orphan")
+	if leaks(p.notified.String()) {
 		p.t.Errorf("the user's route has sent %s", aroundLeak.FindString(p.notified.String()))
 	}
 	p.admin("create /maintenance/last maintenance", "paths=/devices/pump", "from=2199-01-01T00:00:00Z", "until=2200-01-01T00:00:00Z")
@@ -150,7 +151,8 @@ func (p *placement) readEverything() {
 	var all strings.Builder
 	for _, probe := range probes {
 		_, body, _ := p.send(p.user, probe)
-		if all.WriteString(body); leaks(body) {
+		all.WriteString(body)
+		if leaks(body) {
 			p.t.Errorf("%v leaks: %s", probe, aroundLeak.FindString(body))
 		}
 	}

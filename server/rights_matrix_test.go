@@ -57,7 +57,8 @@ func TestHeavyRestrictionHoldsWhereverItStands(t *testing.T) {
 		all.Go(func() {
 			t.Run(place, func(t *testing.T) {
 				p := newPlacement(t, place, into)
-				if p.tryKinds(); t.Failed() {
+				p.tryKinds()
+				if t.Failed() {
 					return // it would wait minutes for effects that cannot come
 				}
 				p.tryReplay()
@@ -279,7 +280,8 @@ func (p *placement) tryEffects() {
 	p.notified = in
 	p.site.ok(p.site.token, "create /channels/eva webhook", "url=http://"+in.address)
 	must("create {root}/routes/eva route", "channel=/channels/eva", "group_by=node", "group_wait=0s")
-	if p.untilText(in.String, "/devices/pump"); leaks(in.String()) {
+	p.untilText(in.String, "/devices/pump")
+	if leaks(in.String()) {
 		p.t.Errorf("the route has sent %s", in.String())
 	}
 
@@ -357,7 +359,8 @@ func (p *placement) tryRoutes() {
 		}
 	}
 
-	if p.requireUntouched(); p.site.revisionsBelow(hiddenDevice) != before {
+	p.requireUntouched()
+	if p.site.revisionsBelow(hiddenDevice) != before {
 		p.t.Error("the hidden device was changed")
 	}
 }

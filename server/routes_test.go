@@ -49,7 +49,8 @@ func TestRoutesDenyByDefault(t *testing.T) {
 			request := httptest.NewRequest(http.MethodGet, strings.TrimPrefix(pattern, "GET "), nil)
 			request.Header.Set("Authorization", "Bearer "+token)
 			answer := httptest.NewRecorder()
-			if r.ServeHTTP(answer, request); answer.Code != want[i] {
+			r.ServeHTTP(answer, request)
+			if answer.Code != want[i] {
 				t.Errorf("%s for caller %d: %d, want %d", pattern, i, answer.Code, want[i])
 			}
 		}

@@ -236,7 +236,8 @@ func TestOnePersonLeavesRoom(t *testing.T) {
 	if err := bob.Enter(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if bob.Leave(); len(n.searcher.Searching) != search.MostOfPerson {
+	bob.Leave()
+	if len(n.searcher.Searching) != search.MostOfPerson {
 		t.Errorf("%d search, and not %d", len(n.searcher.Searching), search.MostOfPerson)
 	}
 }

@@ -270,7 +270,8 @@ func TestSearchIsAsByHand(t *testing.T) {
 	}
 	for round := range 20 {
 		for _, n := range p.nodes() {
-			if p.drip(n); round == 9 {
+			p.drip(n)
+			if round == 9 {
 				n.compactEvents()
 			}
 		}

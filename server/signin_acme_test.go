@@ -98,7 +98,8 @@ func startPebble(t *testing.T, apiPort int) *pebble {
 		Email: "ops@banyan.test", CA: ca, EABKeyID: "kid", EABKeyFile: file("eab", []byte(mac+"\n")),
 	}}
 	t.Cleanup(func() {
-		if p.stop(); t.Failed() {
+		p.stop()
+		if t.Failed() {
 			t.Log(log.String())
 		}
 	})

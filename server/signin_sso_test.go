@@ -119,7 +119,8 @@ func (p *scriptedProvider) signIn(person claimSet, change func(*scriptedGrant)) 
 		id:       claimSet{"iss": p.server.URL, "aud": "banyan", "nonce": q.Get("nonce"), "exp": p.now().Add(time.Hour).Unix()},
 		userInfo: claimSet{"sub": person["sub"]},
 	}
-	if maps.Copy(g.id, person); change != nil {
+	maps.Copy(g.id, person)
+	if change != nil {
 		change(g)
 	}
 	p.grants.Store(code, g)
@@ -180,12 +181,14 @@ func TestSSOMapsGroupsAndNeverTakesOverAUser(t *testing.T) {
 	p.must(setRequest(providerPath, "groups_claim", model.String("realm.roles")))
 	nested := claimSet{"sub": "3", "realm": claimSet{"roles": []string{"ops"}}}
 	token := p.expectUser(nested, nil, "admin.corp", "operators")
-	if p.must(setRequest(providerPath, "groups", groupTable("ops", "operators"))); p.nameOf(token) != "" {
+	p.must(setRequest(providerPath, "groups", groupTable("ops", "operators")))
+	if p.nameOf(token) != "" {
 		t.Error("a session outlived the removal of a mapping")
 	}
 	p.must(setRequest(providerPath, "session_lifetime", model.Duration(time.Minute)))
 	token = p.expectUser(nested, nil, "admin.corp", "operators")
-	if p.ahead.Add(int64(time.Minute)); p.nameOf(token) != "" {
+	p.ahead.Add(int64(time.Minute))
+	if p.nameOf(token) != "" {
 		t.Error("a session outlived session_lifetime")
 	}
 	p.must(setRequest(providerPath, "session_lifetime", model.Duration(time.Hour)))

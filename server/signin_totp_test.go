@@ -148,7 +148,8 @@ func TestTOTPHoldsOnEveryWayIn(t *testing.T) {
 			}
 		})
 	}
-	if tries.Wait(); accepted.Load() != 1 {
+	tries.Wait()
+	if accepted.Load() != 1 {
 		t.Errorf("one code opened %d sessions", accepted.Load())
 	}
 }

@@ -27,7 +27,8 @@ func (r *running) hasTargets(list string, want ...string) {
 	for _, c := range controller.DirectlyBelow(r.tree, model.MustPath(list)) {
 		got = append(got, strings.TrimSpace(fmt.Sprint(c.Path.Base(), " ", c.SettingNamed("url").Text(), " ", c.SettingNamed("job").Text(), " ", c.SettingNamed("labels").Text())))
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		r.t.Fatalf("%s has %q, want %q", list, got, want)
 	}
 }

@@ -159,7 +159,8 @@ func TestTenantReportsCoverOnlyTheTenant(t *testing.T) {
 		for kind, settings := range reports {
 			c.ok(acme.token, "create "+acme.home+"/reports/"+kind+" "+kind, append(settings, "format=html", "channel=/tenants/acme/channels/mail")...)
 		}
-		if c.refuses(notAllowed, acme.token, "call "+acme.home+"/reports/table:send"); hits.Load() > 0 {
+		c.refuses(notAllowed, acme.token, "call "+acme.home+"/reports/table:send")
+		if hits.Load() > 0 {
 			t.Error("a report was mailed to an address that is not allowed")
 		}
 		c.ok(c.token, "set /tenants/acme:allow", "127.0.0.1:"+port)

@@ -163,7 +163,8 @@ func (i *instance) placeOf(n *yaml.Node, own place) place {
 			collect(n.Content[j], depth+1)
 		}
 	}
-	switch collect(n, 0); len(cells) {
+	collect(n, 0)
+	switch len(cells) {
 	case 0:
 		return own
 	case 1:

@@ -175,7 +175,8 @@ func (c *clockWatch) cutoff(now time.Time, age time.Duration) time.Time {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.look(); c.Seen.Before(now) { // it was set back since the caller read it
+	c.look()
+	if c.Seen.Before(now) { // it was set back since the caller read it
 		now = c.Seen
 	}
 	cutoff := now.Add(-age)

@@ -83,7 +83,8 @@ func TestOnlyRunningTimeExpiresData(t *testing.T) {
 			if lost || slices.ContainsFunc([]time.Time{before, during, after}, func(at time.Time) bool { return m.hasExpired(at, retention) }) {
 				t.Errorf("%s off, restarts %v: data has expired early", off, restarts)
 			}
-			if m.run(2*time.Hour + time.Second); !m.hasExpired(after, retention) {
+			m.run(2*time.Hour + time.Second)
+			if !m.hasExpired(after, retention) {
 				t.Errorf("%s off, restarts %v: data from after the correction does not expire on time", off, restarts)
 			}
 		}
@@ -213,7 +214,8 @@ func TestSmallStepBackIsBelievedInTheEnd(t *testing.T) {
 	if !m.reached().Equal(today) || !m.SetBack.Equal(today) {
 		t.Errorf("it has reached %s, and was set back from %s", m.reached(), m.SetBack)
 	}
-	if m.run(5 * time.Hour); m.Lead != 0 {
+	m.run(5 * time.Hour)
+	if m.Lead != 0 {
 		t.Errorf("the lead is still %s", m.Lead)
 	}
 }

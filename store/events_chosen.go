@@ -95,7 +95,8 @@ func (w *segmentWriter) makeRoom(of model.EventSource, what int64) error {
 			there = true
 		}
 		if other > numbersMixed && len(set) > 0 {
-			if count++; old == 0 || set[0].first < oldest[0].first {
+			count++
+			if old == 0 || set[0].first < oldest[0].first {
 				old, oldest = other, set
 			}
 		}

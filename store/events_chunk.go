@@ -70,7 +70,8 @@ func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) erro
 		if fetching != nil {
 			return fetching
 		}
-		if q.pass(through); batch.rows() < limit || q.fetched == end {
+		q.pass(through)
+		if batch.rows() < limit || q.fetched == end {
 			return nil
 		}
 	}

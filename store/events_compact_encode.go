@@ -122,7 +122,8 @@ func (c *compaction) take(ctx context.Context, batch *rowBatch) (index int, err 
 	var of run
 	var r columnar.Row
 	for row := range batch.rows() {
-		if batch.numbers(row, &r); model.EventKey(r.Key) > of.to {
+		batch.numbers(row, &r)
+		if model.EventKey(r.Key) > of.to {
 			if of, err = c.from.runOf(model.EventKey(r.Key)); err != nil {
 				return 0, err
 			}
@@ -166,7 +167,8 @@ func (c *compaction) verify(ctx context.Context, file string) (*columnar.File, e
 		var scratch columnar.Scratch
 		for next := taken.Add(1); next <= count; next = taken.Add(1) {
 			rows := blocks.ScanWith(&scratch, parts, int(next-1), all)
-			if digest.Add(digestOfBlock(rows)); rows.Err() != nil {
+			digest.Add(digestOfBlock(rows))
+			if rows.Err() != nil {
 				return rows.Err()
 			}
 		}

@@ -106,7 +106,8 @@ func (s *segment) query(ctx context.Context, query string, do func(*sqlbatch.Sta
 func (s *segment) fetch(ctx context.Context, q EventQuery, limit, size int, into *rowBatch) (through model.EventKey, err error) {
 	into.Reset()
 	rest, stretch := q, q
-	if s.text.narrow(&stretch); stretch.After+1 >= stretch.Before {
+	s.text.narrow(&stretch)
+	if stretch.After+1 >= stretch.Before {
 		return q.end(), nil
 	}
 
@@ -156,7 +157,8 @@ func (f *fetcher) read(rows *sqlbatch.Statement, q *EventQuery) (more bool, err 
 
 		more, err = rows.Fetch(f.into.Values, step, f.size)
 		for row := from; row < f.into.rows(); row++ {
-			if f.into.numbers(row, &f.last); !q.selects(&f.last) {
+			f.into.numbers(row, &f.last)
+			if !q.selects(&f.last) {
 				f.signs++
 			}
 		}

@@ -63,7 +63,8 @@ func TestReadingGoesOnWhereItsTimeWasOver(t *testing.T) {
 			rest := 3
 			q.Where = func(e *model.KeptEvent) bool {
 				asked++
-				if rest--; rest == 0 {
+				rest--
+				if rest == 0 {
 					stop()
 				}
 				return e.Position.Number%3 == 0

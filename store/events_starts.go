@@ -34,7 +34,8 @@ func (l *EventLog) openCovered(covered map[model.EventSource]*coverage) {
 // learnStart counts a new epoch of a node. The caller holds covering.
 func (l *EventLog) learnStart(of model.EventSource) {
 	known := l.starts[of.Origin]
-	if known.count++; known.count == 1 || compareSources(of, known.oldest) < 0 {
+	known.count++
+	if known.count == 1 || compareSources(of, known.oldest) < 0 {
 		known.oldest = of
 	}
 	l.starts[of.Origin] = known

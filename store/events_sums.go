@@ -48,7 +48,8 @@ func (s *sums) add(r *columnar.Row, of model.EventSource) {
 	committed, number := r.Committed(), uint64(r.Number)
 	if s.events == 0 {
 		*s = sums{first: model.EventKey(r.Key), least: committed, most: committed, places: s.places, groups: s.groups[:0]}
-		if clear(s.places); s.places == nil {
+		clear(s.places)
+		if s.places == nil {
 			s.places = map[sumKey]int{}
 		}
 	}
@@ -75,7 +76,8 @@ func (s *sums) add(r *columnar.Row, of model.EventSource) {
 // sum adds the newest row to the sums. If the transaction fails, the pending sums are discarded,
 // including earlier events.
 func (w *segmentWriter) sum(of model.EventSource) error {
-	if w.sums.add(&w.rows[len(w.rows)-1], of); w.sums.events < summedAtOnce {
+	w.sums.add(&w.rows[len(w.rows)-1], of)
+	if w.sums.events < summedAtOnce {
 		return nil
 	}
 	return w.putSums()

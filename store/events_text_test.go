@@ -245,7 +245,8 @@ func TestFloodIsRecognised(t *testing.T) {
 		}{{1000, time.Millisecond, false}, {5000, 100 * time.Millisecond, true}, {5000, time.Second, false}} {
 			flooded := l.watchForFlood()
 			l.total.Add(c.events)
-			if time.Sleep(c.within); flooded() != c.flood {
+			time.Sleep(c.within)
+			if flooded() != c.flood {
 				t.Errorf("%d events in %s: flood is %v", c.events, c.within, !c.flood)
 			}
 		}

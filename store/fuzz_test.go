@@ -42,7 +42,8 @@ func FuzzParseWords(f *testing.F) {
 		var filter wordFilter
 		filter.add(1, appendWords(nil, []byte(text)))
 		q := EventQuery{Words: words, Before: 2}
-		if (&textIndex{filters: []*wordFilter{&filter}}).narrow(&q); q.After != 0 {
+		(&textIndex{filters: []*wordFilter{&filter}}).narrow(&q)
+		if q.After != 0 {
 			t.Errorf("the index skips %q", text)
 		}
 	})

@@ -97,7 +97,8 @@ func TestLedgerSurplus(t *testing.T) {
 		for _, id := range gone {
 			got = append(got, id[0])
 		}
-		if slices.Sort(got); err != nil || !bytes.Equal(got, want) {
+		slices.Sort(got)
+		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("within %+v go %v, want %v: %v", bounds, got, want, err)
 		}
 	}

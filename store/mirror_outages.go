@@ -24,7 +24,8 @@ func (m *Mirror) KeepOutages(outages []tree.Overlay) {
 func (m *Mirror) Outages() []tree.Overlay {
 	m.io.Lock()
 	defer m.io.Unlock()
-	if m.reopen(); m.session == nil {
+	m.reopen()
+	if m.session == nil {
 		return nil
 	}
 

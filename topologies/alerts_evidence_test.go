@@ -35,7 +35,8 @@ func TestRestartIsNoSignOfLife(t *testing.T) {
 		n.expect(5*time.Second, "berlin", "tank is down [cleared]")
 		id := n.expect(80*time.Second, "berlin", "tank is down")[0].GetId()
 		n.set("berlin", "/devices/tank:enabled", "false")
-		if n.expect(2*time.Second, "berlin"); !strings.Contains(n.timeline("berlin", id), "withdrawn tank was disabled") {
+		n.expect(2*time.Second, "berlin")
+		if !strings.Contains(n.timeline("berlin", id), "withdrawn tank was disabled") {
 			n.Errorf("the timeline is %s", n.timeline("berlin", id))
 		}
 	})
@@ -95,7 +96,8 @@ func TestQueryRecoversOnlyOnData(t *testing.T) {
 		id := n.expect(5*time.Second, "berlin", "sum")[0].GetId()
 		_, err := n.at("berlin").Tree.Remove(n.Context(), &apiv1.RemoveRequest{Path: "/devices/b"})
 		n.must(err)
-		if n.expect(5*time.Second, "berlin"); !strings.Contains(n.timeline("berlin", id), "withdrawn a variable") {
+		n.expect(5*time.Second, "berlin")
+		if !strings.Contains(n.timeline("berlin", id), "withdrawn a variable") {
 			n.Errorf("the timeline is %s", n.timeline("berlin", id))
 		}
 	})
@@ -181,7 +183,8 @@ func TestRouteThatMatchesNothingIsAnAlert(t *testing.T) {
 		n.set("hq", "/routes/typo:paths", berlinAtHQ+"/devices/*")
 		n.expect(5*time.Second, "hq")
 		n.set("hq", "/channels/ops:enabled", "false")
-		if time.Sleep(2 * time.Second); n.get("hq", "/routes/site:detail") != "its channels are disabled" {
+		time.Sleep(2 * time.Second)
+		if n.get("hq", "/routes/site:detail") != "its channels are disabled" {
 			n.Error("a route without a working channel looks well")
 		}
 	})

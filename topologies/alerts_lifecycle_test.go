@@ -249,7 +249,8 @@ func TestLostAuthorIsAnAlert(t *testing.T) {
 			for _, a := range n.alerts("hq") {
 				got = append(got, a.GetMessage())
 			}
-			if slices.Sort(got); !slices.Equal(got, want) {
+			slices.Sort(got)
+			if !slices.Equal(got, want) {
 				n.Fatalf("HQ has %q", got)
 			}
 		}

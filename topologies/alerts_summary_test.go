@@ -210,7 +210,8 @@ func TestShiftSummaryNamesWhatItLacks(t *testing.T) {
 		n.must(err)
 		n.set("berlin", "/events:keep_for", "1m")
 		for minutes := 0; len(n.transitions("/alerts/hot")) > 0; minutes++ {
-			if time.Sleep(time.Minute); minutes > 15 {
+			time.Sleep(time.Minute)
+			if minutes > 15 {
 				n.Fatal("retention deletes nothing")
 			}
 		}

@@ -19,7 +19,8 @@ func TestHeavyLevelsOfACheckAreOneAlert(t *testing.T) {
 		n.expect(25*time.Second, "hq")
 		n.expectChecks("hq", "heat", "a warning 60 80 default", "b ok 60 100 default, device")
 		a := n.expect(10*time.Second, "hq", "r1: a is at 60 °C")[0]
-		if n.expectSeverity(a, "warning"); a.GetPath() != "/sites/berlin/devices/r1/slots/a" || a.GetNode() != "berlin" || a.GetLabels()["check"] != "heat" {
+		n.expectSeverity(a, "warning")
+		if a.GetPath() != "/sites/berlin/devices/r1/slots/a" || a.GetNode() != "berlin" || a.GetLabels()["check"] != "heat" {
 			n.Errorf("HQ has %v", a)
 		}
 		_, err := n.act("hq", &apiv1.ActOnAlertRequest{Id: a.GetId(), Action: "acknowledge"})
@@ -167,7 +168,8 @@ func TestHeavyQuietChecksAndOlderBuiltinsGiveOneAlert(t *testing.T) {
 		n.set("hq", "/sites/berlin/checks:notify", "true")
 		for range 2 {
 			a := n.expect(time.Minute, "hq", "r1: 2 days left", "r1: a is down")[0]
-			if n.expectSeverity(a, "critical"); a.GetId() != alerts[0].GetId() || a.GetDefinition() != "/sites/berlin/alerts/certificate-expiring" || a.GetWorsened() != 1 {
+			n.expectSeverity(a, "critical")
+			if a.GetId() != alerts[0].GetId() || a.GetDefinition() != "/sites/berlin/alerts/certificate-expiring" || a.GetWorsened() != 1 {
 				n.Errorf("HQ has %v", a)
 			}
 			n.restart("berlin")

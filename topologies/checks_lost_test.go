@@ -156,7 +156,8 @@ func TestHeavyAlertOutlastsItsPart(t *testing.T) {
 		n.expect(3*time.Minute, "hq", "r1: a is at 70 °C [unknown]")
 
 		preview, err := n.callChecks("hq", "accept", "path=/devices/r1", "dry_run=true")
-		if n.must(err); !strings.Contains(preview.String(), "/sites/berlin/devices/r1/slots/a") {
+		n.must(err)
+		if !strings.Contains(preview.String(), "/sites/berlin/devices/r1/slots/a") {
 			n.Errorf("the preview is %v", preview)
 		}
 		n.expect(10*time.Second, "hq", "r1: a is at 70 °C [unknown]")

@@ -106,7 +106,8 @@ func TestHeavyClusterMarksLostDatagrams(t *testing.T) {
 	defer mu.Unlock()
 	for i := first; i < last; i++ {
 		if !slices.ContainsFunc(stored, func(e *apiv1.Event) bool { return e.GetMessage() == fmt.Sprint(i) }) {
-			if lost++; sent[i].Before(bounds["from"]) || sent[i].After(bounds["until"]) {
+			lost++
+			if sent[i].Before(bounds["from"]) || sent[i].After(bounds["until"]) {
 				t.Errorf("datagram %d of %s is lost outside the gap %v", i, sent[i], bounds)
 			}
 		}

@@ -242,7 +242,8 @@ func (c *clusterTrial) checkMemberRows() {
 		members, leaders := 0, 0
 		for _, row := range status.Rows {
 			if row.Member != "" && row.PID > 0 {
-				if members++; *row.Leader {
+				members++
+				if *row.Leader {
 					leaders++
 				}
 			}

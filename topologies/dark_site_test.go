@@ -85,7 +85,8 @@ func (n *alertNetwork) expectSeries(after time.Duration, want map[string]string)
 		for _, s := range answer.GetSeries() {
 			got = append(got, fmt.Sprint(cmp.Or(s.GetLabels()["site"], s.GetLabels()["job"]), "=", s.GetValues()[0]))
 		}
-		if slices.Sort(got); answer.GetIncomplete() {
+		slices.Sort(got)
+		if answer.GetIncomplete() {
 			got = append(got, "?")
 		}
 		if strings.Join(got, " ") != result {
@@ -104,7 +105,8 @@ func (n *alertNetwork) expectStates(after time.Duration, want ...string) {
 			got = append(got, strings.TrimSuffix(strings.ReplaceAll(summary(a), " (from incomplete data)", ""), " [affects 1]"))
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		n.Fatalf("hq has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
@@ -163,7 +165,8 @@ func (n *alertNetwork) expectQualities(want map[string]string) {
 	n.Helper()
 	for name, quality := range want {
 		r, err := n.at("hq").Tree.Get(n.Context(), &apiv1.GetRequest{Address: "/models/formulas:" + name})
-		if n.must(err); r.GetQuality() != quality {
+		n.must(err)
+		if r.GetQuality() != quality {
 			n.Errorf("%s is %v, want %s", name, r, quality)
 		}
 	}

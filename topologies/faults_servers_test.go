@@ -117,7 +117,8 @@ disk `+spool+" 10%\n"), 0o600))
 
 	filler := fmt.Sprintf("/proc/%d/root%s/filler", snmpd.Process.Pid, spool)
 	stopProcess = func(on bool) {
-		if stop(); !on {
+		stop()
+		if !on {
 			stop = background(t, exec.Command(program, "3600"))
 		}
 	}

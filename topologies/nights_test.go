@@ -87,7 +87,8 @@ func (p *powerCut) cutSwitches() {
 
 func (p *powerCut) bootSwitches() {
 	for _, name := range p.switches {
-		if time.Sleep(20 * time.Second); name != deadSwitch {
+		time.Sleep(20 * time.Second)
+		if name != deadSwitch {
 			p.must(p.site.Repair(name, refsite.Dead))
 		}
 	}

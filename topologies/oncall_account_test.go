@@ -25,7 +25,8 @@ func (n *alertNetwork) expectHTTP(status int, place, line, body string) string {
 	defer response.Body.Close()
 
 	text, err := io.ReadAll(response.Body)
-	if n.must(err); response.StatusCode != status {
+	n.must(err)
+	if response.StatusCode != status {
 		n.Errorf("%s as %s: %s %s, want %d", line, place, response.Status, text, status)
 	}
 	return string(text)
@@ -43,7 +44,8 @@ func TestOnCallAddressesArePrivate(t *testing.T) {
 		}
 
 		described, err := n.at("bob@berlin").Tree.Describe(n.Context(), &apiv1.DescribeRequest{Path: "/users/outsider"})
-		if n.must(err); strings.Contains(fmt.Sprint(described, n.invoke("berlin", "/system", "audit")), "private-") {
+		n.must(err)
+		if strings.Contains(fmt.Sprint(described, n.invoke("berlin", "/system", "audit")), "private-") {
 			n.Error("an address is in the user's settings or in the audit log")
 		}
 		_, err = n.at("outsider@berlin").Tree.Set(n.Context(), &apiv1.SetRequest{Address: "/channels/push:url", Text: r.URL})

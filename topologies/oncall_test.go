@@ -117,7 +117,8 @@ func TestOnCallAtASiteThatIsCutOff(t *testing.T) {
 		r.expect(n, 5*time.Second, "bob reminder")
 
 		stale, err := n.at("hq").Tree.Get(n.Context(), &apiv1.GetRequest{Address: opsAtHQ + ":on_call"})
-		if n.must(err); stale.GetQuality() == "good" {
+		n.must(err)
+		if stale.GetQuality() == "good" {
 			n.Errorf("hq shows an old answer as current: %v", stale)
 		}
 

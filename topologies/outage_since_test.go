@@ -27,7 +27,8 @@ func TestOutageKeepsItsBeginningOverARestart(t *testing.T) {
 				info, err := n.at("hq").Tree.Describe(context.Background(), &apiv1.DescribeRequest{Path: berlinAtHQ + "/devices/sim"})
 				n.must(err)
 				since, err := time.Parse(time.RFC3339Nano, info.GetStale())
-				if n.must(err); since.After(cut) || cut.Sub(since) > 10*time.Second { // in fake time
+				n.must(err)
+				if since.After(cut) || cut.Sub(since) > 10*time.Second { // in fake time
 					n.Errorf("cut at %v, but unreachable since %v", cut, since)
 				}
 			})

@@ -144,7 +144,8 @@ func (w *pagingWorld) advance(lively bool) {
 	w.mu.Unlock()
 	listed := w.listAll()
 	for _, l := range w.order {
-		if l.checkState(listed); lively {
+		l.checkState(listed)
+		if lively {
 			l.act(listed)
 		}
 	}

@@ -39,7 +39,8 @@ func (n *alertNetwork) expectQueryAlerts(after time.Duration, want ...string) {
 			got = append(got, name+" "+strings.TrimPrefix(e.GetName(), "alert_"))
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		n.Fatalf("got %q, want %q", got, want)
 	}
 }

@@ -113,7 +113,8 @@ func TestQueueThroughMounts(t *testing.T) {
 		// A waiting take gets a message as soon as it is put.
 		began, producer := time.Now(), n.at("berlin")
 		time.AfterFunc(time.Second, func() { _, _ = queueCall(producer, berlin.path, "put", "body=private-d") })
-		if hq.returns("private-d", "take", "wait=8s"); time.Since(began) > 1100*time.Millisecond {
+		hq.returns("private-d", "take", "wait=8s")
+		if time.Since(began) > 1100*time.Millisecond {
 			t.Errorf("the take returned after %s", time.Since(began))
 		}
 

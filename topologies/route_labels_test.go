@@ -57,13 +57,15 @@ func TestMisspeltLabelInARouteIsReported(t *testing.T) {
 			n.wantRoute(place, "others", "ok", "(did you mean door-open?)")
 		}
 		findings, err := n.at("hq").Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/system", Function: "doctor"})
-		if n.must(err); !strings.Contains(fmt.Sprint(findings), "/routes/team may have a misspelt setting") {
+		n.must(err)
+		if !strings.Contains(fmt.Sprint(findings), "/routes/team may have a misspelt setting") {
 			n.Errorf("doctor does not warn: %v", findings)
 		}
 
 		n.set("berlin", "/routes/value:labels", "check=fann")
 		answer, err := n.at("berlin").Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/routes/value", Function: "check"})
-		if n.must(err); !strings.Contains(fmt.Sprint(answer), "did you mean fan?") {
+		n.must(err)
+		if !strings.Contains(fmt.Sprint(answer), "did you mean fan?") {
 			n.Errorf("the function check lags behind the edit: %v", answer)
 		}
 

@@ -58,7 +58,8 @@ func (c *clusterTrial) listsAlerts(user string, want ...string) {
 					got = append(got, fmt.Sprintf("%s@%s unknown=%v %s", a.Labels["alertname"], a.Labels["node"], a.Annotations["banyan_unknown"] != "", a.Labels["path"]))
 				}
 			}
-			if slices.Sort(got); !slices.EqualFunc(got, want, strings.HasPrefix) {
+			slices.Sort(got)
+			if !slices.EqualFunc(got, want, strings.HasPrefix) {
 				return fmt.Errorf("got %q", got)
 			}
 			return nil

@@ -77,7 +77,8 @@ func (s *senderTrial) start(program *exec.Cmd) (stop func()) {
 		_ = program.Wait()
 	})
 	s.Cleanup(func() {
-		if stop(); s.Failed() {
+		stop()
+		if s.Failed() {
 			s.Logf("%s:\n%s", program.Path, &output)
 		}
 	})

@@ -143,7 +143,8 @@ func (c *contextTable) releaseRoute(i uint32) {
 	if i == 0 {
 		return // the empty route of local contexts
 	}
-	if c.routeUse[i]--; c.routeUse[i] == 0 {
+	c.routeUse[i]--
+	if c.routeUse[i] == 0 {
 		delete(c.routeOf, c.routes[i].text())
 		c.routes[i] = nil
 		c.freeRoute = append(c.freeRoute, i)
@@ -169,7 +170,8 @@ func (c *contextTable) internSchema(s *model.Schema) *model.Schema {
 }
 
 func (c *contextTable) releaseSchema(s *model.Schema) {
-	if c.schemaUse[s.Hash]--; c.schemaUse[s.Hash] == 0 {
+	c.schemaUse[s.Hash]--
+	if c.schemaUse[s.Hash] == 0 {
 		delete(c.schemas, s.Hash)
 		delete(c.schemaUse, s.Hash)
 	}

@@ -30,7 +30,8 @@ func (n *interned[K]) take(value K) uint32 {
 
 // release decrements a value's reference count.
 func (n *interned[K]) release(i uint32) {
-	if n.uses[i]--; n.uses[i] == 0 {
+	n.uses[i]--
+	if n.uses[i] == 0 {
 		delete(n.of, n.values[i])
 		var none K
 		n.values[i] = none

@@ -116,7 +116,8 @@ func (t *Tree) fill(c *chunk, b *Batch, done int, limit Slot, now model.Time) in
 		if p.watched[s/64]&(1<<(s%64)) != 0 {
 			t.notifyWatchers(slot, position)
 		}
-		if at++; c.full {
+		at++
+		if c.full {
 			at = chunkSamples
 		}
 	}

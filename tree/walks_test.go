@@ -34,7 +34,8 @@ func TestWatchedWalks(t *testing.T) {
 			call()
 			return true
 		})
-		if call(); visits != 1 {
+		call()
+		if visits != 1 {
 			t.Errorf("%d visits", visits)
 		}
 	}

@@ -48,7 +48,8 @@ func daemon(t *testing.T, environment []string, program string, arguments ...str
 		}
 	}
 	t.Cleanup(func() {
-		if kill(); t.Failed() {
+		kill()
+		if t.Failed() {
 			t.Log(output.String())
 		}
 	})

@@ -72,7 +72,8 @@ func TestHealthyValuesNeverBecomeStale(t *testing.T) {
 			addRooms(d, 40)
 			r := s.monitor(d, setting)
 			for i := range 20 {
-				if pass(time.Minute); i == 10 {
+				pass(time.Minute)
+				if i == 10 {
 					d.Restart()
 				}
 				r.shows("warning ")

@@ -130,7 +130,8 @@ func (d *device) reportAlarms(ctx context.Context, out outlet) error {
 	})
 
 	err := devices.ReportAlarms(ctx, out.Publisher, list, complete)
-	if d.warn("raising alerts", err); err == nil {
+	d.warn("raising alerts", err)
+	if err == nil {
 		d.locked(func() { d.alarms.ended = d.alarms.ended[ended:] })
 	}
 	return err

@@ -187,7 +187,8 @@ func TestDoorEvents(t *testing.T) {
 
 			for _, event := range []uint64{1, 1, 129} {
 				d.Access(reader, event, wire.AccessCredential.Instance(map[uint64]uint32{1: 7, 129: wire.AnyInstance}[event]))
-				if pass(time.Second); slices.Equal(pairs, []string{"cov=false"}) {
+				pass(time.Second)
+				if slices.Equal(pairs, []string{"cov=false"}) {
 					pass(9 * time.Second)
 				}
 			}

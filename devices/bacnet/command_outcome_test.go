@@ -30,7 +30,8 @@ func (r *running) confirm(line string) command.Report {
 func countWrites(d *simulated.Device, hook simulated.Hook) *atomic.Int64 {
 	var n atomic.Int64
 	d.SetHook(onWrite(func(r request, run execute) *wire.APDU {
-		if n.Add(1); hook != nil {
+		n.Add(1)
+		if hook != nil {
 			return hook(r, run)
 		}
 		return run()

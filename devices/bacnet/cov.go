@@ -151,7 +151,8 @@ func (d *device) subscriptionsDue(s *session, limit int) (due []*object, next ti
 		switch {
 		case !held && (!isDue || now.Before(s.cov.full)): // the device has refused it, or is full
 		case limit > 0:
-			if limit--; isDue {
+			limit--
+			if isDue {
 				due = append(due, o)
 			}
 		case held && isDue: // the budget has shrunk, so it is left to expire

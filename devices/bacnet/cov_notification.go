@@ -157,7 +157,8 @@ func (d *device) checkOvertaken(r objectRead) {
 
 	read := *o
 	read.Seq = 0
-	if read.take(r.list, r.results); !read.saysTheSameAs(o) {
+	read.take(r.list, r.results)
+	if !read.saysTheSameAs(o) {
 		o.evidence.repeated = true
 		d.dispute(o)
 	}

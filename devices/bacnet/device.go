@@ -119,7 +119,8 @@ func (d *device) current() *session {
 func (d *device) warn(topic string, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if delete(d.warnings, topic); err != nil {
+	delete(d.warnings, topic)
+	if err != nil {
 		d.warnings[topic] = topic + ": " + err.Error()
 	}
 }

@@ -85,7 +85,8 @@ func (d *device) noteDevice(severity model.Severity, format string, args ...any)
 
 func (d *device) recordEvents(ctx context.Context, out outlet) time.Duration {
 	err := d.flush(ctx, out)
-	if d.warn("storing events", err); err != nil {
+	d.warn("storing events", err)
+	if err != nil {
 		return 5 * time.Second
 	}
 	return idle

@@ -50,7 +50,8 @@ func (d *device) noteNotification(n *client.Notice) bool {
 	if values := body.Field(12).List.Field(typeAccessEvent).List; len(values) > 0 {
 		event, _ := values.Field(0).Unsigned()
 		tag, _ := values.Field(2).Unsigned()
-		if d.noteTransaction(id, event, tag, credentialOf(values.Field(4).List)); kind == notifyEvent {
+		d.noteTransaction(id, event, tag, credentialOf(values.Field(4).List))
+		if kind == notifyEvent {
 			return true
 		}
 	}

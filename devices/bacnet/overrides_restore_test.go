@@ -25,7 +25,8 @@ func (r *running) restartNode(pairs ...string) {
 func (r *running) alerts(want string) {
 	r.Helper()
 	got := r.alarms()
-	if r.has(got, want); strings.Contains(got, "active=true") != (want != "") {
+	r.has(got, want)
+	if strings.Contains(got, "active=true") != (want != "") {
 		r.Errorf("the alarms are %q, want %q", got, want)
 	}
 }

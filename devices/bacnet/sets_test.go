@@ -33,7 +33,8 @@ func TestSetLostInARebootIsReportedAndNotWritten(t *testing.T) {
 			s.must(r.set(fan, model.Bool(true)))
 			writes := countWrites(d, nil)
 
-			if reboot(d); c.nodeStopped {
+			reboot(d)
+			if c.nodeStopped {
 				r.restartNode()
 			}
 			pass(30 * time.Second)

@@ -158,7 +158,8 @@ func (r *running) resume(pairs ...string) {
 }
 
 func (s *site) must(err error) {
-	if s.Helper(); err != nil {
+	s.Helper()
+	if err != nil {
 		s.Fatal(err)
 	}
 }
@@ -209,13 +210,15 @@ func (r *running) showsRooms(n int) {
 }
 
 func (s *site) equal(got, want any) {
-	if s.Helper(); fmt.Sprint(got) != fmt.Sprint(want) {
+	s.Helper()
+	if fmt.Sprint(got) != fmt.Sprint(want) {
 		s.Errorf("got  %v\nwant %v", got, want)
 	}
 }
 
 func (s *site) has(got any, part string) {
-	if s.Helper(); !strings.Contains(fmt.Sprint(got), part) {
+	s.Helper()
+	if !strings.Contains(fmt.Sprint(got), part) {
 		s.Errorf("%q lacks %q", fmt.Sprint(got), part)
 	}
 }

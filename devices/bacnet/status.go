@@ -103,7 +103,8 @@ func (d *device) problems(offset int64) ([]model.Argument, error) {
 	table := &model.Table{Columns: columns(model.TypeString, "object", "name", "problem")}
 	total := int64(0)
 	add := func(id wire.Object, name, problem string) {
-		if total++; total > offset && len(table.Rows) < problemsPage {
+		total++
+		if total > offset && len(table.Rows) < problemsPage {
 			table.Rows = append(table.Rows, []model.Value{model.String(id.String()), model.String(name), model.String(problem)})
 		}
 	}

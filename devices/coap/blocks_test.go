@@ -206,7 +206,8 @@ func TestNotifications(t *testing.T) {
 		{"changed meanwhile", "3 good", 32, func(s *sensor, _ *pool.Message) { s.body = level(3) }},
 		{"always changing", "1 bad/device-error", 32, func(_ *sensor, m *pool.Message) { m.SetOptionBytes(message.ETag, []byte("x")) }},
 		{"changed without an ETag", "3 good", every, func(s *sensor, m *pool.Message) {
-			if m.Remove(message.ETag); s.body == level(2) && m.Type() == message.Acknowledgement {
+			m.Remove(message.ETag)
+			if s.body == level(2) && m.Type() == message.Acknowledgement {
 				s.notify(level(3))
 			}
 		}},

@@ -171,7 +171,8 @@ func end(group int, name string) {
 			clean = 0
 			continue
 		}
-		if clean++; clean < 2 {
+		clean++
+		if clean < 2 {
 			time.Sleep(killPause)
 		}
 	}

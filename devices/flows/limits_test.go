@@ -128,10 +128,12 @@ func TestTemplatesAreBounded(t *testing.T) {
 	if c.templates != maxTemplates || c.exporters[router].templates != maxTemplates || c.refused != 5000-maxTemplates+2 {
 		t.Errorf("%d templates, %+v", c.templates, c.counts)
 	}
-	if c.take(router, datagrams[1], 1); c.received != 10 {
+	c.take(router, datagrams[1], 1)
+	if c.received != 10 {
 		t.Errorf("%+v", c.counts)
 	}
-	if one(9999, model.Time(2*time.Hour)); c.templates != 1 {
+	one(9999, model.Time(2*time.Hour))
+	if c.templates != 1 {
 		t.Errorf("after two hours there are %d templates", c.templates)
 	}
 }
@@ -165,11 +167,13 @@ func TestExportersAreBounded(t *testing.T) {
 		c.take(numbered(100_000+i), good, at)
 	}
 	at += model.Time(20 * time.Millisecond)
-	if c.take(numbered(999_999), good, at); c.exporters[numbered(999_999)] != nil {
+	c.take(numbered(999_999), good, at)
+	if c.exporters[numbered(999_999)] != nil {
 		t.Error("a new exporter took the place of one that sends")
 	}
 	at += model.Time(silentFor)
-	if c.take(numbered(999_999), good, at); c.exporters[numbered(999_999)] == nil || len(c.exporters) != maxExporters {
+	c.take(numbered(999_999), good, at)
+	if c.exporters[numbered(999_999)] == nil || len(c.exporters) != maxExporters {
 		t.Error("a new exporter got no place of one that is silent")
 	}
 }

@@ -52,7 +52,8 @@ func run(t testing.TB, settings devices.Settings) *running {
 	over := false
 	r.stop = func() {
 		t.Helper()
-		if cancel(); over {
+		cancel()
+		if over {
 			return
 		}
 		over = true

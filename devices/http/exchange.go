@@ -65,7 +65,8 @@ func (x *exchange) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if x.redirects++; x.redirects > o.maxRedirects {
+		x.redirects++
+		if x.redirects > o.maxRedirects {
 			return fmt.Errorf("there are more than %d redirects, the last one to %s", o.maxRedirects, shown(next))
 		}
 		if method, body = again(answer.StatusCode, method, body); ctx.Err() != nil {

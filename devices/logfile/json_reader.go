@@ -58,7 +58,8 @@ func (r *jsonReader) object(prefix string, depth int) bool {
 	for {
 		r.space()
 		key, ok := r.string()
-		if r.space(); !ok || !r.take(':') {
+		r.space()
+		if !ok || !r.take(':') {
 			return false
 		}
 		if prefix != "" && r.quiet == 0 {

@@ -130,7 +130,8 @@ func (p *preamble) brackets(rest string, opening, closing byte) bool {
 		} else if rest[end] == closing {
 			depth--
 		}
-		if end++; depth == 0 {
+		end++
+		if depth == 0 {
 			break
 		}
 	}

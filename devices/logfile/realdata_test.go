@@ -115,7 +115,8 @@ func compareTable(t *testing.T, table *csv.Reader, events []model.Event) {
 			}
 		}
 		if problem != "" {
-			if differ++; differ <= 10 {
+			differ++
+			if differ <= 10 {
 				t.Logf("line %d:%s not so in %s", i+1, problem, describe(&events[i]))
 			}
 		}
@@ -125,7 +126,8 @@ func compareTable(t *testing.T, table *csv.Reader, events []model.Event) {
 			t.Logf("%s is a part of its own in %.2f%%", name, 100*float64(own[column])/float64(len(rows)))
 		}
 	}
-	if t.Logf("%d of %d events (%.2f%%) say something else than the table", differ, len(rows), 100*float64(differ)/float64(len(rows))); 100*differ > len(rows) {
+	t.Logf("%d of %d events (%.2f%%) say something else than the table", differ, len(rows), 100*float64(differ)/float64(len(rows)))
+	if 100*differ > len(rows) {
 		t.Error("that is more than 1%")
 	}
 }

@@ -163,7 +163,8 @@ func (f *framing) next(data []byte, p flushMode) (size int, whole bool) {
 			open.note(data[size:end])
 		}
 		size = end
-		if lines++; !open.any() && (f.begins == nil || lines >= maxLines) {
+		lines++
+		if !open.any() && (f.begins == nil || lines >= maxLines) {
 			return size, true
 		}
 	}

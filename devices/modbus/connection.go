@@ -77,7 +77,8 @@ func acquireConnection(address string, shared bool) (l *connection, release func
 	return l, sync.OnceFunc(func() {
 		openConnections.mu.Lock()
 		defer openConnections.mu.Unlock()
-		if l.users--; l.users > 0 {
+		l.users--
+		if l.users > 0 {
 			return
 		}
 		l.drop() // safe without the turn: no other user of the connection is left

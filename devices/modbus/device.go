@@ -54,7 +54,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		case errors.As(err, &exception) && exception.kind() == model.KindExhausted:
 			return model.Errorf(model.KindExhausted, "the device is busy; if this persists, poll it less often: %w", err)
 		case exception != nil:
-			if s.refused++; s.splits(exception) {
+			s.refused++
+			if s.splits(exception) {
 				d.split(i)
 				i--
 				continue

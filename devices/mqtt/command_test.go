@@ -95,13 +95,15 @@ func (r route) open(s *site, b commandtest.Behaviour) commandtest.Rig {
 		write = func(ctx context.Context) error { return d.send(ctx, at, "v", variablesOwn, wanted) }
 	}
 
-	if say(r.report(0, commandtest.Initial), false); b == commandtest.Dead {
+	say(r.report(0, commandtest.Initial), false)
+	if b == commandtest.Dead {
 		die()
 	}
 	shown := map[commandtest.Behaviour]int{commandtest.Follows: commandtest.Wanted, commandtest.Ignores: commandtest.Initial, commandtest.Clamps: commandtest.Limit}
 	received := 0
 	s.cfg.Send = func(string, []byte, byte, bool) error {
-		switch received++; b {
+		received++
+		switch b {
 		case commandtest.Dead:
 			s.t.Error("a command was sent to a dead device")
 		case commandtest.Dies:

@@ -135,7 +135,8 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		take: func(m message) {
 			begin()
 			wasOffline := d.isOffline()
-			if d.take(publish, m); d.isOffline() != wasOffline {
+			d.take(publish, m)
+			if d.isOffline() != wasOffline {
 				devices.PollSoon(ctx)
 			}
 		},

@@ -309,7 +309,8 @@ func TestLargeBirth(t *testing.T) {
 	if m := r.command("node/metrics-2:Plant.Area_1000.Conveyor.Drive.Speed", model.Int64(1)); m.name != "Plant/Area 1000/Conveyor/Drive/Speed" {
 		t.Errorf("the command is %+v", m)
 	}
-	if r.send("NBIRTH"); len(r.record.At("node").Children()) > 0 {
+	r.send("NBIRTH")
+	if len(r.record.At("node").Children()) > 0 {
 		t.Error("pages of an earlier birth remain")
 	}
 	r.rebirths(0)

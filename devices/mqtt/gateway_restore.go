@@ -81,7 +81,8 @@ func (g *Gateway) lacksValues(names []string) bool {
 func (g *Gateway) existing(names []string) *branch {
 	at := &g.root
 	for i, segment := range segmentsOf(names[0], names[1:]) {
-		if at.load(); at.below[segment] == nil && at.stored[segment] == nil {
+		at.load()
+		if at.below[segment] == nil && at.stored[segment] == nil {
 			return nil
 		}
 		var err error

@@ -145,7 +145,8 @@ func (g *Gateway) hand(m *member, from *Sender, r *Route, heard message) (unstor
 	switch result {
 	case refused:
 		g.refused.Add(1)
-		if g.lastRefused.Store(r.Topic); why != nil {
+		g.lastRefused.Store(r.Topic)
+		if why != nil {
 			g.lastRefused.Store(r.Topic + ": " + why.Error())
 		}
 	case leftOut:

@@ -54,7 +54,8 @@ func (m *hostMember) leave() {
 	}
 	hosts.mu.Lock()
 	defer hosts.mu.Unlock()
-	if m.host.members--; m.host.members == 0 {
+	m.host.members--
+	if m.host.members == 0 {
 		delete(hosts.byID, m.key)
 	}
 }

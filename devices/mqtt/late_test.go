@@ -114,7 +114,8 @@ func TestBrokerIsAcknowledgedAfterTheCommit(t *testing.T) {
 			receive(payload)
 		}
 		synctest.Wait()
-		if v.says(t, "level", "3", good); acknowledged.Load() != 0 {
+		v.says(t, "level", "3", good)
+		if acknowledged.Load() != 0 {
 			t.Error("a message was acknowledged before its commit")
 		}
 		resume()

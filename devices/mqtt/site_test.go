@@ -133,7 +133,8 @@ func (s *site) downAfter(wait time.Duration, want ...string) {
 			got = append(got, strings.TrimPrefix(path, "topics/"))
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		s.t.Fatalf("down are %q, want %q", got, want)
 	}
 }

@@ -35,7 +35,8 @@ func retry[T any](ctx context.Context, request func(context.Context) (T, error))
 		case !refused || refusal.ErrorCode != codeTemporarilyUnavailable:
 			return answer, err
 		}
-		if backoff.Sleep(ctx, retryPause); ctx.Err() != nil {
+		backoff.Sleep(ctx, retryPause)
+		if ctx.Err() != nil {
 			return answer, err
 		}
 	}

@@ -72,7 +72,8 @@ func TestOnlyTrueAnswersCount(t *testing.T) {
 			"token": reply(one, time.Millisecond, func(e *echo) { e.token[15]++ }), "sender": other, "length": short, "request": asked,
 			"nothing": {from: r.target}, "header of a report only": {from: r.target, data: []byte{3, 1, 0, 0, 0, 0, 0, 0}},
 		} {
-			if p.take(r.six, 7, in); one.done {
+			p.take(r.six, 7, in)
+			if one.done {
 				t.Fatalf("%s: an answer with another %s counts", target, name)
 			}
 		}

@@ -354,7 +354,8 @@ type slow struct {
 }
 
 func (s *slow) Child(segment, label string, schema *model.Schema) (devices.Publisher, error) {
-	if s.made++; s.made == 10 {
+	s.made++
+	if s.made == 10 {
 		s.over()
 	}
 	return s.Publisher.Child(segment, label, schema)

@@ -99,7 +99,8 @@ type grouped struct {
 
 func (g *grouped) Child(string, string, *model.Schema) (devices.Publisher, error) {
 	c := &counts{t: g.t, seen: map[int]uint64{}, each: func() {
-		if g.most--; g.most == 0 {
+		g.most--
+		if g.most == 0 {
 			g.cancel()
 		}
 	}}

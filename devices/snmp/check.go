@@ -136,7 +136,8 @@ func Check(p *profiles.Profile) {
 		kept.match = checkMatch(&p.Match, &m)
 	}
 	var options optionKeys
-	if p.Options.Decode(&options); options.Interfaces != "" {
+	p.Options.Decode(&options)
+	if options.Interfaces != "" {
 		kept.interfaces = strings.EqualFold(options.Interfaces, "true")
 		if !kept.interfaces && !strings.EqualFold(options.Interfaces, "false") {
 			p.Options.Fault("interfaces", "write true or false", "interfaces is %.20q", options.Interfaces)

@@ -173,7 +173,8 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 var notHardware = []string{"access-point", "bgp-peer", "licence", "link-monitor", "ospf-neighbour", "virtual-server", "vpn-tunnel", "process", "windows-service"}
 
 func (s *candidateState) note(fault, explained bool) {
-	if s.alone++; !fault || explained {
+	s.alone++
+	if !fault || explained {
 		s.alone = 0
 	}
 	if s.hold = max(0, s.hold-1); s.alone >= confirmPolls || fault && s.hold > 0 {

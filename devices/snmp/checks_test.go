@@ -172,7 +172,8 @@ func TestAFaultThatOnlyAFallbackShows(t *testing.T) {
 		t.Error("the checks are made anew although nothing has changed")
 	}
 	w.after(t, "", "7 fan critical")
-	if w.reopen(t); w.Failing(t, w.d, w.record) != "7 fan critical" {
+	w.reopen(t)
+	if w.Failing(t, w.d, w.record) != "7 fan critical" {
 		t.Error("after a restart of the node, the check is missing for a poll")
 	}
 	w.after(t, "E.9.9.117.1.4.1.1.1.7=2", "")

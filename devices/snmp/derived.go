@@ -142,7 +142,8 @@ func sensorLimit(entries map[string]reading, sensor string, limit int) reading {
 	case len(fitting) > 0:
 		return slices.MaxFunc(fitting, ascending)
 	case len(unranked) == len(limitNames): // a Nexus gives the four limits of a transceiver without their meaning
-		if slices.SortFunc(unranked, ascending); unranked[0] != unranked[len(unranked)-1] {
+		slices.SortFunc(unranked, ascending)
+		if unranked[0] != unranked[len(unranked)-1] {
 			return unranked[limit]
 		}
 	}

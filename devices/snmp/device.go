@@ -193,7 +193,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if p == nil {
 		return d.detectProfiles(ctx)
 	}
-	if d.polls++; d.fixed && p.outdated(d.driver.named) {
+	d.polls++
+	if d.fixed && p.outdated(d.driver.named) {
 		return d.replan(p)
 	}
 	if err := d.session.getAny(ctx, p.objects, d.answers); err != nil {

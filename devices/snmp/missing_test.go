@@ -37,7 +37,8 @@ func TestPartsThatVanishAreMissing(t *testing.T) {
 	}
 	w.reopen(t)
 	w.pass(missingAfterStart)
-	if w.poll(t); w.Failing(t, w.d, w.record) != memberGone {
+	w.poll(t)
+	if w.Failing(t, w.d, w.record) != memberGone {
 		t.Errorf("soon after a restart of the node, these fail: %s", w.Failing(t, w.d, w.record))
 	}
 	w.after(t, secondMember, "")

@@ -39,7 +39,8 @@ func (z *sizing) nextPoll() {
 	if z.quiet > 0 {
 		z.good = z.values
 	}
-	if z.quiet++; z.quiet < z.delay {
+	z.quiet++
+	if z.quiet < z.delay {
 		return
 	}
 	full := z.maxOIDs * bulkValuesPerObject

@@ -168,7 +168,8 @@ func (t *tableState) take(column int, index string, r reading) bool {
 	t.scratch.cells[at], t.scratch.when[at] = r, t.now
 	w.at = t.now
 	if r.form == broken {
-		if t.bad++; t.bad == 1 {
+		t.bad++
+		if t.bad == 1 {
 			t.badAt = t.columns[t.origin[column]] + oid("."+index)
 		}
 	}

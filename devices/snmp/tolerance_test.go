@@ -125,10 +125,12 @@ func TestUnsortedRows(t *testing.T) {
 		answers = append(answers, text(ifDescr+"."+row, "port"))
 	}
 	open, found := []cursor{{root: "." + ifDescr, last: "." + ifDescr}}, &lookup{values: map[string]reading{}, most: 10}
-	if advance(open, answers, found); len(found.values) != 4 || open[0].err != nil {
+	advance(open, answers, found)
+	if len(found.values) != 4 || open[0].err != nil {
 		t.Errorf("%d rows, %v", len(found.values), open[0].err)
 	}
-	if advance(open, answers[:1], found); open[0].err == nil {
+	advance(open, answers[:1], found)
+	if open[0].err == nil {
 		t.Error("a row that comes twice does not end the walk")
 	}
 }

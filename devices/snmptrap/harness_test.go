@@ -66,7 +66,8 @@ func resume(t testing.TB, d *device, record *devicetest.Recorder) *running {
 	go func() { ended <- r.Stream(ctx, r.record) }()
 	over := false
 	r.end = func() {
-		if cancel(); over {
+		cancel()
+		if over {
 			return
 		}
 		over = true

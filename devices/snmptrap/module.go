@@ -119,7 +119,8 @@ func (r *moduleReader) module(name string) *module {
 				r.macro(m, last, sort)
 			}
 		case r.is("IDENTIFIER"):
-			if r.advance(); r.is("::=") {
+			r.advance()
+			if r.is("::=") {
 				r.advance()
 				r.identifier(m, definition{name: last})
 			}
@@ -180,7 +181,8 @@ func (r *moduleReader) imports(m *module) {
 		}
 		names = names[:0]
 	}
-	if r.take(";"); r.err != nil {
+	r.take(";")
+	if r.err != nil {
 		r.err = fmt.Errorf("the imports of module %s do not end with a semicolon", m.name)
 	}
 }
@@ -197,7 +199,8 @@ func (r *moduleReader) macro(m *module, name string, sort objectSort) {
 			r.advance()
 			d.syntax = r.syntax()
 		case r.is("ENTERPRISE") && sort == sortTrap:
-			if r.advance(); r.is("{") {
+			r.advance()
+			if r.is("{") {
 				r.advance()
 			}
 			d.parent = r.token.text
@@ -208,7 +211,8 @@ func (r *moduleReader) macro(m *module, name string, sort objectSort) {
 			r.advance()
 		}
 	}
-	if r.advance(); sort != sortTrap {
+	r.advance()
+	if sort != sortTrap {
 		r.identifier(m, d)
 		return
 	}
@@ -224,7 +228,8 @@ func (r *moduleReader) identifier(m *module, d definition) {
 			continue
 		}
 		word := r.token.text
-		if r.advance(); r.is("(") {
+		r.advance()
+		if r.is("(") {
 			r.advance()
 			d.arcs = append(d.arcs, r.number())
 			r.take(")")
@@ -235,7 +240,8 @@ func (r *moduleReader) identifier(m *module, d definition) {
 		}
 		d.parent = word
 	}
-	if r.take("}"); len(d.arcs) > maxArcs {
+	r.take("}")
+	if len(d.arcs) > maxArcs {
 		r.fail("line %d: %s has too many numbers", r.line, d.name)
 	}
 	m.definitions = append(m.definitions, d)

@@ -164,7 +164,8 @@ func (d *device) decode(s *socket, came []datagram) (events []model.Event, answe
 			d.repeated.Add(1)
 		case outcomeUndecoded:
 			d.unparsed.Add(1)
-			if undecoded++; undecoded > maxUndecoded {
+			undecoded++
+			if undecoded > maxUndecoded {
 				events[last].Count = max(events[last].Count, 1) + 1
 				break
 			}

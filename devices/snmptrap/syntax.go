@@ -41,7 +41,8 @@ func (r *moduleReader) syntax() syntax {
 			continue
 		}
 		sign := int64(1)
-		if r.advance(); r.is("-") {
+		r.advance()
+		if r.is("-") {
 			sign = -1
 			r.advance()
 		}

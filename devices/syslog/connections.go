@@ -75,7 +75,8 @@ func (p *connections) remove(s *session) {
 		return // it was evicted
 	}
 	delete(p.open, s)
-	if p.of[s.source]--; p.of[s.source] == 0 {
+	p.of[s.source]--
+	if p.of[s.source] == 0 {
 		delete(p.of, s.source)
 	}
 }

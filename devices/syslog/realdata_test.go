@@ -64,7 +64,8 @@ func compareLog(t *testing.T, log, host, process string) {
 		}
 		got := [...]string{e.Source, fieldOf(e, fieldAppName), fieldOf(e, fieldProcID), strings.TrimSpace(e.Message)}
 		if want := [...]string{column(host), app, column(process), column("Content")}; got != want {
-			if other++; other <= 20 {
+			other++
+			if other <= 20 {
 				t.Logf("%q\n says      %q\n the table %q", line, got, want)
 			}
 		}

@@ -131,7 +131,8 @@ func (d *date) takeWorded() bool {
 	}
 	d.takeZone()
 	before := d.n
-	if d.takeYear(1); d.n > before && d.zone == "" && !d.numeric {
+	d.takeYear(1)
+	if d.n > before && d.zone == "" && !d.numeric {
 		d.takeZone()
 	}
 	return true

@@ -71,7 +71,8 @@ func parseKey(text string) (key, error) {
 		}
 		k.parameters = append(k.parameters, span{at, end})
 		for at = skipSpaces(text, end); depth > 0 && strings.HasPrefix(text[at:], "]"); depth-- {
-			if at++; depth > 1 {
+			at++
+			if depth > 1 {
 				at = skipSpaces(text, at)
 			}
 		}

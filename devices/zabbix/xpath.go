@@ -108,7 +108,8 @@ func (x xpath) texts(from *element, macros map[string]string) (all []string) {
 		if child.name != first.name || first.test != nil && (!known || !slices.Contains(first.test.texts(child, nil), wanted)) {
 			continue
 		}
-		if position++; first.position == 0 || first.position == position {
+		position++
+		if first.position == 0 || first.position == position {
 			all = append(all, x[1:].texts(child, macros)...)
 		}
 	}

@@ -155,7 +155,8 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s: packed otherwise: %+v", name, a)
 		}
 		w := httptest.NewRecorder()
-		if h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil)); w.Code != 405 || w.Header().Get("Allow") != "POST" {
+		h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
+		if w.Code != 405 || w.Header().Get("Allow") != "POST" {
 			t.Errorf("%s: GET: %+v", name, w)
 		}
 	}
@@ -163,7 +164,8 @@ func TestRefusals(t *testing.T) {
 	limited.Header.Set("Content-Type", inJSON)
 	w := httptest.NewRecorder()
 	limited.Body = http.MaxBytesReader(w, limited.Body, 10)
-	if JSON(&memory{}, Config{Quarantine: true}).ServeHTTP(w, limited); w.Code != http.StatusRequestEntityTooLarge {
+	JSON(&memory{}, Config{Quarantine: true}).ServeHTTP(w, limited)
+	if w.Code != http.StatusRequestEntityTooLarge {
 		t.Errorf("over the limit of who hands the request on: %+v", w)
 	}
 }

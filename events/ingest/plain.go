@@ -60,7 +60,8 @@ func (d *plainLogs) decode(text string) ([]model.Event, error) {
 		}
 	}
 	if err == nil {
-		if d.end(); d.err != nil {
+		d.end()
+		if d.err != nil {
 			err = &recordError{len(d.events) + 1, d.err}
 		}
 	}

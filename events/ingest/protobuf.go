@@ -62,7 +62,8 @@ func decodeProtobuf(text string, into *batch) error {
 			d.resourceLogs(m.text)
 		}
 	}
-	if d.ended(&m); d.broken {
+	d.ended(&m)
+	if d.broken {
 		return errProtobuf
 	}
 	return nil

@@ -98,7 +98,8 @@ func TestFormNeedsABearerToken(t *testing.T) {
 	for sent, want := range map[[2]string]int{{"Bearer x"}: 200, {"Bearer x", "null"}: 415, {"Basic eDp4"}: 415, {}: 415} {
 		r, w := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("{}")), httptest.NewRecorder()
 		r.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Authorization": {sent[0]}, "Origin": {sent[1]}}
-		if JSON(&memory{}, Config{Quarantine: true}).ServeHTTP(w, r); w.Code != want {
+		JSON(&memory{}, Config{Quarantine: true}).ServeHTTP(w, r)
+		if w.Code != want {
 			t.Errorf("%q: %d", sent, w.Code)
 		}
 	}

@@ -272,7 +272,8 @@ func (s *scanner) skip() string {
 
 // end fails if anything but white space follows.
 func (s *scanner) end() {
-	if s.peek(); s.at < len(s.in) {
+	s.peek()
+	if s.at < len(s.in) {
 		s.expected("the end")
 	}
 }

@@ -38,7 +38,8 @@ type unusable struct {
 
 // add notes a record. Its number counts from 1, and is 0 if it is not known.
 func (u *unusable) add(number int, text string, why error) {
-	if u.count++; u.count > maxQuarantined {
+	u.count++
+	if u.count > maxQuarantined {
 		return
 	}
 

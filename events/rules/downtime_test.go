@@ -21,10 +21,12 @@ func TestAwayLetsAbsenceWait(t *testing.T) {
 		from := beat.Committed + model.Time(20*time.Minute)
 		e.Away(Away{from, from + model.Time(c.away)})
 		told := beat.Committed + model.Time(c.told+Slack)
-		if e.Advance(told); len(e.Findings()) > 0 {
+		e.Advance(told)
+		if len(e.Findings()) > 0 {
 			t.Errorf("after %s away it is told too soon", c.away)
 		}
-		if e.Advance(told + 1); len(e.Findings()) != 1 {
+		e.Advance(told + 1)
+		if len(e.Findings()) != 1 {
 			t.Errorf("after %s away it is not told after %s", c.away, c.told)
 		}
 	}

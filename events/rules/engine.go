@@ -169,7 +169,8 @@ func (e *Engine) try(r *running, s *condition.Subject, at model.Time, late bool,
 	// Unless, starts a new one.
 	if r.then != nil && r.follows(s, &e.parts) {
 		followed := e.followed(r, s, at)
-		if e.bound(r); r.over != "" || followed && r.Unless == "" {
+		e.bound(r)
+		if r.over != "" || followed && r.Unless == "" {
 			return
 		}
 	}

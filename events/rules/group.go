@@ -170,7 +170,8 @@ func (g *group) forget(i int) {
 	g.count -= min(s.Count, g.count)
 	g.bytes -= s.size()
 	if g.values != nil {
-		if g.values[s.Value]--; g.values[s.Value] == 0 {
+		g.values[s.Value]--
+		if g.values[s.Value] == 0 {
 			delete(g.values, s.Value)
 		}
 	}

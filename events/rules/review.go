@@ -159,7 +159,8 @@ func (v *review) observe(s *condition.Subject) bool {
 	}
 	v.engine.Observe(s)
 	v.take()
-	if v.forget(); v.full() {
+	v.forget()
+	if v.full() {
 		return false
 	}
 	if v.at <= v.open {

@@ -94,7 +94,8 @@ func western(text string) bool {
 		}
 		_, size := utf8.DecodeRuneInString(text[i:])
 		undefined := charmap.Windows1252.DecodeByte(text[i]) == utf8.RuneError
-		if run++; run > 3 || size > 1 || undefined || text[i] == 0xff { // ÿ is far rarer than binary data
+		run++
+		if run > 3 || size > 1 || undefined || text[i] == 0xff { // ÿ is far rarer than binary data
 			return false
 		}
 	}

@@ -285,7 +285,8 @@ func (w *world) settle() {
 				w.fail("it does not come to rest: %d frames were told, at most %d are expected", w.told, most)
 			}
 		}
-		if quiet++; w.told > before {
+		quiet++
+		if w.told > before {
 			quiet = 0
 		}
 		w.pass(beat)

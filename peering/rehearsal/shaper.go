@@ -38,7 +38,8 @@ func (s *shaper) due(now time.Time, n int, e *Effects) (at time.Time, broken boo
 		for e.Loss > 0 && s.random.Float64() < e.Loss {
 			at = at.Add(pause)
 			pause *= 2
-			if lost++; lost == maxResends {
+			lost++
+			if lost == maxResends {
 				return at, true
 			}
 		}

@@ -53,7 +53,8 @@ func TestEveryBatchArrivesAsItWas(t *testing.T) {
 		var source, owner model.Time
 		calm := oneOf(r, 2, 20, 1000)
 		for range r.IntN(300) {
-			if key++; r.IntN(calm) == 0 {
+			key++
+			if r.IntN(calm) == 0 {
 				key = oneOf(r, key, key-1, r.Uint32N(900), math.MaxUint32)
 				quality = oneOf[uint16](r, 0, 0, 0x103, math.MaxUint16)
 				source = oneOf(r, source+5, 7e9, 0, model.Time(r.Uint64()))

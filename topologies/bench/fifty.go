@@ -187,7 +187,8 @@ func publishShared(t *tree.Tree, slots []tree.Slot, lasts time.Duration) (sample
 			batch.Slots = append(batch.Slots, slots[at])
 			batch.Bits = append(batch.Bits, math.Float64bits(float64(samples)))
 			batch.Source = append(batch.Source, source)
-			if at++; at == len(slots) {
+			at++
+			if at == len(slots) {
 				at = 0
 			}
 			samples++

@@ -10,7 +10,8 @@ func TestReportedRateIsHeldInEveryRun(t *testing.T) {
 	runs := 0
 	var trial trialFunc = func(rate float64, _ time.Duration, _ bool) (seen arrived, _ time.Duration, _ error) {
 		seen = arrived{Count: uint64(rate), Rate: 1.2 * rate}
-		if runs++; rate > 1500 || rate > 1000 && runs%3 == 0 {
+		runs++
+		if rate > 1500 || rate > 1000 && runs%3 == 0 {
 			seen.Missed = 1
 		}
 		return seen, time.Second, nil

@@ -228,7 +228,8 @@ func (r *tenantsResult) measurePages(ctx context.Context, front *node, tokens []
 			for j, resource := range step {
 				loading.Go(func() { _, failed[j] = restGet(ctx, client, front, token, resource) })
 			}
-			if loading.Wait(); errors.Join(failed...) != nil {
+			loading.Wait()
+			if errors.Join(failed...) != nil {
 				return errors.Join(failed...)
 			}
 		}

@@ -47,7 +47,8 @@ func (p *pager) await(t *testing.T, want map[string]int) {
 		for text, count := range p.counts {
 			wrong[text] -= count
 		}
-		if maps.DeleteFunc(wrong, func(_ string, lacking int) bool { return lacking == 0 }); len(wrong) > 0 {
+		maps.DeleteFunc(wrong, func(_ string, lacking int) bool { return lacking == 0 })
+		if len(wrong) > 0 {
 			return fmt.Errorf("these messages are lacking so many times: %v", wrong)
 		}
 		return nil

@@ -20,7 +20,8 @@ func troubledWeek(r *rand.Rand, end time.Time) (readings, corrections string) {
 	for at := end.AddDate(0, 0, -7); at.Before(end); at = at.Add(time.Minute) {
 		count += r.IntN(100)
 		quality := "good"
-		if bad--; bad >= 0 {
+		bad--
+		if bad >= 0 {
 			quality = "bad"
 		}
 		fmt.Fprintf(&all, "%d,%d,%s\n", at.Unix(), count, quality)

@@ -111,7 +111,8 @@ func TestLimitsAreClearRefusals(t *testing.T) {
 	token := s.token("admin")
 	named := func(c *paho.Connect) { c.ClientID = "same" }
 	first, ack, err := s.dial(token, named)
-	if check(t, err); *ack.Properties.MaximumPacketSize != 2048 {
+	check(t, err)
+	if *ack.Properties.MaximumPacketSize != 2048 {
 		t.Fatalf("the announced maximum is %d", *ack.Properties.MaximumPacketSize)
 	}
 	other := s.connect(s.token("admin"), named) // another token has its own client IDs

@@ -32,7 +32,8 @@ func (s *site) restart() *site {
 func (s *site) resume(token string, present bool) *client {
 	s.t.Helper()
 	c, ack, err := s.dial(token, persistent)
-	if check(s.t, err); ack.SessionPresent != present {
+	check(s.t, err)
+	if ack.SessionPresent != present {
 		s.t.Fatalf("session present: %v", ack.SessionPresent)
 	}
 	return c

@@ -113,7 +113,8 @@ func TestEventsAreStoredBeforeTheyAreAcknowledged(t *testing.T) {
 	for i := range 20 {
 		device.publish(topic, fmt.Sprint("opened ", i))
 		page, err := s.Events.Read(t.Context(), &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Path: "/devices/gate", Name: "log"}})
-		if check(t, err); len(page.GetEvents()) != i+1 {
+		check(t, err)
+		if len(page.GetEvents()) != i+1 {
 			t.Fatalf("%d events are acknowledged, and %d stored", i+1, len(page.GetEvents()))
 		}
 	}

@@ -48,7 +48,8 @@ nodes:
 		known := 0
 		for _, a := range page.GetAlerts() {
 			if strings.HasSuffix(a.GetDefinition(), "/alerts/hot") {
-				if rightPath(a.GetPath(), a.GetMessage()); a.GetActive() && !a.GetUnknown() {
+				rightPath(a.GetPath(), a.GetMessage())
+				if a.GetActive() && !a.GetUnknown() {
 					known++
 				}
 			}
@@ -65,7 +66,8 @@ nodes:
 					others[call.Event+" "+a.Definition]++
 					continue
 				}
-				if rightPath(a.Path, a.Message); call.Event == "raised" {
+				rightPath(a.Path, a.Message)
+				if call.Event == "raised" {
 					paged[a.Path]++
 				} else {
 					others[call.Event]++

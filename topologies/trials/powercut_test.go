@@ -30,7 +30,8 @@ func TestPowerCutsOfANetwork(t *testing.T) {
 		if cuts%2 == 1 {
 			r.life(true)
 		}
-		if r.look(); t.Failed() {
+		r.look()
+		if t.Failed() {
 			t.Fatalf("after cut %d", cuts+1)
 		}
 	}

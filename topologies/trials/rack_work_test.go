@@ -88,7 +88,8 @@ func (r *rack) settle(path string, there bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.doubted, path)
-	if delete(r.made, path); there {
+	delete(r.made, path)
+	if there {
 		r.made[path] = true
 	}
 }

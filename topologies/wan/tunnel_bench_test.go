@@ -77,7 +77,8 @@ func (s *remoteSite) compareDelays(link string, delays <-chan time.Duration, las
 		for len(delays) > 0 {
 			took = append(took, (<-delays).Round(time.Millisecond))
 		}
-		if slices.Sort(took); len(took) == 0 {
+		slices.Sort(took)
+		if len(took) == 0 {
 			s.hq.Fatalf("%s, %s: no alert arrived", link, load.name)
 		}
 		fmt.Printf("%s, %s: %.2f Mbit/s; %d alerts took %s at the median, and %s at most\n", link, load.name, speed*8/1e6, len(took), took[len(took)/2], took[len(took)-1])

@@ -102,7 +102,8 @@ func notWestern(source []byte) int {
 		r := charmap.Windows1252.DecodeByte(source[i])
 		usual := r >= 'À' && r <= 'ÿ' && r != '÷' || strings.ContainsRune("’–´·œ°µºª\u00a0", r) ||
 			strings.ContainsRune("€£§©®™±²³½«»„“”‘—…•¿¡", r) && (!letter(i-1) || !letter(i+1))
-		if run++; run > 3 || !usual {
+		run++
+		if run > 3 || !usual {
 			return i
 		}
 	}

@@ -140,7 +140,8 @@ func (w workbook) csv(sheet string) (string, error) {
 			}
 			text.WriteString(`"` + strings.ReplaceAll(strings.TrimSpace(cell), `"`, `""`) + `"`)
 		}
-		if text.WriteByte('\n'); text.Len() > maxUnpacked {
+		text.WriteByte('\n')
+		if text.Len() > maxUnpacked {
 			return "", fmt.Errorf("the sheet %q has more than %d MiB of text", sheet, maxUnpacked>>20)
 		}
 	}

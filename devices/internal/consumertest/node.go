@@ -177,7 +177,8 @@ func (n *Node) Expect(want []string, others ...*Node) {
 	for _, other := range others {
 		got = append(got, other.Messages("message")...)
 	}
-	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 		n.T.Fatalf("got %d messages, want %d; the first are %.20q", len(got), len(want), got[:min(len(got), 30)])
 	}
 }

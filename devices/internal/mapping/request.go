@@ -36,7 +36,8 @@ func summary(problems []error) error {
 		if problem == nil {
 			continue
 		}
-		if count++; first < 0 || model.KindOf(problems[first]) == model.KindInvalid && model.KindOf(problem) != model.KindInvalid {
+		count++
+		if first < 0 || model.KindOf(problems[first]) == model.KindInvalid && model.KindOf(problem) != model.KindInvalid {
 			first = i
 		}
 	}

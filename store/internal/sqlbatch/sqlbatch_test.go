@@ -56,7 +56,8 @@ func TestTheDriverReadsWhatIsWritten(t *testing.T) {
 	}
 
 	text := v.Bytes(4)
-	if v.Release(); len(bytes.Trim(text, "\x00")) > 0 {
+	v.Release()
+	if len(bytes.Trim(text, "\x00")) > 0 {
 		t.Errorf("%q stays in memory", text)
 	}
 }

@@ -101,7 +101,8 @@ func FuzzAgent(f *testing.F) {
 			return
 		}
 		answer := elements{rest: new(response).answer(q, sorted(objects), time.Time{})}
-		if answer.expect(tagSequence); answer.bad || len(answer.rest) > 0 {
+		answer.expect(tagSequence)
+		if answer.bad || len(answer.rest) > 0 {
 			t.Error("the response is malformed")
 		}
 	})

@@ -220,7 +220,8 @@ func printAlertStats(c *cli.Invocation, s *apiv1.AlertStats) error {
 	tables := []*cli.Table{summary}
 	section := func(rows int, header ...string) *cli.Table {
 		t := &cli.Table{}
-		if t.Add(header...); rows > 0 {
+		t.Add(header...)
+		if rows > 0 {
 			tables = append(tables, t)
 		}
 		return t

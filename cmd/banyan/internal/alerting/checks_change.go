@@ -238,7 +238,8 @@ func printOverrides(ctx context.Context, c *cli.Invocation, at *cli.Client, entr
 				form[name] = cli.ValueJSON(r.GetType(), r.GetValue())
 			}
 		}
-		if t.Add(cells...); c.JSON {
+		t.Add(cells...)
+		if c.JSON {
 			if err := c.PrintJSON(form); err != nil {
 				return err
 			}

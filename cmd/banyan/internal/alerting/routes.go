@@ -128,7 +128,8 @@ func printNotified(c *cli.Invocation, list []notified) error {
 	t := &cli.Table{}
 	t.Add("ROUTE", "CHANNEL", "NODE", "ROLE", "AFTER", "STATE", "NOTE")
 	for _, n := range list {
-		if t.Add(n.Route, n.Channel, cli.OrDash(n.Node), n.Role, n.After, cli.OrDash(n.State), cli.OrDash(n.Note)); c.JSON {
+		t.Add(n.Route, n.Channel, cli.OrDash(n.Node), n.Role, n.After, cli.OrDash(n.State), cli.OrDash(n.Note))
+		if c.JSON {
 			if err := c.PrintJSON(n); err != nil {
 				return err
 			}

@@ -125,7 +125,8 @@ func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *cli.Table 
 	t.Add("SITE", "PATH", "STATUS", "DEVICES", "DOWN", "UNKNOWN", "ALERTS")
 	for _, s := range sites {
 		if s.GetStatus() == "ok" {
-			if forHealthy--; forHealthy < 0 {
+			forHealthy--
+			if forHealthy < 0 {
 				continue
 			}
 		}

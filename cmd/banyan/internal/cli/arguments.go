@@ -147,7 +147,8 @@ func (c *Invocation) readText(verbatim bool) (string, error) {
 	}
 	line := 0
 	for part := range bytes.Lines(raw) {
-		if line++; !utf8.Valid(part) {
+		line++
+		if !utf8.Valid(part) {
 			return "", &model.Error{Kind: model.KindInvalid, Detail: fmt.Sprintf("line %d of standard input is not UTF-8", line), Remedy: "save the file as UTF-8"}
 		}
 	}

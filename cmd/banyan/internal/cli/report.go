@@ -19,7 +19,8 @@ func (c *Invocation) RunReport(cmd *cobra.Command, route string, query url.Value
 	if format == "" && to.file != "" {
 		return Usagef(cmd, "--output needs an extension such as .pdf, or --format")
 	}
-	if query.Set("format", cmp.Or(format, "json")); !cmd.Flags().Changed("timeout") {
+	query.Set("format", cmp.Or(format, "json"))
+	if !cmd.Flags().Changed("timeout") {
 		c.Timeout = 130 * time.Second // a node gives a report two minutes
 	}
 	content, header, err := c.FetchRoute(cmd.Context(), cmd.Name(), route, query)

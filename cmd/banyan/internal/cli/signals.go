@@ -48,7 +48,8 @@ func (k *PlainKeys) While(ctx context.Context, do func() error) error {
 func (k *PlainKeys) gone() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.count--; k.count > 0 {
+	k.count--
+	if k.count > 0 {
 		return
 	}
 	for _, then := range k.then {

@@ -249,7 +249,8 @@ func applyRenewing(ctx context.Context, at *cli.Client, scope model.Path, b *set
 				paths = append(paths, e.Path)
 			}
 		}
-		if askSecrets(ctx, at, later, paths); !b.Renew(later) {
+		askSecrets(ctx, at, later, paths)
+		if !b.Renew(later) {
 			return done, err
 		}
 	}

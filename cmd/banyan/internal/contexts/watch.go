@@ -58,7 +58,8 @@ func watch(ctx context.Context, c *cli.Invocation, addresses []string, count int
 				if err := printWatched(c, cli.Reading{Reading: r}); err != nil {
 					return err
 				}
-				if shown++; shown == count {
+				shown++
+				if shown == count {
 					return cli.ErrStreamDone
 				}
 			}

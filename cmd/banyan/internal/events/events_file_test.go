@@ -85,7 +85,8 @@ func (s *slowSearches) Search(ctx context.Context, q *apiv1.SearchRequest) (*api
 	}
 	s.before = s.printed.Len()
 	answer := &apiv1.SearchResponse{Events: []*apiv1.Event{{Message: "after " + q.GetAfter()}}}
-	if s.pages--; s.pages > 0 {
+	s.pages--
+	if s.pages > 0 {
 		answer.Cursor = fmt.Sprint(s.pages)
 	}
 	return answer, nil

@@ -152,7 +152,8 @@ func (r *reader) settleDuplicates() error {
 			return refuse("line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+
 				"otherwise choose with --duplicates first or last", s.line, last.line)
 		default:
-			if r.note("Of rows with the same time, the " + r.Duplicates + " counts."); r.Duplicates == "last" {
+			r.note("Of rows with the same time, the " + r.Duplicates + " counts.")
+			if r.Duplicates == "last" {
 				for len(kept) > 0 && kept[len(kept)-1].at.Equal(s.at) {
 					kept = kept[:len(kept)-1]
 				}

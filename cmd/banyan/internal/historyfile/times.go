@@ -76,7 +76,8 @@ func (r *reader) readTimes() ([]time.Time, error) {
 			return nil, refuseRow(r.rows[i], "there is no date %.40q (see --date-order)", r.rows[i][r.time].Text)
 		}
 		if s.serial {
-			if r.note("Day numbers are a spreadsheet's, counted from " + cmp.Or(r.DateSystem, "1900") + "."); r.DateSystem == "1904" {
+			r.note("Day numbers are a spreadsheet's, counted from " + cmp.Or(r.DateSystem, "1900") + ".")
+			if r.DateSystem == "1904" {
 				day = day.AddDate(0, 0, 1462)
 			}
 		}

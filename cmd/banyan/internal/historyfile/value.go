@@ -79,7 +79,8 @@ func (r *reader) convert(row []model.Cell, value model.Value) (model.Value, erro
 	if !ok {
 		return value, refuseRow(row, "the file's unit %.20q cannot be converted to the variable's, %q: if that is not the unit of the numbers, give it with --unit", unit, r.VariableUnit)
 	}
-	if r.note("Values are converted from " + unit + " to " + r.VariableUnit + "."); r.Type == model.TypeFloat64 {
+	r.note("Values are converted from " + unit + " to " + r.VariableUnit + ".")
+	if r.Type == model.TypeFloat64 {
 		return model.Float64(n), nil
 	}
 	if math.Abs(n-math.Round(n)) > 1e-6 || max(math.Abs(n), math.Abs(float64(value.Int64()))) >= 1<<53 {

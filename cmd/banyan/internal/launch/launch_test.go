@@ -29,7 +29,8 @@ func TestATrialEndsAfterTenLinkedMinutes(t *testing.T) {
 			go func() {
 				defer close(reports)
 				for second := range 60 * len(strings.TrimSuffix(minutes, "x")) {
-					if time.Sleep(time.Second); minutes[second/60] != '.' {
+					time.Sleep(time.Second)
+					if minutes[second/60] != '.' {
 						reports <- minutes[second/60] == 'L'
 					}
 				}

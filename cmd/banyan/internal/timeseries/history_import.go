@@ -156,7 +156,8 @@ func dryImport(ctx context.Context, c *cli.Invocation, at *cli.Client, address m
 	for i, s := range file.Samples {
 		value, _ := json.Marshal(s.Wire.GetValue().AsInterface()) // it was made from JSON
 		shown := sample{s.Wire.GetTime(), value, cmp.Or(s.Wire.GetQuality(), "good")}
-		if form.Qualities[shown.Quality]++; i < ends || i >= len(file.Samples)-ends {
+		form.Qualities[shown.Quality]++
+		if i < ends || i >= len(file.Samples)-ends {
 			form.Preview = append(form.Preview, shown)
 			t.Add(shown.Time, cli.Clean(string(value)), shown.Quality)
 		} else if i == ends {

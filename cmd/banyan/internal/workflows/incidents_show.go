@@ -64,7 +64,8 @@ func printIncident(c *cli.Invocation, found *apiv1.GetIncidentResponse) error {
 	tables := []*cli.Table{incidentFacts(found.GetIncident())}
 	section := func(rows int, header ...string) *cli.Table {
 		t := &cli.Table{}
-		if t.Add(header...); rows > 0 {
+		t.Add(header...)
+		if rows > 0 {
 			tables = append(tables, t)
 		}
 		return t

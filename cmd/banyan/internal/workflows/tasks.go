@@ -131,7 +131,8 @@ func printRun(c *cli.Invocation, results map[string]any) error {
 		what = "test"
 	}
 	if c.JSON {
-		if delete(results, "result"); json.Valid([]byte(result)) {
+		delete(results, "result")
+		if json.Valid([]byte(result)) {
 			results["result"] = json.RawMessage(result)
 		}
 		if err := c.PrintJSON(results); err != nil {

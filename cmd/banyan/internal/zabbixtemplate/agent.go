@@ -129,7 +129,8 @@ func (t *template) agentTable(n *node, s *scope, o origin) error {
 		paths.text(quote(name), path)
 	}
 	s.keys.text("discovery", o.address)
-	if s.keys.value("index", "["+strings.Join(index, ", ")+"]"); len(paths) > 0 {
+	s.keys.value("index", "["+strings.Join(index, ", ")+"]")
+	if len(paths) > 0 {
 		s.keys.value("macros", paths)
 	}
 	return t.checkKey(n, o.address)

@@ -270,7 +270,8 @@ func (c *call) test(operator, pattern string) (sign, operand string) {
 		return "contains", strconv.Quote(pattern)
 	case operator == "regexp" || operator == "iregexp":
 		pattern, err := c.pattern(pattern)
-		if c.check(err); operator == "iregexp" {
+		c.check(err)
+		if operator == "iregexp" {
 			pattern = "(?i)" + pattern
 		}
 		return "matches", strconv.Quote(pattern)

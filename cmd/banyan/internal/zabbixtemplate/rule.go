@@ -190,7 +190,8 @@ func labelOf(s *scope, items []*node) (label *point) {
 	for _, n := range items {
 		for _, name := range discoveryMacro.FindAllString(n.get("name"), -1) {
 			if p := s.macros[name]; p != nil && name != snmpIndex {
-				if counts[p]++; counts[p] > counts[label] {
+				counts[p]++
+				if counts[p] > counts[label] {
 					label = p
 				}
 			}

@@ -65,7 +65,8 @@ func parseExpression(text, own string, formula bool) (*term, error) {
 	}
 	p := &parser{whole: text, rest: text, own: own, formula: formula}
 	t := p.binary(0)
-	if p.skip(); p.rest != "" {
+	p.skip()
+	if p.rest != "" {
 		p.fail()
 	}
 	return t, p.err
@@ -101,7 +102,8 @@ func (p *parser) binary(level int) *term {
 	}
 	left := p.binary(level + 1)
 	for {
-		if p.skip(); level > 2 && strings.HasPrefix(p.rest, "<>") {
+		p.skip()
+		if level > 2 && strings.HasPrefix(p.rest, "<>") {
 			return left
 		}
 		at := slices.IndexFunc(operators[level], p.accept)
@@ -117,7 +119,8 @@ func (p *parser) binary(level int) *term {
 }
 
 func (p *parser) unary() *term {
-	if p.depth++; p.depth > maxNesting {
+	p.depth++
+	if p.depth > maxNesting {
 		return p.fail()
 	}
 	defer func() { p.depth-- }()

@@ -170,7 +170,8 @@ func (tr *trigger) addLevel(problem value, critical bool) {
 	if problem.compared.cel != "value" {
 		tr.keys.text("measure", problem.compared.cel)
 	}
-	if tr.keys.value(level, numberText(problem.limit.number)); problem.limit.byRow {
+	tr.keys.value(level, numberText(problem.limit.number))
+	if problem.limit.byRow {
 		tr.keys.text(level+"_limit", problem.limit.cel)
 	}
 	if problem.operator[0] == '<' {

@@ -78,7 +78,8 @@ func (s *Socket) withPeer(ctx context.Context, at Address, exchange func(*peer) 
 	defer func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if p.users--; p.users == 0 && !p.heard {
+		p.users--
+		if p.users == 0 && !p.heard {
 			delete(s.peers, at)
 		}
 	}()

@@ -91,7 +91,8 @@ func (s *Socket) Retain() bool {
 func (s *Socket) Release() {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
-	if s.users--; s.users > 0 {
+	s.users--
+	if s.users > 0 {
 		return
 	}
 

@@ -168,7 +168,8 @@ func (q *queue) start(e *entry, now time.Time) {
 
 func (q *queue) finish(e *entry, now time.Time, silent bool) {
 	q.remove(e)
-	if delete(q.silent, e.conn.MAC); silent {
+	delete(q.silent, e.conn.MAC)
+	if silent {
 		q.silent[e.conn.MAC] = true
 	}
 	if e.class == Commanding {

@@ -101,7 +101,8 @@ func (s *Socket) whoIs(ctx context.Context, q Search) (failure error) {
 		if isNeighbour(host) {
 			pause = neighbourPause
 		}
-		if backoff.Sleep(ctx, pause); ctx.Err() != nil {
+		backoff.Sleep(ctx, pause)
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}

@@ -50,7 +50,8 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 				}
 			case isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind):
 				reason := h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
-				if h.noteMentions(&c, mentions, reason); reason == "" {
+				h.noteMentions(&c, mentions, reason)
+				if reason == "" {
 					carried = append(carried, c)
 				}
 			default:

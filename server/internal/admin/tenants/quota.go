@@ -18,7 +18,8 @@ import (
 type usage struct{ devices, contexts int64 }
 
 func (u *usage) add(device bool) {
-	if u.contexts++; device {
+	u.contexts++
+	if device {
 		u.devices++
 	}
 }

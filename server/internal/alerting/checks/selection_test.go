@@ -57,7 +57,8 @@ func TestPortKeepsItsNeighbourWhileItIsDown(t *testing.T) {
 			d := &device{id: model.ContextID{Number: 1}, path: model.MustPath("/devices/s")} // as after a restart
 			s.factsOf(d, port[0].Path)
 			time.Sleep(step.lasts)
-			if s.readFacts(d, port[0].Path); s.factsOf(d, port[0].Path).neighbours != step.want {
+			s.readFacts(d, port[0].Path)
+			if s.factsOf(d, port[0].Path).neighbours != step.want {
 				t.Errorf("%+v: the neighbour is %q", step, s.factsOf(d, port[0].Path).neighbours)
 			}
 		}

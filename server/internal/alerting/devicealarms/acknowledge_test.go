@@ -27,7 +27,8 @@ func TestRefusedAcknowledgementIsRepeated(t *testing.T) {
 			Handling: lifecycle.Handling{AcknowledgedBy: "operator@hq", AcknowledgedAt: 1},
 			Alarm:    lifecycle.Alarm{Key: "belt", Listed: true, Awaiting: awaiting, Answer: answer},
 		}
-		if change(r); s.isDue(r) != (name == "due") {
+		change(r)
+		if s.isDue(r) != (name == "due") {
 			t.Errorf("%s: due is %t", name, s.isDue(r))
 		}
 	}

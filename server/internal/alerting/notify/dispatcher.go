@@ -66,7 +66,8 @@ func (s *Service) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for ctx.Err() == nil {
-		if timer.Stop(); s.changed.Swap(false) {
+		timer.Stop()
+		if s.changed.Swap(false) {
 			d.reconcile(ctx, true)
 		}
 		d.apply(feed.Next())

@@ -38,7 +38,8 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 		if d.open[c.After.ID] = c.After; c.Closed {
 			delete(d.open, c.After.ID)
 		}
-		if delete(d.vanished, c.After.ID); len(d.routes) == 0 {
+		delete(d.vanished, c.After.ID)
+		if len(d.routes) == 0 {
 			continue
 		}
 		if c.Closed {

@@ -19,7 +19,8 @@ func (d *dispatcher) attend(l *lane, now time.Time) {
 	if l.user == "" || l.busy != nil || l.idle() {
 		return
 	}
-	if l.inherit(); l.channel == nil {
+	l.inherit()
+	if l.channel == nil {
 		return // expire fails it all
 	}
 

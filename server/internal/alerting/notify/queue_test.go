@@ -81,10 +81,12 @@ func TestFallbackAndGivingUp(t *testing.T) {
 	d.Fallback, d.FallbackAt = "spare", noon.Add(time.Minute)
 	q.add(d, noon)
 	ops.take(noon) // and it hangs
-	if q.expire(noon.Add(59 * time.Second)); len(spare.waiting) != 0 {
+	q.expire(noon.Add(59 * time.Second))
+	if len(spare.waiting) != 0 {
 		t.Error("the fallback is early")
 	}
-	if q.expire(noon.Add(time.Minute)); len(spare.waiting) != 1 || len(ops.waiting) != 1 {
+	q.expire(noon.Add(time.Minute))
+	if len(spare.waiting) != 1 || len(ops.waiting) != 1 {
 		t.Error("a late notification must be in both queues")
 	}
 	q.attempted(ops, "", &failure{}, noon.Add(time.Minute))
@@ -94,7 +96,8 @@ func TestFallbackAndGivingUp(t *testing.T) {
 	}
 	ops.channel = nil
 	q.add(d, noon)
-	if q.expire(noon); len(ops.waiting) != 0 || len(spare.waiting) != 2 {
+	q.expire(noon)
+	if len(ops.waiting) != 0 || len(spare.waiting) != 2 {
 		t.Error("a disabled channel must fall back at once")
 	}
 }
@@ -103,7 +106,8 @@ func TestQueueAndLogAreBounded(t *testing.T) {
 	needs.Time(t)
 	q, reported := testQueue()
 	l := q.lane("ops")
-	if q.add(toOps(eventRaised, 2*maxAlerts+1), noon); len(l.waiting) != 3 || len(l.waiting[2].Alerts) != 1 {
+	q.add(toOps(eventRaised, 2*maxAlerts+1), noon)
+	if len(l.waiting) != 3 || len(l.waiting[2].Alerts) != 1 {
 		t.Fatalf("a large group became %d notifications", len(l.waiting))
 	}
 	busy := l.take(noon)

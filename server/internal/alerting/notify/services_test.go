@@ -49,7 +49,8 @@ func TestFailureInsideA200(t *testing.T) {
 		if _, refused := c.attempt(t.Context(), sample("n1", "hq", eventRaised, "critical", "hot", noon)); refused != nil {
 			got = map[bool]string{false: temporary, true: permanent}[refused.Permanent]
 		}
-		if receiver.Close(); got != test.want {
+		receiver.Close()
+		if got != test.want {
 			t.Errorf("%s, %s: %s, want %s", test.preset, test.answer, got, test.want)
 		}
 	}

@@ -115,7 +115,8 @@ func (t *Topology) cables(v *viewer, s *site, contexts []tree.Context, below mod
 	list, latest := make([]*graph.Device, len(contexts)), t.latest.Load()
 	for i := range contexts {
 		c, d := &contexts[i], &graph.Device{}
-		if describe(d, c); d.Agent {
+		describe(d, c)
+		if d.Agent {
 			v.identity(d, c)
 			d.Down = v.sample(c.Path, devices.VariableState).Value.Text() != devices.StateOK
 		}
@@ -150,7 +151,8 @@ func (t *Topology) cables(v *viewer, s *site, contexts []tree.Context, below mod
 		} else if c.Seen {
 			state = "seen"
 		}
-		if s.cables++; below.Contains(a) || monitored && below.Contains(list[c.B.Node].Path) {
+		s.cables++
+		if below.Contains(a) || monitored && below.Contains(list[c.B.Node].Path) {
 			load := v.cableTraffic(c.A.Interface, c.B.Interface)
 			rows = append(rows, slices.Concat(texts(s.name, a.String(), c.A.Port, b, c.B.Port, state, strings.Join(c.Protocols, ","),
 				pathText(c.A.Interface), pathText(c.B.Interface)), []model.Value{model.Bool(monitored), model.String(id)}, load.cells()))

@@ -178,7 +178,8 @@ func (t *Topology) judge(networks map[model.Path]*network, r reader) *snapshot {
 	for scope, old := range networks {
 		n := &network{Graph: old.Graph, nodes: old.nodes, facing: old.facing}
 		s.networks[scope] = n
-		if n.attach(setting, t.host); len(n.Cables) == 0 {
+		n.attach(setting, t.host)
+		if len(n.Cables) == 0 {
 			continue
 		}
 		n.status = make([]graph.Status, n.Nodes())

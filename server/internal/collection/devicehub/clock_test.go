@@ -30,7 +30,8 @@ func TestWhichTimesShowAWrongClock(t *testing.T) {
 		for i := range c.messages {
 			passed := time.Duration(i) * c.every
 			if message := clock.note(model.TimeOf(began.Add(c.off+passed*c.speed)), began.Add(passed)); message != "" {
-				if told++; !strings.Contains(message, c.text) {
+				told++
+				if !strings.Contains(message, c.text) {
 					t.Errorf("%s: %s", name, message)
 				}
 			}

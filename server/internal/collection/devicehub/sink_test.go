@@ -66,10 +66,12 @@ func TestKeepIsSkippedOnlyWhileNothingHasChanged(t *testing.T) {
 		"a changed tree":  func() { hub.tree.Apply([]tree.Put{{ID: id, Path: path, Schema: devices.FolderSchema}}, nil) },
 		"a pending child": func() { hub.BroodOf(id).pendingChild = map[string]*pendingChild{"c": {contextSink: &contextSink{}}} },
 	} {
-		if sink.Keep(segments); !skips() {
+		sink.Keep(segments)
+		if !skips() {
 			t.Errorf("before %s, the same list is checked again", name)
 		}
-		if change(); skips() {
+		change()
+		if skips() {
 			t.Errorf("%s is overlooked", name)
 		}
 	}

@@ -80,7 +80,8 @@ func (d *discovery) addFiles(pattern string) error {
 		if matches, _ := filepath.Match(pattern, name); !matches {
 			continue
 		}
-		if d.files++; d.files > maxFiles {
+		d.files++
+		if d.files > maxFiles {
 			return fmt.Errorf("more than %d files match", maxFiles)
 		}
 

@@ -204,7 +204,8 @@ func (s *sessions) open(opened *Session) error {
 		if one.User != opened.User {
 			continue
 		}
-		if count++; oldest == nil || one.Used.Before(oldest.Used) {
+		count++
+		if oldest == nil || one.Used.Before(oldest.Used) {
 			oldest = one
 		}
 	}

@@ -90,7 +90,8 @@ func (c *Cluster) watch(ctx context.Context) error {
 		}
 		c.announce()
 		problem, diverged := problemsOf(c.cfg.Term.Health())
-		if c.publish(problem, diverged); problem != published {
+		c.publish(problem, diverged)
+		if problem != published {
 			c.cfg.Log.Warn("the cluster's health changed", "problem", cmp.Or(problem, "none"))
 			published = problem
 		}

@@ -160,7 +160,8 @@ func TestCourses(t *testing.T) {
 		w.disk = c
 		patience := 1 + random.IntN(12)
 		for !c.fate.Ended() {
-			if patience--; patience < 0 {
+			patience--
+			if patience < 0 {
 				c = c.over()
 				break
 			}

@@ -168,12 +168,14 @@ func (x *Index) Remove(path model.Path) {
 
 func (x *Index) remove(path model.Path) {
 	if m := x.mounts[path]; m.own {
-		if x.points[m.point]--; x.points[m.point] == 0 {
+		x.points[m.point]--
+		if x.points[m.point] == 0 {
 			delete(x.points, m.point)
 		}
 	}
 	if e := x.entries[path]; e != nil {
-		if delete(x.central[e.Root], path); len(x.central[e.Root]) == 0 {
+		delete(x.central[e.Root], path)
+		if len(x.central[e.Root]) == 0 {
 			delete(x.central, e.Root)
 		}
 	}

@@ -35,7 +35,8 @@ func (p *pace) look(events uint64, took time.Duration) (why string) {
 		p.slow = 0
 		return ""
 	}
-	if p.slow++; p.slow < slowChecksToStop {
+	p.slow++
+	if p.slow < slowChecksToStop {
 		return ""
 	}
 	return fmt.Sprintf("it takes %s for each event, which is too long: simplify `when` or `pattern`", (spent / time.Duration(count)).Round(time.Microsecond))

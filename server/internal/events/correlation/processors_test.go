@@ -19,7 +19,8 @@ func TestNamesAreAskedForOnce(t *testing.T) {
 			time.Sleep(time.Second)
 			mu.Lock()
 			defer mu.Unlock()
-			if asked[address]++; address == "10.0.0.8" {
+			asked[address]++
+			if address == "10.0.0.8" {
 				return nil, errors.New("no such host")
 			}
 			return []string{"db-1.example."}, nil

@@ -61,7 +61,8 @@ func (n *Correlation) tryProcessor(ctx context.Context, given controller.Argumen
 		if trial.Unread {
 			unread++
 		}
-		if applied++; applied > maxProcessed {
+		applied++
+		if applied > maxProcessed {
 			return
 		}
 		row := processedRow(s, &trial, made.Drop)

@@ -50,7 +50,8 @@ func (n *Correlation) tryRule(ctx context.Context, given controller.Arguments) (
 	table, found := &model.Table{Columns: triedTable}, 0
 	take := func() {
 		for _, f := range engine.Findings() {
-			if found++; found <= MostTried {
+			found++
+			if found <= MostTried {
 				table.Rows = append(table.Rows, []model.Value{
 					model.Instant(f.Time), model.String(f.Severity.String()), model.String(f.Message), model.Int64(int64(f.Count)), model.Instant(f.First), model.Instant(f.Last),
 				})

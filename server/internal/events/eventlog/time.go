@@ -31,7 +31,8 @@ func (a *arriving) begin(now func() time.Time) model.Time {
 func (a *arriving) end(at model.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.waiting[at]--; a.waiting[at] == 0 {
+	a.waiting[at]--
+	if a.waiting[at] == 0 {
 		delete(a.waiting, at)
 	}
 }

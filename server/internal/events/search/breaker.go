@@ -66,7 +66,8 @@ func (p *breaker) Learn(link string, err error, waited time.Duration, now time.T
 		return
 	}
 	s.last = now
-	if s.times++; s.times >= MostSilent {
+	s.times++
+	if s.times >= MostSilent {
 		s.until = now.Add(openTime)
 	}
 	if p.silent == nil {

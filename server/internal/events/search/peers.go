@@ -54,7 +54,8 @@ func (p *PeerLimits) Admit(link string) (turns Turns, leave func(), err error) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.total--
-		if own.count--; own.count == 0 {
+		own.count--
+		if own.count == 0 {
 			delete(p.links, link)
 		}
 	}, nil

@@ -120,7 +120,8 @@ func (r *recoveries) present(secret []byte, now time.Time) (*openRecovery, error
 		delete(r.open, found.link)
 		return nil, pki.Refuse(pki.InvitationExpired, "the token expired at "+model.TimeOf(found.expires).String())
 	}
-	if found.tries++; found.tries > MostRecoverTries {
+	found.tries++
+	if found.tries > MostRecoverTries {
 		delete(r.open, found.link)
 		return nil, pki.Refuse(pki.InvitationUsed, "the token was tried too often")
 	}

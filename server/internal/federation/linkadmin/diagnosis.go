@@ -127,7 +127,8 @@ func (e *linkExplainer) verdict(state string) (ok bool, text string) {
 			return false, sentence(f)
 		}
 		if f.State == doctor.Warning {
-			if warnings++; warnings == 1 {
+			warnings++
+			if warnings == 1 {
 				warned = f
 			}
 		}

@@ -188,7 +188,8 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 		case err != nil:
 			l.setBehind(true)
 			l.logError(ctx, err)
-			if failures++; waitOrLinked(ctx, fetchBackoff.Delay(failures), linked) {
+			failures++
+			if waitOrLinked(ctx, fetchBackoff.Delay(failures), linked) {
 				failures = 0
 			}
 		case waiting:

@@ -55,7 +55,8 @@ func (r *run) windows() (all []window, err error) {
 		}
 		w := window{covers: covers}
 		for start, end := range when.Spans(r.period.From, r.period.Until) {
-			if total++; total > maxSpans {
+			total++
+			if total > maxSpans {
 				return nil, model.Errorf(model.KindExhausted, "the maintenance windows occur more than %d times: select fewer, or a shorter period", maxSpans)
 			}
 			w.spans = append(w.spans, tally.Period{From: start, Until: end})

@@ -143,7 +143,8 @@ func (r *run) listAnswers(results []*answers) {
 				cells = append(cells, a.labels[label])
 			}
 			period := r.steps[i].Name(r.step)
-			if t.Add(value == nil || a.doubts[i] != 0, append(cells, period, value)...); value == nil {
+			t.Add(value == nil || a.doubts[i] != 0, append(cells, period, value)...)
+			if value == nil {
 				gaps++
 				continue
 			}

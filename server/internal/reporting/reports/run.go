@@ -93,7 +93,8 @@ func (s *Service) compose(ctx context.Context, who access.Principal, sp *spec) (
 		at, _ := model.ParsePath(m.GetPath())
 		r.used(at, "", "", model.EntryUnknown)
 	}
-	if r.present(ctx); sp.traced && sp.kind == kindQuery {
+	r.present(ctx)
+	if sp.traced && sp.kind == kindQuery {
 		if err := r.usedByQuery(ctx); err != nil {
 			return nil, err
 		}

@@ -92,7 +92,8 @@ func (s *Service) tendAll(ctx context.Context, jobs map[string]*job) time.Durati
 		}
 		j := jobs[id.String()]
 		s.tend(ctx, &c, j)
-		if s.countStored(id.String(), j); j.unsaved {
+		s.countStored(id.String(), j)
+		if j.unsaved {
 			value, _ := json.Marshal(j) // it has only texts and times
 			j.unsaved = !s.commit(ctx, store.PutRecord{Space: space, Key: id.String(), Value: value})
 		}

@@ -72,7 +72,8 @@ func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path)
 func (f *follows) leave(v *followedView) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
-	if v.users--; v.users == 0 && f.Views[v.key] == v {
+	v.users--
+	if v.users == 0 && f.Views[v.key] == v {
 		delete(f.Views, v.key)
 	}
 }

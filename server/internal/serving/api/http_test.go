@@ -14,7 +14,8 @@ import (
 type slowBody struct{ left int }
 
 func (s *slowBody) Read(p []byte) (int, error) {
-	if s.left--; s.left < 0 {
+	s.left--
+	if s.left < 0 {
 		return 0, io.EOF
 	}
 	time.Sleep(time.Second)

@@ -159,7 +159,8 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 		if !both || b.Count == 0 || s.Buckets[j].Count == 0 {
 			continue
 		}
-		if yieldOverlap(b, &s.Buckets[j]); !precedes(b, &s.Buckets[j]) {
+		yieldOverlap(b, &s.Buckets[j])
+		if !precedes(b, &s.Buckets[j]) {
 			b.Estimated, s.Buckets[j].Estimated = true, true
 		}
 	}

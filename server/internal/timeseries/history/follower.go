@@ -90,7 +90,8 @@ func (f *Follower) apply(own []tree.Put) {
 			removals, reconfigure = append(removals, tree.Removal{Path: path}), reconfigure || path.Parent() == folder
 		}
 	}
-	if f.env.Tree.Apply(puts, removals); len(puts) > 0 && len(removals) > 0 {
+	f.env.Tree.Apply(puts, removals)
+	if len(puts) > 0 && len(removals) > 0 {
 		f.archive.FollowMoves()
 	}
 	if f.contexts = contexts; reconfigure {

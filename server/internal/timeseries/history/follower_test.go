@@ -24,7 +24,8 @@ func TestFollowerAppliesTheStoredLimits(t *testing.T) {
 	if got := f.Archive().Budget(); got != archive.MinBytes+1 {
 		t.Errorf("the budget is %d", got)
 	}
-	if f.apply(nil); f.Archive().Budget() == archive.MinBytes+1 {
+	f.apply(nil)
+	if f.Archive().Budget() == archive.MinBytes+1 {
 		t.Error("the budget outlives its context")
 	}
 

@@ -147,7 +147,8 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 	}
 	for i := range changed {
 		c := &changed[i]
-		if f.forget(c.ID); hasPast(c.Schema.Kind) {
+		f.forget(c.ID)
+		if hasPast(c.Schema.Kind) {
 			f.note(c)
 		}
 	}

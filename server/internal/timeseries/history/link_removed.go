@@ -29,7 +29,8 @@ func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below
 	for count := 0; count <= maxRemoved; count += MaxAddresses {
 		page, cancel := context.WithTimeout(ctx, listWithin)
 		answer, err := h.exchange(page, nodeItself, point, &linkv1.HistoryRequest{Removed: q, Limit: 1})
-		if cancel(); model.KindOf(err) == model.KindUnsupported {
+		cancel()
+		if model.KindOf(err) == model.KindUnsupported {
 			return nil, false, nil, nil
 		} else if err != nil {
 			return nil, true, nil, err

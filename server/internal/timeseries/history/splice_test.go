@@ -25,7 +25,8 @@ func TestCopyFillsOnlyWhatTheOwnerDoesNotKnow(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	// A page makes progress even when the limit is used up.
-	if s.trim(5, 0); describe() != "4:2 7:2 " || s.Next != 10 {
+	s.trim(5, 0)
+	if describe() != "4:2 7:2 " || s.Next != 10 {
 		t.Errorf("trimmed to %s, next %d", describe(), s.Next)
 	}
 }

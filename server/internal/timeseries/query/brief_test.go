@@ -42,7 +42,8 @@ func TestUnrecordedVariablesDoNotMakeEachOtherLacking(t *testing.T) {
 	var s shortfall
 	s.noteMember(link("/links/a"), member{empty: true})
 	s.noteMember(link("/links/b"), member{empty: true, gaps: []gap{{reasonOff, 1, 2}}})
-	if s.endSelector(); len(s.gaps()) > 0 {
+	s.endSelector()
+	if len(s.gaps()) > 0 {
 		t.Errorf("got %q", s.warnings())
 	}
 }
@@ -75,7 +76,8 @@ func TestSamplesThatAreNotGoodAreAGap(t *testing.T) {
 		"it is new and failed":    {[]archive.Point{unread, bad(120), good(130)}, gap{ReasonBad, 120, 130}},
 	} {
 		s := series{next: 100}
-		if s.add(&history.Series{Result: archive.Result{Points: c.points}}, window{from: 100, until: 200}); s.bad != c.want {
+		s.add(&history.Series{Result: archive.Result{Points: c.points}}, window{from: 100, until: 200})
+		if s.bad != c.want {
 			t.Errorf("%s: got %v, want %v", name, s.bad, c.want)
 		}
 	}
@@ -88,7 +90,8 @@ func TestSamplesThatAreNotGoodAreAGap(t *testing.T) {
 		t.Errorf("got %q and %d gaps", texts, len(s.gaps()))
 	}
 	// A gap that had only the labels of its node would keep all alerts on that node from clearing.
-	if s.note(v, []gap{{"overload", 1, 2}}, ""); s.gaps()[0].GetReason() != "overload" || s.gaps()[0].GetLabels()["path"] != "/d" {
+	s.note(v, []gap{{"overload", 1, 2}}, "")
+	if s.gaps()[0].GetReason() != "overload" || s.gaps()[0].GetLabels()["path"] != "/d" {
 		t.Errorf("dead devices took the place of another gap: %v", s.gaps()[0])
 	}
 }

@@ -34,7 +34,8 @@ func TestMissedPollCostsAnIncreaseNothing(t *testing.T) {
 
 		w := window{from: archive.Day + 1, until: 2*archive.Day + 1, length: archive.Day, function: c.function}
 		s := series{next: w.from}
-		if s.add(&page, w); (s.bad.reason != "") != c.marked {
+		s.add(&page, w)
+		if (s.bad.reason != "") != c.marked {
 			t.Errorf("%s: the gap is %v", name, s.bad)
 		}
 	}

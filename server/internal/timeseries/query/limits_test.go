@@ -76,7 +76,8 @@ type tripped struct {
 func (w *tripwire) Iterator(chunkenc.Iterator) chunkenc.Iterator { return tripped{w.inner, w} }
 
 func (it tripped) Next() chunkenc.ValueType {
-	if it.wire.read++; it.wire.read == 100 {
+	it.wire.read++
+	if it.wire.read == 100 {
 		it.wire.cancel()
 	}
 	return it.Iterator.Next()

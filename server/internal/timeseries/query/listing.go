@@ -227,7 +227,8 @@ func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope)
 						names[name] = ""
 					}
 				}
-				if maps.Copy(names, v.tags); v.metric != nil {
+				maps.Copy(names, v.tags)
+				if v.metric != nil {
 					maps.Copy(names, v.metric.own)
 					names[cmp.Or(v.metric.step, labelName)] = ""
 				}

@@ -167,7 +167,8 @@ func shareValue(selected [][]variable, name string) bool {
 	for i, list := range selected {
 		for j := range list {
 			if value := list[j].label(name); lists[value] == i {
-				if lists[value]++; i == len(selected)-1 {
+				lists[value]++
+				if i == len(selected)-1 {
 					return true
 				}
 			}

@@ -66,7 +66,8 @@ func (e *Engine) selectorsOf(matchers []*labels.Matcher) []*selector {
 func (x *index) hasNative(t *tree.Tree, name string) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.update(t); len(x.native) == 0 {
+	x.update(t)
+	if len(x.native) == 0 {
 		return false
 	}
 

@@ -205,7 +205,8 @@ func (s *source) fetchParts(ctx context.Context, w window, families []*family, i
 		}
 
 		read, err := s.readFrom(ctx, addresses, w, silent)
-		if s.release(read); err != nil {
+		s.release(read)
+		if err != nil {
 			return err
 		}
 		for _, i := range indexes[:n] {

@@ -87,7 +87,8 @@ func (s *source) plan(ctx context.Context, prepared promql.Query) (written parse
 	if err != nil {
 		return nil, err
 	}
-	if s.planMeans(statement.Expr); len(s.weighted) == 0 { // owners would not weigh
+	s.planMeans(statement.Expr)
+	if len(s.weighted) == 0 { // owners would not weigh
 		s.replaceAggregations(ctx, &planned)
 	}
 	if len(s.aggregations) > 0 {

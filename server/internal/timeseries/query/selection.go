@@ -95,7 +95,8 @@ func (v *variable) labels() labels.Labels {
 func (v *variable) metricLabels() labels.Labels {
 	m := v.metric
 	all := labels.NewScratchBuilder(len(m.own) + 2)
-	if all.Add(labelName, m.name); m.step != "" {
+	all.Add(labelName, m.name)
+	if m.step != "" {
 		all.Add(m.step, m.bound)
 	}
 	for name, value := range m.own {

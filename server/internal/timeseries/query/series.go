@@ -72,7 +72,8 @@ func (it *iterator) Next() chunkenc.ValueType {
 	switch it.typ = chunkenc.ValFloat; {
 	case len(it.runs) > 0:
 		it.at = it.runs[0].sample(it.done)
-		if it.done++; it.done == it.runs[0].count {
+		it.done++
+		if it.done == it.runs[0].count {
 			it.runs, it.done = it.runs[1:], 0
 		}
 	case len(it.floats) > 0:

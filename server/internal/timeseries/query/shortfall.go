@@ -147,7 +147,8 @@ func (s *shortfall) add(v variable, gaps []gap) {
 		if g.reason == ReasonBad {
 			listed = &s.bad
 		}
-		switch list[i].series++; {
+		list[i].series++
+		switch {
 		case g.reason == reasonRollups:
 		case len(*listed) < maxListedGaps:
 			*listed = append(*listed, &apiv1.QueryGap{Labels: v.labels().Map(), Reason: g.reason, From: g.from, Until: g.until})

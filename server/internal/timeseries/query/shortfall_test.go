@@ -29,7 +29,8 @@ func TestOnlyGapsWithinTheWindowCount(t *testing.T) {
 		"two, one open":       {[]archive.Point{lost(110, archive.GapFailover), good(120), lost(130, archive.GapOverload)}, []gap{{"failover", 110, 120}, {"overload", 130, 200}}},
 	} {
 		s := &series{next: 100}
-		if s.add(&history.Series{Result: archive.Result{Points: test.points}}, window{from: 100, until: 200}); !slices.Equal(s.gaps, test.want) {
+		s.add(&history.Series{Result: archive.Result{Points: test.points}}, window{from: 100, until: 200})
+		if !slices.Equal(s.gaps, test.want) {
 			t.Errorf("%s: got %v, want %v", name, s.gaps, test.want)
 		}
 	}

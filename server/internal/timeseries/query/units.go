@@ -111,7 +111,8 @@ func (c *unitCheck) ofAggregation(e *parser.AggregateExpr) []measure {
 		return nil
 	}
 	groups := regrouped(list, e.Grouping, e.Without)
-	if c.compare(e.Op.String(), groups, groups); e.Op == parser.TOPK || e.Op == parser.BOTTOMK {
+	c.compare(e.Op.String(), groups, groups)
+	if e.Op == parser.TOPK || e.Op == parser.BOTTOMK {
 		return list
 	}
 	return groups

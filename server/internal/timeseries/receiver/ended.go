@@ -37,7 +37,8 @@ func put(sets map[target]map[wire.Key]bool, key wire.Key) {
 
 func drop(sets map[target]map[wire.Key]bool, key wire.Key) {
 	of := targetOf(key)
-	if delete(sets[of], key); len(sets[of]) == 0 {
+	delete(sets[of], key)
+	if len(sets[of]) == 0 {
 		delete(sets, of)
 	}
 }

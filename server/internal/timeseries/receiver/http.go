@@ -100,7 +100,8 @@ func (r *Receivers) accept(ctx context.Context, c *tree.Context, decode func() (
 		offered = samplesIn(batch)
 		err = r.indexOf(c).take(ctx, c, batch)
 	}
-	if <-r.decoding; refused != nil {
+	<-r.decoding
+	if refused != nil {
 		return nil, refused
 	}
 	if err == nil {

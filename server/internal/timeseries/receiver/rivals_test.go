@@ -31,7 +31,8 @@ func TestGaugesOfTwoProcessesAreNotMerged(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if x.rejectRivals(batch); strings.Contains(batch.Reason, "its own service.instance.id") {
+				x.rejectRivals(batch)
+				if strings.Contains(batch.Reason, "its own service.instance.id") {
 					got += "x"
 					continue
 				}

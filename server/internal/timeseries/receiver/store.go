@@ -59,7 +59,8 @@ func (x *index) take(ctx context.Context, receiver *tree.Context, batch *wire.Ba
 		return err
 	}
 	before := batch.Rejected
-	if batch.Reject(done.Conflicting, "a series already has another value at the time of a sample"); done.Why != nil {
+	batch.Reject(done.Conflicting, "a series already has another value at the time of a sample")
+	if done.Why != nil {
 		batch.Reject(done.Expired, done.Why.Error())
 	}
 	x.mu.Lock()

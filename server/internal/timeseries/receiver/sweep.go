@@ -36,7 +36,8 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 			live.Add(s.slot, s.latest)
 		}
 	}
-	if x.publish(receiver, &live); len(removals) == 0 {
+	x.publish(receiver, &live)
+	if len(removals) == 0 {
 		if err := x.endTargets(ctx, receiver, now, receiver.SettingNamed("stale_after").Duration().Milliseconds()); err != nil {
 			return err
 		}

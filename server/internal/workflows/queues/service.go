@@ -148,7 +148,8 @@ func (s *service) admitWaiting(link string) (leave func(), err error) {
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.waiting[link]--; s.waiting[link] == 0 {
+		s.waiting[link]--
+		if s.waiting[link] == 0 {
 			delete(s.waiting, link)
 		}
 	}, nil

@@ -69,7 +69,8 @@ func TestEveryEventIsReadOrCounted(t *testing.T) {
 	// A count that began too high is corrected at the end of the log, and is no loss.
 	p.Count += 7
 	write(1)
-	if step(); int(p.Count) != written {
+	step()
+	if int(p.Count) != written {
 		t.Errorf("the count is %d, want %d", p.Count, written)
 	}
 }

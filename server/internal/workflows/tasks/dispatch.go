@@ -32,8 +32,10 @@ func (t *task) dispatch(life context.Context, running *sync.WaitGroup) {
 		select {
 		case free <- struct{}{}:
 			attempt, err := t.begin(life, r)
-			if t.report("start", err); attempt == nil {
-				if <-t.s.processes; err != nil {
+			t.report("start", err)
+			if attempt == nil {
+				<-t.s.processes
+				if err != nil {
 					backoff.Sleep(life, retryPause)
 				}
 				continue

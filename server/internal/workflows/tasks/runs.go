@@ -81,7 +81,8 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 		return 0, errFull
 	}
 	p := t.progress
-	if p.Runs++; c.advance != nil {
+	p.Runs++
+	if c.advance != nil {
 		c.advance(&p)
 	}
 	r := &run{outcome: c.outcome, summary: summary{
@@ -115,7 +116,8 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 func (t *task) enqueueWhenPossible(ctx context.Context, d *definition, c cause) bool {
 	for ctx.Err() == nil {
 		_, err := t.enqueue(ctx, d, c)
-		if t.report(c.trigger, err); err == nil {
+		t.report(c.trigger, err)
+		if err == nil {
 			return true
 		}
 		backoff.Sleep(ctx, retryPause)

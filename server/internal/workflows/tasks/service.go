@@ -134,7 +134,8 @@ func (s *Service) supervise(ctx context.Context) error {
 			life, cancel := context.WithCancel(ctx)
 			stop[t] = cancel
 			wait.Go(func() {
-				if t.serve(life); ctx.Err() == nil {
+				t.serve(life)
+				if ctx.Err() == nil {
 					s.purge(ctx, t.key)
 				}
 			})

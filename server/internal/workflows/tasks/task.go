@@ -134,7 +134,8 @@ func (t *task) warnUnsaved(err error) {
 func (t *task) report(part string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if delete(t.problems, part); err != nil {
+	delete(t.problems, part)
+	if err != nil {
 		t.problems[part] = part + ": " + err.Error()
 	}
 	t.publish()

@@ -91,7 +91,8 @@ func (t *task) followEvents(ctx context.Context, d *definition, of model.Log) {
 			if ctx.Err() != nil {
 				return
 			}
-			if t.report(part, err); err != nil || reached <= after {
+			t.report(part, err)
+			if err != nil || reached <= after {
 				backoff.Sleep(ctx, retryPause)
 				continue
 			}

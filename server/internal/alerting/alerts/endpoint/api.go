@@ -199,7 +199,8 @@ func (s *Server) ListAlerts(ctx context.Context, q *apiv1.ListAlertsRequest) (*a
 		if !f.selects(a) {
 			continue
 		}
-		switch page.Total++; {
+		page.Total++
+		switch {
 		case after.ID != "" && index.Compare(a, &after) <= 0:
 		case len(page.Alerts) < limit && size < pageBytes:
 			page.Alerts = append(page.Alerts, f.message(a))

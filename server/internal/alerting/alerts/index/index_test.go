@@ -23,7 +23,8 @@ func TestMountedPathsAreConfined(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.context = lifecycle.ContextPath(model.MustPath(c.below), s.Path, s.Key)
-		if s.translate(point); s.Path.String() != c.want || s.Covers[0] != s.Path || s.Definition.String() != c.below {
+		s.translate(point)
+		if s.Path.String() != c.want || s.Covers[0] != s.Path || s.Definition.String() != c.below {
 			t.Errorf("%+v: got %s of %s", c, s.Path, s.Definition)
 		}
 	}

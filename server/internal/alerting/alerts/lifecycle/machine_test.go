@@ -107,7 +107,8 @@ func TestRecordIsDisposedOfOnlyWhenNothingNeedsIt(t *testing.T) {
 	if r.Disposable(r.step(), 100) {
 		t.Error("a shelved record is disposable")
 	}
-	if r.wait(time.Minute); !r.Disposable(r.step(), 100) || r.Disposable(r.step(), 1) {
+	r.wait(time.Minute)
+	if !r.Disposable(r.step(), 100) || r.Disposable(r.step(), 1) {
 		t.Error("a closed record must be disposable exactly when its transitions are logged")
 	}
 }
@@ -164,7 +165,8 @@ func TestClockThatWasBehindEndsNoTimer(t *testing.T) {
 		r.NoteSetBack(unset)
 
 		r.now = right
-		if r.Tick(r.step()); r.play(t, "59m") != before || r.play(t, "1m") == before {
+		r.Tick(r.step())
+		if r.play(t, "59m") != before || r.play(t, "1m") == before {
 			t.Errorf("%s: got %q", script, r.play(t, ""))
 		}
 	}
@@ -176,7 +178,8 @@ func TestNothingFromAClockAheadOutlastsItsAlert(t *testing.T) {
 	before := r.play(t, "8760h high shelve low")
 	r.now = began
 	r.NoteSetBack(r.now)
-	if r.play(t, "61m"); !r.Disposable(r.step(), uint64(len(r.log))) {
+	r.play(t, "61m")
+	if !r.Disposable(r.step(), uint64(len(r.log))) {
 		t.Error("the closed record is kept")
 	}
 	if got := r.play(t, "high"); got != before+" raised" || r.Record.ShelvedUntil != 0 {

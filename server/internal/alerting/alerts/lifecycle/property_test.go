@@ -123,7 +123,8 @@ func TestUnloggedTransitionsStayInTheRecord(t *testing.T) {
 		t.Fatalf("the record has %d of 30 unlogged transitions", len(r.Record.Timeline))
 	}
 	r.lagging = 0
-	if r.play(t, "high"); len(r.Record.Timeline) != 1 {
+	r.play(t, "high")
+	if len(r.Record.Timeline) != 1 {
 		t.Fatalf("the record still has logged transitions of earlier occurrences: %+v", r.Record.Timeline)
 	}
 }

@@ -29,10 +29,12 @@ func TestRecordTellsOfEarlierRecoveries(t *testing.T) {
 
 func TestRecoveryIsRetainedForTwoWeeks(t *testing.T) {
 	r := newRig(Policy{})
-	if r.play(t, "high 1m low 335h"); !r.Record.TellsOfRecovery(r.now) {
+	r.play(t, "high 1m low 335h")
+	if !r.Record.TellsOfRecovery(r.now) {
 		t.Error("it is not retained")
 	}
-	if r.wait(time.Hour); r.Record.TellsOfRecovery(r.now) {
+	r.wait(time.Hour)
+	if r.Record.TellsOfRecovery(r.now) {
 		t.Error("it is still retained")
 	}
 }

@@ -41,7 +41,8 @@ func TestShelvingCoversNoWorseState(t *testing.T) {
 		"warning shelve low error low warning low warning": true,
 	} {
 		r := newRig(Policy{})
-		if r.play(t, script); (r.Record.ShelvedUntil != 0) != want {
+		r.play(t, script)
+		if (r.Record.ShelvedUntil != 0) != want {
 			t.Errorf("%q: shelved is %v", script, !want)
 		}
 	}
@@ -52,7 +53,8 @@ func TestShelvingOfAnOlderReleaseCoversNoWorseState(t *testing.T) {
 		r := newRig(Policy{})
 		r.play(t, "warning shelve")
 		r.Record.Shelf = Shelf{}
-		if r.play(t, script); (r.Record.ShelvedUntil != 0) != want {
+		r.play(t, script)
+		if (r.Record.ShelvedUntil != 0) != want {
 			t.Errorf("%q: shelved is %v", script, !want)
 		}
 	}
@@ -62,7 +64,8 @@ func TestShelvingOfMissingDataCoversNoValue(t *testing.T) {
 	r := newRig(Policy{})
 	r.play(t, "warning")
 	r.Record.Missing = true
-	if r.play(t, "shelve low warning"); r.Record.ShelvedUntil != 0 {
+	r.play(t, "shelve low warning")
+	if r.Record.ShelvedUntil != 0 {
 		t.Error("it is shelved")
 	}
 }
@@ -70,7 +73,8 @@ func TestShelvingOfMissingDataCoversNoValue(t *testing.T) {
 func TestFurtherFaultEndsShelving(t *testing.T) {
 	r := newRig(Policy{})
 	r.play(t, "warning shelve")
-	if r.Worsen(r.step(), "a second part is lost"); r.Record.ShelvedUntil != 0 {
+	r.Worsen(r.step(), "a second part is lost")
+	if r.Record.ShelvedUntil != 0 {
 		t.Error("it is shelved")
 	}
 }
@@ -99,7 +103,8 @@ func TestLevelThatMaintenanceHidIsWorseWhenItReturns(t *testing.T) {
 	r.Record.Maintenance = model.MustPath("/maintenance/work")
 	r.play(t, "warning")
 	r.Record.Maintenance = model.Root
-	if r.play(t, "acknowledge critical"); r.Record.AcknowledgedBy != "" {
+	r.play(t, "acknowledge critical")
+	if r.Record.AcknowledgedBy != "" {
 		t.Error("the acknowledgement of the warning covers it")
 	}
 }

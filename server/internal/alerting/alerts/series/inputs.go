@@ -93,7 +93,8 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 
 	for i := range inputs {
 		in := &inputs[i]
-		switch o.Inputs.Add(in.Labels); {
+		o.Inputs.Add(in.Labels)
+		switch {
 		case in.Quality.Level == model.Good:
 			o.Good.Add(in.Labels)
 		case hasLeft(in):

@@ -81,7 +81,8 @@ func TestAnAlertIsAboutItsTargetWhileThatIsDown(t *testing.T) {
 		{"twice", "/devices/a", false}, {"twice", "/devices/b", false},
 	} {
 		labels := map[string]string{"instance": in.instance, labelSource: in.source}
-		if o.Inputs.Add(labels); in.good {
+		o.Inputs.Add(labels)
+		if in.good {
 			o.Good.Add(labels)
 		}
 	}

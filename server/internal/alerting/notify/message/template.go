@@ -129,7 +129,8 @@ func prepare(list *parse.ListNode, loops int) (parse.Node, string) {
 		case *parse.WithNode:
 			branch = &n.BranchNode
 		case *parse.RangeNode:
-			if depth++; depth > 2 || len(n.Pipe.Cmds) != 1 || !collection.MatchString(n.Pipe.Cmds[0].String()) {
+			depth++
+			if depth > 2 || len(n.Pipe.Cmds) != 1 || !collection.MatchString(n.Pipe.Cmds[0].String()) {
 				return n, "this loop is not allowed"
 			}
 			branch = &n.BranchNode

@@ -122,7 +122,8 @@ func (m *module) loop(ctx context.Context, c *tree.Context) {
 		m.publish(c, err)
 
 		failure := jsonapi.Failure(err)
-		if failures++; !failure.General {
+		failures++
+		if !failure.General {
 			failures = 0
 		}
 		if !backoff.Sleep(ctx, max(retries.Exact(failures+1), failure.RetryAfter)) {

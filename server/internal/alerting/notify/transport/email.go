@@ -204,7 +204,8 @@ func (e *email) signIn(ctx context.Context) (*smtp.Client, error) {
 		if !permanentSMTP(err) {
 			return client, err
 		}
-		if e.oauth.discard(); fresh {
+		e.oauth.discard()
+		if fresh {
 			return nil, err
 		}
 	}

@@ -127,7 +127,8 @@ func (c *chat) converse(ctx context.Context, say func(*conversation) error) erro
 			err = say(&talk)
 		}
 		open := timedOut() && !talk.broken // after a failed Recv, Close can deadlock; the socket is collected
-		if done <- err; open {
+		done <- err
+		if open {
 			_ = client.Close()
 		}
 	}()

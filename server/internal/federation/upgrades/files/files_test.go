@@ -42,7 +42,8 @@ func TestASlowLinkCarriesAFileOnceAndStaysResponsive(t *testing.T) {
 				time.Sleep(300*time.Millisecond + time.Duration(len(chunk))*time.Second/bytesPerSecond)
 				sent, largest = sent+len(chunk), max(largest, len(chunk))
 				has, err := to.Receive(d, offset, chunk)
-				if calls++; calls%50 == 0 {
+				calls++
+				if calls%50 == 0 {
 					return 0, io.EOF // the answer is lost
 				}
 				return has, err

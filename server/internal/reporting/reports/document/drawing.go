@@ -63,7 +63,8 @@ func (d *drawing) explain(name string, c colour, inexact bool) {
 // letters is the width of a text in average letters. Those of East Asia count twice.
 func letters(text string) (count float64) {
 	for _, r := range text {
-		if count++; r >= 0x2e80 {
+		count++
+		if r >= 0x2e80 {
 			count++
 		}
 	}

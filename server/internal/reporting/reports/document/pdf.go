@@ -94,7 +94,8 @@ func (p *printer) prepare(d *Document) *Document {
 		replaced = replaced || !usable
 		return usable
 	})
-	if clear(p.covered); replaced {
+	clear(p.covered)
+	if replaced {
 		shown.Notes = append(shown.Notes, "A path stands for each label in a script that this PDF cannot show. HTML and xlsx have all labels.")
 	}
 	known := len(shown.Warnings)
@@ -204,7 +205,8 @@ func (p *printer) paragraph(text, style string, size float64, c colour, shaded b
 	p.font(style, size, c)
 	height := size * 0.55
 	for _, line := range p.wrap(text, pageWidth-2*padding-p.inset) {
-		if p.reserve(height); shaded {
+		p.reserve(height)
+		if shaded {
 			p.box(margin, p.y, pageWidth, height+1, amber)
 		}
 		p.Text(margin+padding, p.y+height*0.8, line)

@@ -28,7 +28,8 @@ func (p *printer) chart(c Chart) {
 		x, y := margin+padding+s.X, p.y+1+s.Y
 		switch s.Kind {
 		case "box":
-			if p.box(x, y, s.Width, s.Height, s.Colour); s.Inexact {
+			p.box(x, y, s.Width, s.Height, s.Colour)
+			if s.Inexact {
 				p.pen(orange, 0.2, 0.7, 0.4)
 				p.Rect(x, y, s.Width, s.Height, "D")
 			}

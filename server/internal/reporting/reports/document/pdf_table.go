@@ -112,7 +112,8 @@ func (p *printer) row(b *band, index int) {
 		p.font(style, tableSize, c)
 	}
 	for line := range lines {
-		if p.reserve(rowLine + padding); flagged {
+		p.reserve(rowLine + padding)
+		if flagged {
 			top := p.y + float64(min(line, 1))*padding // below the text of the line before
 			p.box(margin, top, pageWidth, p.y+rowLine+padding-top, amber)
 		}

@@ -58,7 +58,8 @@ func New(rng *rand.Rand, meterType string, from, until time.Time) *Meter {
 				shown = total
 			}
 		case "session":
-			if sinceRestart++; sinceRestart > 4 && total > 60 && rng.IntN(10) == 0 {
+			sinceRestart++
+			if sinceRestart > 4 && total > 60 && rng.IntN(10) == 0 {
 				total, sinceRestart = 0, 0
 			}
 		case "net":

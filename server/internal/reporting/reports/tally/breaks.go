@@ -83,7 +83,8 @@ func (c *cleaner) dropUnread(all []reading) []reading {
 func (c *cleaner) setBack(top reading, rest []reading) bool {
 	rises := 0
 	for i := 1; i < len(rest) && rest[i].value < top.value && c.budget > 0; i++ {
-		if c.budget--; rest[i].value < rest[i-1].value {
+		c.budget--
+		if rest[i].value < rest[i-1].value {
 			return false
 		} else if rest[i].value > rest[i-1].value {
 			rises++

@@ -198,7 +198,8 @@ func (s *Server) Edit(ctx context.Context, edit func(*sessions.State)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.state.Position()
-	if edit(s.state); s.state.Position() == before {
+	edit(s.state)
+	if s.state.Position() == before {
 		return nil
 	}
 	return s.confirm(ctx, s.state.Position())

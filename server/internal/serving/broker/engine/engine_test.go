@@ -29,7 +29,8 @@ func TestWildcards(t *testing.T) {
 			r.line = filter
 			r.steps("live subscribes %s,00", filter)
 			for topic := range strings.FieldsSeq(topics) {
-				if r.steps("p sends %s x retain", topic); slices.Contains(strings.Fields(matches), topic) {
+				r.steps("p sends %s x retain", topic)
+				if slices.Contains(strings.Fields(matches), topic) {
 					r.steps("live < publish %s x", topic)
 				}
 			}

@@ -119,7 +119,8 @@ func (c fakeClient) CheckWill(topic string, _ []byte) error { return c.check(c.u
 func (c fakeClient) MayReceive(topic string) bool           { return c.check(c.user, topic) == nil }
 
 func (c fakeClient) Publish(_ context.Context, m Message, _ bool) Result {
-	if c.took.add(string(m.Payload)); m.Replayed {
+	c.took.add(string(m.Payload))
+	if m.Replayed {
 		c.took.add("(replayed)")
 	}
 	switch m.Topic {

@@ -147,7 +147,8 @@ func (c *conn) remember(id uint16, result *Result) {
 		c.session.Release(id)
 		return
 	}
-	if c.session.Remember(id, result.Stored != nil); result.Stored != nil {
+	c.session.Remember(id, result.Stored != nil)
+	if result.Stored != nil {
 		c.awaited = append(c.awaited, func(context.Context) error {
 			c.answer(func() { c.session.Settle(id) })
 			return nil

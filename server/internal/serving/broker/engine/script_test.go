@@ -187,7 +187,8 @@ func (r *rig) clientStep(name, verb string, w words) {
 	case ">":
 		r.send(name, w)
 	case "<":
-		if r.expect(name, r.peers[name].received.take(1), w); rest == "closed" {
+		r.expect(name, r.peers[name].received.take(1), w)
+		if rest == "closed" {
 			r.drop(name)
 		}
 	case "connects":
@@ -198,7 +199,8 @@ func (r *rig) clientStep(name, verb string, w words) {
 		_, options, _ := strings.Cut(w[0], ",")
 		r.steps("%s > subscribe @9 %s; %[1]s < suback @9 %02[3]x", name, rest, words{options}.raw()[0]&3)
 	case "sends":
-		if r.steps("%s > publish %s @9", name, rest); w.qos() == 1 {
+		r.steps("%s > publish %s @9", name, rest)
+		if w.qos() == 1 {
 			r.steps("%s < puback @9", name)
 		} else if w.qos() == 2 {
 			r.steps("%s < pubrec @9", name)

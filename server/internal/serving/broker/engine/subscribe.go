@@ -142,7 +142,8 @@ func (c *conn) onUnsubscribe(body []byte) error {
 	outcomes := make([]packet.Reason, len(filters))
 	c.answer(func() {
 		for i, filter := range filters {
-			if c.stopFeeds(filter); !c.session.Unsubscribe(filter) {
+			c.stopFeeds(filter)
+			if !c.session.Unsubscribe(filter) {
 				outcomes[i].Code = packet.NoSubscription
 			}
 		}

@@ -29,7 +29,8 @@ func (m *memory) Records(_ context.Context, _, prefix string, visit func(string,
 }
 
 func (m *memory) Commit(_ context.Context, changes []store.Change) (err error) {
-	if m.left--; m.left < 0 {
+	m.left--
+	if m.left < 0 {
 		if err = errors.New("disk failure"); !m.uncertain || m.left < -1 {
 			return err
 		}
@@ -67,7 +68,8 @@ func TestAppendIsAtomicWhicheverCommitFails(t *testing.T) {
 		failed := j.Append(ctx, large, replace, Stamp{}) != nil
 		m.left = 100
 		reopened, content, err := Open(ctx, m, "a")
-		if must(err); !bytes.Equal(content, want) && (!failed || string(content) != "old") {
+		must(err)
+		if !bytes.Equal(content, want) && (!failed || string(content) != "old") {
 			t.Fatalf("run %d: %d bytes are left of an append", run, len(content))
 		}
 		if restart {
@@ -78,10 +80,12 @@ func TestAppendIsAtomicWhicheverCommitFails(t *testing.T) {
 
 		must(j.Append(ctx, []byte("new"), false, Stamp{}))
 		reopened, content, err = Open(ctx, m, "a")
-		if must(err); string(content) != string(want)+"new" || len(reopened.garbage) > 0 {
+		must(err)
+		if string(content) != string(want)+"new" || len(reopened.garbage) > 0 {
 			t.Fatalf("run %d: %d bytes, want %d; %d chunks are left over", run, len(content), len(want)+3, len(reopened.garbage))
 		}
-		if must(Erase(ctx, m, "a")); len(m.records) > 0 {
+		must(Erase(ctx, m, "a"))
+		if len(m.records) > 0 {
 			t.Fatalf("run %d: %d records are not erased", run, len(m.records))
 		}
 	}

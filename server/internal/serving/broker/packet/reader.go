@@ -20,7 +20,8 @@ func (r *reader) require(holds bool, code Code, text string) {
 }
 
 func (r *reader) take(n int) []byte {
-	if r.require(n <= len(r.rest), Malformed, "the packet ends within a field"); r.err != nil {
+	r.require(n <= len(r.rest), Malformed, "the packet ends within a field")
+	if r.err != nil {
 		return nil
 	}
 	field := r.rest[:n:n]

@@ -119,7 +119,8 @@ func (s *Session) Acknowledge(t packet.Type, id uint16, code packet.Code) bool {
 		s.receive(d)
 		return true
 	}
-	if s.finish(d); d.acknowledged != nil {
+	s.finish(d)
+	if d.acknowledged != nil {
 		d.acknowledged()
 	}
 	return true

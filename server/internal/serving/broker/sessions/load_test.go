@@ -133,7 +133,8 @@ func TestLogRebuildsTheStateAfterEachStep(t *testing.T) {
 
 func expectNothingLeaks(t *testing.T, st *State) {
 	for s := range st.All() {
-		if s.End("of the test"); s.conn != nil {
+		s.End("of the test")
+		if s.conn != nil {
 			s.Detach(true)
 		}
 	}

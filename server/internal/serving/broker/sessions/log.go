@@ -194,7 +194,8 @@ func (s *Session) logWhole() {
 		s.logLazily(opIncoming, uint64(id), bit(unsettled))
 	}
 	for _, d := range s.inOrder() {
-		if s.logDelivery(d); d.stored() {
+		s.logDelivery(d)
+		if d.stored() {
 			s.logLazily(opDequeue, uint64(d.id))
 		}
 		if d.received {

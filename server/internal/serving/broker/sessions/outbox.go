@@ -134,7 +134,8 @@ func (s *Session) receive(d *delivery) {
 // finish ends a delivery that is in flight.
 func (s *Session) finish(d *delivery) {
 	delete(s.inflight, d.id)
-	if s.account(d, -1); d.onWire {
+	s.account(d, -1)
+	if d.onWire {
 		s.onWire--
 	}
 	if d.stored() {
@@ -159,7 +160,8 @@ func (s *Session) prepareResend() {
 func (s *Session) dropExpired() {
 	for len(s.queue) > 0 && s.queue[0].message.expired() {
 		s.state.counts.Expired++
-		if s.dequeue(0); s.conn != nil {
+		s.dequeue(0)
+		if s.conn != nil {
 			s.conn.Wake()
 		}
 	}

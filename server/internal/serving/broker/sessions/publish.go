@@ -70,7 +70,8 @@ func (st *State) Publish(m *Message, from *Session) (Position, error) {
 		return 0, st.Unwritable
 	}
 
-	if st.route(m, deliveries); !durable {
+	st.route(m, deliveries)
+	if !durable {
 		return 0, nil
 	}
 	return st.Position(), nil
@@ -106,7 +107,8 @@ func (st *State) match(m *Message, from *Session) []*delivery {
 
 func (sub *subscription) deliver(m *Message) *delivery {
 	d := &delivery{message: m, to: sub.session}
-	if d.include(sub); sub.shared {
+	d.include(sub)
+	if sub.shared {
 		d.group = sub.Filter
 	}
 	return d

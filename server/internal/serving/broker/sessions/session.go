@@ -81,7 +81,8 @@ func (st *State) Attach(t Terms) (s *Session, present bool) {
 	s.Rights, s.conn = t.Rights, t.Conn
 	s.expiry, s.will = t.Expiry, t.Will
 	s.left, s.grace = time.Time{}, time.Time{}
-	if s.logSession(); changed {
+	s.logSession()
+	if changed {
 		s.needs = st.Position()
 	}
 	s.prepareResend()
@@ -163,7 +164,8 @@ func (s *Session) end(code packet.Code, why string) {
 	st, persistent := s.state, s.Persistent()
 	s.expiry = 0
 	for filter := range s.subscriptions {
-		if s.Unsubscribe(filter); persistent {
+		s.Unsubscribe(filter)
+		if persistent {
 			_, plain, _ := packet.SplitShared(filter)
 			st.ending[0].set(plain, &struct{}{})
 		}
@@ -173,7 +175,8 @@ func (s *Session) end(code packet.Code, why string) {
 	}
 
 	if s.conn != nil {
-		if s.logSession(); persistent {
+		s.logSession()
+		if persistent {
 			s.needs = st.Position()
 		}
 		s.conn.End(packet.Failf(code, "the session has ended because %s", why))

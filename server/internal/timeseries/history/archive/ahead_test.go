@@ -44,12 +44,14 @@ func TestARestartAfterABurstLosesNoReading(t *testing.T) {
 			s.recorder.drain()
 		}
 		s.clock.Add(10_000)
-		if burst(200); stage == "blocks" {
+		burst(200)
+		if stage == "blocks" {
 			s.must(s.withDisk(t.Context(), true, func() error { return s.storeBuffers(t.Context(), keyOf(model.TypeFloat64)) }))
 		}
 		s.crash()
 		s.clock.Add(50)
-		if s.start(); stage != "not yet opened" {
+		s.start()
+		if stage != "not yet opened" {
 			s.must(s.withDisk(t.Context(), true, func() error { return nil }))
 		}
 		burst(20)

@@ -338,7 +338,8 @@ func TestStorageStaysWithinItsBudget(t *testing.T) {
 		_, err := r.compactSome(t.Context(), []*series{r.inMemory(keyOf(model.TypeBytes))})
 		r.must(err)
 		_, err = r.db.SQL.ExecContext(t.Context(), "DELETE FROM journal")
-		if r.must(err); r.Status().Bytes > MinBytes {
+		r.must(err)
+		if r.Status().Bytes > MinBytes {
 			t.Fatalf("%d bytes on disk", r.Status().Bytes)
 		}
 	}

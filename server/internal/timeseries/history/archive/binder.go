@@ -275,7 +275,8 @@ func (r *recorder) seriesOf(key Key) *series {
 	if s == nil || s.bindings == 0 {
 		if s != nil && s.reserved {
 			s.reserved = false
-			if r.reserved--; r.status.Series >= r.applied.MaxSeries { // it was lowered since
+			r.reserved--
+			if r.status.Series >= r.applied.MaxSeries { // it was lowered since
 				r.unplaced(s)
 				return nil
 			}
@@ -316,7 +317,8 @@ func (r *recorder) release() {
 			if slot := b.slots.First + tree.Slot(i); r.slots.at(slot) == s && (successor == nil || successor.slots != b.slots) {
 				r.slots.set(slot, nil)
 			}
-			if s.bindings--; s.bindings > 0 {
+			s.bindings--
+			if s.bindings > 0 {
 				continue
 			}
 			if next := r.retyped(s.key.unpack()); s.since != 0 && (next == nil || next.bindings == 0) {

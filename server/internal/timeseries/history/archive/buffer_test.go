@@ -55,7 +55,8 @@ func TestScrapedSeriesSharePulses(t *testing.T) {
 	}
 
 	for n := range scrapes {
-		switch scrape(true); n % 50 {
+		scrape(true)
+		switch n % 50 {
 		case 10:
 			r.must(r.withDisk(t.Context(), true, func() error { return r.storeBuffers(t.Context(), keys[rng.IntN(count)]) }))
 		case 20:

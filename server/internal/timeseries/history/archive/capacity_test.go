@@ -167,7 +167,8 @@ func unchangedValuesTakeLittleRoom(t *testing.T, old bool) {
 	}
 	_, err := r.Trim(t.Context(), model.MustPath("/devices"), 0)
 	r.must(err)
-	if r.must(r.db.SQL.QueryRowContext(t.Context(), "SELECT count(*) FROM common").Scan(&unused)); unused > 0 {
+	r.must(r.db.SQL.QueryRowContext(t.Context(), "SELECT count(*) FROM common").Scan(&unused))
+	if unused > 0 {
 		t.Errorf("%d lists of times have outlived their blocks", unused)
 	}
 }
@@ -277,7 +278,8 @@ func TestRemovedSeriesAreListed(t *testing.T) {
 	if r.Settled() >= r.cfg.Tree.ChangeHead() {
 		t.Error("it is settled before the recorder has seen the removal")
 	}
-	if r.notice(); r.Settled() < r.cfg.Tree.ChangeHead() {
+	r.notice()
+	if r.Settled() < r.cfg.Tree.ChangeHead() {
 		t.Error("it is not settled after that")
 	}
 	for range 2 {
@@ -392,7 +394,8 @@ func TestSmallBuffersAreStoredWithinHours(t *testing.T) {
 func TestJournalRecoversFromAFailedFlush(t *testing.T) {
 	r := newRig(t)
 	for i, readOnly := range []bool{false, false, true, true, false, false} {
-		if r.number(1000, float64(i/2)); i > 0 {
+		r.number(1000, float64(i/2))
+		if i > 0 {
 			_, err := r.db.SQL.ExecContext(t.Context(), fmt.Sprint("PRAGMA query_only = ", readOnly))
 			r.must(err)
 		}
@@ -411,7 +414,8 @@ func TestFirstSampleNeedsNoGapIfTheRecorderWasOvertaken(t *testing.T) {
 	r.publish(10, model.TypeFloat64, model.Float64(1), model.QualityGood)
 	r.recorder.reader.ConflateFrom(r.recorder.reader.Position())
 	r.recorder.drain()
-	if r.expect("[1]"); r.Status().Gaps != 0 {
+	r.expect("[1]")
+	if r.Status().Gaps != 0 {
 		t.Errorf("status %+v", r.Status())
 	}
 }

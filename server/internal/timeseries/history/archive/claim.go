@@ -201,7 +201,8 @@ func around(ctx context.Context, v *disk.View, times []Point) (near []Point, err
 			for ; len(times) > 0 && times[0].Time <= p.Time; times = times[1:] {
 				idle = 0
 			}
-			if idle++; idle > 3 && n > 1 && !near[n-1].Silent() && !near[n-2].Silent() && !p.Silent() && near[n-1].Time > near[n-2].Time+1 {
+			idle++
+			if idle > 3 && n > 1 && !near[n-1].Silent() && !near[n-2].Silent() && !p.Silent() && near[n-1].Time > near[n-2].Time+1 {
 				if len(times) == 0 || idle > disk.BlockRows && len(times) < given {
 					rest = times
 					return false

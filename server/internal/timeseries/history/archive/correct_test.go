@@ -111,7 +111,8 @@ func TestMembersAgreeOnTheLastCorrection(t *testing.T) {
 		c.now += 5000
 		c.become(b, ship.Leader)
 		b.replace(measured, sampleAt(first[1].Time, 200))
-		if c.become(a, ship.Follower); sweeps {
+		c.become(a, ship.Follower)
+		if sweeps {
 			c.forgetFrames(a)
 			c.forgetFrames(b)
 		}

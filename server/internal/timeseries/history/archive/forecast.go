@@ -80,7 +80,8 @@ func (s *survey) next(ctx context.Context, db *disk.DB, after int64) (id int64, 
 		}
 		s.fixed += int64(2*len(text)) + 3*plan.BlockOverhead // the key is in an index too
 		c := chosen{id, 1, s.loadOf(s.settings.RuleOf(key)), Numeric(key.Type)}
-		if s.members[c.load]++; s.members[c.load] > surveyAll && !s.busy[id] {
+		s.members[c.load]++
+		if s.members[c.load] > surveyAll && !s.busy[id] {
 			// By a hash, because devices repeat their variables at fixed distances.
 			if c.weight = surveyStride; uint64(id)*0x9e3779b97f4a7c15>>32%surveyStride != 0 {
 				return nil

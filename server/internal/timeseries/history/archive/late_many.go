@@ -24,8 +24,11 @@ func (a *Archive) Backfill(ctx context.Context, late []Addition, hold int64) (do
 		for _, p := range one.Points {
 			if err := rule.checkAge(one.Key.Type, p.Time, now); err == nil {
 				readings = append(readings, fill.Reading{Point: p, Hold: hold, Until: fill.ValidUntil(p.Time, hold, now)})
-			} else if done.Expired++; done.Why == nil {
-				done.Why = err
+			} else {
+				done.Expired++
+				if done.Why == nil {
+					done.Why = err
+				}
 			}
 		}
 		if len(readings) == 0 {

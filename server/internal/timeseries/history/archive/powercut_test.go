@@ -160,7 +160,8 @@ func (d *faultyDisk) try(fault string, step int) {
 	_ = d.fileWork(ctx)
 
 	lose := d.disk.Cut
-	switch full.Store(false); fault {
+	full.Store(false)
+	switch fault {
 	case "kill":
 		lose = d.disk.Restart
 	case "full disk": // it goes on without a restart

@@ -161,7 +161,8 @@ func (s *story) disturb() {
 		p := s.points()[s.rng.IntN(len(s.told))]
 		from, until := max(s.points()[0].Time, p.Time-s.rng.Int64N(1<<s.rng.IntN(28))), p.Time+1+s.rng.Int64N(1<<s.rng.IntN(28))
 		kept, err := s.Read(ctx, s.key, Range{From: 1, Until: 2, Limit: 1})
-		if s.must(err); codec.BucketOf(p, model.TypeFloat64).Count == 0 || from <= s.cut+Day && !s.careless || from < kept.KeptFrom {
+		s.must(err)
+		if codec.BucketOf(p, model.TypeFloat64).Count == 0 || from <= s.cut+Day && !s.careless || from < kept.KeptFrom {
 			return
 		}
 		want := 0
@@ -172,7 +173,8 @@ func (s *story) disturb() {
 			return at >= from && at < until
 		})
 		deleted, err := s.Delete(ctx, s.key, from, until)
-		if s.must(err); from > s.cut+Day && deleted != want {
+		s.must(err)
+		if from > s.cut+Day && deleted != want {
 			s.t.Fatalf("%d samples were deleted, want %d", deleted, want)
 		}
 		s.told[from] = Point{Time: from, Code: GapDeleted}
@@ -223,7 +225,8 @@ func (s *story) check() {
 	}
 	from := max(got.SamplesFrom, s.began)
 	samples, err := s.Read(s.t.Context(), s.key, Range{From: from + 1, Until: math.MaxInt64, Limit: math.MaxInt})
-	if s.must(err); !slices.Equal(codec.Retype(samples.Points, s.key.Type, model.TypeFloat64), all[max(0, codec.FirstFrom(all, from+1)-1):]) {
+	s.must(err)
+	if !slices.Equal(codec.Retype(samples.Points, s.key.Type, model.TypeFloat64), all[max(0, codec.FirstFrom(all, from+1)-1):]) {
 		s.t.Fatalf("the %d points from %d on are not those that were sent", len(samples.Points), from)
 	}
 }

@@ -20,7 +20,8 @@ func TestRarelyReadValuesRepeatToo(t *testing.T) {
 					want[i] = append(want[i], number(r.now()+10_000, 7))
 				}
 			}
-			if r.poll(10_000, keys[0].Path, values...); n%100 == 0 {
+			r.poll(10_000, keys[0].Path, values...)
+			if n%100 == 0 {
 				r.must(r.flush(t.Context(), false))
 			}
 		}

@@ -216,7 +216,8 @@ func (r *recorder) record(s *series, p Point, source model.Time, published int64
 			return
 		}
 		if s.rule.Interval > 0 && p.Time-s.last.Time < s.rule.Interval.Milliseconds() {
-			if s.withhold(p); !s.waiting {
+			s.withhold(p)
+			if !s.waiting {
 				s.waiting, r.withholding = true, append(r.withholding, s)
 			}
 			return

@@ -259,7 +259,8 @@ func (m member) Merge(ctx context.Context, parts []ship.Swept, covered int64) (e
 	for i := 0; i < len(parts) && err == nil; i++ {
 		p := &parts[i]
 		err = m.adoptRollups(ctx, keys[i], Coarse{Days: p.Days, Hours: p.Hours, Expired: p.Expired, HoursFrom: p.HoursFrom, KeptFrom: p.KeptFrom})
-		if m.noteChanged(keys[i]); err == nil && len(p.Corrections) > 0 {
+		m.noteChanged(keys[i])
+		if err == nil && len(p.Corrections) > 0 {
 			err = m.withDisk(ctx, true, func() error { return m.followCorrections(ctx, keys[i], p.Corrections) })
 		}
 	}

@@ -115,7 +115,8 @@ func TestFailoverLeavesAGapThatTheFormerLeaderFills(t *testing.T) {
 			t.Errorf("the cursors are %v, %v", cursors, err)
 		}
 
-		if c.become(a, ship.Follower); sweeps {
+		c.become(a, ship.Follower)
+		if sweeps {
 			c.forgetFrames(a)
 			c.pull(b, a, false)
 			c.expect("before the sweep", b, copied, gapAfter(copied, GapNotLeader), next)
@@ -198,7 +199,8 @@ func TestDeletedSamplesDoNotComeBack(t *testing.T) {
 		corrected := []Point{sampleAt(early[2].Time, 30)}
 		b.must(b.Insert(t.Context(), []Addition{{Key: &measured, Points: corrected}}))
 
-		if c.become(a, ship.Follower); sweeps {
+		c.become(a, ship.Follower)
+		if sweeps {
 			c.forgetFrames(a)
 			c.pull(a, b, true)
 		}

@@ -248,7 +248,8 @@ func TestRollupsTakeLittleSpace(t *testing.T) {
 			t.Errorf("%s is stored differently: %v", test.name, err)
 		}
 		size := float64(len(packer.EncodeAll(data[len(codec.EncodeRollupTimes(hours)):], nil))) / float64(len(hours))
-		if t.Logf("%s: %.1f bytes an hour", test.name, size); size > test.bytes {
+		t.Logf("%s: %.1f bytes an hour", test.name, size)
+		if size > test.bytes {
 			t.Errorf("want at most %v", test.bytes)
 		}
 	}

@@ -145,7 +145,8 @@ func TestASnapshotHidesLaterScrapes(t *testing.T) {
 			r.finds(r.JoinSnapshot(t.Context(), 3), 30, test.after)
 
 			time.Sleep(snapshotLifetime)
-			if r.recorder.settle(false); len(r.scrapes.byDevice) > 0 {
+			r.recorder.settle(false)
+			if len(r.scrapes.byDevice) > 0 {
 				t.Error("old scrapes stay in memory")
 			}
 		})

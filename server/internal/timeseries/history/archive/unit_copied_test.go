@@ -38,10 +38,12 @@ func TestLeaderKnowsWhatItsFollowersHave(t *testing.T) {
 	want, err := b.Replica().Want(t.Context())
 	b.must(err)
 	a.Replica().NewAsker().Asked(want)
-	if c.record(a, 1000, 3); a.Replica().CopiedUntil() != copied {
+	c.record(a, 1000, 3)
+	if a.Replica().CopiedUntil() != copied {
 		t.Errorf("got %d, want %d", a.Replica().CopiedUntil(), copied)
 	}
-	if c.record(a, 60_000, 4); a.Replica().CopiedUntil() != c.now-10_000 {
+	c.record(a, 60_000, 4)
+	if a.Replica().CopiedUntil() != c.now-10_000 {
 		t.Error("a member that hangs holds up the sinks")
 	}
 }

@@ -85,7 +85,8 @@ func TestLongLogIsCopiedBesideACommit(t *testing.T) {
 	r.churn(6)
 	r.must(r.transact(t.Context(), func(ctx context.Context, tx *disk.Tx) error {
 		_, err := tx.ExecContext(ctx, "UPDATE state SET alive = 1")
-		if r.copyLongLog(ctx); r.fileSize("") == before {
+		r.copyLongLog(ctx)
+		if r.fileSize("") == before {
 			t.Error("nothing was copied")
 		}
 		return err
@@ -94,7 +95,8 @@ func TestLongLogIsCopiedBesideACommit(t *testing.T) {
 	r.copyLongLog(t.Context())
 	r.number(1, 2)
 	r.must(r.flush(t.Context(), false))
-	if r.expect("[1 2]"); r.fileSize("-wal") > 1<<20 {
+	r.expect("[1 2]")
+	if r.fileSize("-wal") > 1<<20 {
 		t.Errorf("the log still has %d bytes", r.fileSize("-wal"))
 	}
 }
@@ -104,7 +106,8 @@ func TestLogStaysWithinItsLimit(t *testing.T) {
 	for budget, limit := range map[int64]int64{MinBytes: 2 << 20, 1 << 30: 8 << 20} {
 		r := newLongLogRig(t, budget)
 		for range 10 {
-			if r.churn(1); r.fileSize("-wal") > limit {
+			r.churn(1)
+			if r.fileSize("-wal") > limit {
 				t.Fatalf("the log has %d bytes of a budget of %d", r.fileSize("-wal"), budget)
 			}
 		}

@@ -270,7 +270,8 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err e
 			a.cut(b.of, b.Snapshot)
 		}
 	}
-	if a.stored++; err != nil {
+	a.stored++
+	if err != nil {
 		return 0, err
 	}
 	return n, nil

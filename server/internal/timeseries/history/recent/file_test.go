@@ -59,7 +59,8 @@ func TestFileHasOnlyWhatIsMountedAndIntact(t *testing.T) {
 	}
 	r.tree.Apply([]tree.Put{{ID: model.ContextID{Number: 2}, Path: r.contexts[1].Path, Schema: &model.Schema{Kind: "test", Hash: [32]byte{1}}, Route: r.contexts[1].Route}}, nil)
 	r.now += 120_000
-	if r.Look(t.Context()); logs() != 1 {
+	r.Look(t.Context())
+	if logs() != 1 {
 		t.Error("it keeps a variable that is no longer exported")
 	}
 
@@ -72,7 +73,8 @@ func TestFileHasOnlyWhatIsMountedAndIntact(t *testing.T) {
 	r.shows("v0", "12:2 15:gap")
 
 	r.budget = 0
-	if r.Look(t.Context()); logs() != 0 {
+	r.Look(t.Context())
+	if logs() != 0 {
 		t.Error("it stays although the copy is switched off")
 	}
 }

@@ -103,7 +103,8 @@ func TestNoValueHoldsThroughAnOutage(t *testing.T) {
 
 	r.budget = 0
 	r.Look(t.Context())
-	if r.shows("v0", ""); len(r.logs) != 0 {
+	r.shows("v0", "")
+	if len(r.logs) != 0 {
 		t.Error("it keeps samples although it is switched off")
 	}
 }
@@ -133,7 +134,8 @@ func TestWithdrawnContextsAreDropped(t *testing.T) {
 	r.tree.Apply(nil, []tree.Removal{{Path: r.contexts[0].Path, Withdrawn: true}})
 	r.now += 30_000 // half of the minute in which a withdrawal must reach every tier
 	r.Look(t.Context())
-	if r.shows("v0", ""); len(r.logs) != 1 {
+	r.shows("v0", "")
+	if len(r.logs) != 1 {
 		t.Errorf("%d contexts are kept, want the one that is mounted", len(r.logs))
 	}
 }
@@ -175,7 +177,8 @@ func TestContextsBeyondTheBudgetKeepTheirLastValue(t *testing.T) {
 	r.cut(3, 4)
 	r.shows("v0", "1:1 2:2 3:gap")
 	r.contexts = r.contexts[9:]
-	if r.shows("v0", "2:2 3:gap"); r.LeftOut() != 6 {
+	r.shows("v0", "2:2 3:gap")
+	if r.LeftOut() != 6 {
 		t.Errorf("%d are left out, want 6", r.LeftOut())
 	}
 }

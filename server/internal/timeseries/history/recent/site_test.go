@@ -81,7 +81,8 @@ func TestWritesOfASite(t *testing.T) {
 	written := 0
 	for r.now < start+2*retention {
 		before := r.file.saved
-		if r.pollAfter(seconds); r.file.saved.After(before) {
+		r.pollAfter(seconds)
+		if r.file.saved.After(before) {
 			written += r.file.size
 		}
 	}

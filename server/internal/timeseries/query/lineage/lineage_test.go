@@ -215,7 +215,8 @@ func TestEveryChangedSeriesLacksTheInput(t *testing.T) {
 			if !slices.ContainsFunc(slices.Collect(maps.Values(partial)), func(other map[string]string) bool { return Exactly(other).Matches(of) }) {
 				named = slices.DeleteFunc(named, func(l Lack) bool { return l.OnlyAdds })
 			}
-			if changed++; len(named) == 0 {
+			changed++
+			if len(named) == 0 {
 				t.Fatalf("%s without %v: %s has changed, but lacks nothing", query, dark, text)
 			}
 		}

@@ -60,7 +60,8 @@ func TestInfluxLines(t *testing.T) {
 		for _, s := range b.Series {
 			fmt.Fprintf(&got, "%s %v; ", strings.ReplaceAll(string(s.Key), separator, " "), s.Samples)
 		}
-		if fmt.Fprint(&got, b.Rejected, " ", b.Reason); !strings.HasPrefix(got.String(), c.want) {
+		fmt.Fprint(&got, b.Rejected, " ", b.Reason)
+		if !strings.HasPrefix(got.String(), c.want) {
 			t.Errorf("%q: got %s, want %s", c.lines, &got, c.want)
 		}
 	}

@@ -101,7 +101,8 @@ type adder = func(suffix string, v float64, extra ...Label)
 // withhold returns a series instead of leaving it in the batch. It has no key if it was rejected.
 func (b *Batch) withhold(add adder, suffix string, v float64, extra ...Label) (s Series) {
 	before := len(b.Series)
-	if add(suffix, v, extra...); len(b.Series) > before {
+	add(suffix, v, extra...)
+	if len(b.Series) > before {
 		s = b.Series[len(b.Series)-1]
 		b.Series = b.Series[:len(b.Series)-1]
 	}

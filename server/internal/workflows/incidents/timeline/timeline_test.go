@@ -129,7 +129,8 @@ func TestOvertakenAcknowledgementCountsForItsTime(t *testing.T) {
 	in := begin(t)
 	early := written(in, "hq", 200, KindState, Acknowledged)
 	arrives(t, in, 500, written(in, "site", 500, KindState, Resolved))
-	if arrives(t, in, 900, early); in.AcknowledgedAt != 200 || in.ResolvedAt != 500 {
+	arrives(t, in, 900, early)
+	if in.AcknowledgedAt != 200 || in.ResolvedAt != 500 {
 		t.Errorf("%+v", in.Record)
 	}
 }
@@ -139,10 +140,12 @@ func TestOnlyWhoWasCalledAnswersAnEscalation(t *testing.T) {
 	unaware := written(in, "hq", 400, KindState, Acknowledged)
 	arrives(t, in, 200, written(in, "site", 200, KindEscalated, ""))
 	arrives(t, in, 300, written(in, "site", 300, KindState, Mitigated))
-	if arrives(t, in, 500, unaware); in.Escalation.Tier != 1 {
+	arrives(t, in, 500, unaware)
+	if in.Escalation.Tier != 1 {
 		t.Fatal("the call is answered by the site, or by someone who did not know of it")
 	}
-	if arrives(t, in, 600, written(in, "hq", 600, KindState, Acknowledged)); in.Escalation.Tier != 0 || in.State != Mitigated {
+	arrives(t, in, 600, written(in, "hq", 600, KindState, Acknowledged))
+	if in.Escalation.Tier != 0 || in.State != Mitigated {
 		t.Errorf("%+v", in.Record)
 	}
 }

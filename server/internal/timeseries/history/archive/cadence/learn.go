@@ -50,7 +50,8 @@ func fit(distances []int64, interval int64) (r rhythm, singles, multiples int) {
 		if n == 0 || off > interval/5 {
 			continue
 		}
-		if multiples++; n == 1 {
+		multiples++
+		if n == 1 {
 			singles++
 			r.jitter = max(r.jitter, off)
 		}

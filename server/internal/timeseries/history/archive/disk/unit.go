@@ -51,7 +51,8 @@ func (tx *Tx) putUnits(ctx context.Context, s Series, spans []UnitSince) (err er
 	for _, span := range spans {
 		column = codec.AppendText(binary.AppendUvarint(column, uint64(span.Time)), span.Unit)
 	}
-	if clear(tx.DB.cache); string(column) != s.units {
+	clear(tx.DB.cache)
+	if string(column) != s.units {
 		_, err = tx.ExecContext(ctx, "UPDATE series SET units = ? WHERE id = ?", column, s.ID)
 	}
 	return err

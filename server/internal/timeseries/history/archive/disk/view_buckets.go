@@ -112,7 +112,8 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 				if b.Time < done {
 					return true
 				}
-				if addLate(b.Time); b.Time > v.Expired && (c.Straddles(&b) || v.Conversion.mixes(&b)) {
+				addLate(b.Time)
+				if b.Time > v.Expired && (c.Straddles(&b) || v.Conversion.mixes(&b)) {
 					exact = b.Time
 					return false
 				}

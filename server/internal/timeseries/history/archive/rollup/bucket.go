@@ -61,7 +61,8 @@ func (b *Bucket) Add(next *Bucket) {
 	} else if b.Holds {
 		b.hold(b.Last, next.Begin-b.LastTime)
 	}
-	if b.addSamples(next); next.Holds {
+	b.addSamples(next)
+	if next.Holds {
 		b.Last = next.Last // a deletion can leave it without its sample
 	}
 	b.Area, b.Held, b.LastTime = b.Area+next.Area, b.Held+next.Held, next.LastTime
@@ -113,7 +114,8 @@ func (b *Bucket) Absorb(late []Bucket, replaced int64) {
 			extended = true
 		case one.Count > 0 && (b.Count == 0 || one.Time > b.ReadTime):
 			last := b.Last
-			if b.addSamples(&one); b.Holds {
+			b.addSamples(&one)
+			if b.Holds {
 				b.Last = last
 			}
 		case one.Count > 0:

@@ -46,7 +46,8 @@ func (c *Collector) Add(b *Bucket) {
 
 // Finish returns the buckets, after the last one before the range if there is one.
 func (c *Collector) Finish(now int64) []Bucket {
-	if c.spread(c.previous, c.buckets, now); c.previous.LastTime != 0 {
+	c.spread(c.previous, c.buckets, now)
+	if c.previous.LastTime != 0 {
 		return slices.Insert(c.buckets, 0, c.previous)
 	}
 	return c.buckets

@@ -192,7 +192,8 @@ func (l *Log) logFrame(ctx context.Context, tx SQL, f *Frame) error {
 		}
 		return through == id
 	})
-	if l.logBytes.Store(total); err == nil && through != 0 {
+	l.logBytes.Store(total)
+	if err == nil && through != 0 {
 		_, err = tx.ExecContext(ctx, "DELETE FROM replica_frames WHERE id <= ?", through)
 	}
 	return err
