@@ -13,6 +13,8 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 )
 
 // activeAlerts returns the subject and the message of each active alert of a definition, in order.
@@ -78,11 +80,16 @@ func TestSiteOperatorSeesOwnRota(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
-	for name, rules := range map[string]string{
-		"operator": "/devices/**,operate,true", "other": "/devices/**,operate,true", "plain": "/devices/**,operate,false",
-		"denied": "/rotas/**,none,false\n/devices/**,operate,true",
+	rule := func(pattern, right string, related bool) []model.Value {
+		return []model.Value{model.String(pattern), model.String(right), model.Bool(related)}
+	}
+	columns := []model.Column{{Name: "pattern", Type: model.TypeString}, {Name: "right", Type: model.TypeString}, {Name: "related", Type: model.TypeBool}}
+	site := rule("/devices/**", "operate", true)
+	for name, rules := range map[string][][]model.Value{
+		"operator": {site}, "other": {site}, "plain": {rule("/devices/**", "operate", false)}, "denied": {rule("/rotas/**", "none", false), site},
 	} {
-		n.ok(n.token, "create /users/"+name+" user", "rules=pattern,right,related\n"+rules)
+		table := model.TableValue(&model.Table{Columns: columns, Rows: rules})
+		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/" + name), Kind: controller.KindUser, Arguments: []model.Argument{{Name: "rules", Value: table}}})
 	}
 	n.ok(n.token, "create /rotas/site rota", "users=operator,plain,denied")
 	n.ok(n.token, "create /rotas/centre rota", "users=admin")
@@ -103,6 +110,9 @@ func TestSiteOperatorSeesOwnRota(t *testing.T) {
 		}
 	}
 
+	// An override needs a user who can be reached. No route uses the channel, so nothing is sent.
+	n.ok(n.token, "create /channels/phones webhook", "preset=ntfy", "url=https://ntfy.example/all", "personal=true")
+	n.ok(n.token, "set /users/other:ntfy", "private-other")
 	n.ok(n.token, "call /rotas/site:add_override", "user=other", "for=1h")
 	n.ok(n.token, "set /rotas/site:users", "admin")
 	if may("operator", "/rotas/site", model.RightView) || !may("other", "/rotas/site", model.RightView) {
