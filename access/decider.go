@@ -183,7 +183,9 @@ func (d *Decider) decideLocal(q *Question, out *Decision) {
 	out.Person.Node = "" // local users are shown without a node
 	out.Has, out.Rule = policy.MatchEntity(&q.Entity)
 	if left, rule := q.Principal.Scope.MatchEntity(&q.Entity); left < out.Has {
-		out.Has, out.Rule, out.Scope = left, rule, q.Principal.Scope.Name
+		out.Has = left
+		out.Rule = rule
+		out.Scope = q.Principal.Scope.Name
 	}
 	out.Visible = out.Has >= model.RightView
 	if q.Need != model.RightConfigure {
@@ -209,7 +211,10 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 		}
 	}
 	if left, rule := q.Principal.Scope.MatchEntity(e); left < out.Has {
-		out.Cause, out.Has, out.Rule, out.Scope = CauseRule, left, rule, q.Principal.Scope.Name
+		out.Cause = CauseRule
+		out.Has = left
+		out.Rule = rule
+		out.Scope = q.Principal.Scope.Name
 	}
 	if left := d.restrictionOf(&q.Principal).rightOn(grant, e); left < out.Has {
 		out.Has, out.Restricted = left, true

@@ -75,7 +75,9 @@ func (p *Policy) MatchEntity(e *Entity) (right model.Right, rule int) {
 		return model.RightNone, rule
 	}
 
-	text, own, ahead := textOf(e.Path), verdict{}, p.rules
+	text := textOf(e.Path)
+	own := verdict{}
+	ahead := p.rules
 	if i := slices.IndexFunc(p.rules, func(r policyRule) bool { return r.matches(text) }); i >= 0 {
 		own, ahead = verdict{p.rules[i].right, p.rules[i].number}, p.rules[:i+1]
 	}

@@ -52,7 +52,9 @@ const (
 func (d *Decider) decideSupport(q *Question, out *Decision) {
 	site, err := model.ParsePattern(strings.TrimSuffix(q.Entity.Path.Parent().String(), "/") + "/**")
 	if err != nil {
-		out.Allowed, out.Cause, out.Lacks = false, CauseSupport, lacksAdminister
+		out.Allowed = false
+		out.Cause = CauseSupport
+		out.Lacks = lacksAdminister
 		return
 	}
 
@@ -71,7 +73,9 @@ func (d *Decider) decideSupport(q *Question, out *Decision) {
 		furthest = max(furthest, first)
 	}
 
-	out.Allowed, out.Cause, out.Lacks = false, CauseSupport, furthest
+	out.Allowed = false
+	out.Cause = CauseSupport
+	out.Lacks = furthest
 	if grant := d.grantOf(&q.Principal); grant != nil && furthest != lacksAdminister {
 		suffices := func(s *Selection) bool { return (&Filter{selection: s}).lackFor(&q.Entity, site) == lacksNothing }
 		out.Restricted = slices.ContainsFunc(grant.Exports, suffices)

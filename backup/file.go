@@ -50,7 +50,9 @@ func RoomError(known *model.Error, op string, cause error) error {
 	}
 	explained := known.Kind == model.KindExhausted && known.Remedy != ""
 	if !explained && (errors.Is(cause, syscall.ENOSPC) || errors.Is(cause, syscall.EDQUOT)) {
-		told.Kind, told.Detail, told.Err = model.KindExhausted, "there is no room on the disk", cause
+		told.Kind = model.KindExhausted
+		told.Detail = "there is no room on the disk"
+		told.Err = cause
 		told.Remedy = "make room and try again; nothing was left behind"
 	}
 	return &told

@@ -157,7 +157,8 @@ func cannotWrite(dir string, err error) error {
 	if !errors.As(err, &known) {
 		known = &model.Error{Kind: model.KindOf(err), Err: err}
 		if errors.Is(err, fs.ErrExist) {
-			known.Kind, known.Remedy = model.KindExists, "if no other restore is under way there, remove what one left that was cut off: it has the keys of a node in it"
+			known.Kind = model.KindExists
+			known.Remedy = "if no other restore is under way there, remove what one left that was cut off: it has the keys of a node in it"
 		}
 	}
 	return RoomError(known, "restore to "+dir, err)

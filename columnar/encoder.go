@@ -61,7 +61,9 @@ func (e *Encoder) Add(r *Row) error {
 		*b = summary{first: r.Key, earliest: committed, latest: committed, severity: math.MinInt64}
 	}
 	b.rows, b.last = b.rows+1, r.Key
-	b.earliest, b.latest, b.severity = min(b.earliest, committed), max(b.latest, committed), max(b.severity, r.Severity)
+	b.earliest = min(b.earliest, committed)
+	b.latest = max(b.latest, committed)
+	b.severity = max(b.severity, r.Severity)
 	e.bytes += size
 
 	for i, value := range [...]int64{r.Key, r.Number, r.Severity, r.Late, r.Context, r.Source, r.Name, r.Time} {
@@ -121,7 +123,9 @@ func (e *Encoder) Finish(index int) *Block {
 		parts[part] = pack(partID(index, part), content, compressor)
 	}
 
-	e.block, e.bytes, e.numbered = summary{last: e.block.last}, 0, e.numbered[:0]
+	e.block = summary{last: e.block.last}
+	e.bytes = 0
+	e.numbered = e.numbered[:0]
 	for i := range n {
 		n[i] = n[i][:0]
 	}

@@ -108,7 +108,9 @@ func (c *Cursor) Next() bool {
 		if c.identity.severities[c.row] < c.query.Severity || c.admissible != nil && c.admissible[c.templateOf[c.row]] < 0 {
 			continue
 		}
-		c.Row.Key, c.Damaged, c.loaded = c.identity.keys[c.row], false, 0
+		c.Row.Key = c.identity.keys[c.row]
+		c.Damaged = false
+		c.loaded = 0
 		if (c.matches() || c.Damaged) && c.err == nil {
 			c.Row.Number, c.Row.Severity = c.identity.numbers[c.row], c.identity.severities[c.row]
 			return true
@@ -163,7 +165,10 @@ func (c *Cursor) load(columns Columns) bool {
 		if a == nil {
 			return false
 		}
-		r.Late, r.Context, r.Source, r.Name = a.late[c.row], a.contexts[c.row], a.sources[c.row], a.names[c.row]
+		r.Late = a.late[c.row]
+		r.Context = a.contexts[c.row]
+		r.Source = a.sources[c.row]
+		r.Name = a.names[c.row]
 	}
 	if columns&Time != 0 {
 		times := column(c, &c.block.times, partTimes, func(content []byte) (*[]int64, error) { return decodeTimes(c.input(content), rows) })

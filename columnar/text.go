@@ -81,7 +81,11 @@ func (t *textWriter) finish() (templates, digits []byte) {
 	}
 	t.parts = [2][]byte{templates, digits}
 	clear(t.ids)
-	t.templates, t.widths, t.uses, t.rows, t.digits = t.templates[:0], t.widths[:0], t.uses[:0], t.rows[:0], t.digits[:0]
+	t.templates = t.templates[:0]
+	t.widths = t.widths[:0]
+	t.uses = t.uses[:0]
+	t.rows = t.rows[:0]
+	t.digits = t.digits[:0]
 	return templates, digits
 }
 

@@ -138,7 +138,9 @@ func numeric(e ast.Expr) func(float64) bool {
 	if e.Kind() != ast.CallKind || len(e.AsCall().Args()) != 2 {
 		return nil
 	}
-	operator, left, right := e.AsCall().FunctionName(), e.AsCall().Args()[0], e.AsCall().Args()[1]
+	operator := e.AsCall().FunctionName()
+	left := e.AsCall().Args()[0]
+	right := e.AsCall().Args()[1]
 	if operator == operators.LogicalAnd || operator == operators.LogicalOr {
 		a, b := numeric(left), numeric(right)
 		switch {

@@ -169,7 +169,9 @@ func (r *Recent) Record(windows []Window, at model.Time, in *Input) {
 			s.samples[len(s.samples)-1].value = v
 		default:
 			if s.restored {
-				s.restored, s.resumed, s.gap = false, at, time.Duration(at-s.samples[len(s.samples)-1].at)
+				s.restored = false
+				s.resumed = at
+				s.gap = time.Duration(at - s.samples[len(s.samples)-1].at)
 			}
 			s.samples = append(s.samples, sample{at, v})
 			r.trim(w.Var, s)
@@ -226,7 +228,9 @@ func (r *Recent) evaluate(key string) ref.Val {
 }
 
 func (w *Window) aggregate(samples []sample) ref.Val {
-	sum, low, high := 0.0, math.Inf(1), math.Inf(-1)
+	sum := 0.0
+	low := math.Inf(1)
+	high := math.Inf(-1)
 	for _, x := range samples {
 		n := NumberOf(x.value)
 		if w.Function == "clock_offset" {
@@ -254,8 +258,12 @@ func timeLeft(samples []sample, limit float64) float64 {
 	latest := samples[len(samples)-1]
 	var t, v, tt, tv float64 // sums relative to the latest sample, so that equal values have no slope
 	for _, x := range samples {
-		dt, dv := time.Duration(x.at-latest.at).Seconds(), NumberOf(x.value)-NumberOf(latest.value)
-		t, v, tt, tv = t+dt, v+dv, tt+dt*dt, tv+dt*dv
+		dt := time.Duration(x.at - latest.at).Seconds()
+		dv := NumberOf(x.value) - NumberOf(latest.value)
+		t = t + dt
+		v = v + dv
+		tt = tt + dt*dt
+		tv = tv + dt*dv
 	}
 	n, slope := float64(len(samples)), 0.0
 	if n > 1 {

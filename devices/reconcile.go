@@ -99,7 +99,9 @@ func (m *Manager) want(spec Spec, k kind, parentErr error) {
 func (m *Manager) begin(l, old *instance) {
 	l.id, l.sink, l.egress = l.spec.ID, m.config.Sink(l.spec.ID), l.spec.Egress
 	l.log, l.polling, l.pollPipe = m.config.Log, m.polling, &valve{}
-	l.ready, l.done, l.wake = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
+	l.ready = make(chan struct{})
+	l.done = make(chan struct{})
+	l.wake = make(chan struct{}, 1)
 	l.driverCalls = map[*driverCall]struct{}{}
 	path := l.spec.Path
 	l.path.Store(&path)

@@ -165,7 +165,8 @@ func (g *Group) serveCopies(conn net.Conn) error {
 	}
 	copyOf := map[string]func(string) error{}
 	for _, cache := range caches {
-		files, copyOf[cache.Name] = append(files, fileHeader{Name: cache.Name, Writes: cache.Writes + 1}), cache.CopyTo
+		files = append(files, fileHeader{Name: cache.Name, Writes: cache.Writes + 1})
+		copyOf[cache.Name] = cache.CopyTo
 	}
 	var wanted []string
 	if err := send(conn, &reply{Term: t.number, Files: files}); err != nil {

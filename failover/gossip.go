@@ -62,9 +62,14 @@ func (s *gossip) run(ctx context.Context) {
 		return conn, nil
 	}
 	options := memberlist.DefaultLANConfig()
-	options.Name, options.Transport, options.Delegate, options.Events = string(g.id), s, s, s
+	options.Name = string(g.id)
+	options.Transport = s
+	options.Delegate = s
+	options.Events = s
 	options.ProbeInterval = max(probeEvery, g.Roster().Timeout)
-	options.ProbeTimeout, options.TCPTimeout, options.PushPullInterval = options.ProbeInterval/2, gossipWithin, 5*time.Second
+	options.ProbeTimeout = options.ProbeInterval / 2
+	options.TCPTimeout = gossipWithin
+	options.PushPullInterval = 5 * time.Second
 	options.EnableCompression = false
 	options.Logger = log.New(quiet{g.log.Named("gossip")}, "", 0)
 	list, err := memberlist.Create(options)

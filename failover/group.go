@@ -220,7 +220,9 @@ func (g *Group) startRaft(life context.Context) (err error) {
 	timeout := g.Roster().Timeout
 	options := raft.DefaultConfig()
 	options.LocalID, options.Logger, options.NoLegacyTelemetry = g.id, quiet{g.log.Named("raft")}, true
-	options.HeartbeatTimeout, options.ElectionTimeout, options.LeaderLeaseTimeout = timeout, timeout, timeout
+	options.HeartbeatTimeout = timeout
+	options.ElectionTimeout = timeout
+	options.LeaderLeaseTimeout = timeout
 	options.MaxAppendEntries, options.BatchApplyCh = 16, true
 	options.NoSnapshotRestoreOnStart, options.ShutdownOnRemove = true, false
 	options.SnapshotThreshold, options.SnapshotInterval = math.MaxUint64, time.Hour // see compact

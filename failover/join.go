@@ -131,7 +131,11 @@ func (r *Roster) admit(q *request, key string, now time.Time) error {
 		return model.Errorf(model.KindExhausted, "a cluster has at most %d members at a time, and %d in all", MaxMembers, maxMemberNumber)
 	}
 	r.Numbered++
-	m.Number, m.Key, m.Standby, m.Joining, m.Leaving = r.Numbered, key, r.Invitations[at].Standby, true, false
+	m.Number = r.Numbered
+	m.Key = key
+	m.Standby = r.Invitations[at].Standby
+	m.Joining = true
+	m.Leaving = false
 	r.Members, r.Invitations = append(r.Members, m), slices.Delete(r.Invitations, at, at+1)
 	return nil
 }

@@ -130,7 +130,10 @@ func (t *Term) Remove(ctx context.Context, name string) error {
 // checkWithout refuses to take the vote from a member that the cluster cannot do without.
 func checkWithout(r *Roster, status []MemberStatus, m *Member) error {
 	var rest []MemberStatus
-	votes, leads, voters, successor := false, false, 0, false
+	votes := false
+	leads := false
+	voters := 0
+	successor := false
 	for _, s := range status {
 		switch now := r.byKey(s.Key); {
 		case s.Key == m.Key:

@@ -218,6 +218,9 @@ func (g *Group) commitMove(key string, to *Member) error {
 		return nil
 	}
 	return t.changeMember("member has new addresses", m, func(m *Member) {
-		m.Address, m.API, m.Links, m.Hosts = to.Address, to.API, to.Links, to.Hosts
+		m.Address = to.Address
+		m.API = to.API
+		m.Links = to.Links
+		m.Hosts = to.Hosts
 	})
 }

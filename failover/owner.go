@@ -21,7 +21,8 @@ func AskLeader(ctx context.Context, dir string, dial func(context.Context, strin
 	}
 	defer n.close()
 
-	replies, problems := make([]*reply, len(roster.Members)), make([]error, len(roster.Members))
+	replies := make([]*reply, len(roster.Members))
+	problems := make([]error, len(roster.Members))
 	var asking sync.WaitGroup
 	for i := range roster.Members {
 		asking.Go(func() {

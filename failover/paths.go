@@ -89,7 +89,9 @@ type pathChecker interface {
 // run checks the paths until ctx ends. A member that does not answer delays no other's checks.
 func (p *paths) run(ctx context.Context, via pathChecker) {
 	p.mu.Lock()
-	p.started, p.states, p.checking = time.Now(), map[raft.ServerID]pathState{}, map[raft.ServerID]bool{}
+	p.started = time.Now()
+	p.states = map[raft.ServerID]pathState{}
+	p.checking = map[raft.ServerID]bool{}
 	p.mu.Unlock()
 
 	var checks sync.WaitGroup

@@ -94,7 +94,8 @@ func (q *queue) take() (group []*pending, more bool) {
 	for class := store.ClassPeople; class <= store.ClassEvents; class++ {
 		most, mostBytes := mostInGroup, mostGroupBytes
 		if class == store.ClassEvents {
-			most, mostBytes = min(mostInGroup, len(group)+mostInGroup/4), min(mostGroupBytes, bytes+mostGroupBytes/4)
+			most = min(mostInGroup, len(group)+mostInGroup/4)
+			mostBytes = min(mostGroupBytes, bytes+mostGroupBytes/4)
 		}
 		line := q.waiting[class]
 		n := 0

@@ -100,7 +100,9 @@ func (q *eventQueue) take() (group []*recording) {
 	for ; n < len(q.waiting) && events < mostEventsInGroup && bytes < q.most; n++ {
 		r := q.waiting[n]
 		if r.state.CompareAndSwap(waiting, taken) {
-			group, events, bytes = append(group, r), events+len(r.Events), bytes+r.size
+			group = append(group, r)
+			events = events + len(r.Events)
+			bytes = bytes + r.size
 		} else {
 			q.room.Release(int64(r.size))
 		}

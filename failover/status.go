@@ -207,7 +207,10 @@ func statusOf(members []Member, reports []*report, votes func(int) bool) []Membe
 	for i, r := range reports {
 		s := MemberStatus{Member: members[i], Role: RoleStandby, Voter: votes(i), Up: r != nil, State: r.state()}
 		if s.Up {
-			s.Version, s.Behind, s.Difference, s.Disk = r.Version, last-min(last, r.Last), r.Diverged, r.Disk
+			s.Version = r.Version
+			s.Behind = last - min(last, r.Last)
+			s.Difference = r.Diverged
+			s.Disk = r.Disk
 		}
 		if s.State == StateUp && isDisputed(r, reports, votes) {
 			s.State = StateDisputed

@@ -61,5 +61,9 @@ func (e *encoder) join(run *tree.Run, reader *tree.Reader, through uint64) {
 		reader.Unread(&next)
 	}
 	reader.UnreadFrom(run.Next)
-	run.Slots, run.Bits, run.Source, run.Owner, run.Quality = to.Slots, to.Bits, to.Source, to.Owner, to.Quality
+	run.Slots = to.Slots
+	run.Bits = to.Bits
+	run.Source = to.Source
+	run.Owner = to.Owner
+	run.Quality = to.Quality
 }

@@ -175,7 +175,12 @@ func (f *Follower) filter(run *tree.Run) tree.Run {
 	v, h := f.view, f.throttle
 	kept := *run
 	kept.Lapped, kept.Boxed = true, nil
-	kept.Slots, kept.Bits, kept.Source, kept.Owner, kept.Quality, kept.Versions = nil, nil, nil, nil, nil, nil
+	kept.Slots = nil
+	kept.Bits = nil
+	kept.Source = nil
+	kept.Owner = nil
+	kept.Quality = nil
+	kept.Versions = nil
 	v.refresh()
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -230,7 +235,9 @@ func (f *Follower) takeDue() bool {
 			page, s := h.at(slot)
 			page.state[s] &^= isListed
 		}
-		h.due, p.waiting, p.told = append(h.due, p.waiting...), nil, f.now
+		h.due = append(h.due, p.waiting...)
+		p.waiting = nil
+		p.told = f.now
 	}
 	if len(h.due) == 0 {
 		return false

@@ -168,7 +168,10 @@ func keepUpTo(run *tree.Run, at uint64) (some bool) {
 		}
 		n++
 	}
-	run.Slots, run.Bits, run.Source, run.Owner = run.Slots[:n], run.Bits[:n], run.Source[:n], run.Owner[:n]
+	run.Slots = run.Slots[:n]
+	run.Bits = run.Bits[:n]
+	run.Source = run.Source[:n]
+	run.Owner = run.Owner[:n]
 	run.Quality, run.Versions = run.Quality[:n], run.Versions[:n]
 	run.Boxed = run.Boxed[:min(n, len(run.Boxed))]
 	return some
@@ -279,7 +282,10 @@ func (f *Follower) encodeWith(e *encoder, run *tree.Run, cuts []cut) (by viewSta
 		}
 		columns := e.columns
 		if whole {
-			columns.Bits, columns.Source, columns.Owner, columns.Quality = run.Bits[from:c.end], run.Source[from:c.end], run.Owner[from:c.end], run.Quality[from:c.end]
+			columns.Bits = run.Bits[from:c.end]
+			columns.Source = run.Source[from:c.end]
+			columns.Owner = run.Owner[from:c.end]
+			columns.Quality = run.Quality[from:c.end]
 		}
 		e.encoded = columns.Append(e.encoded[:0])
 		f.ready = append(f.ready, Batch{

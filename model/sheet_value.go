@@ -98,7 +98,9 @@ func (s *Sheet) number(t Type, column int, text string) (Value, error) {
 		}
 		return v, err
 	}
-	sign, digits, exponent := strings.TrimPrefix(parts[1], "+"), parts[2], parts[3]
+	sign := strings.TrimPrefix(parts[1], "+")
+	digits := parts[2]
+	exponent := parts[3]
 	mark := decimalMark(digits)
 	if eitherMark.MatchString(digits) {
 		// The other numbers of the column decide. Without any, the separator tells the locale, but that

@@ -24,7 +24,10 @@ func (b *ackBox) put(ack proto.Ack, now model.Time) (wakes bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	wakes = b.awaited || ack.Changes != b.newest.Changes
-	b.newest, b.at, b.some, b.awaited = ack, now, true, false
+	b.newest = ack
+	b.at = now
+	b.some = true
+	b.awaited = false
 	return wakes
 }
 

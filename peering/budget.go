@@ -215,9 +215,12 @@ func budgetOf(ctx context.Context) *requestBudget {
 func budgeted(service grpc.ServiceDesc) *grpc.ServiceDesc {
 	service.Methods, service.Streams = slices.Clone(service.Methods), slices.Clone(service.Streams)
 	for at := range service.Methods {
-		inner, method := service.Methods[at].Handler, "/"+service.ServiceName+"/"+service.Methods[at].MethodName
+		inner := service.Methods[at].Handler
+		method := "/" + service.ServiceName + "/" + service.Methods[at].MethodName
 		service.Methods[at].Handler = func(server any, ctx context.Context, read func(any) error, each grpc.UnaryServerInterceptor) (any, error) {
-			i, share, taken := budgetOf(ctx), int64(0), time.Time{}
+			i := budgetOf(ctx)
+			share := int64(0)
+			taken := time.Time{}
 			defer func() { i.settle(share, taken) }()
 			var request any
 			answer, err := inner(server, ctx, func(into any) (err error) {

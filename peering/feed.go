@@ -140,7 +140,9 @@ func (f *feed) withdraw(detail string) {
 		m.Purge()
 	}
 	f.link.mu.Lock()
-	f.status.Stale, f.status.Contexts, f.status.Loop = false, 0, ""
+	f.status.Stale = false
+	f.status.Contexts = 0
+	f.status.Loop = ""
 	f.link.mu.Unlock()
 	f.setState(StateWithdrawn, detail)
 }
@@ -269,7 +271,9 @@ func (s *consumerSession) tick(now model.Time, status *FeedStatus) (state State,
 // figures copies the session's statistics into status. The caller holds mu.
 func (s *consumerSession) figures(now model.Time, status *FeedStatus) {
 	m := s.machine.mirror
-	status.Lag, status.Skew, status.Heard = s.machine.Lag(), s.machine.heartbeats.skew, m.place.Heard
+	status.Lag = s.machine.Lag()
+	status.Skew = s.machine.heartbeats.skew
+	status.Heard = m.place.Heard
 	status.Beat, status.Wanted = s.machine.heartbeats.interval, s.machine.wanted
 	status.Stale, status.Contexts, status.Loop = m.stale.link != nil, m.Count(), m.Loop()
 	status.Refused = m.Refused()

@@ -241,7 +241,8 @@ func (l *link) idle() bool {
 
 	// A second connection is usually lost with the first, so it counts only once it has been used since.
 	case l.current != nil && model.Time(l.current.heard.Load()) >= l.broke:
-		state, detail = StateIdle, "the other node has not mounted any of the exports, or has yet to resume them"
+		state = StateIdle
+		detail = "the other node has not mounted any of the exports, or has yet to resume them"
 		if len(l.exports) == 0 {
 			detail = "the link has no exports"
 		}

@@ -172,14 +172,22 @@ func (l *link) carried() (feeds []FeedStatus) {
 // sum aggregates the feeds' statistics into the link's status. The caller holds mu.
 func (l *link) sum(feeds []FeedStatus) {
 	s := &l.status
-	s.Feeds, s.Lag, s.Beat, s.Stale, s.Contexts, s.Loop = feeds, 0, 0, false, 0, ""
+	s.Feeds = feeds
+	s.Lag = 0
+	s.Beat = 0
+	s.Stale = false
+	s.Contexts = 0
+	s.Loop = ""
 	newest := model.Time(0) // not s.Heard: a clock can be set back
 	for i := range feeds {
 		f := &feeds[i]
 		if f.Heard > newest {
 			newest, s.Heard, s.Skew = f.Heard, f.Heard, f.Skew
 		}
-		s.Lag, s.Beat, s.Stale, s.Contexts = max(s.Lag, f.Lag), max(s.Beat, f.Beat), s.Stale || f.Stale, s.Contexts+f.Contexts
+		s.Lag = max(s.Lag, f.Lag)
+		s.Beat = max(s.Beat, f.Beat)
+		s.Stale = s.Stale || f.Stale
+		s.Contexts = s.Contexts + f.Contexts
 		if s.Loop == "" {
 			s.Loop = f.Loop
 		}

@@ -282,7 +282,11 @@ func (m *Mirror) Purge() {
 	m.change(r)
 	m.contexts, m.count = make(map[model.ContextID]*mirrored), 0
 	m.keys, m.waiting, m.place, m.comparison, m.holds = keyTable{}, nil, Place{}, nil, memoryUse{}
-	m.applied, m.settled, m.newest, m.exact, m.loop = 0, 0, 0, false, ""
+	m.applied = 0
+	m.settled = 0
+	m.newest = 0
+	m.exact = false
+	m.loop = ""
 	m.schemas, m.schemaBytes = make(map[model.SchemaHash]*model.Schema), 0
 	m.stale.clear()
 	m.remoteHops.forget()

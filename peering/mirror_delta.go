@@ -147,7 +147,11 @@ func (m *Mirror) compare(view uint64, chain model.Chain, same bool) (known []kno
 	m.comparison = &comparison{chain: chain, same: same}
 	m.stale.compared(view == m.place.View)
 	m.place.View = view // bindings belong to this view; the empty chain still forces a comparison
-	m.applied, m.settled, m.newest, m.place.Changes, m.place.Chain = 0, 0, 0, 0, nil
+	m.applied = 0
+	m.settled = 0
+	m.newest = 0
+	m.place.Changes = 0
+	m.place.Chain = nil
 	return known
 }
 
@@ -224,7 +228,9 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 		}
 	}
 	rows := make([]*Row, len(delta.GetDefinitions()))
-	m.refusedNow, m.enrol.counted, m.enrol.coming = m.refusedNow[:0], false, m.enrol.coming[:0]
+	m.refusedNow = m.refusedNow[:0]
+	m.enrol.counted = false
+	m.enrol.coming = m.enrol.coming[:0]
 	count, cost := m.count-len(gone), int64(0)
 	for c := range gone {
 		cost -= c.cost

@@ -88,7 +88,11 @@ func (m *Mirror) forgetChain() { m.place.Chain, m.enrol.again = nil, true }
 func (m *Mirror) beginAgain() {
 	if m.enrol.again {
 		m.unbindAll()
-		m.place.Chain, m.place.Bindings, m.place.Samples, m.exact, m.enrol.again = nil, 0, 0, false, false
+		m.place.Chain = nil
+		m.place.Bindings = 0
+		m.place.Samples = 0
+		m.exact = false
+		m.enrol.again = false
 	}
 }
 

@@ -380,7 +380,10 @@ func (s *providerSession) tick(now model.Time, status *FeedStatus) (state State,
 
 // figures copies the session's statistics into status. The caller holds mu.
 func (s *providerSession) figures(status *FeedStatus) {
-	status.Lag, status.Skew, status.Heard, status.Beat = s.roundTrip, s.skew, s.heard, s.interval
+	status.Lag = s.roundTrip
+	status.Skew = s.skew
+	status.Heard = s.heard
+	status.Beat = s.interval
 }
 
 // dead reports whether to close the connection of this stale session.

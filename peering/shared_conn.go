@@ -72,7 +72,9 @@ func (l *link) consume(ctx context.Context, conn *peerConn) error {
 // days, so those tasks have no goroutines of their own waiting.
 func (sc *sharedConn) supervise(bulk *bulkConns) {
 	introduced, opened := make(chan struct{}, 1), make(chan struct{}, 1)
-	news, wanted, extra := sc.link.news, sc.wanted, sc.link.extra
+	news := sc.link.news
+	wanted := sc.wanted
+	extra := sc.link.extra
 	introduce := func() {
 		news = nil
 		sc.work.Go(func() {

@@ -219,7 +219,9 @@ func (s *staleness) settle() {
 	}
 	for _, t := range s.limited() {
 		if !t.reached && s.samples >= t.before {
-			t.overlay.Before, t.reached, changed = s.tree.Head(), true, true
+			t.overlay.Before = s.tree.Head()
+			t.reached = true
+			changed = true
 		}
 	}
 	if s.catchUp != nil && s.has(*s.catchUp) {
@@ -232,7 +234,11 @@ func (s *staleness) settle() {
 
 // clear removes all markers.
 func (s *staleness) clear() {
-	s.link, s.restart, s.told, s.next, s.catchUp = nil, nil, nil, nil, nil
+	s.link = nil
+	s.restart = nil
+	s.told = nil
+	s.next = nil
+	s.catchUp = nil
 	s.install()
 }
 

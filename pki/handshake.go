@@ -200,7 +200,8 @@ func (a *attempt) tlsConfig() *tls.Config {
 		return a.config.certificate(hello.SupportedProtos...), nil
 	}
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		a.offered, a.versions = slices.DeleteFunc(slices.Clone(hello.SupportedProtos), isClockText), hello.SupportedVersions
+		a.offered = slices.DeleteFunc(slices.Clone(hello.SupportedProtos), isClockText)
+		a.versions = hello.SupportedVersions
 		return nil, nil
 	}
 	return config
@@ -264,7 +265,9 @@ func (a *attempt) refuse(conn io.Writer, cause error) error {
 	if reason, ok := RefusalOf(cause); !ok {
 		v.Kind = model.KindUnavailable // our failure, not the peer's
 	} else if a.known && errors.As(cause, &refused) {
-		v.Refusal, v.Kind, v.Detail = reason.String(), refused.Kind, refused.Detail
+		v.Refusal = reason.String()
+		v.Kind = refused.Kind
+		v.Detail = refused.Detail
 	}
 	if conn != nil {
 		_ = writeVerdict(conn, v) // if this fails, the peer just sees the connection close

@@ -118,7 +118,9 @@ func (c *Config) identify(state tls.ConnectionState) (peer Peer, known bool, err
 	}
 	leaf := state.PeerCertificates[0]
 	claimed := identityOf(leaf)
-	peer.Node, peer.Class, peer.Member = claimed.Node, claimed.Class, claimed.Member
+	peer.Node = claimed.Node
+	peer.Class = claimed.Class
+	peer.Member = claimed.Member
 	peer.Serial, peer.NotAfter = leaf.SerialNumber.Text(16), leaf.NotAfter
 	wanted := classOf(peer.Protocol)
 	if claimed.Node.IsZero() { // class api or a foreign certificate: there is no node ID to look up roots for

@@ -160,7 +160,8 @@ func ParseToken(text string) (Token, error) {
 	if len(raw)-2 > int(binary.BigEndian.Uint16(raw)) {
 		return Token{}, badToken("the token was altered: something follows its end")
 	}
-	body, sum := raw[:max(0, len(raw)-tokenChecksum)], sha256.Sum256(raw[:max(0, len(raw)-tokenChecksum)])
+	body := raw[:max(0, len(raw)-tokenChecksum)]
+	sum := sha256.Sum256(raw[:max(0, len(raw)-tokenChecksum)])
 	if err != nil || string(raw[len(body):]) != string(sum[:tokenChecksum]) {
 		return Token{}, badToken("the token was altered: its checksum does not match")
 	}

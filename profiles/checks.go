@@ -149,9 +149,18 @@ func (p *Profile) ReadCheck(s *Source, c DeviceCheck) DeviceCheck {
 	c.Critical = level(s, "critical", c.Critical, k.Critical, k.CriticalWhen, k.CriticalLimit, numeric)
 	c.OKWhen(All(p.healthyStates(s, &k), k.OKWhen))
 	c.Unless, c.Transient = Any(c.Unless, k.Unless), cmp.Or(k.Transient, c.Transient)
-	c.Where, c.Measure, c.Unit, c.Below, c.Learn = All(c.Where, k.Where), k.Measure, k.Unit, k.Below, k.Learn
-	c.Hysteresis, c.Delay, c.ClearAfter = k.Hysteresis, k.Delay, k.ClearAfter
-	c.Message, c.Description, c.Disabled, c.Fallback = k.Message, k.Description, !k.Enabled, k.Fallback
+	c.Where = All(c.Where, k.Where)
+	c.Measure = k.Measure
+	c.Unit = k.Unit
+	c.Below = k.Below
+	c.Learn = k.Learn
+	c.Hysteresis = k.Hysteresis
+	c.Delay = k.Delay
+	c.ClearAfter = k.ClearAfter
+	c.Message = k.Message
+	c.Description = k.Description
+	c.Disabled = !k.Enabled
+	c.Fallback = k.Fallback
 	c.Strict, c.ClearWhen, c.KeepAlert, c.DependsOn = k.Strict, k.ClearWhen, k.KeepAlert, strings.Join(k.DependsOn, ",")
 	c.validate(s)
 	return c

@@ -75,7 +75,8 @@ func (e *Expression) Places() []int {
 // input collects the values, and their worst quality. What the device does not have is null, and
 // any other bad value is left out.
 func (e *Expression) input(get Getter) (*condition.Input, model.Quality) {
-	in, worst := &condition.Input{Vars: make(map[string]model.Value, len(e.places))}, model.QualityGood
+	in := &condition.Input{Vars: make(map[string]model.Value, len(e.places))}
+	worst := model.QualityGood
 	for i, name := range e.parsed.Vars {
 		v, q := get(e.places[i])
 		if worst = worst.Worse(q); q.Reason == model.ReasonUnsupported {

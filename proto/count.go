@@ -36,7 +36,9 @@ func ToCounts(m *linkv1.CountResponse) (map[model.EventClass]uint64, error) {
 	}
 	counts := make(map[model.EventClass]uint64, n)
 	for i := range n {
-		context, name, value := m.GetContext()[i], m.GetName()[i], m.GetValue()[i]
+		context := m.GetContext()[i]
+		name := m.GetName()[i]
+		value := m.GetValue()[i]
 		if context == 0 || uint(context) > uint(len(contexts)) || name == 0 || uint(max(name, value)) > uint(len(m.GetWords())) {
 			return nil, model.Errorf(model.KindInvalid, "count %d of %d names what is not there", i+1, n)
 		}

@@ -34,7 +34,9 @@ func configuration() huma.Config {
 	config := huma.DefaultConfig("banyan", Version)
 	config.CreateHooks = nil // no $schema in documents
 	config.AllowAdditionalPropertiesByDefault = true
-	config.OpenAPIPath, config.DocsPath, config.SchemasPath = "", "", ""
+	config.OpenAPIPath = ""
+	config.DocsPath = ""
+	config.SchemasPath = ""
 	config.Info.Description = aboutAPI
 	config.Info.License = &huma.License{Name: "Apache License 2.0", Identifier: "Apache-2.0"}
 	config.Servers = []*huma.Server{{URL: Prefix, Description: "The node that serves this document."}}

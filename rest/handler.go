@@ -229,7 +229,8 @@ func register[I, O any](h *Handler, o operation, answer func(context.Context, *I
 	}
 	requirement := Routes[o.method+" "+Prefix+o.path]
 	if public(requirement) {
-		op.Security, op.MaxBodyBytes = []map[string][]string{}, min(publicBodyLimit, h.cfg.MaxBody)
+		op.Security = []map[string][]string{}
+		op.MaxBodyBytes = min(publicBodyLimit, h.cfg.MaxBody)
 	}
 	op.Responses = problems(o, requirement)
 	if o.success != nil {

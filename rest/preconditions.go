@@ -63,7 +63,8 @@ func (h *Handler) stale(ctx context.Context, path, expected string, err error) e
 	}
 	p := problemOf(err)
 	p.Status, p.Title, p.Revision = http.StatusPreconditionFailed, http.StatusText(http.StatusPreconditionFailed), now.GetRevision()
-	p.Detail, p.Remedy = "somebody changed it: its revision is "+p.Revision+" now, not "+expected, "read it again and reapply your change"
+	p.Detail = "somebody changed it: its revision is " + p.Revision + " now, not " + expected
+	p.Remedy = "read it again and reapply your change"
 	p.header.Set("ETag", etag(p.Revision))
 	return p
 }

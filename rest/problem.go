@@ -160,7 +160,8 @@ func problemOfStatus(status int, detail string, errs ...error) *Problem {
 	}
 	p := newProblem(kindOf(status), status, detail, "")
 	if status == http.StatusUnsupportedMediaType {
-		p.Detail, p.Remedy = "the body's content type is not supported", "send JSON, with the header Content-Type: application/json"
+		p.Detail = "the body's content type is not supported"
+		p.Remedy = "send JSON, with the header Content-Type: application/json"
 		return p
 	}
 	if status >= http.StatusInternalServerError {

@@ -28,7 +28,8 @@ func JoinCluster(ctx context.Context, j JoinConfig) (node string, err error) {
 		return "", &model.Error{Kind: model.KindExists, Detail: j.Dir + " already holds a node or a member", Remedy: "a new member needs an empty directory"}
 	}
 	cfg := config.Config{File: config.File{Name: "joining", Data: j.Dir, Listeners: j.Listeners}}
-	member, listen := cluster.Describe(j.Member, j.Address, j.Listeners.API, j.Listeners.Links, j.Hosts), cmp.Or(j.Listen, j.Address)
+	member := cluster.Describe(j.Member, j.Address, j.Listeners.API, j.Listeners.Links, j.Hosts)
+	listen := cmp.Or(j.Listen, j.Address)
 	if err := cmp.Or(member.Validate(), cfg.Validate()); err != nil {
 		return "", err
 	}

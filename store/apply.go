@@ -210,7 +210,8 @@ func (t *Transaction) move(c *Move) error {
 		}
 	}
 	if l := c.Location; l != nil {
-		latitude, longitude := sql.NullFloat64{Float64: l.Latitude, Valid: l.Known}, sql.NullFloat64{Float64: l.Longitude, Valid: l.Known}
+		latitude := sql.NullFloat64{Float64: l.Latitude, Valid: l.Known}
+		longitude := sql.NullFloat64{Float64: l.Longitude, Valid: l.Known}
 		if err := t.exec("UPDATE contexts SET latitude = ?1, longitude = ?2 WHERE key = ?3", latitude, longitude, row.key); err != nil {
 			return err
 		}

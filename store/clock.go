@@ -91,7 +91,10 @@ func (c *clockWatch) look() {
 	// The newest event may be from a clock that was ahead, so it does not prove that this one is behind.
 	unproven := c.assumed && now.Before(expected) && now.Year() >= firstYear
 	c.run(uptime - c.seenAt)
-	c.Seen, c.seenAt, c.looked, c.assumed = now, uptime, true, false
+	c.Seen = now
+	c.seenAt = uptime
+	c.looked = true
+	c.assumed = false
 	if !jumped {
 		return
 	}

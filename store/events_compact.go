@@ -114,7 +114,9 @@ func (l *EventLog) forgetWords() {
 // compact replaces the file of a sealed segment by its compacted form. That is written under another
 // name, fsynced and read back first, so a crash at any step leaves one whole form of the segment.
 func (l *EventLog) compact(ctx context.Context, s *segment) (err error) {
-	file, began, before := filepath.Join(l.dir, compactingFile), time.Now(), sizeOf(s.file)
+	file := filepath.Join(l.dir, compactingFile)
+	began := time.Now()
+	before := sizeOf(s.file)
 	l.compacting.Store(true)
 	defer l.compacting.Store(false)
 	blocks, err := l.writeCompacted(ctx, &sealedRows{segment: s}, file)

@@ -233,7 +233,9 @@ func (l *EventLog) Missing(offers []model.CountedRange, wish Wish, besides []Pie
 		if o.Origin == l.node || o.First == 0 || o.First > o.Last || o.Last == math.MaxUint64 || l.tooOld(o.EventSource) {
 			continue
 		}
-		least, choice, left := max(wish.Least, o.Least), wish.choice(o), numbers{{o.First, o.Last}}
+		least := max(wish.Least, o.Least)
+		choice := wish.choice(o)
+		left := numbers{{o.First, o.Last}}
 		if c := l.covered[o.EventSource]; c != nil {
 			left = left.without(c.from(least)).without(c.chosen[int64(choice)])
 			if len(c.chosen) > 0 {

@@ -103,7 +103,9 @@ func (l *runList) unpack(at int, block model.EventKey) (r run, next int) {
 		at += size
 	}
 	r.from = block + model.EventKey(n[0])
-	r.to, r.first, r.last = r.from+model.EventKey(n[1]), n[3], n[3]+n[4]
+	r.to = r.from + model.EventKey(n[1])
+	r.first = n[3]
+	r.last = n[3] + n[4]
 	r.origin, r.epoch = l.sources[n[2]].Origin, l.sources[n[2]].Epoch
 	return r, at
 }

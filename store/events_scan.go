@@ -122,7 +122,9 @@ func (s *segment) between(first, last model.EventKey, numbers func(model.EventSo
 		}
 		if n := len(found); n > 0 && (passed == 0 && found[n-1].whole && k.whole || passed <= nearRuns && !found[n-1].long() && !k.long()) {
 			before := &found[n-1]
-			before.to, before.events, before.whole = k.to, before.events+passed+k.events, before.whole && k.whole && passed == 0
+			before.to = k.to
+			before.events = before.events + passed + k.events
+			before.whole = before.whole && k.whole && passed == 0
 		} else {
 			found = append(found, k)
 		}

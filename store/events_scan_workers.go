@@ -74,7 +74,8 @@ func (s *segment) scanRange(ctx context.Context, q EventQuery, events uint64, sc
 func (s *segment) allCommitted(q *EventQuery) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	first, last := columnar.Row{Key: int64(q.After + 1), Late: s.late.most}, columnar.Row{Key: int64(q.Before - 1), Late: s.late.least}
+	first := columnar.Row{Key: int64(q.After + 1), Late: s.late.most}
+	last := columnar.Row{Key: int64(q.Before - 1), Late: s.late.least}
 	return first.Committed() >= q.committedFrom && last.Committed() <= q.committedTo
 }
 

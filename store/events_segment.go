@@ -167,7 +167,10 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 	}
 	w := newWriter(session)
 	if before != nil {
-		w.now, w.epochs, w.marks, w.covered = before.now, before.epochs, before.marks, before.covered
+		w.now = before.now
+		w.epochs = before.epochs
+		w.marks = before.marks
+		w.covered = before.covered
 		w.own, w.counted, w.applied, w.keptAfter = before.own, before.counted, before.applied, before.keptAfter
 	}
 	err = durable.SyncDir(l.dir)

@@ -54,7 +54,9 @@ func (s *sums) add(r *columnar.Row, of model.EventSource) {
 		}
 	}
 	s.events++
-	s.last, s.least, s.most = model.EventKey(r.Key), min(s.least, committed), max(s.most, committed)
+	s.last = model.EventKey(r.Key)
+	s.least = min(s.least, committed)
+	s.most = max(s.most, committed)
 	if s.at == len(s.sources) || s.sources[s.at].EventSource != of { // usually the same as the previous event's
 		if s.at = slices.IndexFunc(s.sources, func(known summedSource) bool { return known.EventSource == of }); s.at < 0 {
 			s.at = len(s.sources)

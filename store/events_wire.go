@@ -97,7 +97,10 @@ func UnmarshalRecording(encoded []byte) (*Recording, error) {
 	for len(table.left) > 0 {
 		d.words = append(d.words, string(table.bytes()))
 	}
-	log, arrived, events, pieces := d.uvarint(), d.uvarint(), d.count(), d.count()
+	log := d.uvarint()
+	arrived := d.uvarint()
+	events := d.count()
+	pieces := d.count()
 	r := &Recording{Log: model.Log(log), Arrived: model.Time(arrived), Events: make([]model.Event, events), Pieces: make([]Piece, pieces)}
 	for i := range r.Events {
 		d.event(&r.Events[i])

@@ -74,7 +74,9 @@ func (m *Mirror) Forget() {
 	defer m.mu.Unlock()
 	m.givenUp = false
 	m.pending.reset()
-	m.pending.forget, m.pending.state, m.heard = true, &MirrorState{}, 0
+	m.pending.forget = true
+	m.pending.state = &MirrorState{}
+	m.heard = 0
 	signal(m.wake)
 }
 

@@ -66,7 +66,8 @@ func peekUpgraded(ctx context.Context, file string, sealer Sealer, read func(*St
 	}
 	defer os.RemoveAll(scratch)
 
-	original, copied := &Store{cfg: Config{Dir: filepath.Dir(file)}}, filepath.Join(scratch, "node.db")
+	original := &Store{cfg: Config{Dir: filepath.Dir(file)}}
+	copied := filepath.Join(scratch, "node.db")
 	if err := original.CopyTo(ctx, copied); err != nil {
 		return err
 	}

@@ -131,7 +131,8 @@ func (s *Store) seal(id model.ContextID, schema *model.Schema, settings []Settin
 
 // row reads the committed row of a target.
 func (s *Store) row(ctx context.Context, target Target) (*contextRow, error) {
-	query, arguments := "SELECT "+contextColumns+" FROM contexts WHERE path = ?1", []any{target.Path.String()}
+	query := "SELECT " + contextColumns + " FROM contexts WHERE path = ?1"
+	arguments := []any{target.Path.String()}
 	if id := target.ID; !id.IsZero() {
 		query = "SELECT " + contextColumns + " FROM contexts WHERE number = ?1 AND ordinal = ?2 AND random = ?3 AND node = ?4"
 		arguments = []any{id.Number, int64(id.Epoch.Ordinal), int64(id.Epoch.Random), id.Node[:]}

@@ -145,7 +145,9 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 func cannotOpen(dir string, err error, full bool) error {
 	e := &model.Error{Kind: model.KindOf(err), Op: "open " + dir, Err: err}
 	if full {
-		e.Kind, e.Detail, e.Remedy = model.KindExhausted, "the disk is full", "make room on it, or free inodes, and start the node again; nothing is lost"
+		e.Kind = model.KindExhausted
+		e.Detail = "the disk is full"
+		e.Remedy = "make room on it, or free inodes, and start the node again; nothing is lost"
 	} else {
 		explainDamage(dir, e)
 	}

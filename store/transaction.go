@@ -140,7 +140,8 @@ func (t *Transaction) apply(c *Commit) (*Result, error) {
 		}
 	}
 	t.revision++
-	t.now, t.time = model.Revision{Epoch: t.chains.revision.Last().Epoch, Number: t.revision}, c.Time
+	t.now = model.Revision{Epoch: t.chains.revision.Last().Epoch, Number: t.revision}
+	t.time = c.Time
 	for _, change := range c.Changes {
 		if err := t.do(change); err != nil {
 			return nil, err

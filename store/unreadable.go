@@ -27,7 +27,9 @@ func explainDamage(dir string, e *model.Error) {
 		e.Kind, e.Detail, e.Err = model.KindUnavailable, "the disk cannot read the database", errors.Join(err, e.Err)
 		e.Remedy = "check the disk and the kernel log, and start the node again once the disk works; if it does not, restore the newest backup on another disk"
 	} else if malformed {
-		e.Kind, e.Detail, e.Remedy = model.KindCorrupt, "the database is damaged", "keep a copy of the directory as it is, and restore the newest backup"
+		e.Kind = model.KindCorrupt
+		e.Detail = "the database is damaged"
+		e.Remedy = "keep a copy of the directory as it is, and restore the newest backup"
 	}
 }
 

@@ -245,7 +245,9 @@ func (s *screen) lines(rows []row) []string {
 	for _, r := range rows {
 		name = max(name, 2*r.indent+len(r.name))
 		if r.quality != "" {
-			value, quality, age = max(value, len([]rune(r.value))), max(quality, len(r.quality)), max(age, len(r.age))
+			value = max(value, len([]rune(r.value)))
+			quality = max(quality, len(r.quality))
+			age = max(age, len(r.age))
 		}
 	}
 	lines := make([]string, len(rows))

@@ -164,7 +164,8 @@ func (n *Network) addMember(ctx context.Context, client *Client, node string, at
 	if err != nil {
 		return err
 	}
-	index, m := len(at.processes()), &nodeState{API: drawn[0], Links: drawn[1], Cluster: drawn[2], Ready: true}
+	index := len(at.processes())
+	m := &nodeState{API: drawn[0], Links: drawn[1], Cluster: drawn[2], Ready: true}
 	if at.HTTP != "" {
 		m.HTTP = drawn[3]
 	}

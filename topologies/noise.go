@@ -67,7 +67,9 @@ func MakeNoise(in io.Reader, out io.Writer, once func(Noise) (func(context.Conte
 		return err
 	}
 	silence := func() NoiseMade { return NoiseMade{} }
-	say, orders, stop := json.NewEncoder(out), bufio.NewScanner(in), silence
+	say := json.NewEncoder(out)
+	orders := bufio.NewScanner(in)
+	stop := silence
 	defer func() { stop() }()
 	for orders.Scan() {
 		made := stop()

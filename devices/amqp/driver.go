@@ -105,7 +105,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	as, profile, stale := s["store_as"].Text(), s[devices.SettingProfile].Text(), s["stale_after"].Duration()
+	as := s["store_as"].Text()
+	profile := s[devices.SettingProfile].Text()
+	stale := s["stale_after"].Duration()
 	switch {
 	case as != "events" && as != "values":
 		return nil, devices.BadSetting("store_as", "use events or values")

@@ -47,7 +47,9 @@ func eventOf(m *amqp091.Delivery) model.Event {
 		body = m.Body // it is stored as it came
 	}
 	if len(body) > maxBody {
-		e.Name, e.Severity, e.Raw = eventRefused, model.SeverityWarning, body[:16<<10]
+		e.Name = eventRefused
+		e.Severity = model.SeverityWarning
+		e.Raw = body[:16<<10]
 		e.Message = fmt.Sprintf("a message of %d bytes was rejected: at most %d are allowed", len(body), maxBody)
 		return e
 	}

@@ -175,7 +175,9 @@ func (d *device) commandAlarms() []devices.Alarm {
 
 // endAlarm has one of commandAlarms reported as over. The caller holds mu.
 func (d *device) endAlarm(a devices.Alarm) {
-	a.Active, a.Awaiting, a.Announced = false, devices.AwaitingNone, false
+	a.Active = false
+	a.Awaiting = devices.AwaitingNone
+	a.Announced = false
 	d.alarms.ended = append(d.alarms.ended, a)
 }
 
@@ -184,7 +186,8 @@ func (d *device) overrideAlarm(timed override) devices.Alarm {
 	severity, what := model.SeverityError, "and cannot be released"
 	switch {
 	case timed.Lost:
-		severity, what = model.SeverityWarning, "but the device no longer has it: write it again, or release it"
+		severity = model.SeverityWarning
+		what = "but the device no longer has it: write it again, or release it"
 	case timed.Replaced != "" && !timed.Withheld:
 		what = "and " + d.showSlot(timed.Object, timed.Replaced) + " cannot be put back"
 	}

@@ -72,7 +72,8 @@ func run(ctx context.Context, o *options) (result, error) {
 	// The kernel kills the program when the thread that started it exits, so keep that thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	out, complaints := &sink{most: maxOutput, full: make(chan struct{})}, &sink{most: 4 << 10, last: true}
+	out := &sink{most: maxOutput, full: make(chan struct{})}
+	complaints := &sink{most: 4 << 10, last: true}
 	close1, err := out.from(&cmd.Stdout)
 	if err != nil {
 		return result{}, err

@@ -46,7 +46,9 @@ var _ devices.Streamer = (*device)(nil)
 // Poll publishes the counters, and fails while the port cannot be opened.
 func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 	d.mu.Lock()
-	broken, c, table := d.broken, d.collector.counts, d.collector.table()
+	broken := d.broken
+	c := d.collector.counts
+	table := d.collector.table()
 	d.published = c
 	d.mu.Unlock()
 	if broken != nil {

@@ -22,7 +22,8 @@ var checks = func() devices.FixedChecks {
 	// The node restarts with its host, so it cannot compare uptimes. What is learned survives,
 	// and tells a reboot from a node that is set up on a machine which has just started.
 	reboot := profiles.Standard("reboot", "", "uptime")
-	reboot.Measure, reboot.Learn = "double(value.getSeconds()) / 60.0", `value > duration("16m")`
+	reboot.Measure = "double(value.getSeconds()) / 60.0"
+	reboot.Learn = `value > duration("16m")`
 
 	// Images are told by their type: in the service's sandbox nearly every mount is read-only.
 	disk := profiles.Standard("filesystem", "disks", "used_percent")

@@ -86,7 +86,9 @@ func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (a
 		return nil, nil, err
 	}
 	if body == "" {
-		request.Body, request.ContentLength, request.GetBody = http.NoBody, 0, nil
+		request.Body = http.NoBody
+		request.ContentLength = 0
+		request.GetBody = nil
 	}
 	request.Header.Set("User-Agent", "banyan")
 	request.Header.Set("Accept", "*/*") // some servers and firewalls refuse a request without one
@@ -204,7 +206,9 @@ func (x *exchange) finish(answer *http.Response) error {
 	var hasExpected, hasExcluded bool
 	if needed {
 		text, whole := unpacked(answer, body.Bytes(), o.maxBody)
-		x.judged, x.body, x.complete = o.judges(), text, x.complete && whole
+		x.judged = o.judges()
+		x.body = text
+		x.complete = x.complete && whole
 		hasExpected = o.matches(text, contentType)
 		hasExcluded = o.hasExcluded(text, contentType)
 	}

@@ -52,7 +52,9 @@ func (p *phases) seen() devices.Certificate {
 // trace notes the phases of one request to host.
 func (p *phases) trace(host string) *httptrace.ClientTrace {
 	p.mu.Lock()
-	p.doing, p.dialling, p.answered = "connecting to "+host, map[string]time.Time{}, time.Time{}
+	p.doing = "connecting to " + host
+	p.dialling = map[string]time.Time{}
+	p.answered = time.Time{}
 	p.mu.Unlock()
 	note := func(what func(now time.Time)) {
 		now := time.Now()

@@ -57,7 +57,9 @@ func (m *member) assign(ctx context.Context, assigned offsets) (offsets, error) 
 		return nil, err
 	}
 	m.assignment, m.uncommitted = a, false
-	m.mark.Started, m.mark.Claim, m.mark.Positions = m.subscription(), a.claim, nil
+	m.mark.Started = m.subscription()
+	m.mark.Claim = a.claim
+	m.mark.Positions = nil
 	m.mark.Offsets = movedTo(offsetsOf(t, commits), a.next)
 	if err := m.storeMark(ctx, m.mark); err != nil {
 		return nil, err

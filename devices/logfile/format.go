@@ -81,7 +81,9 @@ func (m *maker) event(e *model.Event, raw []byte, text string, of piece) (size i
 	m.fields.begin()
 	if of.part > 1 {
 		if of.first.Severity != 0 {
-			e.Time, e.Source, e.Severity = of.first.Time, of.first.Source, of.first.Severity
+			e.Time = of.first.Time
+			e.Source = of.first.Source
+			e.Severity = of.first.Severity
 		}
 		if m.containers {
 			if content, _, wrapped := unwrap(line); wrapped {

@@ -79,7 +79,9 @@ func (f *follower) record(ctx context.Context) error {
 	f.counts.unparsed.Add(f.maker.unparsed)
 	f.counts.unknownTime.Add(f.maker.unknownTime)
 	f.counts.unknownEncoding.Add(f.maker.unknownEncoding)
-	f.maker.unparsed, f.maker.unknownTime, f.maker.unknownEncoding = 0, 0, 0
+	f.maker.unparsed = 0
+	f.maker.unknownTime = 0
+	f.maker.unknownEncoding = 0
 	mark := f.mark().encode()
 	for failures := 1; ; failures++ {
 		err := f.events.Record(ctx, f.batch, mark)

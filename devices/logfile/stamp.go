@@ -136,11 +136,18 @@ func (r *stampReader) date(c *clock) (ok bool) {
 		return r.datedByWords(c)
 	}
 	if n, is := r.digits(8, 8); is { // 20260110
-		r.day.year, r.day.month, r.day.day, r.compact = n/10000, n/100%100, n%100, true
+		r.day.year = n / 10000
+		r.day.month = n / 100 % 100
+		r.day.day = n % 100
+		r.compact = true
 		return true
 	}
 	if n, is := r.digits(6, 6); is { // 260110
-		r.day.year, r.day.month, r.day.day, r.compact, r.short = 2000+n/10000, n/100%100, n%100, true, true
+		r.day.year = 2000 + n/10000
+		r.day.month = n / 100 % 100
+		r.day.day = n % 100
+		r.compact = true
+		r.short = true
 		return true
 	}
 	if r.day.year, ok = r.digits(4, 4); ok { // 2026-01-10
@@ -193,7 +200,8 @@ func (r *stampReader) order(c *clock, first, second, third int, between byte) bo
 	if third < 100 {
 		ymd, third = dialect.Date{Year: 2000 + first, Month: second, Day: third}, 2000+third
 	}
-	dmy, mdy := dialect.Date{Year: third, Month: second, Day: first}, dialect.Date{Year: third, Month: first, Day: second}
+	dmy := dialect.Date{Year: third, Month: second, Day: first}
+	mdy := dialect.Date{Year: third, Month: first, Day: second}
 	var date dialect.Date
 	switch {
 	case c.order == "ymd" && ymd.Valid():
@@ -245,7 +253,9 @@ func (r *stampReader) datedByWords(c *clock) (ok bool) {
 func (r *stampReader) clock() (ok bool) {
 	if r.compact {
 		if n, is := r.digits(6, 6); is {
-			r.day.hour, r.day.minute, r.second = n/10000, n/100%100, n%100
+			r.day.hour = n / 10000
+			r.day.minute = n / 100 % 100
+			r.second = n % 100
 			return true
 		}
 	}

@@ -173,7 +173,9 @@ func (c *clock) iso(text string) (model.Time, bool) {
 	if len(text) < 19 || text[4] != text[7] || text[4] != '-' && text[4] != '/' || text[10] != 'T' && text[10] != ' ' && text[10] != 't' {
 		return 0, false
 	}
-	year, month, day := number(text[:4]), number(text[5:7]), number(text[8:10])
+	year := number(text[:4])
+	month := number(text[5:7])
+	day := number(text[8:10])
 	hour, min, second, ok := timeOfDay(text[11:19])
 	if !ok || year < 0 || month < 0 || day < 0 {
 		return 0, false

@@ -33,7 +33,8 @@ func watch(ctx context.Context, folder string, wanted func(name string) bool, te
 		}
 		found, any := changeContent, false
 		for rest := buffer[:n]; len(rest) >= unix.SizeofInotifyEvent; {
-			mask, length := binary.NativeEndian.Uint32(rest[4:]), binary.NativeEndian.Uint32(rest[12:])
+			mask := binary.NativeEndian.Uint32(rest[4:])
+			length := binary.NativeEndian.Uint32(rest[12:])
 			name, _, _ := strings.Cut(string(rest[unix.SizeofInotifyEvent:unix.SizeofInotifyEvent+length]), "\x00")
 			rest = rest[unix.SizeofInotifyEvent+length:]
 			if overflow := mask&unix.IN_Q_OVERFLOW != 0; !overflow && !wanted(name) {

@@ -195,7 +195,8 @@ func (d *device) publish(publish devices.Publisher, found [][]devices.Update) er
 func (d *device) publishTable(publish devices.Publisher, t int, rows [][]devices.Update) error {
 	table := &d.layout.tables[t]
 	if d.rows == nil {
-		d.rows, d.names = make([][]devices.Publisher, len(d.layout.tables)), make([][]string, len(d.layout.tables))
+		d.rows = make([][]devices.Publisher, len(d.layout.tables))
+		d.names = make([][]string, len(d.layout.tables))
 	}
 	fresh := d.rows[t] == nil
 	if fresh {
@@ -242,7 +243,8 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		name = "holding"
 	}
 	a, known := areas[name]
-	first, count := devices.Argument(arguments, "register").Int64(), devices.Argument(arguments, "count").Int64()
+	first := devices.Argument(arguments, "register").Int64()
+	count := devices.Argument(arguments, "count").Int64()
 	if devices.Argument(arguments, "count").IsNone() {
 		count = 1
 	}

@@ -181,7 +181,8 @@ func (d *device) refuse(topic, why string) {
 func (d *device) Call(ctx context.Context, function int, arguments []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
 	switch function {
 	case functionPublish:
-		topic, payload := devices.Argument(arguments, "topic").Text(), devices.Argument(arguments, "payload").Text()
+		topic := devices.Argument(arguments, "topic").Text()
+		payload := devices.Argument(arguments, "payload").Text()
 		if err := checkTopic(topic); err != nil {
 			return nil, err
 		}

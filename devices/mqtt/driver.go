@@ -143,7 +143,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 // viewOf returns the view that converts messages. Exactly one of profile, topics and sparkplug
 // selects it.
 func (d Driver) viewOf(s devices.Settings, most int) (view, *model.Schema, error) {
-	profile, topics, edge := s["profile"].Text(), s["topics"].Text(), s["sparkplug"].Text()
+	profile := s["profile"].Text()
+	topics := s["topics"].Text()
+	edge := s["sparkplug"].Text()
 	given := 0
 	for _, text := range []string{profile, topics, edge} {
 		if text != "" {

@@ -210,7 +210,9 @@ func sparkplugPlace(levels []string) Place {
 		verbs = []string{"DBIRTH", "DDATA", "DDEATH"}
 	}
 	if slices.Contains(verbs, verb) {
-		p.Need, p.names, p.edge = model.RightOperate, []string{sparkplugFolder, group, edge}, true
+		p.Need = model.RightOperate
+		p.names = []string{sparkplugFolder, group, edge}
+		p.edge = true
 	}
 	return p
 }

@@ -234,7 +234,9 @@ func (m *metric) take(f field) error {
 	if forms[at].typ != f.typ {
 		return errPayload
 	}
-	m.kind, m.bits, m.text = forms[at].kind, f.value, string(f.bytes)
+	m.kind = forms[at].kind
+	m.bits = f.value
+	m.text = string(f.bytes)
 	return nil
 }
 

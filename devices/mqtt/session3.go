@@ -31,11 +31,17 @@ func (b *broker) connect3(ctx context.Context, conn *bounded, will *send, take f
 	if conn.version == version31 {
 		connect.ProtocolName = "MQIsdp"
 	}
-	connect.ClientIdentifier, connect.CleanSession, connect.Keepalive = b.clientID, true, keepAlive
+	connect.ClientIdentifier = b.clientID
+	connect.CleanSession = true
+	connect.Keepalive = keepAlive
 	connect.Username, connect.UsernameFlag = b.user, b.user != "" || b.password != "" // no password without a user in MQTT 3
 	connect.Password, connect.PasswordFlag = []byte(b.password), b.password != ""
 	if will != nil {
-		connect.WillFlag, connect.WillTopic, connect.WillMessage, connect.WillQos, connect.WillRetain = true, will.topic, will.payload, will.qos, will.retain
+		connect.WillFlag = true
+		connect.WillTopic = will.topic
+		connect.WillMessage = will.payload
+		connect.WillQos = will.qos
+		connect.WillRetain = will.retain
 	}
 	ctx, cancel := context.WithTimeout(ctx, packetTimeout)
 	defer cancel()
@@ -161,7 +167,10 @@ func (s *session3) subscribe(ctx context.Context, filters []string) ([]byte, err
 
 func (s *session3) publish(ctx context.Context, m send) error {
 	p := packets.NewControlPacket(packets.Publish).(*packets.PublishPacket)
-	p.TopicName, p.Payload, p.Qos, p.Retain = m.topic, m.payload, m.qos, m.retain
+	p.TopicName = m.topic
+	p.Payload = m.payload
+	p.Qos = m.qos
+	p.Retain = m.retain
 	if m.qos == 0 {
 		return s.write(p)
 	}

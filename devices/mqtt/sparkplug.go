@@ -123,7 +123,9 @@ func (s *sparkplug) loseSync() {
 	if s.synced {
 		s.each(func(u *unit) { u.mark(model.QualityStale) })
 	}
-	s.synced, s.doubted, s.rebirth.wanted = false, time.Time{}, true
+	s.synced = false
+	s.doubted = time.Time{}
+	s.rebirth.wanted = true
 }
 
 func (s *sparkplug) take(_ devices.Publisher, m message, tell func(send)) outcome {
@@ -215,7 +217,9 @@ func (s *sparkplug) die(p *payload, at model.Time) {
 		s.doubted = at.Std()
 		return
 	}
-	s.synced, s.doubted, s.rebirth.wanted = false, time.Time{}, false
+	s.synced = false
+	s.doubted = time.Time{}
+	s.rebirth.wanted = false
 	s.each(func(u *unit) { u.die(at) })
 }
 

@@ -79,7 +79,8 @@ func (b *birthMetric) value(m *metric) (model.Value, bool) {
 }
 
 func valueAs(datatype uint32, m *metric) (model.Value, bool) {
-	whole, fraction := m.kind == kindInt || m.kind == kindLong, m.kind == kindFloat || m.kind == kindDouble
+	whole := m.kind == kindInt || m.kind == kindLong
+	fraction := m.kind == kindFloat || m.kind == kindDouble
 	switch t := valueType(datatype); {
 	case t == model.TypeInt64 && whole:
 		return integer(datatype, m)

@@ -17,7 +17,8 @@ import (
 // unless source timestamps are trusted, a timestamp only says how long before its message a value was
 // sampled, and the source's counts only while it agrees with the server's clock.
 func (m *monitor) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.Time, timed bool) {
-	source, near := v.SourceTimestamp, func(d time.Duration) bool { return d >= 0 && d <= 2*m.interval }
+	source := v.SourceTimestamp
+	near := func(d time.Duration) bool { return d >= 0 && d <= 2*m.interval }
 	if m.sourceTime && source.Year() >= 2000 && source.Sub(now) <= mapping.MaxSkew {
 		return min(model.TimeOf(source), model.TimeOf(now)), !source.After(now)
 	}

@@ -28,7 +28,9 @@ func (d *device) WriteChild(ctx context.Context, at []string, variable string, v
 // write returns when the server has accepted a value. The subscription reports its effect.
 func (d *device) write(ctx context.Context, address string, value model.Value) error {
 	d.mu.Lock()
-	s, items, discovered := d.session, d.status.items, d.discovered
+	s := d.session
+	items := d.status.items
+	discovered := d.discovered
 	d.mu.Unlock()
 	it := items[address]
 	switch {

@@ -179,7 +179,11 @@ func (s *socket) receive(space []byte) (packet, error) {
 		queued := false
 		if err != nil && !s.raw {
 			if q, x, _, f, e := unix.Recvmsg(int(fd), space, extra, unix.MSG_ERRQUEUE); e == nil {
-				n, extras, from, err, queued = q, x, f, nil, true
+				n = q
+				extras = x
+				from = f
+				err = nil
+				queued = true
 			}
 		}
 		if errors.Is(err, unix.EAGAIN) {

@@ -50,7 +50,8 @@ func (p *point) computed(number float64, earlier []devices.Update, now model.Tim
 	if p.formula == nil || math.IsNaN(number) {
 		return number, model.QualityGood
 	}
-	in, quality := &condition.Input{Value: model.Float64(number), Now: now, Vars: map[string]model.Value{}}, model.QualityGood
+	in := &condition.Input{Value: model.Float64(number), Now: now, Vars: map[string]model.Value{}}
+	quality := model.QualityGood
 	for i, at := range p.formula.operands {
 		if earlier[at].Value.IsNone() {
 			return math.NaN(), earlier[at].Quality

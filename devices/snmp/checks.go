@@ -118,7 +118,9 @@ func (d *device) Checks() (checks []profiles.DeviceCheck, known bool) {
 }
 
 func (w *watch) begin(p *plan) {
-	w.plan, w.states, w.outcomes = p, make([]candidateState, len(p.candidates)), nil
+	w.plan = p
+	w.states = make([]candidateState, len(p.candidates))
+	w.outcomes = nil
 	for i := range w.states {
 		w.states[i].alone = confirmPolls - 1 // an alert from before a restart needs its check at once
 	}

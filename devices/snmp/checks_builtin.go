@@ -40,7 +40,8 @@ func deviceChecks() []profiles.DeviceCheck {
 	draining := "value && !" + byChoice(calibration) + " && "
 	onBattery := profiles.Standard("ups-on-battery", "", "on_battery")
 	onBattery.Measure = draining + has("battery_runtime") + ` ? dyn(double(vars.battery_runtime.getSeconds()) / 60.0) : null`
-	onBattery.Details, onBattery.Live = "{measure} min left, {vars.battery_charge} % charge", true
+	onBattery.Details = "{measure} min left, {vars.battery_charge} % charge"
+	onBattery.Live = true
 	onBattery.Warning.When = draining + "!" + byChoice(selfTest)
 	onBattery.Critical.When = `value && has(vars.battery_health) && vars.battery_health == "failed" || ` +
 		draining + `(has(vars.battery_health) && vars.battery_health == "warning" || ` + has("battery_charge") + ` && vars.battery_charge <= 20)`
@@ -48,7 +49,8 @@ func deviceChecks() []profiles.DeviceCheck {
 
 	// While the UPS runs on battery, a low battery is part of that alert.
 	battery := profiles.Standard("battery", "", "battery_health")
-	battery.Unless, battery.Message = "has(vars.on_battery) && vars.on_battery == true", "{device}: the battery is low, worn or faulty ({value})"
+	battery.Unless = "has(vars.on_battery) && vars.on_battery == true"
+	battery.Message = "{device}: the battery is low, worn or faulty ({value})"
 	battery.Warning.When, battery.Critical.When = `value != "ok"`, `value == "failed"`
 
 	// Many printers always report all their memory as used.

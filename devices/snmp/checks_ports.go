@@ -70,6 +70,8 @@ func portChecks() []profiles.DeviceCheck {
 	// The speeds of radio and DSL links vary by nature. A port that is down reports any speed.
 	slow := port("port-speed", "speed")
 	slow.Where = `vars.type in ["ethernetCsmacd", "fastEther", "fastEtherFX", "gigabitEthernet", "fibreChannel"]`
-	slow.Unless, slow.Measure, slow.Steady = `vars.oper_status != "up"`, "double(value) / 1e6", true
+	slow.Unless = `vars.oper_status != "up"`
+	slow.Measure = "double(value) / 1e6"
+	slow.Steady = true
 	return []profiles.DeviceCheck{down, flapping, busy, faulty, dropping, slow}
 }

@@ -165,7 +165,9 @@ func (d *device) detectProfiles(ctx context.Context) error {
 		return err
 	}
 	uptime := max(id.uptime, tickDuration(d.clock.ticks)) // the clock's value includes wraps
-	d.objectID, d.catalog, d.unsure = id.objectID, catalog, !sure
+	d.objectID = id.objectID
+	d.catalog = catalog
+	d.unsure = !sure
 	d.restarted, d.early = false, uptime > 0 && uptime < settledAfter
 	if before != nil && slices.Equal(made.parts, before.parts) && slices.Equal(made.problems, before.problems) {
 		return nil

@@ -43,7 +43,10 @@ func (c *clock) observe(low uint32, engineTime, engineBoots int64, wall time.Tim
 	default:
 		ticks = c.extend(low)
 	}
-	c.known, c.ticks, c.seen, c.boots = true, ticks, wall, engineBoots
+	c.known = true
+	c.ticks = ticks
+	c.seen = wall
+	c.boots = engineBoots
 	if boot := wall.Add(-tickDuration(ticks)); restarted || boot.Sub(c.boot).Abs() > 2*time.Second {
 		c.boot = boot // ignore small differences, or the boot time would jitter with every poll
 	}

@@ -117,7 +117,8 @@ func decodable(tag byte, content []byte) bool {
 	case tagOID:
 		return validOID(content)
 	case tagOpaque:
-		float, double := bytes.HasPrefix(content, []byte{0x9f, 0x78}), bytes.HasPrefix(content, []byte{0x9f, 0x79})
+		float := bytes.HasPrefix(content, []byte{0x9f, 0x78})
+		double := bytes.HasPrefix(content, []byte{0x9f, 0x79})
 		return n > 0 && (!float || n == 7 && content[2] == 4) && (!double || n == 11 && content[2] == 8)
 	}
 	return true

@@ -165,7 +165,8 @@ func (d *device) use(p *plan) {
 	d.mu.Unlock()
 	d.answers, d.plate = make([]reading, len(p.objects)), plateState{}
 	d.counters = make([]counter, len(p.points))
-	d.current, d.tallies = make([]devices.Update, len(p.points)), make([]tally, len(p.sources))
+	d.current = make([]devices.Update, len(p.points))
+	d.tallies = make([]tally, len(p.sources))
 	d.watch.begin(p)
 	d.tables = nil
 	for _, t := range p.tables {

@@ -142,13 +142,17 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 	version := take(&message, tagInteger)
 	take(&message, tagOctets)
 	pdu := take(&message, tagResponse)
-	id, status, index := take(&pdu, tagInteger), take(&pdu, tagInteger), take(&pdu, tagInteger)
+	id := take(&pdu, tagInteger)
+	status := take(&pdu, tagInteger)
+	index := take(&pdu, tagInteger)
 	varbinds := take(&pdu, tagSequence)
 	if !ok || len(datagram)+len(message)+len(pdu) > 0 || len(version) != 1 || version[0] > 1 || len(id) != 4 || id[0] >= 0x80 ||
 		string(status) != "\x00" || string(index) != "\x00" {
 		return false
 	}
-	r.readings, b.names, b.ends = r.readings[:0], b.names[:0], b.ends[:0]
+	r.readings = r.readings[:0]
+	b.names = b.names[:0]
+	b.ends = b.ends[:0]
 	for len(varbinds) > 0 {
 		varbind := take(&varbinds, tagSequence)
 		name := take(&varbind, tagOID)
@@ -163,7 +167,8 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 	r.packet = gosnmp.SnmpPacket{PDUType: gosnmp.GetResponse, RequestID: binary.BigEndian.Uint32(id), Variables: r.packet.Variables[:0]}
 	names, from := string(b.names), 0
 	for i, end := range b.ends {
-		r.packet.Variables, from = append(r.packet.Variables, gosnmp.SnmpPDU{Name: names[from:end], Value: &r.readings[i]}), end
+		r.packet.Variables = append(r.packet.Variables, gosnmp.SnmpPDU{Name: names[from:end], Value: &r.readings[i]})
+		from = end
 	}
 	return true
 }
@@ -222,7 +227,9 @@ func appendOID(text, content []byte) ([]byte, bool) {
 		}
 		if first {
 			top := min(arc/40, 2)
-			text, arc, first = append(text, '.', '0'+byte(top)), arc-40*top, false
+			text = append(text, '.', '0'+byte(top))
+			arc = arc - 40*top
+			first = false
 		}
 		if text = append(text, '.'); arc < 10 {
 			text = append(text, '0'+byte(arc))

@@ -137,7 +137,9 @@ func (t *tally) addMemory(get getter) {
 		complete = complete && ok
 		return n
 	}
-	used, total, free := amount(t.source.used), amount(t.source.total), 0.0
+	used := amount(t.source.used)
+	total := amount(t.source.total)
+	free := 0.0
 	for i, r := range t.free {
 		if _, q := get(r); i == 0 || q != qualityUnsupported { // not every system has buffers and caches
 			free += amount(&r)
@@ -186,7 +188,10 @@ func (t *tally) result() float64 {
 // unless nothing that is missing could make it worse.
 func summarize(variable int, tallies []tally) (model.Value, model.Quality) {
 	h := &healthVariables[variable]
-	n, found, incomplete, invalid := 0.0, false, false, false
+	n := 0.0
+	found := false
+	incomplete := false
+	invalid := false
 	for i := range tallies {
 		t := &tallies[i]
 		if t.variable != variable || found && !h.all {

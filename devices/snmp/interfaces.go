@@ -27,7 +27,9 @@ func withUsage(p *profiles.Profile) *profiles.Profile {
 	usage.admin, usage.oper, usage.lastChange = at("admin_status"), at("oper_status"), at("last_change")
 	kept := t.Driver.(*table)
 	usage.speed = len(kept.schema.Variables)
-	usage.in, usage.out, usage.changes = usage.speed+1, usage.speed+2, usage.speed+3
+	usage.in = usage.speed + 1
+	usage.out = usage.speed + 2
+	usage.changes = usage.speed + 3
 	kept.schema.Variables = append(kept.schema.Variables,
 		model.Variable{Name: "speed", Type: model.TypeInt64, Unit: "bit/s", Description: "Interface speed, including speeds above the limit of ifSpeed."},
 		model.Variable{Name: "in_utilization", Type: model.TypeFloat64, Unit: "%", Rate: true, Description: "Inbound traffic as a percentage of the interface speed."},

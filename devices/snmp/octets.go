@@ -165,7 +165,12 @@ func dateAndTime(raw string) (model.Time, bool) {
 		return 0, false
 	}
 	year := int(raw[0])<<8 | int(raw[1])
-	month, day, hour, minute, second, tenth := int(raw[2]), int(raw[3]), int(raw[4]), int(raw[5]), int(raw[6]), int(raw[7])
+	month := int(raw[2])
+	day := int(raw[3])
+	hour := int(raw[4])
+	minute := int(raw[5])
+	second := int(raw[6])
+	tenth := int(raw[7])
 	if year == 0 || month < 1 || month > 12 || day < 1 || day > 31 || hour > 23 || minute > 59 || second > 60 || tenth > 9 {
 		return 0, false
 	}

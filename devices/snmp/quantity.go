@@ -93,7 +93,9 @@ func (p *point) sensor(r reading, cells []reading, points []point) (model.Value,
 		other, _ := points[at].first(cells)
 		return whole(other)
 	}
-	n, decimals, scale := whole(r), column(p.decimals, 0), column(p.siScale, scaleUnits)
+	n := whole(r)
+	decimals := column(p.decimals, 0)
+	scale := column(p.siScale, scaleUnits)
 	switch {
 	case quality != model.QualityGood:
 		return model.Value{}, quality

@@ -40,7 +40,10 @@ func (c *counter) next(r reading, at *moment, most float64) (rate float64, quali
 	if before.started && before.at.restart == at.restart && at.wall.Sub(before.at.wall) < minRateSpan {
 		return c.last()
 	}
-	c.value, c.at, c.started, c.rated = r.number, at, true, false
+	c.value = r.number
+	c.at = at
+	c.started = true
+	c.rated = false
 	if !before.started || before.at.restart != at.restart {
 		return c.last()
 	}

@@ -36,7 +36,8 @@ var past = time.Unix(1, 0)
 // newWire replaces a dialled socket, which has resolved the peer and the route, with an unconnected
 // one, and closes it.
 func newWire(dialled net.Conn) (*wire, error) {
-	local, peer := *dialled.LocalAddr().(*net.UDPAddr), dialled.RemoteAddr().(*net.UDPAddr).AddrPort()
+	local := *dialled.LocalAddr().(*net.UDPAddr)
+	peer := dialled.RemoteAddr().(*net.UDPAddr).AddrPort()
 	_ = dialled.Close() // nothing was sent
 	local.Port = 0
 	socket, err := net.ListenUDP("udp", &local)
@@ -49,7 +50,10 @@ func newWire(dialled net.Conn) (*wire, error) {
 
 // begin prepares for the next request.
 func (w *wire) begin() {
-	w.pending, w.answers, w.total, w.report = w.pending[:0], 0, 0, 0
+	w.pending = w.pending[:0]
+	w.answers = 0
+	w.total = 0
+	w.report = 0
 	w.mu.Lock()
 	w.over = false
 	w.mu.Unlock()

@@ -33,7 +33,9 @@ func hintPart(hint string) (p part) {
 	if err != nil || digits == len(hint) || length > maxShown*2 {
 		return part{}
 	}
-	p.length, p.form, p.rest = length, hint[digits], hint[digits+1:]
+	p.length = length
+	p.form = hint[digits]
+	p.rest = hint[digits+1:]
 	if p.separator, p.rest = sign(p.rest); p.repeated {
 		p.terminator, p.rest = sign(p.rest)
 	}

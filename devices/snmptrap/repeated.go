@@ -26,7 +26,9 @@ func newRepeated() repeated { return repeated{seed: maphash.MakeSeed(), young: m
 // seen reports whether an inform is a duplicate, and remembers it.
 func (r *repeated) seen(sender netip.Addr, pdu []byte, now time.Time) bool {
 	if now.Sub(r.turned) > remembered || len(r.young) >= maxRemembered {
-		r.old, r.young, r.turned = r.young, map[uint64]struct{}{}, now
+		r.old = r.young
+		r.young = map[uint64]struct{}{}
+		r.turned = now
 	}
 	var h maphash.Hash
 	h.SetSeed(r.seed)

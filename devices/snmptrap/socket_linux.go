@@ -36,7 +36,8 @@ func openSocket(ctx context.Context, address string) (*socket, error) {
 	s := &socket{conn: conn.(*net.UDPConn), slots: make([]ipv4.Message, readAtOnce)}
 	s.batch = ipv4.NewPacketConn(s.conn)
 	for i := range s.slots {
-		s.slots[i].Buffers, s.slots[i].OOB = [][]byte{make([]byte, maxDatagram)}, make([]byte, controlLength)
+		s.slots[i].Buffers = [][]byte{make([]byte, maxDatagram)}
+		s.slots[i].OOB = make([]byte, controlLength)
 	}
 	return s, nil
 }

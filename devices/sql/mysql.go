@@ -43,7 +43,10 @@ func connectMySQL(ctx context.Context, t *target) (session, error) {
 
 func (s *mysqlSession) signIn(ctx context.Context, t *target) error {
 	config := mysql.NewConfig() // without multi-statements, local files and cleartext authentication
-	config.User, config.Passwd, config.DBName, config.Logger = t.user, t.password, t.database, &mysql.NopLogger{}
+	config.User = t.user
+	config.Passwd = t.password
+	config.DBName = t.database
+	config.Logger = &mysql.NopLogger{}
 	config.Net, config.Addr = "tcp", t.endpoint.String()
 	if t.tls != nil || t.socket != "" {
 		config.Net = "unix" // tells caching_sha2_password that the channel is secure, as the server sees it

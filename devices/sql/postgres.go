@@ -56,7 +56,10 @@ func connectPostgres(ctx context.Context, t *target) (session, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.Host, config.Port, config.TLSConfig, config.Fallbacks = t.endpoint.Host, t.endpoint.Port, t.tls, nil
+	config.Host = t.endpoint.Host
+	config.Port = t.endpoint.Port
+	config.TLSConfig = t.tls
+	config.Fallbacks = nil
 	config.User, config.Password, config.Database = t.user, t.password, cmp.Or(t.database, "postgres")
 	config.RuntimeParams = map[string]string{"application_name": "banyan", "client_encoding": "UTF8", "DateStyle": "ISO"}
 	config.MaxProtocolMessageBodyLen = maxReply

@@ -150,7 +150,9 @@ func (b *backlog) take() delivery {
 }
 
 func (b *backlog) giveBack(c *chunk) {
-	c.memory, c.ends, c.senders = c.memory[:0], c.ends[:0], c.senders[:0]
+	c.memory = c.memory[:0]
+	c.ends = c.ends[:0]
+	c.senders = c.senders[:0]
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.spare) < spareChunks {

@@ -107,7 +107,9 @@ func (d *device) run(ctx context.Context, open sockets, publish devices.Publishe
 	defer stop()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(shutdownTimeout, stop) })()
 
-	datagrams, streams, failures := newBacklog(d.options.most), make(chan delivery), make(chan error, 3)
+	datagrams := newBacklog(d.options.most)
+	streams := make(chan delivery)
+	failures := make(chan error, 3)
 	var inputs sync.WaitGroup
 	input := func(work func() error) {
 		inputs.Go(func() {

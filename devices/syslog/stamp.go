@@ -75,7 +75,8 @@ func (d *date) takeNumeric(now time.Time) bool {
 	}
 	if d.year, d.month, d.day = first, second, third; !yearFirst {
 		// Messages are fresh, so only the last two days are candidates when both orders are valid.
-		mdy, dmy := dialect.Date{Year: third, Month: first, Day: second}, dialect.Date{Year: third, Month: second, Day: first}
+		mdy := dialect.Date{Year: third, Month: first, Day: second}
+		dmy := dialect.Date{Year: third, Month: second, Day: first}
 		if !mdy.Valid() || dmy.Valid() && isRecent(dmy, now) {
 			mdy, dmy = dmy, mdy
 		}

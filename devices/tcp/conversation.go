@@ -140,7 +140,9 @@ func (c *conversation) listen(ctx context.Context, conn net.Conn) error {
 		}
 		n, err := conn.Read(chunk[:min(len(chunk), maxText-len(c.text))])
 		if n > 0 {
-			c.text, fresh, arrived = append(c.text, chunk[:n]...), true, time.Now()
+			c.text = append(c.text, chunk[:n]...)
+			fresh = true
+			arrived = time.Now()
 		}
 		paused := fresh && isTimeout(err) && ctx.Err() == nil
 		if paused || err != nil || len(c.text) == maxText || len(c.text) > looked+looked/8+512 {

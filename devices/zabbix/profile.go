@@ -109,7 +109,9 @@ func checkPoint(all []profiles.Point, at int, column bool, declared declarations
 
 // checkSelector reads the keys that say which part of a reply is the value.
 func (it *item) checkSelector(s *profiles.Source, k *pointKeys) {
-	it.format, it.selector, it.optional = format{cut: checkGroup(s, "cut", k.Cut), csv: k.CSV, xml: k.XPath != ""}, k.JSON+k.XPath, k.Optional
+	it.format = format{cut: checkGroup(s, "cut", k.Cut), csv: k.CSV, xml: k.XPath != ""}
+	it.selector = k.JSON + k.XPath
+	it.optional = k.Optional
 	switch {
 	case k.XPath != "" && (k.JSON != "" || k.CSV), k.CSV && k.JSON == "":
 		s.Fault("", "give xpath, json, or csv with json", "it must select its value in one way")

@@ -37,7 +37,9 @@ func (r *round) value(ctx context.Context, p *profiles.Point, macros map[string]
 	sent, got := r.source(ctx, it, macros)
 	_, rowName, _ := strings.Cut(row, "\x00")
 	what := subject{key: it.key, sent: sent, owner: p.Name, row: rowName}
-	u, text, err := devices.Update{Source: model.TimeOf(got.at)}, got.text, got.err
+	u := devices.Update{Source: model.TimeOf(got.at)}
+	text := got.text
+	err := got.err
 	if err == nil {
 		text, err = r.extract(it, text, macros)
 	}

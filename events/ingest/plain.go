@@ -47,7 +47,9 @@ func decodePlain(text string, cfg *Config) ([]model.Event, error) {
 // decode returns the events of a text. The next call overwrites the slice.
 func (d *plainLogs) decode(text string) ([]model.Event, error) {
 	d.scanner = scanner{in: strings.TrimPrefix(text, "\uFEFF")}
-	d.room, d.size, d.events = d.cfg.room(), 0, d.events[:0]
+	d.room = d.cfg.room()
+	d.size = 0
+	d.events = d.events[:0]
 
 	var err error
 	if d.peek() == '[' {

@@ -30,7 +30,8 @@ func parseCEF(text string) (found []model.Argument, ok bool) {
 		if !closed && (name != "cef_severity" || part == "") { // without extensions the last bar may be missing
 			return nil, false
 		}
-		found, rest = append(found, model.Argument{Name: name, Value: textValue(unescape(part))}), after
+		found = append(found, model.Argument{Name: name, Value: textValue(unescape(part))})
+		rest = after
 	}
 	names := cefName.FindAllStringSubmatchIndex(rest, -1)
 	for i, at := range names {

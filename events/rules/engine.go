@@ -236,7 +236,9 @@ func (e *Engine) counted(r *running, s *condition.Subject, at model.Time, depth 
 	switch {
 	case r.Usual > 0:
 		if g.baseline.add(r.matcher, at, count) {
-			g.count, g.first, g.last = g.baseline.Count, model.Time(g.baseline.Window*int64(r.Window)), at
+			g.count = g.baseline.Count
+			g.first = model.Time(g.baseline.Window * int64(r.Window))
+			g.last = at
 			e.find(r, g, EventIncident)
 		}
 	case g.phase == gathering:

@@ -113,7 +113,9 @@ func (m *matcher) add(g *group, s occurrence) bool {
 
 // extend adds an event to a group that has reached its threshold.
 func (g *group) extend(at model.Time, count uint64) {
-	g.count, g.first, g.last = sum(g.count, count), min(g.first, at), max(g.last, at)
+	g.count = sum(g.count, count)
+	g.first = min(g.first, at)
+	g.last = max(g.last, at)
 }
 
 // maxDistinctBytes is the maximum size in bytes of a finding's list of distinct values.

@@ -154,7 +154,9 @@ func (v *view) StatFs(_ <-chan struct{}, in *fuse.InHeader, out *fuse.StatfsOut)
 			room = 1 << 40
 		}
 		out.Bsize, out.Frsize, out.NameLen = 4096, 4096, 255
-		out.Blocks, out.Files, out.Ffree = uint64(room/4096), 1<<20, 1<<20
+		out.Blocks = uint64(room / 4096)
+		out.Files = 1 << 20
+		out.Ffree = 1 << 20
 		out.Bfree = uint64(max(0, room-v.disk.taken) / 4096)
 		out.Bavail = out.Bfree
 		return 0

@@ -168,7 +168,8 @@ func (d *Desk) jiraWorkflow() {
 		return object{"transitions": offered}
 	})
 	d.handle("POST "+jiraAPI+"/issue/{id}/transitions", "write", func(c call) any {
-		to, resolution := number(c.text("transition", "id")), c.text("fields", "resolution", "name")
+		to := number(c.text("transition", "id"))
+		resolution := c.text("fields", "resolution", "name")
 		switch {
 		case !slices.Contains(onward(c.ticket), to):
 			return refusal{http.StatusBadRequest, "no such transition"}

@@ -51,7 +51,11 @@ func readUsage(own int64) usage {
 	metrics.Read(samples)
 	value := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
 
-	total, released, free, objects, live := value(0), value(1), value(2), value(3), value(4)
+	total := value(0)
+	released := value(1)
+	free := value(2)
+	objects := value(3)
+	live := value(4)
 	return usage{own: own, runtime: total - released, reclaimable: free + max(objects-live, 0), live: live}
 }
 

@@ -83,7 +83,8 @@ func guard(node parse.Node) bool {
 	case *parse.WithNode:
 		inner = []parse.Node{n.Pipe, n.List, n.ElseList}
 	case *parse.RangeNode:
-		n.Pipe.Cmds, inner = append(n.Pipe.Cmds, command("finite")), []parse.Node{n.Pipe, n.List, n.ElseList}
+		n.Pipe.Cmds = append(n.Pipe.Cmds, command("finite"))
+		inner = []parse.Node{n.Pipe, n.List, n.ElseList}
 	case *parse.PipeNode:
 		var guarded []*parse.CommandNode
 		for _, c := range n.Cmds {

@@ -57,7 +57,10 @@ func (f filter) folderPattern() (*regexp.Regexp, error) {
 // is about subtests from its first slash on, and brackets hide both slashes and bars.
 func (f filter) namePattern() (*regexp.Regexp, error) {
 	var top strings.Builder
-	depth, inClass, escaped, inSubtest := 0, false, false, false
+	depth := 0
+	inClass := false
+	escaped := false
+	inSubtest := false
 	for _, c := range f.run {
 		switch {
 		case escaped:

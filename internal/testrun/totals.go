@@ -85,7 +85,9 @@ func showProgress(r *report, chosen selection, interval time.Duration) (stop fun
 	all := chosen.count()
 	r.print("Compiling and running %d tests in %d packages.\n", all, len(chosen.names))
 
-	began, ticker, done := time.Now(), time.NewTicker(interval), make(chan struct{})
+	began := time.Now()
+	ticker := time.NewTicker(interval)
+	done := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
 		defer ticker.Stop()

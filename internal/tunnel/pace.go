@@ -36,7 +36,9 @@ func (p *pace) lanes() int { return min(Lanes, max(minLanes, int(p.window/fairCh
 func (p *pace) chunk(ctx context.Context, lane int) int {
 	for {
 		p.mu.Lock()
-		lanes, window, widened := p.lanes(), p.window, p.widened
+		lanes := p.lanes()
+		window := p.window
+		widened := p.widened
 		p.mu.Unlock()
 		if lane < lanes || ctx.Err() != nil {
 			return int(window) / lanes

@@ -91,7 +91,9 @@ func (d *Dialer) proxyOf(address string, of peering.Proxy) (*proxy, error) {
 		if hasZone(address) {
 			return nil, &model.Error{Kind: model.KindInvalid, Detail: "an address with a zone is link-local, so no proxy can reach it", Remedy: "set proxy to none"}
 		}
-		p.hasCredentials, p.user, p.password = of.User != "", of.User, of.Password
+		p.hasCredentials = of.User != ""
+		p.user = of.User
+		p.password = of.Password
 		return p, nil
 	}
 	if hasZone(address) {

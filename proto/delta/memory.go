@@ -85,7 +85,9 @@ func (m *memory) load() (c cell) {
 
 // store remembers as much of the next key's cell as fits, and advances the key.
 func (m *memory) store(c *cell) {
-	p, number, at := m.page(), m.key/pageKeys, m.key%pageKeys
+	p := m.page()
+	number := m.key / pageKeys
+	at := m.key % pageKeys
 	m.key++
 	if p == nil {
 		if !m.reserve(pageCost) {

@@ -34,7 +34,9 @@ func measureEtcd(ctx context.Context, dir string, lasts time.Duration) (writeLoa
 	}
 	var members []int
 	for i := range peers {
-		name, client, peer := fmt.Sprint("m", i), "http://"+clients[i], "http://"+peers[i]
+		name := fmt.Sprint("m", i)
+		client := "http://" + clients[i]
+		peer := "http://" + peers[i]
 		p, err := startProgram(io.Discard, program, "--name", name, "--data-dir", filepath.Join(dir, name), "--initial-cluster", strings.Join(initial, ","),
 			"--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
 		if err != nil {

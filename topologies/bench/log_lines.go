@@ -41,7 +41,9 @@ func writeLogLines(name string, messages []string, count int) error {
 	if err != nil {
 		return err
 	}
-	out, random, now := bufio.NewWriter(file), rand.New(rand.NewPCG(1, 1)), time.Now().UTC()
+	out := bufio.NewWriter(file)
+	random := rand.New(rand.NewPCG(1, 1))
+	now := time.Now().UTC()
 	for i := range count {
 		message := []byte(messages[random.IntN(len(messages))])
 		for at, c := range message {

@@ -131,7 +131,8 @@ func (r *alertsResult) measureStorm(ctx context.Context, dir string, o *options)
 
 	rate := wantedTransitions/60 + 1
 	each := 2 * max(1, int((20*o.lasts).Seconds())*rate/stormPoints/2) // transitions of one point
-	r.offered, r.lasted = each*stormPoints, time.Duration(each*stormPoints)*time.Second/time.Duration(rate)
+	r.offered = each * stormPoints
+	r.lasted = time.Duration(each*stormPoints) * time.Second / time.Duration(rate)
 	fmt.Fprintf(os.Stderr, "%d transitions in %s ...\n", r.offered, r.lasted.Round(time.Second))
 	_, err = c.edge().trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{
 		creation("/channels/count", "webhook", map[string]string{"url": receiver.URL}),

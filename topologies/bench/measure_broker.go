@@ -87,7 +87,10 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 	r := &brokerResult{clients: cmp.Or(o.contexts, brokerClients)}
 	err = withBroker(ctx, dir, "rates", o.profile, func(n *node, address, token string) error {
 		for round := range 2*brokerRounds + 1 {
-			qos, lasts, ours, theirs := round%2, o.lasts/2, &r.ours[round%2], &r.theirs[round%2]
+			qos := round % 2
+			lasts := o.lasts / 2
+			ours := &r.ours[round%2]
+			theirs := &r.theirs[round%2]
 			if round == 0 { // it creates the contexts
 				lasts, ours, theirs = 0, &mqttRates{}, &mqttRates{}
 			}

@@ -309,8 +309,12 @@ func (r *historyResult) measureYear(ctx context.Context, dir string, o *options)
 	if err == nil {
 		_, err = n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{creation("/devices/sim", "simulator", map[string]string{"points": "1", "poll_interval": "1h"})}})
 	}
-	client, q := apiv1connect.NewHistoryServiceClient(s.client, s.url, bearerOf(s.token)), &apiv1.ImportHistoryRequest{Address: "/devices/sim:setpoint"}
-	rng, tenths, samples, end := rand.New(rand.NewPCG(1, 2)), 200, 0, time.Now().Add(-time.Minute).UTC()
+	client := apiv1connect.NewHistoryServiceClient(s.client, s.url, bearerOf(s.token))
+	q := &apiv1.ImportHistoryRequest{Address: "/devices/sim:setpoint"}
+	rng := rand.New(rand.NewPCG(1, 2))
+	tenths := 200
+	samples := 0
+	end := time.Now().Add(-time.Minute).UTC()
 	for at, step := end.AddDate(-1, 0, 0), time.Minute; at.Before(end) && err == nil; at = at.Add(step) {
 		if end.Sub(at) < 24*time.Hour {
 			step = 10 * time.Second

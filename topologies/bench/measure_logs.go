@@ -183,7 +183,9 @@ func (r *logsResult) describe(name string, l *loadedLogs) {
 }
 
 func (r *logsResult) report() {
-	ours, release, grep := &r.ours, &r.release, median(r.grep)
+	ours := &r.ours
+	release := &r.release
+	grep := median(r.grep)
 	r.describe("Banyan", ours)
 	count := func(what string, seconds []float64, limit float64) {
 		ratio := median(seconds) / grep

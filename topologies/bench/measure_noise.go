@@ -286,7 +286,9 @@ func (s *noiseScene) invite(ctx context.Context, f *felt) error {
 	if f.control {
 		victim = s.decoy
 	}
-	n.API, n.Links, n.Data = victim.at.API, victim.at.Links, victim.dir
+	n.API = victim.at.API
+	n.Links = victim.at.Links
+	n.Data = victim.dir
 	if n.Role == "" {
 		token, err := os.ReadFile(victim.dir + "/token")
 		n.Session = strings.TrimSpace(string(token))

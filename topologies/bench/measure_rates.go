@@ -88,7 +88,10 @@ func inDirectory(do func(dir string) error) error {
 // report prints a line for each target and number of hops.
 func (r *rates) report(want map[string]bool) {
 	for hops := 1; hops <= 2; hops++ {
-		ours, nats, bridge, text := &r.ours[hops], &r.nats[hops], &r.bridge[hops], hopsText(hops)
+		ours := &r.ours[hops]
+		nats := &r.nats[hops]
+		bridge := &r.bridge[hops]
+		text := hopsText(hops)
 		if want["P1"] {
 			fmt.Printf("P1  %s, %d variables, every update seen: %.0f/s\n", text, r.variables, ours.rate)
 			compareRates(text+", NATS leaf nodes", ours, nats, minRateRatio)

@@ -118,7 +118,9 @@ func (c *chain) roleRound(into map[string][]float64, readers bool, lasts time.Du
 func (r *roleResult) report() {
 	var lines []string
 	for _, what := range []string{"get", "set", "publish to watch"} {
-		without, with, again := median(r.without[what]), median(r.with[what]), median(r.again[what])
+		without := median(r.without[what])
+		with := median(r.with[what])
+		again := median(r.again[what])
 		rise := with/min(without, again) - 1
 		spread := max(without, again)/min(without, again) - 1
 		lines = append(lines, fmt.Sprintf("    %s: %.0f us without, %.0f us with readers (%+.1f %%), %.0f us without again (A-A spread %.1f %%; single rounds without %.0f to %.0f us)",

@@ -57,7 +57,8 @@ func measureSite(ctx context.Context, o *options) (*siteResult, error) {
 		return r, nil
 	}
 	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=2h", "-v", "-run", "^TestGrowthOfASite$", "banyan/server/internal/timeseries/history/archive")
-	test.Env, test.Stderr = append(os.Environ(), fmt.Sprint("BANYAN_SITE_SWITCHES=", o.switchesOr(1))), os.Stderr
+	test.Env = append(os.Environ(), fmt.Sprint("BANYAN_SITE_SWITCHES=", o.switchesOr(1)))
+	test.Stderr = os.Stderr
 	out, err := test.Output()
 	if _, line, _ := strings.Cut(string(out), "growth: "); err == nil {
 		_, err = fmt.Sscan(line, &r.samples, &r.hours, &r.sampleDays, &r.hourDays)

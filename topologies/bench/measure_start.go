@@ -186,7 +186,8 @@ func startLogging(ctx context.Context, parent, name, program, level string) (*no
 // returns an address at the edge from the last device.
 func (c *chain) furnish(ctx context.Context, contexts int) (last string, err error) {
 	for made := 0; made < contexts; made += startDevice {
-		device, groups := fmt.Sprintf("/devices/load-%03d", made/startDevice), min(startDevice, contexts-made)
+		device := fmt.Sprintf("/devices/load-%03d", made/startDevice)
+		groups := min(startDevice, contexts-made)
 		_, err := c.edge().trees.Create(ctx, &apiv1.CreateRequest{Path: device, Kind: "simulator", Texts: map[string]string{
 			"points": fmt.Sprint(groups * startPoints), "group_size": fmt.Sprint(startPoints), "poll_interval": "1h", "timeout": "1m",
 		}})

@@ -60,7 +60,9 @@ func measureTenants(ctx context.Context, o *options) (*tenantsResult, error) {
 		defer n.stop()
 		nodes = append(nodes, n)
 	}
-	front, r, began := nodes[0], &tenantsResult{tenants: cmp.Or(o.tenants, 1000)}, time.Now()
+	front := nodes[0]
+	r := &tenantsResult{tenants: cmp.Or(o.tenants, 1000)}
+	began := time.Now()
 	if err := linkWorkers(ctx, front, nodes[1:]); err != nil {
 		return nil, err
 	}

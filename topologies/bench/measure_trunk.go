@@ -160,7 +160,9 @@ func timeSetpoint(ctx context.Context, n *node, times *[]time.Duration) error {
 func (r *trunkResult) report() {
 	slices.Sort(r.idle)
 	slices.Sort(r.busy)
-	idle, busy, slowest := r.idle[len(r.idle)/2], r.busy[len(r.busy)/2], slices.Max(r.busy)
+	idle := r.idle[len(r.idle)/2]
+	busy := r.busy[len(r.busy)/2]
+	slowest := slices.Max(r.busy)
 	fmt.Printf("TRUNK a command takes %s on the idle trunk; on the full one %s (%.2f times), and the slowest of %d %s (%.2f times; target %d)\n",
 		idle, busy, busy.Seconds()/idle.Seconds(), len(r.busy), slowest, slowest.Seconds()/idle.Seconds(), trunkMaxRatio)
 	fmt.Printf("TRUNK %d of %d controllers had a stale value (target 0); all described after %.0f s; %d subscriptions\n",

@@ -191,7 +191,10 @@ func (c weekChart) time(ctx context.Context, text string, end time.Time, into *w
 
 func (r *weekResult) report() {
 	for i, text := range weekQueries {
-		ours, theirs, few, many := median(r.ours[i].took), median(r.prometheus[i].took), median(r.atHQ[i].took), median(r.manyAtHQ[i].took)
+		ours := median(r.ours[i].took)
+		theirs := median(r.prometheus[i].took)
+		few := median(r.atHQ[i].took)
+		many := median(r.manyAtHQ[i].took)
 		text = strings.ReplaceAll(text, "{%[1]s}", "")
 		share, scale := "", ""
 		if i == 0 {

@@ -32,7 +32,10 @@ const natsSubjects = 1000
 // runNATSServer serves clients on a plain local port and leaf nodes on a TLS port. With a remote it
 // is a leaf itself. With a name it runs JetStream in that domain.
 func runNATSServer(o *options) error {
-	dir, clientAddress, leafAddress, remote := o.dir, o.address, o.leaf, o.remote
+	dir := o.dir
+	clientAddress := o.address
+	leafAddress := o.leaf
+	remote := o.remote
 	options := &server.Options{NoSigs: true, NoLog: true, ServerName: filepath.Base(clientAddress), MaxPending: 256 << 20}
 	if o.name != "" {
 		options.JetStream, options.JetStreamDomain, options.StoreDir = true, o.name, filepath.Join(dir, o.name)

@@ -92,7 +92,9 @@ func searchRequestBombs() []*Bomb {
 	whole := func() *linkv1.SearchRequest {
 		return &linkv1.SearchRequest{Path: "/", Called: "/", Principal: &linkv1.Principal{Person: "x"}, Limit: math.MaxUint32, TimeoutNanoseconds: math.MaxInt64}
 	}
-	asked, early, costly := whole(), whole(), whole()
+	asked := whole()
+	early := whole()
+	costly := whole()
 	for range 50_000 {
 		asked.Asked = append(asked.Asked, make([]byte, 32))
 	}

@@ -30,7 +30,10 @@ func welcomeBombs() []*Bomb {
 			w.Chain = longChain(150_000)
 		}),
 		welcome("version lie", "a welcome of version 0 that resumes from everything and has every handle", "", nil, func(_ *Following, w *linkv1.Welcome) {
-			w.Version, w.From, w.Bindings, w.BeatMilliseconds = 0, math.MaxUint64, math.MaxUint32, math.MaxUint32
+			w.Version = 0
+			w.From = math.MaxUint64
+			w.Bindings = math.MaxUint32
+			w.BeatMilliseconds = math.MaxUint32
 		}),
 		{Name: "two welcomes", Sends: "a second welcome", Reason: "out of order", Aims: []string{"ProviderFrame.welcome"}, follow: func(f *Following) error { return f.Send(f.welcome()) }},
 		{Name: "before the welcome", Sends: "a listing before the welcome", Reason: "out of order", Aims: []string{"ProviderFrame.delta"}, Rude: true, follow: func(f *Following) error {
@@ -210,7 +213,8 @@ func answerBombs() []*Bomb {
 			}},
 		{Name: "fate that there is not", Sends: "a fate of 9999 for a request that is kept", Asks: AskKept, Aims: []string{"ExecuteResponse", "Position"},
 			execute: func(_ *linkv1.ExecuteRequest, r *linkv1.ExecuteResponse) {
-				r.Fate, r.Owner = 9999, &modelv1.Position{Epoch: &modelv1.Epoch{Ordinal: math.MaxUint64}, Number: math.MaxUint64}
+				r.Fate = 9999
+				r.Owner = &modelv1.Position{Epoch: &modelv1.Epoch{Ordinal: math.MaxUint64}, Number: math.MaxUint64}
 			}},
 		{Name: "answer that is too long", Sends: "an answer of 100 MiB", Reason: "larger than max", Asks: AskSet, Aims: []string{"ExecuteResponse"},
 			execute: func(_ *linkv1.ExecuteRequest, r *linkv1.ExecuteResponse) {
@@ -224,7 +228,9 @@ func answerBombs() []*Bomb {
 			}},
 		{Name: "exports without end", Sends: "100,000 exports, with 1 MiB of words, where it is asked what it knows of the link", Asks: AskInspect, Aims: []string{"InspectResponse", "InspectedExport"},
 			inspect: func(r *linkv1.InspectResponse) {
-				r.Name, r.Version, r.Clock = ring(1<<20), math.MaxUint32, math.MinInt64
+				r.Name = ring(1 << 20)
+				r.Version = math.MaxUint32
+				r.Clock = math.MinInt64
 				for range 100_000 {
 					r.Exports = append(r.Exports, &linkv1.InspectedExport{Name: "\a", Problem: "\x1b[2J"})
 				}

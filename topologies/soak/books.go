@@ -60,7 +60,10 @@ const (
 )
 
 func (b *books) init(w *world) {
-	b.world, b.happened, b.same, b.judged = w, map[string]int{}, map[string]int{}, map[string]int{}
+	b.world = w
+	b.happened = map[string]int{}
+	b.same = map[string]int{}
+	b.judged = map[string]int{}
 	for range w.plan.names {
 		b.written = append(b.written, &writeLog{unknown: map[int64]bool{}})
 	}

@@ -47,7 +47,11 @@ type gauges struct {
 // measure takes samples until ctx ends.
 func (w *world) measure(ctx context.Context) {
 	g := &w.gauges
-	g.samples, g.disk, g.commits, g.before, g.life = map[[2]int][]sample{}, map[int][]sample{}, map[int]float64{}, map[int]float64{}, map[int]int{}
+	g.samples = map[[2]int][]sample{}
+	g.disk = map[int][]sample{}
+	g.commits = map[int]float64{}
+	g.before = map[int]float64{}
+	g.life = map[int]int{}
 	every := min(max(w.cfg.lasts/500, 250*time.Millisecond), 5*time.Second)
 	for ctx.Err() == nil {
 		for _, m := range w.members {

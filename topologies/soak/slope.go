@@ -68,7 +68,9 @@ func trendOf(of []sample, r rule) trend {
 	if len(of) < 2 {
 		return t
 	}
-	t.first, t.last, t.span = of[0].of, of[len(of)-1].of, of[len(of)-1].at-of[0].at
+	t.first = of[0].of
+	t.last = of[len(of)-1].of
+	t.span = of[len(of)-1].at - of[0].at
 	var slopes, values []float64
 	rising := 0.0
 	for i, a := range of {

@@ -77,7 +77,8 @@ func Parse(output []byte) Output {
 		} else if text = line; strings.HasSuffix(strings.TrimSpace(line), "|") { // any other | is part of the text
 			text = line[:strings.LastIndex(line, "|")]
 		}
-		texts, continued = append(texts, strings.TrimRight(text, " ")), continued || i > 0 && text != line
+		texts = append(texts, strings.TrimRight(text, " "))
+		continued = continued || i > 0 && text != line
 	}
 	summary, long, _ := strings.Cut(strings.TrimSpace(strings.Join(texts, "\n")), "\n")
 	if n := len(p.problems); n > maxProblems {

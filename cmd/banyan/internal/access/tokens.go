@@ -185,7 +185,9 @@ func tokenTerms(name, expires string, scope, from []string) (cli.Named, error) {
 
 // printToken prints a new token, or a device login, which has no secret to show.
 func printToken(c *cli.Invocation, user string, answer *apiv1.CallResponse) error {
-	token, ends, where := cli.Result(answer, "token"), cli.Result(answer, "expires"), cli.Result(answer, "path")
+	token := cli.Result(answer, "token")
+	ends := cli.Result(answer, "expires")
+	where := cli.Result(answer, "path")
 	if c.JSON {
 		return c.PrintJSON(struct {
 			Token   string `json:"token,omitempty"`

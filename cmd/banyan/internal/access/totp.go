@@ -53,7 +53,8 @@ func loginWithCode(ctx context.Context, c *cli.Invocation, at *cli.Client, q *ap
 	if !errors.As(err, &refusal) || refusal.Name != "code" || q.GetCode() != "" {
 		return nil, err
 	}
-	refusal.Name, refusal.Remedy = "", "give the code from your authenticator app, or a recovery code, with --code"
+	refusal.Name = ""
+	refusal.Remedy = "give the code from your authenticator app, or a recovery code, with --code"
 	if c.Typist() == nil {
 		return nil, refusal
 	}

@@ -173,7 +173,9 @@ func printBackup(c *cli.Invocation, done, file string, h backup.Header, whole *b
 		Recipient: h.Recipient, Verified: "header",
 	}
 	if whole != nil {
-		form.Verified, form.Parts, form.Audit = "whole", whole.Parts, whole.AuditProblem
+		form.Verified = "whole"
+		form.Parts = whole.Parts
+		form.Audit = whole.AuditProblem
 		form.History = whole.HistoryProblem
 	}
 	if c.JSON {

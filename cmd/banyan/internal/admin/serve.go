@@ -128,7 +128,10 @@ func keep(kept *keptlog.Log, data string) (stop func(error)) {
 
 // runNode reports the node's state to the service manager. It also returns when the node asks for a restart.
 func runNode(ctx context.Context, l *launch.Launcher, cfg server.Config, started func(), then firstStep) error {
-	log, service, file, host := l.Log, l.Service, &cfg.File, cfg.Host
+	log := l.Log
+	service := l.Service
+	file := &cfg.File
+	host := cfg.Host
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
 	tell := func(state ...string) {

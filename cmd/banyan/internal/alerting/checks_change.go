@@ -222,7 +222,8 @@ func newChecksOverrides(c *cli.Invocation) *cobra.Command {
 }
 
 func printOverrides(ctx context.Context, c *cli.Invocation, at *cli.Client, entries []*apiv1.Entry) error {
-	names, t := slices.Concat([]string{"check", "target", "tags"}, checkParameters, []string{"name", "alias", "neighbour"}), &cli.Table{}
+	names := slices.Concat([]string{"check", "target", "tags"}, checkParameters, []string{"name", "alias", "neighbour"})
+	t := &cli.Table{}
 	t.Add(strings.Fields(strings.ToUpper("override " + strings.Join(names, " ")))...)
 	for _, e := range entries {
 		path, _ := model.ParsePath(e.GetPath()) // the node wrote it

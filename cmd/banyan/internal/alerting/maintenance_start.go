@@ -58,7 +58,8 @@ only if every node has it.`,
 			}
 			var random [3]byte
 			_, _ = rand.Read(random[:]) // it never fails
-			name, o := fmt.Sprintf("%s-%x", time.Now().UTC().Format("20060102-150405"), random), &windowOutcomes{Invocation: c}
+			name := fmt.Sprintf("%s-%x", time.Now().UTC().Format("20060102-150405"), random)
+			o := &windowOutcomes{Invocation: c}
 			label := []rune(path.Base(args[0]))
 			if len(args) > 1 {
 				label = []rune(fmt.Sprint(len(args), " items"))

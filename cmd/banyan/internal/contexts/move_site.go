@@ -50,7 +50,8 @@ func (r *relinking) check(cmd *cobra.Command) error {
 }
 
 func (r *relinking) run(ctx context.Context, c *cli.Invocation, at *cli.Client, q *apiv1.MoveRequest, dryRun bool) error {
-	function, texts := "preview_move", []string{"path", q.GetPath(), "to", q.GetTo(), "rights", strconv.FormatBool(q.GetRights())}
+	function := "preview_move"
+	texts := []string{"path", q.GetPath(), "to", q.GetTo(), "rights", strconv.FormatBool(q.GetRights())}
 	if !dryRun {
 		function = "move_site"
 		texts = append(texts, "force", strconv.FormatBool(r.force), "expires", r.expires.String(), "addresses", strings.Join(r.addresses, ","))

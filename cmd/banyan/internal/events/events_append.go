@@ -113,7 +113,9 @@ func appendLines(ctx context.Context, c *cli.Invocation, in *apiv1.AppendRequest
 	if err != nil {
 		return err
 	}
-	sent, kept, lines := 0, 0, bufio.NewReaderSize(from, 1<<20)
+	sent := 0
+	kept := 0
+	lines := bufio.NewReaderSize(from, 1<<20)
 	for {
 		events, ended, err := readLines(lines, pattern)
 		if len(events) > 0 {

@@ -36,7 +36,8 @@ too; they can be shown and dropped.`,
 		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return listQuarantine(c, cmd, log) },
 	}
 	show := newEventsShow(c)
-	show.Short, show.Long = "Show a quarantined event", "Show a quarantined event and its raw bytes. KEY is the first column of the list."
+	show.Short = "Show a quarantined event"
+	show.Long = "Show a quarantined event and its raw bytes. KEY is the first column of the list."
 	show.Example = "  banyan quarantine show 3638784512000000000"
 	cmd.AddCommand(list, show,
 		newSettle(c, &log, "retry", "Decode a quarantined event again",

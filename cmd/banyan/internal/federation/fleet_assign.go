@@ -121,7 +121,8 @@ func putEdit(ctx context.Context, at *cli.Client, path model.Path, kind string, 
 	edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Texts: given}}}
 	_, err := cli.Ask(ctx, at, "get", model.Address{Path: path}, at.Trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
 	if err != nil && model.KindOf(err) == model.KindNotFound {
-		edit.Operation, err = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: kind, Texts: given}}, nil
+		edit.Operation = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: kind, Texts: given}}
+		err = nil
 	}
 	return edit, err
 }

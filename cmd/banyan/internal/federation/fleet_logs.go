@@ -50,7 +50,10 @@ sign-in, users, other peers and tenants are left out.` + supportNeeds,
 }
 
 func (l *fleetLogs) run(cmd *cobra.Command, s *site, _ []string) error {
-	ctx, after, since, wait := cmd.Context(), "", l.since, time.Duration(0)
+	ctx := cmd.Context()
+	after := ""
+	since := l.since
+	wait := time.Duration(0)
 	for {
 		answer, err := s.call(ctx, wait, access.FunctionReadLog, "after", after, "since", since.String(), "level", l.level, "wait", wait.String())
 		switch {

@@ -71,7 +71,9 @@ func (m *manyFlags) invite(c *cli.Invocation, cmd *cobra.Command, args []string,
 		return err
 	}
 
-	token, expires, state := cli.Result(answer, "token"), cli.Result(answer, "expires"), cli.Result(answer, "state")
+	token := cli.Result(answer, "token")
+	expires := cli.Result(answer, "expires")
+	state := cli.Result(answer, "state")
 	created := cli.Result(answer, "created") == "true"
 	switch {
 	case c.JSON:

@@ -92,7 +92,8 @@ func waitingPeers(peers cli.ResultTable) (count int) {
 }
 
 func printAnnounced(c *cli.Invocation, answer *apiv1.CallResponse, check bool) error {
-	addresses, peers := cli.Clean(cli.Result(answer, "addresses")), cli.TableOf(answer, "peers")
+	addresses := cli.Clean(cli.Result(answer, "addresses"))
+	peers := cli.TableOf(answer, "peers")
 	if addresses == "" && check {
 		return &model.Error{Kind: model.KindConflict, Detail: "this node announces no addresses", Remedy: "give them as arguments"}
 	}

@@ -56,7 +56,9 @@ choose one with --link.`,
 }
 
 func printPreview(c *cli.Invocation, answer *apiv1.CallResponse) error {
-	contexts, kinds, leftOut := cli.TableOf(answer, "contexts"), cli.TableOf(answer, "kinds"), cli.TableOf(answer, "left_out")
+	contexts := cli.TableOf(answer, "contexts")
+	kinds := cli.TableOf(answer, "kinds")
+	leftOut := cli.TableOf(answer, "left_out")
 	if c.JSON {
 		return printPreviewJSON(c, answer, &contexts, &kinds, &leftOut)
 	}

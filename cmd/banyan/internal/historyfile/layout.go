@@ -90,7 +90,13 @@ func (r *reader) open(source []byte) error {
 	if lines := strings.SplitN(text, "\n", r.table.Header[0].Line); len(lines) > 1 {
 		r.titles = lines[:len(lines)-1]
 	}
-	r.time, r.clock, r.offset, r.value, r.quality, r.unit, r.tag = -1, -1, -1, -1, -1, -1, -1
+	r.time = -1
+	r.clock = -1
+	r.offset = -1
+	r.value = -1
+	r.quality = -1
+	r.unit = -1
+	r.tag = -1
 	return nil
 }
 

@@ -101,7 +101,9 @@ func parseStamp(text string) (s stamp, ok bool) {
 			s.orders = []string{"dmy"}
 		}
 	} else if m := monthFirst.FindStringSubmatch(text); m != nil && monthOf(m[1]) > 0 {
-		s.date, s.orders, rest = [3]int{monthOf(m[1]), atoi(m[2]), atoi(m[3])}, []string{"mdy"}, m[4]
+		s.date = [3]int{monthOf(m[1]), atoi(m[2]), atoi(m[3])}
+		s.orders = []string{"mdy"}
+		rest = m[4]
 	} else {
 		return parseNumber(text)
 	}
@@ -132,7 +134,8 @@ func parseNumber(text string) (s stamp, ok bool) {
 
 // partOfDay returns the roundest time that a fraction of a day stands for, given its digits.
 func partOfDay(fraction float64, text string) time.Duration {
-	exact, decimals := time.Duration(fraction*float64(24*time.Hour)), len(text)-1-strings.IndexAny(text, ".,")
+	exact := time.Duration(fraction * float64(24*time.Hour))
+	decimals := len(text) - 1 - strings.IndexAny(text, ".,")
 	tolerance := min(time.Duration(float64(12*time.Hour)*math.Pow10(-decimals)), 5*time.Second)
 	for _, unit := range []time.Duration{time.Minute, time.Second} {
 		if (exact.Round(unit) - exact).Abs() <= tolerance {
@@ -148,7 +151,9 @@ func parseClock(text string) (clock time.Duration, zone string, ok bool) {
 	if m == nil {
 		return 0, "", false
 	}
-	hour, minute, second := atoi(m[1]), atoi(m[2]), atoi(m[3])
+	hour := atoi(m[1])
+	minute := atoi(m[2])
+	second := atoi(m[3])
 	if m[5] != "" && (hour > 12 || hour == 0 && m[5] == "p") {
 		return 0, "", false
 	} else if m[5] == "p" {
@@ -162,7 +167,9 @@ func parseClock(text string) (clock time.Duration, zone string, ok bool) {
 
 // day returns the date, as midnight of UTC, if it is one in an order.
 func (s *stamp) day(order string) (time.Time, bool) {
-	year, month, day := s.date[strings.IndexByte(order, 'y')], s.date[strings.IndexByte(order, 'm')], s.date[strings.IndexByte(order, 'd')]
+	year := s.date[strings.IndexByte(order, 'y')]
+	month := s.date[strings.IndexByte(order, 'm')]
+	day := s.date[strings.IndexByte(order, 'd')]
 	if year < 70 {
 		year += 2000
 	} else if year < 100 {

@@ -66,7 +66,9 @@ func (r *reader) readTimes() ([]time.Time, error) {
 	if err := r.checkHeaderZone(stamps); err != nil {
 		return nil, err
 	}
-	times, later, zones := make([]time.Time, len(stamps)), make([]time.Time, len(stamps)), map[string]*time.Location{}
+	times := make([]time.Time, len(stamps))
+	later := make([]time.Time, len(stamps))
+	zones := map[string]*time.Location{}
 	for i, s := range stamps {
 		if times[i] = s.instant; !s.instant.IsZero() {
 			continue

@@ -155,7 +155,8 @@ func (c *converter) choose(r role) {
 			return c.used(i) || c.namesAreas(i) != (r.name == "area") || r.name == "type" && !slices.Contains(found, i)
 		})
 	}
-	q, none := Question{Flag: "--column " + r.name + "=", Text: "Which column has the " + r.name + "?"}, ""
+	q := Question{Flag: "--column " + r.name + "=", Text: "Which column has the " + r.name + "?"}
+	none := ""
 	switch {
 	case len(found) == 0:
 		if found = c.hinted(r.name); r.name == "scale" {
@@ -166,7 +167,8 @@ func (c *converter) choose(r role) {
 	case r.name == "decimals" && c.has("scale"):
 		return
 	case r.name == "decimals":
-		q.Text, none = "Which column moves the decimal point, so that 230 with 1 is 23.0?", "it is only for display"
+		q.Text = "Which column moves the decimal point, so that 230 with 1 is 23.0?"
+		none = "it is only for display"
 	}
 	open := none != ""
 	if len(found) == 1 && !open || len(found) > 1 && (r.name == "description" || r.name == "name") {

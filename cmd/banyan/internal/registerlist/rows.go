@@ -308,7 +308,10 @@ func (c *converter) scale(p *point, row []model.Cell) (err error) {
 		if p.scale != 1 && p.scale != number && p.scale != 1/number || number == 0 {
 			return fmt.Errorf("its unit %.40q and its scale disagree", p.unit)
 		}
-		p.scale, p.unit, p.scaleIsFactor, p.hasScale = number, unit, isFactor, true
+		p.scale = number
+		p.unit = unit
+		p.scaleIsFactor = isFactor
+		p.hasScale = true
 	}
 	return nil
 }

@@ -56,7 +56,8 @@ func listTasks(c *cli.Invocation, cmd *cobra.Command) error {
 		} else if err != nil {
 			return err
 		}
-		texts, form := map[string]string{}, map[string]any{"path": info.GetPath(), "stale": info.GetStale() != ""}
+		texts := map[string]string{}
+		form := map[string]any{"path": info.GetPath(), "stale": info.GetStale() != ""}
 		for _, v := range info.GetVariables() {
 			r := v.GetReading()
 			texts[r.GetName()], form[r.GetName()] = cli.CellText(r.GetType(), r.GetValue()), cli.ValueJSON(r.GetType(), r.GetValue())
@@ -126,7 +127,9 @@ func taskInput(c *cli.Invocation, args []string) (map[string]string, error) {
 // printRun prints the output and the result of a run, and returns an error unless it has succeeded.
 func printRun(c *cli.Invocation, results map[string]any) error {
 	text := func(name string) string { s, _ := results[name].(string); return s }
-	result, what, status := text("result"), strings.TrimSpace("run "+text("run")), text("status")
+	result := text("result")
+	what := strings.TrimSpace("run " + text("run"))
+	status := text("status")
 	if text("run") == "" {
 		what = "test"
 	}

@@ -122,7 +122,8 @@ var (
 // by a regular expression. Zabbix's own templates read disk statistics this way.
 func withFields(steps []step) []step {
 	for i := 0; i+1 < len(steps); i++ {
-		split, pick := splitter.FindStringSubmatch(steps[i].parameter(0)), element.FindStringSubmatch(strings.TrimSpace(steps[i+1].parameter(0)))
+		split := splitter.FindStringSubmatch(steps[i].parameter(0))
+		pick := element.FindStringSubmatch(strings.TrimSpace(steps[i+1].parameter(0)))
 		if split != nil && steps[i].compact() == strings.ReplaceAll(split[0], " ", "") && steps[i+1].kind == "JSONPATH" && pick != nil {
 			field := steps[i+1]
 			field.kind, field.parameters = "REGEX", []string{fmt.Sprintf(`^\s*(?:[^%[1]s]+%[1]s+){%[2]s}(\S+)`, split[1], pick[1]), `\1`}

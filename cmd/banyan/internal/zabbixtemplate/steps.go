@@ -183,7 +183,9 @@ func (c *conversion) add(s step) error {
 }
 
 func (c *conversion) linear(factor, offset float64) {
-	c.numeric, c.scale, c.offset = true, c.scale*factor, c.offset*factor+offset
+	c.numeric = true
+	c.scale = c.scale * factor
+	c.offset = c.offset*factor + offset
 	if c.low, c.high = c.low*factor+offset, c.high*factor+offset; factor < 0 {
 		c.low, c.high = c.high, c.low
 	}
@@ -199,7 +201,9 @@ func (c *conversion) limit(s step) error {
 			}
 		}
 	}
-	c.numeric, c.low, c.high = true, max(c.low, bounds[0]), min(c.high, bounds[1])
+	c.numeric = true
+	c.low = max(c.low, bounds[0])
+	c.high = min(c.high, bounds[1])
 	return nil
 }
 

@@ -65,7 +65,9 @@ func (g *group) point(key string) (*point, error) {
 
 func (c *converter) convertTemplate(n *node, all []*node) {
 	t := &template{converter: c, parts: []*node{n}, valueMaps: map[string]*node{}, drafts: map[string]*draft{}, intervals: map[time.Duration]int{}}
-	t.secretNames, t.found, t.refused = names{}, map[string]int{}, map[string]int{}
+	t.secretNames = names{}
+	t.found = map[string]int{}
+	t.refused = map[string]int{}
 	t.link(all)
 	t.gatherMacros()
 	for _, m := range slices.Backward(slices.Concat(t.list("valuemaps"), c.export.list("value_maps"))) {

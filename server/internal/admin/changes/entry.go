@@ -63,7 +63,9 @@ func itemOf(f field, before, after model.Value) item {
 func (i *item) entity(context access.Entity) access.Entity {
 	sorts := map[string]model.EntrySort{"": model.EntrySetting, sortVariable: model.EntryVariable, sortFunction: model.EntryFunction}
 	if sort, isEntry := sorts[i.Sort]; isEntry {
-		context.Sort, context.Name, context.Secret = sort, i.Name, i.Secret
+		context.Sort = sort
+		context.Name = i.Name
+		context.Secret = i.Secret
 	}
 	return context
 }

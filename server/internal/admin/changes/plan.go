@@ -169,7 +169,10 @@ func (p *planner) leaveUndone(c *change, r row) {
 
 // leave lists a change that stays as it is.
 func (p *planner) leave(r row, outcome, detail string) {
-	r.Outcome, r.Detail, r.Undoes, r.Items = outcome, detail, []string{r.ID}, nil
+	r.Outcome = outcome
+	r.Detail = detail
+	r.Undoes = []string{r.ID}
+	r.Items = nil
 	p.steps = append(p.steps, &step{row: r})
 }
 

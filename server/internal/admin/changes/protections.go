@@ -67,7 +67,8 @@ func lifted(st *step) (lifts []string) {
 	}
 
 	for _, it := range st.Items {
-		before, after := effective(st.schema, it.field, it.Old.Value), effective(st.schema, it.field, it.New.Value)
+		before := effective(st.schema, it.field, it.Old.Value)
+		after := effective(st.schema, it.field, it.New.Value)
 		order := protective[it.Name]
 		switch {
 		case it.Sort != "":

@@ -80,7 +80,8 @@ func (h *handover) unsetReferences(c *tree.Context, mentions []mention) {
 	for _, m := range mentions {
 		n := references.Note{Setting: m.setting, Outcome: references.Rewritten, Before: m.before, Detail: "it is unset, since it cannot refer to another node"}
 		if entry, _ := router.Settable(c.Schema, m.setting); h.cfg.Router.May(h.who, controller.OpSet, c, m.setting, &entry) != nil {
-			n.Outcome, n.Detail = references.NotRewritten, "you may not change it, and it will be misconfigured"
+			n.Outcome = references.NotRewritten
+			n.Detail = "you may not change it, and it will be misconfigured"
 		} else {
 			h.orphaned = append(h.orphaned, router.Request{Op: controller.OpSet, Path: c.Path, Name: m.setting})
 		}
@@ -157,7 +158,9 @@ func (h *handover) noteMentions(c *tree.Context, mentions []mention, reason stri
 	for _, m := range mentions {
 		n := references.Note{Setting: m.setting, Outcome: references.Carried, Before: m.before, After: m.after, Detail: "to " + h.heir.Name}
 		if reason != "" {
-			n.Outcome, n.After, n.Detail = references.NotRewritten, "", reason
+			n.Outcome = references.NotRewritten
+			n.After = ""
+			n.Detail = reason
 		}
 		h.note(c, n)
 	}

@@ -42,7 +42,8 @@ func (s *Service) finish(ctx context.Context, m *siteMove) bool {
 		}
 	}
 	if s.isCutOff(m.To) {
-		m.status, m.retry = moveStatus{state: stateFinishing, detail: "the way through the region is not up"}, time.Time{}
+		m.status = moveStatus{state: stateFinishing, detail: "the way through the region is not up"}
+		m.retry = time.Time{}
 		return false
 	}
 
@@ -81,7 +82,8 @@ func (s *Service) resave(ctx context.Context, m *siteMove, c *tree.Context) erro
 		return model.Errorf(model.KindDenied, "its author has no access at the new path")
 	}
 
-	edit, implied := router.Edit{Op: controller.OpSet, Path: c.Path, Expected: c.Version}, s.cfg.Kinds[c.Schema.Kind].Implied
+	edit := router.Edit{Op: controller.OpSet, Path: c.Path, Expected: c.Version}
+	implied := s.cfg.Kinds[c.Schema.Kind].Implied
 	for i, value := range c.Settings {
 		declared := &c.Schema.Settings[i]
 		given := !value.IsNone() && !declared.Secret && !declared.Local

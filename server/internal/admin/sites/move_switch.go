@@ -138,7 +138,9 @@ func (s *Service) obstacle(ctx context.Context, who access.Principal, m *siteMov
 // lostSiteTag returns the key of a tag that this node has given the mount point itself, and that the new one lacks.
 func (s *Service) lostSiteTag(who access.Principal, m *siteMove) string {
 	reader := tags.NewReader(s.cfg.Tree, s.cfg.Router.Decider(), who)
-	before, after, sources := reader.At(m.From), reader.At(m.To), reader.Sources(m.From)
+	before := reader.At(m.From)
+	after := reader.At(m.To)
+	sources := reader.Sources(m.From)
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		if sources[key] == m.From.String() && before[key] != after[key] {
 			return key

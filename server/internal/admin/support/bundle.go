@@ -117,7 +117,8 @@ func (s *Service) writeContexts(w io.Writer, who access.Principal) {
 	for i := range own {
 		c := &own[i]
 		if _, ofTenant := isolation.Above(s.Tree, c.Path); !ofTenant {
-			state, problem := s.Variable(c.Path, devices.VariableState), s.Variable(c.Path, devices.VariableLastError)
+			state := s.Variable(c.Path, devices.VariableState)
+			problem := s.Variable(c.Path, devices.VariableLastError)
 			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%q\n", c.Path, c.Schema.Kind, state, problem.Text())
 		}
 	}

@@ -167,9 +167,11 @@ func (n *System) apiCertificates(now time.Time) []doctor.Finding {
 	if err != nil {
 		return []doctor.Finding{doctor.Found("API certificate", doctor.Failed, "check the certificate files", "%v", err)}
 	}
-	remedy, due := "check the log for why it was not renewed", leaf.NotAfter.Sub(leaf.NotBefore)/4
+	remedy := "check the log for why it was not renewed"
+	due := leaf.NotAfter.Sub(leaf.NotBefore) / 4
 	if n.Options.API.Certificate != "" {
-		remedy, due = "renew "+n.Options.API.Certificate+"; the node reloads it automatically", ownDue
+		remedy = "renew " + n.Options.API.Certificate + "; the node reloads it automatically"
+		due = ownDue
 	}
 	return []doctor.Finding{doctor.Certificate("API certificate", leaf, now, due, remedy), doctor.Names(leaf, controller.APIHosts(n.Tree))}
 }

@@ -39,7 +39,10 @@ func counts(c *tree.Context) bool { return c.Schema.Kind != access.KindOpenAlert
 // usageOf counts what is below a tenant, on its probes too. mu is held.
 func (s *Service) usageOf(tenant *tree.Context, a *account) usage {
 	if head := s.Tree.ChangeHead(); !a.counted || a.mounted && a.head != head {
-		a.usage, a.counted, a.head, a.countedAt = usage{}, true, head, time.Now()
+		a.usage = usage{}
+		a.counted = true
+		a.head = head
+		a.countedAt = time.Now()
 		s.Tree.Walk(tenant.Path, nil, func(c *tree.Context) bool {
 			if c.Path != tenant.Path && counts(c) {
 				a.usage.add(s.IsDevice(c.Schema.Kind))
@@ -189,7 +192,9 @@ func (s *Service) trimAll(ctx context.Context) {
 		size, err := s.History.Trim(ctx, tenant.Path, limit)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		a.storage, a.trimmedTo, a.trimmedAt = model.Int64(size), limit, time.Now()
+		a.storage = model.Int64(size)
+		a.trimmedTo = limit
+		a.trimmedAt = time.Now()
 		if err != nil && ctx.Err() == nil {
 			a.storage = model.Value{}
 			s.Log.Warn("a tenant's history cannot be trimmed", "tenant", tenant.Path, "error", err)

@@ -26,7 +26,9 @@ const (
 
 // open starts a session, and records it before any byte can pass.
 func (s *Service) open(ctx context.Context, who access.Principal, device *tree.Context, given controller.Arguments) (router.Response, error) {
-	port, length, reason := given["port"].Int64(), given["for"].Duration(), given.Text("reason", "")
+	port := given["port"].Int64()
+	length := given["for"].Duration()
+	reason := given.Text("reason", "")
 	switch {
 	case port < 1 || port > math.MaxUint16:
 		return router.Response{}, invalid.Input("", "the port must be 1 to 65535")

@@ -126,7 +126,9 @@ func (e *engine) dueListings() (due []func()) {
 			case result.shown != e.lookedForBlind, d.author == nil:
 				delete(d.results, at)
 			case result.sources == nil, !isCurrent && !e.within(result.listed, listSourcesEvery):
-				result.change, result.decider, result.listed = change, decider, e.now
+				result.change = change
+				result.decider = decider
+				result.listed = e.now
 				who := d.author.Principal
 				due = append(due, func() { e.setSources(result, e.Records.Sources(who, at)) })
 			}

@@ -164,7 +164,9 @@ func (e *engine) bindChecks(c *tree.Context) {
 		if i < 0 {
 			continue
 		}
-		d, key, k := all, r.Key(c.Path), &checked{Rule: r, reading: rule.Unread, memory: e.Checks.Memory(c.Path, r)}
+		d := all
+		key := r.Key(c.Path)
+		k := &checked{Rule: r, reading: rule.Unread, memory: e.Checks.Memory(c.Path, r)}
 		if older, takesOver := e.olderBuiltin(c, r.Variable); takesOver {
 			d = older
 			key = model.Address{Path: c.Path, Name: r.Variable}.String()

@@ -85,7 +85,9 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 	if len(specs) == 0 {
 		e.cursors[log] = last
 	}
-	after, decider, blocked := e.cursors[log], e.decider, e.backlog() >= maxBacklog
+	after := e.cursors[log]
+	decider := e.decider
+	blocked := e.backlog() >= maxBacklog
 	e.mu.Unlock()
 	if blocked {
 		backoff.Sleep(ctx, eventsRest)

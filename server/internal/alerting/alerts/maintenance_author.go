@@ -28,7 +28,9 @@ func (e *engine) windowProblem(c *tree.Context) string {
 
 	e.lock()
 	e.sync()
-	present, decider, definitions := e.authorPresent(w), e.decider, slices.Collect(maps.Keys(e.definitions))
+	present := e.authorPresent(w)
+	decider := e.decider
+	definitions := slices.Collect(maps.Keys(e.definitions))
 	e.mu.Unlock()
 	if !present {
 		return runas.Gone

@@ -59,7 +59,9 @@ func (e *engine) pathsOf(id model.ContextID) []model.Path {
 // relocate gives an instance its subject's new path, and the key that its inputs will have there.
 // It leaves one that its definition does not watch there, which then ends as it would after a removal.
 func (e *engine) relocate(in *instance, to model.Path) {
-	d, r, move := in.def, in.Record, &references.Move{From: in.path, To: to}
+	d := in.def
+	r := in.Record
+	move := &references.Move{From: in.path, To: to}
 	key, identity := move.Rewrite(in.key), move.Rewrite(in.identity)
 	if identity != in.identity {
 		key = lifecycle.Digest(identity)

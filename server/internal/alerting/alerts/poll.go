@@ -78,7 +78,9 @@ func (e *engine) runQueries(ctx context.Context) error {
 			if p := d.poll; e.now >= p.due || time.Duration(p.due-e.now) > d.rule.Every { // or the clock was set back
 				p.running = true
 				p.due = e.now + model.Time(d.rule.Every)
-				path, now, clock := d.path, e.now.Std(), p.Clock(e.Now)
+				path := d.path
+				now := e.now.Std()
+				clock := p.Clock(e.Now)
 				if d.rule.Alerting != nil {
 					p.due = model.TimeOf(series.Tick(now, d.rule.Every).Add(d.rule.Every))
 				}
@@ -105,7 +107,9 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			followed[key] = true
 		}
 	}
-	mayGoBlind, selected, listedLately := e.mayGoBlind(d), d.selected, e.within(p.listed, listInputsEvery)
+	mayGoBlind := e.mayGoBlind(d)
+	selected := d.selected
+	listedLately := e.within(p.listed, listInputsEvery)
 	e.mu.Unlock()
 
 	began := time.Now()
@@ -320,7 +324,8 @@ func (e *engine) scrapedInFull(in *instance) bool {
 		return false
 	}
 
-	state, since := e.latest(device.Path, devices.VariableState), e.latest(device.Path, devices.VariableStateSince).Value.Time()
+	state := e.latest(device.Path, devices.VariableState)
+	since := e.latest(device.Path, devices.VariableStateSince).Value.Time()
 	answers := state.Quality.Level == model.Good && state.Value.Text() == devices.StateOK
 	// The contexts of a mounted device can arrive after its state.
 	mirrorLags := !controller.Own(&device) && (e.within(since, settleTime) || e.within(e.started, reappearWithin))

@@ -110,7 +110,9 @@ func (in *instance) superseded() bool {
 func (e *engine) flush(ctx context.Context) error {
 	e.lock()
 	e.sync()
-	f, position, marked := e.next, mark{e.serial, e.cursors}, e.marked
+	f := e.next
+	position := mark{e.serial, e.cursors}
+	marked := e.marked
 	e.next = &flush{done: make(chan struct{})}
 	e.marked = false
 

@@ -46,7 +46,8 @@ func (s *Service) list(by access.Principal, path model.Path, offset int, problem
 	if offset < 0 {
 		return nil, invalid.Input("pass the result next of the previous page", "the offset is negative")
 	}
-	d, states := s.cfg.Router.Decider(), append(s.cfg.Engine().CheckStates(path), s.awaitedStates(path)...)
+	d := s.cfg.Router.Decider()
+	states := append(s.cfg.Engine().CheckStates(path), s.awaitedStates(path)...)
 	if problem := s.cfg.Engine().ChecksProblem(path); problem != "" {
 		return nil, &model.Error{Kind: model.KindUnavailable, Detail: "checks do not run: " + problem, Remedy: "see `banyan get " + Beside(path, DefinitionPath).String() + "` on that node"}
 	}

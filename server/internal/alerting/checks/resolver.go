@@ -111,7 +111,8 @@ func (s *Service) drop(path model.Path) {
 func (s *Service) apply(c *tree.Context) {
 	switch {
 	case c.Schema.Kind == Kind:
-		scope, quiet := Scope(c.Path), switches{c.Path, c.SettingNamed(SettingNotify).Bool(), c.SettingNamed(SettingNotifyNew).Bool()}
+		scope := Scope(c.Path)
+		quiet := switches{c.Path, c.SettingNamed(SettingNotify).Bool(), c.SettingNamed(SettingNotifyNew).Bool()}
 		if !quiet.notifyNew {
 			delete(s.upgraded, c.Path)
 		}

@@ -107,7 +107,9 @@ func (s *Service) test(ctx context.Context, at *tree.Context, by access.Principa
 	}
 	took := time.Since(began).Round(time.Millisecond)
 	if ch.stateful { // leave no incident open
-		n.ID, n.Event, n.Alerts[0].Active = newID(), eventResolved, false
+		n.ID = newID()
+		n.Event = eventResolved
+		n.Alerts[0].Active = false
 		if _, refused := ch.attempt(ctx, n); refused != nil {
 			answer += "; resolving it failed: " + refused.Text
 		}
@@ -119,7 +121,8 @@ func (s *Service) test(ctx context.Context, at *tree.Context, by access.Principa
 }
 
 func (s *Service) preview(ctx context.Context, at *tree.Context, given controller.Arguments) ([]model.Argument, error) {
-	event, severity := cmp.Or(given["event"].Text(), eventRaised), cmp.Or(given["severity"].Text(), model.SeverityCritical.String())
+	event := cmp.Or(given["event"].Text(), eventRaised)
+	severity := cmp.Or(given["severity"].Text(), model.SeverityCritical.String())
 	if event != eventDigest && !slices.Contains(events, event) {
 		return nil, invalid.Setting("event", yamlfile.DidYouMean(event, events), "there is no event %.40q", event)
 	}

@@ -212,7 +212,8 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 		return []doctor.Finding{doctor.Found(check, doctor.Unknown, "try again", "the routes do not answer: %v", err)}
 	case len(unrouted) > 0:
 		// A node without routes usually leaves notifying to the tier above it.
-		state, named := doctor.Warning, strings.Join(unrouted[:min(len(unrouted), maxNamed)], ", ")
+		state := doctor.Warning
+		named := strings.Join(unrouted[:min(len(unrouted), maxNamed)], ", ")
 		if routes == 0 {
 			state = doctor.Skipped
 		}

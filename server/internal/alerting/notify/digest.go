@@ -206,7 +206,9 @@ func (l *lane) merge(threads []thread, present bool) *delivery {
 			}
 		}
 	}
-	d.ID, d.Event, d.Severity = derivedID(parts...), d.Alerts[0].Event, first.alert.Severity
+	d.ID = derivedID(parts...)
+	d.Event = d.Alerts[0].Event
+	d.Severity = first.alert.Severity
 	if slices.ContainsFunc(d.Alerts, func(a Alert) bool { return a.Event != d.Event || a.Missed || a.Restart }) {
 		d.Event = eventDigest
 	}

@@ -151,7 +151,9 @@ func (s *Service) runHeartbeats(ctx context.Context) error {
 }
 
 func (s *Service) runHeartbeat(ctx context.Context, c *tree.Context) {
-	shown, delivered, last := &bound{context: *c}, int64(0), model.Value{}
+	shown := &bound{context: *c}
+	delivered := int64(0)
+	last := model.Value{}
 	show := func(state, detail string) {
 		s.publishValues(shown, s.cfg.Now(), model.String(state), model.String(detail), model.Int64(delivered), last)
 	}

@@ -80,7 +80,9 @@ func (l *lane) followClock(now time.Time) {
 
 	for _, d := range l.waiting {
 		if d.Attempts > 0 && isAhead(d.Updated) {
-			d.Updated, d.NotBefore, l.notBefore = now.UTC(), time.Time{}, time.Time{}
+			d.Updated = now.UTC()
+			d.NotBefore = time.Time{}
+			l.notBefore = time.Time{}
 		}
 		if isAhead(d.Time) && !d.FallbackAt.Before(d.Time) {
 			d.FallbackAt = now.Add(d.FallbackAt.Sub(d.Time))
@@ -102,7 +104,9 @@ func (l *lane) take(now time.Time) *delivery {
 		if l.busy = l.next(now); len(l.refreshes) > 0 {
 			l.refreshes, l.refreshAt = nil, now
 		}
-		l.busy.Recipients, l.busy.Attempted, l.audience = l.recipients(), now, l.channel.recipients
+		l.busy.Recipients = l.recipients()
+		l.busy.Attempted = now
+		l.audience = l.channel.recipients
 	case len(l.refreshes) > 0:
 		l.busy, l.refreshes = l.refreshes[0], l.refreshes[1:]
 	}
@@ -189,7 +193,10 @@ func (q *queue) restoreLane(key string, value []byte) (bool, error) {
 		return true, err
 	}
 	l := q.laneOf(&delivery{Channel: r.Channel, Recipient: r.Recipient, Tenant: r.Tenant})
-	l.problem, l.sent, l.owedAt, l.stored = r.Problem, r.Sent, r.OwedAt, string(value)
+	l.problem = r.Problem
+	l.sent = r.Sent
+	l.owedAt = r.OwedAt
+	l.stored = string(value)
 	if l.name() != strings.TrimPrefix(key, lanePrefix) { // its tenant is gone
 		q.journal[key], l.stored = nil, ""
 	}

@@ -100,7 +100,8 @@ func (l *lane) followUser() {
 	case source == nil:
 		l.channel, l.unusable = nil, l.parent.unusable
 	case address == "":
-		l.channel, l.unusable = nil, "the user is disabled or removed, or has no address for this channel"
+		l.channel = nil
+		l.unusable = "the user is disabled or removed, or has no address for this channel"
 	case source != l.source || address != l.address:
 		l.channel = source.to(address)
 		l.channel.wording.ReaderZone = func() *time.Location { return source.zoneOf(l.user) }

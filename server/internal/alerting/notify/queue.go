@@ -157,7 +157,9 @@ func (l *lane) split(d delivery) []*delivery {
 	for rest, id := d.Alerts, cmp.Or(d.ID, newID()); len(rest) > 0; {
 		part := d
 		part.ID = derivedID(id, d.Channel, strconv.Itoa(len(parts)))
-		part.AlertIDs, part.Severity, part.size = nil, rest[0].Severity, 0
+		part.AlertIDs = nil
+		part.Severity = rest[0].Severity
+		part.size = 0
 		for n := 0; n < min(len(rest), batch) && part.size < maxNotificationBytes; n++ {
 			part.AlertIDs = append(part.AlertIDs, rest[n].ID)
 			part.size += len(marshal(&rest[n]))

@@ -109,7 +109,9 @@ func (q *queue) passOn(l *lane, deliveries []*delivery, later map[string]string,
 		}
 		for _, d := range deliveries {
 			copied := *d
-			copied.Recipient, copied.Of, copied.Untold = recipient, "", false
+			copied.Recipient = recipient
+			copied.Of = ""
+			copied.Untold = false
 			copied.Outcome, copied.Attempts, copied.Updated, copied.NotBefore = outcomeRetrying, max(d.Attempts, 1), now.UTC(), own.notBefore
 			copied.Detail = own.describe(own.problem)
 			q.report(&copied)

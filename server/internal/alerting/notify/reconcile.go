@@ -86,7 +86,11 @@ func (d *dispatcher) reconcile(ctx context.Context, running bool) {
 	for path := range d.channels {
 		if !present[path] {
 			l := d.queue.lane(path)
-			l.channel, l.unusable, l.problem, l.delivered, l.failed = nil, "the channel was removed", "", 0, 0
+			l.channel = nil
+			l.unusable = "the channel was removed"
+			l.problem = ""
+			l.delivered = 0
+			l.failed = 0
 			delete(d.channels, path)
 		}
 	}

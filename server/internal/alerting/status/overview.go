@@ -184,7 +184,8 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 	if limit < 1 || limit > maxProblems {
 		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, maxProblems)
 	}
-	v, o := s.viewOf(auth.CallerOf(ctx).Principal), &overview{sites: map[string]*site{}, planned: subtrees{}, cut: subtrees{}}
+	v := s.viewOf(auth.CallerOf(ctx).Principal)
+	o := &overview{sites: map[string]*site{}, planned: subtrees{}, cut: subtrees{}}
 	var active []*alerts.Alert
 	for _, a := range s.cfg.Alerts() {
 		if a.Active && path.Contains(a.Path) && v.seesAlert(a) {

@@ -159,7 +159,10 @@ func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 	}
 	for i, e := range entries {
 		t := tallies[paths[i]]
-		e.Status, e.Down, e.Unknown, e.Alerts = t.level.String(), t.down, t.unknown, t.alerts
+		e.Status = t.level.String()
+		e.Down = t.down
+		e.Unknown = t.unknown
+		e.Alerts = t.alerts
 		if t.level != levelOK {
 			e.StatusCause = t.cause.String()
 		}

@@ -170,7 +170,9 @@ var shownColumns = map[string][]string{
 // recall gives a device the sightings that the node knows of it, as far as the user may read the
 // rows from which they came.
 func (v *viewer) recall(d, known *graph.Device) {
-	d.Chassis, d.Names, d.Addresses = known.Chassis, known.Names, known.Addresses
+	d.Chassis = known.Chassis
+	d.Names = known.Names
+	d.Addresses = known.Addresses
 	for _, s := range known.Sightings {
 		table := s.Row.Parent().Base()
 		row, err := d.Path.Join(model.MustPath("/" + table))

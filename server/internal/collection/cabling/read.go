@@ -89,7 +89,8 @@ func (r reader) rows(device model.Path, table string) (rows []*tree.Context) {
 // status reads whether a device answers, and since when.
 func (r reader) status(path model.Path) graph.Status {
 	// In this order, a poll that fails meanwhile cannot pass for one that succeeded.
-	took, state := r.sample(path, devices.VariableLastPollDuration), r.sample(path, devices.VariableState)
+	took := r.sample(path, devices.VariableLastPollDuration)
+	state := r.sample(path, devices.VariableState)
 	s := graph.Status{Since: r.sample(path, devices.VariableStateSince).Value.Time()}
 	if !took.Value.IsNone() {
 		s.Polled = took.Source - model.Time(took.Value.Duration())
@@ -116,7 +117,9 @@ func (r reader) portDown(port model.Path) bool {
 
 // describe sets what a device's settings say.
 func describe(d *graph.Device, c *tree.Context) {
-	d.Path, d.Agent, d.Ping = c.Path, c.Schema.Kind == "snmp", c.Schema.Kind == "ping"
+	d.Path = c.Path
+	d.Agent = c.Schema.Kind == "snmp"
+	d.Ping = c.Schema.Kind == "ping"
 	d.Host = cmp.Or(c.SettingNamed("address").Text(), c.SettingNamed("host").Text())
 	if u, err := url.Parse(c.SettingNamed("url").Text()); err == nil && d.Host == "" {
 		d.Host = u.Hostname()
@@ -128,7 +131,9 @@ func describe(d *graph.Device, c *tree.Context) {
 
 // identity reads by what neighbours can recognize a device, and its ports.
 func (r reader) identity(d *graph.Device, c *tree.Context) {
-	d.Chassis, d.Names, d.Addresses = r.text(c, "lldp_chassis"), nil, nil
+	d.Chassis = r.text(c, "lldp_chassis")
+	d.Names = nil
+	d.Addresses = nil
 	for _, variable := range []string{"name", "lldp_name", "cdp_name"} {
 		if name := r.text(c, variable); name != "" && !slices.Contains(d.Names, name) {
 			d.Names = append(d.Names, name)

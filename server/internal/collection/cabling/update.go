@@ -265,7 +265,8 @@ func (t *Topology) save(ctx context.Context) error {
 	}
 	for key := range t.stored {
 		if wanted[key] == "" && size < maxCommitBytes {
-			changes, size = append(changes, store.DeleteRecord{Space: recordSpace, Key: key}), size+1024
+			changes = append(changes, store.DeleteRecord{Space: recordSpace, Key: key})
+			size = size + 1024
 			delete(after, key)
 		}
 	}

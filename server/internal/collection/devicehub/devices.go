@@ -112,7 +112,9 @@ func New(cfg Config) (*Hub, error) {
 	if cfg.Cluster != nil {
 		options.Elsewhere = cfg.Cluster.Pinned
 	}
-	h.options, h.profilesIn, h.driversWith = options, cfg.ProfilesIn, cfg.DriversWith
+	h.options = options
+	h.profilesIn = cfg.ProfilesIn
+	h.driversWith = cfg.DriversWith
 	h.Manager, err = devices.New(options)
 	if err != nil {
 		return nil, err

@@ -31,7 +31,9 @@ func (s *scanner) table(ctx context.Context, machines []*machine) model.Value {
 	monitors := s.hub.monitors(s.by)
 	names, labels := map[string]bool{}, s.hub.labels(s.by)
 	for _, m := range merged(machines) {
-		c, outcome, note := m.best, outcomeNew, m.note()
+		c := m.best
+		outcome := outcomeNew
+		note := m.note()
 		switch {
 		case c != nil:
 			note = strings.TrimSpace(m.aliasNote() + " " + note)

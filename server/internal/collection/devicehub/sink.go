@@ -441,7 +441,8 @@ func (h *Hub) reportsFailure(device model.Path, quality model.Quality) bool {
 // failing is the slots that a failure marks. What a device reports about its own polling stays
 // good: marking it until the next report would look like a change of state after every failed poll.
 func failing(c *tree.Context, device bool) []tree.SlotRun {
-	first, last := c.Schema.VariableIndex(devices.VariableState), c.Schema.VariableIndex(devices.VariablePolls)
+	first := c.Schema.VariableIndex(devices.VariableState)
+	last := c.Schema.VariableIndex(devices.VariablePolls)
 	if !device || first < 0 || last < first {
 		return []tree.SlotRun{c.Slots}
 	}

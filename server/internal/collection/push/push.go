@@ -45,7 +45,8 @@ type routes struct {
 
 // Module registers the routes with a node.
 func Module(cfg Config) controller.Module {
-	r, need := routes{cfg}, access.Requirement{Who: access.Entitled, Right: model.RightOperate, Field: "path"}
+	r := routes{cfg}
+	need := access.Requirement{Who: access.Entitled, Right: model.RightOperate, Field: "path"}
 	byKey := access.Requirement{Who: access.Public}
 	return controller.Module{Name: "push", Observe: r.Keys.observe, Routes: []controller.Route{
 		{Pattern: "POST /v1/push", Requirement: need, Handler: http.HandlerFunc(r.post), Intake: "/"},

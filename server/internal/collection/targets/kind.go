@@ -37,7 +37,8 @@ var inherited = slices.DeleteFunc(devices.Complete(prometheus.Driver{}.Schema())
 func offered() []model.Setting {
 	all := slices.Clone(inherited)
 	limit := &all[slices.IndexFunc(all, func(s model.Setting) bool { return s.Name == "max_series" })]
-	limit.Default, limit.Description = model.Int64(prometheus.MaxSeries), "Maximum number of series of each target, 1 to 20000."
+	limit.Default = model.Int64(prometheus.MaxSeries)
+	limit.Description = "Maximum number of series of each target, 1 to 20000."
 	return all
 }
 

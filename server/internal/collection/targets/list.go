@@ -46,7 +46,9 @@ func (l *list) refresh(ctx context.Context) (time.Duration, error) {
 		return time.Second, model.Errorf(model.KindNotFound, "the list was removed")
 	}
 	if c.Version != l.version {
-		l.version, l.checked, l.refused = c.Version, map[model.ContextID]model.Version{}, nil
+		l.version = c.Version
+		l.checked = map[model.ContextID]model.Version{}
+		l.refused = nil
 	}
 	problems, err := l.follow(ctx, &c)
 	state, detail := stateOK, ""

@@ -152,7 +152,9 @@ func (a *Log) Trim(ctx context.Context) {
 // surplus returns the last row to delete now, or 0. Each trim adds an audit row itself, so it waits
 // until there are enough rows to delete.
 func (a *Log) surplus(ctx context.Context) (uint64, error) {
-	keep, head, trimmed := *a.keep.Load(), a.store.AuditHead().Seq, a.store.AuditTrimmed().Seq
+	keep := *a.keep.Load()
+	head := a.store.AuditHead().Seq
+	trimmed := a.store.AuditTrimmed().Seq
 	kept := head - trimmed
 	through := uint64(0)
 	if most := uint64(keep.rows); kept > most+most/100 {

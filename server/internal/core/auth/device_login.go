@@ -69,7 +69,8 @@ func (u *users) readLogin(ctx context.Context, by access.Principal, g controller
 		if err != nil {
 			return err
 		}
-		terms.scope, terms.scoped = []access.Rule{{Pattern: below, Right: model.RightOperate}}, true
+		terms.scope = []access.Rule{{Pattern: below, Right: model.RightOperate}}
+		terms.scoped = true
 	}
 
 	terms.name = fmt.Sprintf("MQTT login %s at %s", name, broker.Path.Base())

@@ -60,7 +60,9 @@ func (e *External) login(ctx context.Context, a *attempt, name, password string,
 		defer release()
 	}
 
-	s, address, earliest := e.sessions, a.address, time.After(refusalTime)
+	s := e.sessions
+	address := a.address
+	earliest := time.After(refusalTime)
 	verdict := e.directories.Authenticate(ctx, name, password, s.Lockout.beginIdentity)
 	id := verdict.Identity
 	if id == nil {

@@ -112,7 +112,10 @@ func rulesOf(v model.Value) ([]access.Rule, error) {
 	if table == nil {
 		return nil, nil
 	}
-	pattern, right, related, known := -1, -1, -1, 2
+	pattern := -1
+	right := -1
+	related := -1
+	known := 2
 	for i, c := range table.Columns {
 		switch {
 		case c.Name == relatedColumn.Name && c.Type == relatedColumn.Type:

@@ -285,7 +285,9 @@ func (t *Tokens) use(ctx context.Context, found *apiToken, address string) bool 
 		default:
 		}
 	}
-	found.used, found.address, found.told = model.TimeOf(t.now()), address, false
+	found.used = model.TimeOf(t.now())
+	found.address = address
+	found.told = false
 	return true
 }
 

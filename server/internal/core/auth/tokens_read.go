@@ -12,7 +12,9 @@ import (
 // read loads the tokens in the tree. Tokens are immutable, so each is parsed only once. t.Mu must
 // be held.
 func (t *Tokens) read(ctx context.Context) {
-	byHash, known, unread := map[TokenHash]*apiToken{}, map[model.ContextID]*apiToken{}, map[model.ContextID]error{}
+	byHash := map[TokenHash]*apiToken{}
+	known := map[model.ContextID]*apiToken{}
+	unread := map[model.ContextID]error{}
 	t.Stale, t.byLogin = false, map[loginKey]*apiToken{}
 	for _, c := range tokenContexts(t.tree) {
 		token := t.known[c.ID]

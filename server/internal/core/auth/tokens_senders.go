@@ -44,7 +44,8 @@ func (t *Tokens) HolderOf(ctx context.Context, hash TokenHash, address string) (
 	case t.Expired(found.Expires):
 		h.Cause, h.Hint = CauseExpired, HintRenew
 	case !enabled:
-		h.Cause, h.Hint = "the user of its token is disabled", "Enable the user, or give the sender a token of another user."
+		h.Cause = "the user of its token is disabled"
+		h.Hint = "Enable the user, or give the sender a token of another user."
 	case !within(found.from, address):
 		host, _, _ := net.SplitHostPort(address)
 		h.Cause = "its token may not be used from " + host

@@ -138,7 +138,8 @@ func ChannelRemedy(in controller.View, path, channel model.Path) string {
 // admitLoad bounds the work that one device causes.
 func admitLoad(p *controller.Proposal, tenant *tree.Context) error {
 	_, given := p.Given(devices.SettingPollInterval)
-	interval, least := p.After(devices.SettingPollInterval), tenant.SettingNamed(SettingMinPollInterval).Duration()
+	interval := p.After(devices.SettingPollInterval)
+	least := tenant.SettingNamed(SettingMinPollInterval).Duration()
 	if (given || p.Op == controller.OpCreate) && !interval.IsNone() && interval.Duration() < least {
 		return &model.Error{Kind: model.KindInvalid, Name: devices.SettingPollInterval, Detail: "the tenant's minimum poll_interval is " + least.String()}
 	}

@@ -97,7 +97,9 @@ func (r *Router) stored(ctx context.Context, id store.RequestID) (s storedReques
 		return s, err
 	}
 	p, err := parseProgress(IDText(id), value)
-	s.Done, s.Result, s.repeatable = len(p.result) > 0, p.result, len(p.result) == 0
+	s.Done = len(p.result) > 0
+	s.Result = p.result
+	s.repeatable = len(p.result) == 0
 	return s, err
 }
 

@@ -37,7 +37,8 @@ func (r *Router) auditDecision(who access.Principal, q *Request) string {
 	if q.Op == controller.OpApply {
 		return ""
 	}
-	entity, need := access.Entity{Path: q.Path, Kind: q.Kind, Name: q.Name}, model.RightConfigure
+	entity := access.Entity{Path: q.Path, Kind: q.Kind, Name: q.Name}
+	need := model.RightConfigure
 	c, there := r.tree.Lookup(q.Path)
 	if there {
 		entity.Kind = c.Schema.Kind
@@ -58,13 +59,18 @@ func (r *Router) auditDecision(who access.Principal, q *Request) string {
 		if !known {
 			return "nothing is there"
 		}
-		entity.Sort, entity.Secret, entity.Local, need = e.sort, e.Secret, e.Local, e.Right
+		entity.Sort = e.sort
+		entity.Secret = e.Secret
+		entity.Local = e.Local
+		need = e.Right
 	case controller.OpCall:
 		at := c.Schema.FunctionIndex(q.Name)
 		if at < 0 {
 			return "nothing is there"
 		}
-		entity.Sort, entity.Local, need = model.EntryFunction, c.Schema.Functions[at].Local, c.Schema.Functions[at].Right
+		entity.Sort = model.EntryFunction
+		entity.Local = c.Schema.Functions[at].Local
+		need = c.Schema.Functions[at].Right
 	}
 	return r.Decide(who, entity, need, true).Explain()
 }

@@ -52,7 +52,9 @@ func newBatch(r *Router, who access.Principal, q *Request, away bool) *batch {
 		named: map[model.Path]named{}, schemas: map[model.SchemaHash]bool{},
 	}
 	looking := *r
-	looking.tree, looking.policies, looking.trial = view, b.rights, q.DryRun
+	looking.tree = view
+	looking.policies = b.rights
+	looking.trial = q.DryRun
 	b.router = &looking
 	return b
 }

@@ -41,7 +41,8 @@ func (r *Router) judgeWithStandIns(ctx context.Context, kind *controller.Kind, p
 	}
 	replaced := slices.DeleteFunc(slices.Clone(p.Settings), func(a model.Argument) bool { return !isReplaced(a) })
 
-	p.Settings, p.StandsIn = append(slices.DeleteFunc(p.Settings, isReplaced), standIns...), true
+	p.Settings = append(slices.DeleteFunc(p.Settings, isReplaced), standIns...)
+	p.StandsIn = true
 	err := r.judge(ctx, kind, p)
 	p.Settings = append(slices.DeleteFunc(p.Settings, isReplaced), replaced...)
 	return err

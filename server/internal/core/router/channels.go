@@ -61,7 +61,8 @@ func (r *Router) explainChannelRefusal(who access.Principal, q *Request, err err
 	if access.AsksLinkForAdminister(refusal.Detail) {
 		told := *refusal
 		told.Code, told.Subject = model.CodeLocalOnly, ""
-		told.Detail, told.Remedy = "the release of "+refusal.Node+" takes no channels over a link", "upgrade "+refusal.Node+", or create the channel there"
+		told.Detail = "the release of " + refusal.Node + " takes no channels over a link"
+		told.Remedy = "upgrade " + refusal.Node + ", or create the channel there"
 		return &told
 	}
 	if refusal.Code != access.CodeChannel {

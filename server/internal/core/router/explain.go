@@ -97,7 +97,9 @@ func declare(c *tree.Context, name string, entity *access.Entity) (model.Right, 
 		return model.RightView, true
 	}
 	if e, known := Settable(c.Schema, name); known {
-		entity.Sort, entity.Secret, entity.Local = e.sort, e.Secret, e.Local
+		entity.Sort = e.sort
+		entity.Secret = e.Secret
+		entity.Local = e.Local
 		if !e.Write {
 			return model.RightView, true
 		}

@@ -266,10 +266,12 @@ func (l *ledger) Abandon(ctx context.Context, point model.Path) (err error) {
 			continue // its origin sends it, and is then told that there is no such site
 		}
 
-		row, problem := k.Ledger, &model.Error{Kind: model.KindCanceled, Detail: "its site was retired, and it was not done"}
+		row := k.Ledger
+		problem := &model.Error{Kind: model.KindCanceled, Detail: "its site was retired, and it was not done"}
 		row.Fate, row.Since = model.FateFailed, model.TimeOf(l.now())
 		if k.Doubt || k.Fate != model.FatePending {
-			row.Fate, problem = model.FateUnknown, &model.Error{Kind: model.KindUnknownFate, Detail: "its site was retired before it answered"}
+			row.Fate = model.FateUnknown
+			problem = &model.Error{Kind: model.KindUnknownFate, Detail: "its site was retired before it answered"}
 		}
 		row.Problem = problemBytes(problem)
 		err = errors.Join(err, l.Put(ctx, row, l.endRows(&row)...))

@@ -38,7 +38,9 @@ func (l *ledger) pass(ctx context.Context, who access.Principal, q *Request) (Re
 	}
 	row := l.RowOf(who, q, store.RolePassed, model.FateSent)
 	if there {
-		row.Made, row.Attempts, row.Via = known.Made, known.Attempts, known.Via
+		row.Made = known.Made
+		row.Attempts = known.Attempts
+		row.Via = known.Via
 	}
 	row.Attempts++
 	if err := l.room(&row); err != nil && !there {

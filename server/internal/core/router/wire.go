@@ -34,7 +34,8 @@ func RequestWire(q *Request, base model.Path, outward func(model.Value) model.Va
 		if err != nil {
 			return nil, err
 		}
-		request.Operation, request.Document = &linkv1.ExecuteRequest_Apply{Apply: apply}, q.Document
+		request.Operation = &linkv1.ExecuteRequest_Apply{Apply: apply}
+		request.Document = q.Document
 	}
 	if q.Restricted {
 		request.Operation = &linkv1.ExecuteRequest_Restricted{Restricted: &linkv1.ExecuteRequest{Operation: request.Operation}}

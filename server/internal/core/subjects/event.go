@@ -25,7 +25,9 @@ func (x *Index) OfEvent(path model.Path, kind string, e *model.KeptEvent) access
 	case (kind == kindBACnet || kind == "") && e.Name == bacnetNotification:
 		entity.Subject = notification(path, e)
 	}
-	entity.Sort, entity.Name, entity.Severity = model.EntryEvent, e.Name, e.Severity
+	entity.Sort = model.EntryEvent
+	entity.Name = e.Name
+	entity.Severity = e.Severity
 	return entity
 }
 

@@ -48,7 +48,9 @@ func (n *Correlation) tryProcessor(ctx context.Context, given controller.Argumen
 	if err != nil {
 		return nil, err
 	}
-	table, applied, unread := &model.Table{Columns: processedTable}, int64(0), int64(0)
+	table := &model.Table{Columns: processedTable}
+	applied := int64(0)
+	unread := int64(0)
 	room := model.MaxValueBytes / 2 // leaves room for the table's overhead
 	q := n.TriedOn(given)
 	q.Newest = true
@@ -94,7 +96,10 @@ func processedRow(s *condition.Subject, t *processing.Trial, dropped bool) []mod
 	result := "changed"
 	switch {
 	case dropped:
-		result, severity, source, found = "dropped", model.Value{}, model.Value{}, model.Value{}
+		result = "dropped"
+		severity = model.Value{}
+		source = model.Value{}
+		found = model.Value{}
 	case t.Unread:
 		result = "unread"
 	case severity.IsNone() && source.IsNone() && found.IsNone():

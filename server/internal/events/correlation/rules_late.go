@@ -99,7 +99,8 @@ func (r *RuleRunner) isDue(now model.Time, rule *ruleState, missed rules.Span) b
 func (r *RuleRunner) endLate(pass latePass) {
 	r.passing, r.rests = false, model.TimeOf(r.Now().Add(lateRest*pass.took))
 	if rule := r.Rules[pass.rule.ID]; rule != nil && pass.again > 0 { // repeat slow reviews less often
-		rule.looked, rule.again = pass.missed, max(pass.again, pass.over+model.Time(lateShare*pass.took))
+		rule.looked = pass.missed
+		rule.again = max(pass.again, pass.over+model.Time(lateShare*pass.took))
 		return
 	}
 	r.Engine.Settled(pass.rule.ID, pass.missed)

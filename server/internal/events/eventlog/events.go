@@ -167,7 +167,10 @@ const measureEvents = time.Second
 func (e *Log) Run(ctx context.Context) error {
 	ticker := time.NewTicker(measureEvents)
 	defer ticker.Stop()
-	last, idle, refused, size := model.EventKey(-1), 0, false, int64(0)
+	last := model.EventKey(-1)
+	idle := 0
+	refused := false
+	size := int64(0)
 	for {
 		if now := e.reportDiskSpace(ctx, refused); now != refused {
 			refused, idle = now, 0

@@ -319,7 +319,9 @@ func (w *systemEvents) act(row *store.Audit) seenEvent {
 		e.Severity = model.SeverityWarning
 	}
 
-	of, summary, references := model.ContextID{}, row.What, []model.Argument(nil)
+	of := model.ContextID{}
+	summary := row.What
+	references := []model.Argument(nil)
 	path, err := model.ParsePath(row.Path)
 	if c, there := w.tree.Lookup(path); err == nil && there && w.showsActs(&c) {
 		of = c.ID

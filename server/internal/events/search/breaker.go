@@ -85,7 +85,9 @@ func (p *breaker) forget(link string) {
 
 // withBreaker asks the node behind a mount, unless its breaker is open.
 func withBreaker[Q, A any](ctx context.Context, m *Mount, request Q, ask func(context.Context, string, Q) (A, error)) (answer A, err error) {
-	p, link, began := &m.search.Node.Patience, m.Point.Link, time.Now()
+	p := &m.search.Node.Patience
+	link := m.Point.Link
+	began := time.Now()
 	if err := p.Lost(link, began); err != nil {
 		return answer, err
 	}

@@ -101,10 +101,15 @@ func (l *leftover) ShareOf(of model.EventSource) Share {
 	if s, known := l.shares[of]; known || of.Origin == l.Node.ID {
 		return s
 	}
-	least, most, counted, apart := uint64(store.AllNumbers), uint64(0), false, false
+	least := uint64(store.AllNumbers)
+	most := uint64(0)
+	counted := false
+	apart := false
 	for i, m := range l.mounts {
 		if from, told := l.parts[i].Sources[of]; told {
-			least, most, counted = min(least, from), max(most, from), true
+			least = min(least, from)
+			most = max(most, from)
+			counted = true
 			apart = apart || l.parts[i].least > max(l.Least, model.SeverityDebug)
 		} else if m.Owns(of.Origin) {
 			apart = true

@@ -52,7 +52,9 @@ func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, 
 	if !q.Alike {
 		return c.Log.Kept.Scan(ctx, q, do)
 	}
-	partly, wanted, met := c.partlySeen(sight), q.Wanted, false
+	partly := c.partlySeen(sight)
+	wanted := q.Wanted
+	met := false
 	q.Wanted = func(e *model.KeptEvent) bool {
 		if partly(e.Context, e.Name) {
 			met = true

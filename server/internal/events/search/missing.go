@@ -88,7 +88,9 @@ func (s *Query) Missing(ctx context.Context, r *Responses, events []model.KeptEv
 		MissingNode
 	}
 	var unsure []missingContext // contexts of nodes that partly answered; checked after the walk, which must not call the tree
-	answered, found, at := r.Answered(func(*Mount, model.NodeID) bool { return true }), &MissingNodes{Named: map[model.NodeID]*MissingNode{}, Others: map[model.NodeID]bool{}}, map[model.Path]*Mount{}
+	answered := r.Answered(func(*Mount, model.NodeID) bool { return true })
+	found := &MissingNodes{Named: map[model.NodeID]*MissingNode{}, Others: map[model.NodeID]bool{}}
+	at := map[model.Path]*Mount{}
 	for _, m := range r.Mounts {
 		at[m.Point.Path] = m
 	}

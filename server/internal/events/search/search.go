@@ -99,7 +99,9 @@ func (s *Query) Run(ctx context.Context, timeout time.Duration) searchAnswer {
 	for i, b := range branches {
 		a.Damaged += b.damaged
 		if i > 0 {
-			mounts[i-1].Nodes, mounts[i-1].More, mounts[i-1].Outcome = b.nodes, b.more, b.outcome
+			mounts[i-1].Nodes = b.nodes
+			mounts[i-1].More = b.more
+			mounts[i-1].Outcome = b.outcome
 		}
 	}
 	a.Responses = Responses{s.withLosses(here.outcome), mounts}

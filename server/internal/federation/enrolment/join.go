@@ -202,7 +202,8 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 	if err := l.addGrants(settings, g); err != nil {
 		return err
 	}
-	related, storable := g[links.SettingRelated], l.Config.Releases.CanStore(controller.KindExport, links.SettingRelated)
+	related := g[links.SettingRelated]
+	storable := l.Config.Releases.CanStore(controller.KindExport, links.SettingRelated)
 	if related.Bool() && !storable {
 		return &model.Error{Kind: model.KindConflict, Detail: "related is newer than the cluster version", Remedy: "upgrade all members first"}
 	}

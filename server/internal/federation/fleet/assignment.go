@@ -180,7 +180,8 @@ func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []s
 		return nil
 	}
 	kind := &settings.Kind{Name: storedprofiles.Kind, Creatable: true, Settings: []settings.Setting{{Name: storedprofiles.SettingSource, Type: model.TypeString}}}
-	state, file := &settings.State{Contexts: map[model.Path]*settings.Context{}}, source{name: settingProfiles, shared: true}
+	state := &settings.State{Contexts: map[model.Path]*settings.Context{}}
+	file := source{name: settingProfiles, shared: true}
 	for _, name := range names {
 		path, err := storedprofiles.Folder.Child(name)
 		c, there := t.Lookup(path)

@@ -63,7 +63,8 @@ func (f *Fleet) explainPlan(err error) error {
 	for i := range problems {
 		p := &problems[i]
 		if path, found := strings.CutSuffix(p.Text, " is to be created, and has no kind"); found {
-			p.Text, p.Remedy = path+" is not visible from here", exportRemedy+"; if it was removed at the site, add `kind:`"
+			p.Text = path + " is not visible from here"
+			p.Remedy = exportRemedy + "; if it was removed at the site, add `kind:`"
 		} else if secret := f.secretIn(p.Text); secret != "" {
 			p.Text, p.Remedy = "the site's export probably lacks secrets", secret+secretsRemedy
 		}
@@ -79,7 +80,9 @@ func (f *Fleet) explainRefusal(err error) error {
 	}
 	told := *refusal
 	if secret := f.secretRefused(refusal); secret != "" {
-		told.Detail, told.Err, told.Remedy = "the site's export probably lacks secrets", nil, secret+secretsRemedy
+		told.Detail = "the site's export probably lacks secrets"
+		told.Err = nil
+		told.Remedy = secret + secretsRemedy
 	} else if refusal.Kind == model.KindNotFound {
 		told.Remedy = exportRemedy
 	}

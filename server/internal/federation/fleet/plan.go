@@ -95,7 +95,8 @@ func (a *assignment) plan(file *source, state *settings.State, renewSecrets bool
 
 // checkFile plans the file for a node that has only what every node has.
 func (f *Fleet) checkFile(t controller.View, a *assignment) error {
-	file, state := &a.files[len(a.files)-1], newState(f.kinds(func(*model.Setting) bool { return true }))
+	file := &a.files[len(a.files)-1]
+	state := newState(f.kinds(func(*model.Setting) bool { return true }))
 	for _, path := range file.paths {
 		c, there := t.Lookup(path)
 		if !there || !controller.Own(&c) {

@@ -96,7 +96,10 @@ func (t target) key() string { return t.assignment.String() + " " + t.node.Strin
 
 func (r *reconciler) run(ctx context.Context) error {
 	defer r.wait.Wait()
-	r.loaded, r.progress, r.applied, r.published = map[model.ContextID]loaded{}, map[target]*progress{}, map[string]string{}, map[model.ContextID]string{}
+	r.loaded = map[model.ContextID]loaded{}
+	r.progress = map[target]*progress{}
+	r.applied = map[string]string{}
+	r.published = map[model.ContextID]string{}
 	err := r.cfg.Store.Records(ctx, recordSpace, "", func(key string, value []byte) error {
 		r.applied[key] = string(value)
 		return nil
@@ -140,7 +143,9 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 	r.forced = map[target]bool{}
 	r.mu.Unlock()
 	current, reports := map[model.ContextID]loaded{}, map[model.ContextID][]*outcome{}
-	claims, seen, records := map[claim]model.Path{}, map[target]bool{}, map[string]string{}
+	claims := map[claim]model.Path{}
+	seen := map[target]bool{}
+	records := map[string]string{}
 	r.collect(records)
 	r.expireStagings(ctx, all)
 	for i := range all {

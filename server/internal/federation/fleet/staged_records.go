@@ -176,7 +176,9 @@ func (r *reconciler) keepAsGood(ctx context.Context, a *assignment, st *staging)
 	for _, file := range a.files {
 		st.good.Files = append(st.good.Files, storedSource{file.name, string(file.text), file.paths, file.shared})
 	}
-	st.Good, st.Replaced, st.fallback.of = a.version, time.Time{}, nil
+	st.Good = a.version
+	st.Replaced = time.Time{}
+	st.fallback.of = nil
 
 	var secrets store.Change = store.DeleteRecord{Space: goodSecretsSpace, Key: key}
 	if len(a.secrets) > 0 {
@@ -204,7 +206,9 @@ func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
 		return nil
 	}
 	with := *a
-	with.version, with.files, with.paths = v.Name, nil, map[model.Path]bool{}
+	with.version = v.Name
+	with.files = nil
+	with.paths = map[model.Path]bool{}
 	switch {
 	case v.Renewed == "" || v.Renewed == a.renewed:
 	// Another author could have them sent to a site of their choice.
@@ -273,7 +277,9 @@ func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
 		case r.cfg.Now().Sub(st.Replaced) >= keepReplacedSecrets-time.Minute:
 			err := r.commit(ctx, secrets)
 			if err == nil {
-				st.good.secrets, st.fallback.of, st.fallback.is = nil, nil, nil
+				st.good.secrets = nil
+				st.fallback.of = nil
+				st.fallback.is = nil
 			}
 		}
 	}

@@ -26,7 +26,8 @@ func (f *Fleet) planTakeovers(a *assignment, contexts map[model.Path]tree.Contex
 			continue
 		}
 
-		edit, implied := router.Edit{Op: controller.OpSet, Path: c.Path, Expected: c.Version}, f.cfg.Kinds[entity.Kind].Implied
+		edit := router.Edit{Op: controller.OpSet, Path: c.Path, Expected: c.Version}
+		implied := f.cfg.Kinds[entity.Kind].Implied
 		for i, v := range c.Settings {
 			d := &c.Schema.Settings[i]
 			given := !v.IsNone() && !d.Secret && !d.Local

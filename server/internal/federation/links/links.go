@@ -109,7 +109,9 @@ func (l *Links) Reconcile(ctx context.Context) {
 	used := make(map[model.ContextID]bool)
 	views := make(map[uint64]*follow.View)
 	l.Pinning.Lock() // otherwise the root CAs read here could overwrite one that is pinned meanwhile
-	head, rows, mounts := l.Tree.ChangeHead(), controller.DirectlyBelow(l.Tree, controller.LinksPath), mountsByLink(l.Tree)
+	head := l.Tree.ChangeHead()
+	rows := controller.DirectlyBelow(l.Tree, controller.LinksPath)
+	mounts := mountsByLink(l.Tree)
 	l.Mu.Lock()
 	l.mounted = pointsOf(mounts)
 	l.below = make(map[string][]model.Path, len(mounts))

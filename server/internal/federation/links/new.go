@@ -83,15 +83,28 @@ func New(cfg Config) (*Links, error) {
 func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	cfg := &l.Config
 	hub.Self, hub.Epoch, hub.Chain, hub.Tree = l.Self, cfg.Store.Epoch(), cfg.Store.ChangeChain(), cfg.Tree
-	hub.Certificate, hub.CertificateFor, hub.Pins, hub.Frames = l.Leaf.Current, l.Leaf.For, l, cfg.Frames
-	hub.Logger, hub.Now, hub.Software = cfg.Log, cfg.Now, cfg.Version
+	hub.Certificate = l.Leaf.Current
+	hub.CertificateFor = l.Leaf.For
+	hub.Pins = l
+	hub.Frames = cfg.Frames
+	hub.Logger = cfg.Log
+	hub.Now = cfg.Now
+	hub.Software = cfg.Version
 	if from, at := cfg.Releases.History().UpgradeAfter(cfg.Started.Add(-releases.NewFor)); from != 0 {
 		hub.Upgraded = peering.Upgraded{From: uint32(from), At: model.TimeOf(at)}
 	}
 	hub.Beat, hub.Reconnect, hub.Dial, hub.Lines = cfg.Options.Beat, cfg.Options.Reconnect, l.dialer(), &l.Rehearsed.lines
-	hub.Execute, hub.Look, hub.Explain, hub.Changed = l.Serve, l.AnswerLook, l.ExplainTo, l.publish
-	hub.Meet, hub.Succeed, hub.Twins, hub.Permitted = l.Meet, l.succeed, l.twins, l.Permitted
-	hub.Members, hub.Learned, hub.Stored = l.OwnAddresses, l.storeMembers, l.storedMembers
+	hub.Execute = l.Serve
+	hub.Look = l.AnswerLook
+	hub.Explain = l.ExplainTo
+	hub.Changed = l.publish
+	hub.Meet = l.Meet
+	hub.Succeed = l.succeed
+	hub.Twins = l.twins
+	hub.Permitted = l.Permitted
+	hub.Members = l.OwnAddresses
+	hub.Learned = l.storeMembers
+	hub.Stored = l.storedMembers
 	hub.Authors = l.serveAuthors
 	hub.Cloned = l.hasClones
 	hub.Mute = cfg.Mute

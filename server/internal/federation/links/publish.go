@@ -136,7 +136,9 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 	}
 	switch {
 	case feed.State == peering.StateWithdrawn, feed.State == peering.StateRefused:
-		state, detail, since = string(feed.State), feed.Detail, feed.Since
+		state = string(feed.State)
+		detail = feed.Detail
+		since = feed.Since
 	case feed.Loop != "":
 		state, detail = "loop", "loop: "+feed.Loop
 	}

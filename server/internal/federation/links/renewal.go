@@ -59,7 +59,9 @@ func (r *renewals) hear(link string, since model.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if state := r.byLink[link]; state != nil && state.since != since {
-		state.since, state.due, state.listings = since, time.Time{}, 0
+		state.since = since
+		state.due = time.Time{}
+		state.listings = 0
 	}
 }
 

@@ -82,7 +82,9 @@ func (x *eventExports) Of(link, name string) (*EventExport, error) {
 	e.Owners = search.Owners{Tree: x.links.Tree, Below: view.Root, Self: x.links.Self.Node, Sets: &x.sets, Counts: func(c *tree.Context) bool {
 		return e.sends(c) // do not ask the view, which would call the tree during a walk
 	}}
-	e.offered, e.reading, e.searches = map[offeredTo]offered{}, map[LogReader]*requestQueue{}, map[string]*consumerSearches{}
+	e.offered = map[offeredTo]offered{}
+	e.reading = map[LogReader]*requestQueue{}
+	e.searches = map[string]*consumerSearches{}
 	maps.DeleteFunc(x.Known, func(id model.ContextID, _ *EventExport) bool { return len(x.links.Tree.ByID(id)) == 0 }) // exports that were removed
 	x.Known[c.ID] = e
 	return e, nil
@@ -222,7 +224,9 @@ func (t *eventFilter) Told(ctx context.Context, piece *store.Piece) (parts []sto
 		if rest.Last = e.Position.Number - 1; rest.First <= rest.Last {
 			parts = append(parts, rest)
 		}
-		rest.First, rest.Last, rest.Events = e.Position.Number+1, piece.Last, piece.Events[i+1:i+1]
+		rest.First = e.Position.Number + 1
+		rest.Last = piece.Last
+		rest.Events = piece.Events[i+1 : i+1]
 	}
 	if rest.First <= rest.Last {
 		parts = append(parts, rest)

@@ -18,7 +18,9 @@ const EventGap = "gap"
 
 // gap returns one gap event for each node that has lost events.
 func (l *CopiedLog) gap(lost []store.Piece) (told []model.Event) {
-	known, counts, severities := eventlog.NodesBelow(l.Links.Tree), map[model.NodeID]uint64{}, map[model.NodeID]model.SeverityCounts{}
+	known := eventlog.NodesBelow(l.Links.Tree)
+	counts := map[model.NodeID]uint64{}
+	severities := map[model.NodeID]model.SeverityCounts{}
 	for i := range lost {
 		p := &lost[i]
 		counts[p.Origin] += p.Last - p.First + 1

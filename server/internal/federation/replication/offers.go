@@ -97,7 +97,8 @@ func (x *eventExports) OfferOf(ctx context.Context, e *EventExport, link string,
 		return nil, false, err
 	}
 	defer leave()
-	log, least := x.links.logs.All[wish.GetLog()].Kept, model.Severity(min(wish.GetSeverity(), uint32(model.SeverityCritical)))
+	log := x.links.logs.All[wish.GetLog()].Kept
+	least := model.Severity(min(wish.GetSeverity(), uint32(model.SeverityCritical)))
 	// A position is valid for one set of owners. If that changes, everything is offered again.
 	shown, set := e.Owners.Now()
 	since := wish.GetAt() & (1<<setBits - 1)

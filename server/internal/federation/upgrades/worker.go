@@ -105,7 +105,9 @@ func (w *worker) finish(ctx context.Context, got reply, err error) {
 	switch {
 	case err == nil:
 		at.answered = time.Now()
-		next.State, next.Detail, next.Platform = got.state, got.detail, got.platform
+		next.State = got.state
+		next.Detail = got.detail
+		next.Platform = got.platform
 	case at.isRecorded(): // only the site can say that this has changed
 	case isTransient(err):
 		next.State, next.Detail = statePending, "it will be tried again: "+err.Error()

@@ -83,7 +83,8 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 	_ = probes.Wait() // none fails
 	s.mounts = current
 
-	round, news := &Round{service: s, mounts: map[model.Path]*progress{}}, map[*links.Mount]int{}
+	round := &Round{service: s, mounts: map[model.Path]*progress{}}
+	news := map[*links.Mount]int{}
 	for m, p := range current {
 		next := progress{Mount: m, losses: m.Losses(), revocation: s.revocationOf(m), notice: m.Notice()}
 		if next.revocation != p.revocation { // this includes a new mount

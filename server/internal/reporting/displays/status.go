@@ -58,7 +58,10 @@ func (s *service) publish() {
 }
 
 func (s *service) variables(display *tree.Context, now time.Time) map[string]model.Value {
-	state, issuer, connected, from := "none", "", false, ""
+	state := "none"
+	issuer := ""
+	connected := false
+	from := ""
 	if c := s.of(display.ID); c != nil {
 		state, issuer = "suspended", c.Issuer
 		if _, scope := s.current(auth.TokenHash(c.Hash)); scope != nil {

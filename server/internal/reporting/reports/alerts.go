@@ -136,7 +136,9 @@ func (r *run) alerts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	perStep, perNode, perSource := make([][]*occurrence, len(r.steps)), map[[2]string][]*occurrence{}, map[[2]string][]*occurrence{}
+	perStep := make([][]*occurrence, len(r.steps))
+	perNode := map[[2]string][]*occurrence{}
+	perSource := map[[2]string][]*occurrence{}
 	for _, o := range all {
 		i := sort.Search(len(r.steps), func(i int) bool { return r.steps[i].Until.After(o.raised) })
 		node, source := [2]string{o.node}, [2]string{o.subject, o.definition}

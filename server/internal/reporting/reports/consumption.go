@@ -87,7 +87,8 @@ func (r *run) consumption(ctx context.Context) error {
 // listUsage adds the tables of the steps and of the readings, with their warnings. It returns the
 // totals by counter.
 func (r *run) listUsage(all []*series, usage [][]tally.Usage) *document.Table {
-	counter, result := []document.Column{words("counter"), words("node")}, []document.Column{bar("consumption", ""), words("unit"), words("status")}
+	counter := []document.Column{words("counter"), words("node")}
+	result := []document.Column{bar("consumption", ""), words("unit"), words("status")}
 	each := r.addTable("Consumption", slices.Concat(counter, []document.Column{words("period")}, result)...)
 	if r.readings {
 		each.Columns = append(each.Columns, readingColumns...)
@@ -134,7 +135,9 @@ func (r *run) totals(all []*series, usage [][]tally.Usage) *document.Table {
 	for _, s := range all {
 		names = append(names, s.Unit)
 	}
-	common, perUnit, wholes := units.Common(names...), map[string][]tally.Usage{}, map[string]*tally.Usage{}
+	common := units.Common(names...)
+	perUnit := map[string][]tally.Usage{}
+	wholes := map[string]*tally.Usage{}
 	for i, s := range all {
 		unit := common[s.Unit]
 		if perUnit[unit] == nil {

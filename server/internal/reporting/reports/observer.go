@@ -138,7 +138,8 @@ func (o *observer) rollups(part rollups) error {
 					return err
 				}
 				o.note(at, state)
-				at, o.estimated = at+millis, o.estimated || low != high || b.Estimated || b.Held < part.step
+				at = at + millis
+				o.estimated = o.estimated || low != high || b.Estimated || b.Held < part.step
 			}
 		}
 		o.note(min(at, b.Time+part.step), tally.Unknown)

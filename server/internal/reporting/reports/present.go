@@ -24,7 +24,8 @@ func (r *run) present(ctx context.Context) {
 	var texts []string
 	for _, t := range r.doc.Tables {
 		markInexact(r.kind, t)
-		t.Rank, t.Redundant = map[string]int{"Meter readings": -2, "Meter changes": -1, "Consumption": 1}[t.Title], t.Title == "Totals by counter"
+		t.Rank = map[string]int{"Meter readings": -2, "Meter changes": -1, "Consumption": 1}[t.Title]
+		t.Redundant = t.Title == "Totals by counter"
 		for j := range t.Columns {
 			if t.Columns[j].Paths = slices.Contains(pathColumns, t.Columns[j].Name) && !t.Columns[j].Numeric; t.Columns[j].Paths {
 				for _, row := range t.Rows {

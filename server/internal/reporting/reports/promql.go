@@ -130,7 +130,9 @@ func (r *run) listAnswers(results []*answers) {
 	if present["node"] != "" {
 		delete(present, "node_id")
 	}
-	t, labels, gaps := r.addTable("Result"), slices.Sorted(maps.Keys(present)), 0
+	t := r.addTable("Result")
+	labels := slices.Sorted(maps.Keys(present))
+	gaps := 0
 	for _, label := range labels {
 		t.Columns = append(t.Columns, words(label))
 	}

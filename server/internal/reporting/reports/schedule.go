@@ -132,7 +132,9 @@ func (s *Service) commit(ctx context.Context, change store.Change) bool {
 
 // tend handles the runs of a report that are due, and calculates when to look again.
 func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
-	now, schedule, key := s.cfg.Now(), c.SettingNamed(settingSchedule).Text(), ""
+	now := s.cfg.Now()
+	schedule := c.SettingNamed(settingSchedule).Text()
+	key := ""
 	if corrected := s.cfg.Store.ClockCorrected(); !corrected.IsZero() && j.Stored.Sub(now) > store.ClockStep {
 		j.Done, j.Stored, j.change, j.unsaved = corrected, corrected, 0, true // or no run would be due until the clock caught up
 	}
@@ -144,7 +146,11 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 		key = schedule + " " + zone.String()
 	}
 	if key != j.Schedule {
-		j.Schedule, j.Done, j.Stored, j.Failing, j.unsaved = key, now, now, false, true
+		j.Schedule = key
+		j.Done = now
+		j.Stored = now
+		j.Failing = false
+		j.unsaved = true
 		j.Deferred = nil
 	}
 	changed := j.change != c.Change
@@ -225,7 +231,9 @@ func (s *Service) deliver(ctx context.Context, c *tree.Context, j *job, now time
 	}
 
 	problem := cmp.Or(err, givenUp, j.deferredError(), tooLarge)
-	j.Detail, j.Failing, j.unsaved = detail, problem != nil, true
+	j.Detail = detail
+	j.Failing = problem != nil
+	j.unsaved = true
 	if j.Failing {
 		s.cfg.Log.Warn("a report was not stored or not mailed", "path", c.Path, "error", problem)
 		j.Detail = problem.Error()

@@ -199,7 +199,10 @@ func (s *Service) deleteRun(ctx context.Context, report string, r storedRun) err
 // surplus returns how many of its oldest runs each report has to give up. When the node is full, the
 // largest report of the largest tenant does, so that nobody can push out what others need.
 func surplus(holdings map[string]holding) map[string]int {
-	gone, ofReport, ofTenant, total := map[string]int{}, map[string]int{}, map[string]int{}, 0
+	gone := map[string]int{}
+	ofReport := map[string]int{}
+	ofTenant := map[string]int{}
+	total := 0
 	count := func(report string, cost int) {
 		ofReport[report], total = ofReport[report]+cost, total+cost
 		ofTenant[holdings[report].tenant] += cost

@@ -94,7 +94,9 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 	if err != nil {
 		return nil, err
 	}
-	rows, known, last := &model.Table{Columns: runColumns}, &proofs{ids: map[string][]string{}}, ""
+	rows := &model.Table{Columns: runColumns}
+	known := &proofs{ids: map[string][]string{}}
+	last := ""
 	other := model.Argument{Name: "next", Value: model.String("")}
 	var withheld []string
 	for _, r := range slices.Backward(all[c.ID.String()]) {

@@ -161,7 +161,8 @@ func (r *run) filter(e *entry) (holds, certain bool, err error) {
 		Vars: input(r.condition.Vars), Settings: input(r.condition.Settings),
 	}
 	if i := slices.IndexFunc(e.readings, func(v reading) bool { return r.isFirst(v.name) }); i >= 0 {
-		in.Value, certain = e.readings[i].value, certain && e.readings[i].quality.Level == model.Good
+		in.Value = e.readings[i].value
+		certain = certain && e.readings[i].quality.Level == model.Good
 	}
 	holds, err = r.condition.Holds(in)
 	return holds, certain, err

@@ -84,7 +84,9 @@ func (s *Service) follow(ctx context.Context, page *tree.Context) {
 		return
 	}
 
-	before, ids, rights := chosenOf(page), chosen{}, s.cfg.Decider()
+	before := chosenOf(page)
+	ids := chosen{}
+	rights := s.cfg.Decider()
 	deviceAt := slices.Index(table.Columns, serviceColumns[1])
 	followed := &model.Table{Columns: table.Columns}
 	for _, row := range table.Rows {

@@ -36,7 +36,8 @@ func parseServices(value model.Value) (all []service, err error) {
 	if table == nil || len(table.Rows) == 0 {
 		return nil, nil
 	}
-	nameAt, deviceAt := slices.Index(table.Columns, serviceColumns[0]), slices.Index(table.Columns, serviceColumns[1])
+	nameAt := slices.Index(table.Columns, serviceColumns[0])
+	deviceAt := slices.Index(table.Columns, serviceColumns[1])
 	if len(table.Columns) != len(serviceColumns) || min(nameAt, deviceAt) < 0 {
 		return nil, invalid.Setting(settingServices, "", "its columns must be the texts name and device")
 	}

@@ -65,7 +65,9 @@ func (a *API) export(ctx context.Context, q *apiv1.ExportRequest, send func(*api
 	if e.told == 0 && !path.IsRoot() {
 		return access.NotFound("export", model.Address{Path: path})
 	}
-	e.part.Node, e.part.Change, e.part.Complete = a.node.Name, head, true
+	e.part.Node = a.node.Name
+	e.part.Change = head
+	e.part.Complete = true
 	return send(&e.part)
 }
 

@@ -97,7 +97,9 @@ func (a *API) searched(q *apiv1.SearchRequest, log *eventlog.Log, filter *search
 	}
 	if q.GetAfter() != "" {
 		cursor, err := ParseSearchCursor(q.GetAfter())
-		s.After, s.From, s.Until = cursor.place, cursor.From, cursor.until
+		s.After = cursor.place
+		s.From = cursor.From
+		s.Until = cursor.until
 		return s, err
 	}
 	if s.Until == 0 && !s.Newest { // otherwise paging would never end while events arrive

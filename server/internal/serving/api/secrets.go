@@ -35,7 +35,9 @@ func (a *API) hintSecret(refusal *model.Error, path model.Path, kind, setting st
 		return refusal
 	}
 	if i := own.Schema.SettingIndex(setting); i >= 0 && own.Schema.Settings[i].Secret && !own.Schema.Settings[i].Local {
-		refusal.Detail, refusal.Err, refusal.Remedy = setting+secretsDetail, nil, secretsHint
+		refusal.Detail = setting + secretsDetail
+		refusal.Err = nil
+		refusal.Remedy = secretsHint
 	}
 	return refusal
 }

@@ -77,7 +77,9 @@ func (a *API) Who(ctx context.Context, q *apiv1.WhoRequest) (*apiv1.WhoResponse,
 		out.Scope = append(out.Scope, r.Text())
 	}
 	if !caller.Display.IsRoot() { // it learns nothing of its issuer's rules
-		out.Token, out.Rules, out.Expires = caller.Display.String(), out.Scope, ""
+		out.Token = caller.Display.String()
+		out.Rules = out.Scope
+		out.Expires = ""
 		return out, nil
 	}
 	user, enabled := auth.EnabledUser(a.node.Tree, person.Name)

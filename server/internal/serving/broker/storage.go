@@ -125,7 +125,8 @@ func (d *disk) Load(ctx context.Context) (stored engine.Stored, err error) {
 	last, restores := d.Stamp(), env.Store.Restores()
 	switch {
 	case last.Mixed && env.Store.Epoch().Ordinal > last.Epoch+1:
-		stored.Outdated, stored.RetainedOutdated = "a member of an older release may have led the cluster", true
+		stored.Outdated = "a member of an older release may have led the cluster"
+		stored.RetainedOutdated = true
 	case len(restores) > 0 && last.Epoch <= restores[len(restores)-1].After.Ordinal:
 		stored.Outdated = "the node was restored from a backup"
 	}

@@ -110,7 +110,9 @@ func (v *valueFeed) reselect(ctx context.Context, d *access.Decider) error {
 		return err
 	}
 	old, oldSlots, oldWatched := v.watcher, v.slots, v.watched
-	v.watcher, v.slots, v.watched = v.broker.Tree.Watch(slots), slots, watched
+	v.watcher = v.broker.Tree.Watch(slots)
+	v.slots = slots
+	v.watched = watched
 	if old == nil {
 		return nil
 	}

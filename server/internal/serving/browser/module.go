@@ -61,7 +61,8 @@ func (b *Browser) Module() controller.Module {
 	if b.cfg.Console == nil {
 		return controller.Module{Name: "browser"}
 	}
-	public, signedIn := access.Requirement{Who: access.Public}, access.Requirement{Who: access.Authenticated}
+	public := access.Requirement{Who: access.Public}
+	signedIn := access.Requirement{Who: access.Authenticated}
 	return controller.Module{
 		Name: "browser",
 		Wrap: b.acceptCookie,

@@ -208,7 +208,8 @@ func (s *SSO) identify(ctx context.Context, at *tree.Context, f *flow, code stri
 	if err != nil {
 		return nil, "", err
 	}
-	groupsClaim, nameClaim := at.SettingNamed(settingGroupsClaim).Text(), at.SettingNamed(settingNameClaim).Text()
+	groupsClaim := at.SettingNamed(settingGroupsClaim).Text()
+	nameClaim := at.SettingNamed(settingNameClaim).Text()
 	said, err := c.redeem(ctx, code, f, s.cfg.Now, groupsClaim, nameClaim)
 	if err != nil {
 		return nil, "", err

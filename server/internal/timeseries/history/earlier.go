@@ -80,7 +80,9 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 
 	for _, p := range r.predecessorsOf(of.key.Path) {
 		if until := p.until + handoverMargin; from < until {
-			p.key.Name, p.key.Kind, p.key.Type = of.key.Name, of.key.Kind, of.key.Type
+			p.key.Name = of.key.Name
+			p.key.Kind = of.key.Kind
+			p.key.Type = of.key.Type
 			listed, _ := r.removedAround(ctx, p.key.Path)
 			if i, found := slices.BinarySearchFunc(listed, p.key.Address, compareAddress); found && listed[i].Context.ID == p.key.Context {
 				p.orphan = false // a tier below has a copy
@@ -166,7 +168,9 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 	}
 
 	s.splice(q, from, &old.Result, unknownOrElsewhere)
-	s.SamplesFrom, s.HoursFrom, s.KeptFrom = max(s.SamplesFrom, old.SamplesFrom), max(s.HoursFrom, old.HoursFrom), max(s.KeptFrom, old.KeptFrom)
+	s.SamplesFrom = max(s.SamplesFrom, old.SamplesFrom)
+	s.HoursFrom = max(s.HoursFrom, old.HoursFrom)
+	s.KeptFrom = max(s.KeptFrom, old.KeptFrom)
 }
 
 // maxOverlap is for how long both nodes poll a device in a handover that goes well, with room to spare.

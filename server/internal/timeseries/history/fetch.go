@@ -123,7 +123,8 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 	if err := q.check(); err != nil {
 		return nil, err
 	}
-	wanted, finder := make([]source, len(q.Addresses)), &resolver{History: h, who: who, op: "history"}
+	wanted := make([]source, len(q.Addresses))
+	finder := &resolver{History: h, who: who, op: "history"}
 	for i, at := range q.Addresses {
 		c, v, gone, err := finder.find(ctx, at)
 		if kind := model.KindOf(err); err != nil && v == nil && kind != model.KindNotFound && kind != model.KindDenied {

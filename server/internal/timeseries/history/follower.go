@@ -72,7 +72,8 @@ func (f *Follower) Refresh(ctx context.Context) error {
 }
 
 func (f *Follower) apply(own []tree.Put) {
-	contexts, configured := make(map[model.Path]tree.Put, len(own)), map[model.ContextID]tree.Context{}
+	contexts := make(map[model.Path]tree.Put, len(own))
+	configured := map[model.ContextID]tree.Context{}
 	var puts []tree.Put
 	var removals []tree.Removal
 	reconfigure := false

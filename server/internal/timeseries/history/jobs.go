@@ -217,7 +217,8 @@ func (h *History) jobChecks(by access.Principal) (found []doctor.Finding) {
 		if _, _, hidden := h.variable(by, "doctor", model.Address{Path: c.Path, Name: "detail"}); hidden != nil {
 			continue
 		}
-		detail, lost := h.cfg.Variable(c.Path, "detail").Text(), h.cfg.Variable(c.Path, "last_loss_time").Time()
+		detail := h.cfg.Variable(c.Path, "detail").Text()
+		lost := h.cfg.Variable(c.Path, "last_loss_time").Time()
 		switch state := h.cfg.Variable(c.Path, "state").Text(); {
 		case state == stateFailing:
 			warn(c.Path.String()+" is failing: "+detail, "correct the cause; it continues where it stopped")

@@ -34,7 +34,9 @@ func (h *History) exchange(ctx context.Context, who access.Principal, point rout
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	l := h.cfg.Links()
-	request.Principal, request.Export, request.Revision = l.PrincipalOf(who), point.Export, linkRevision
+	request.Principal = l.PrincipalOf(who)
+	request.Export = point.Export
+	request.Revision = linkRevision
 	request.Snapshot = archive.SnapshotID(ctx)
 	return l.Hub.AskHistory(ctx, point.Link, request)
 }
@@ -217,7 +219,10 @@ func encodeAnswer(q *Request, series []Series, revision uint32) *linkv1.HistoryR
 	for i := range series {
 		s := &series[i]
 		wire := &linkv1.HistorySeries{Failure: s.Failure, Type: uint32(s.Type), Step: s.Step, Next: s.Next, Recording: s.Recording}
-		wire.SamplesFrom, wire.HoursFrom, wire.KeptFrom, wire.Unrecorded = s.SamplesFrom, s.HoursFrom, s.KeptFrom, s.Unrecorded
+		wire.SamplesFrom = s.SamplesFrom
+		wire.HoursFrom = s.HoursFrom
+		wire.KeptFrom = s.KeptFrom
+		wire.Unrecorded = s.Unrecorded
 		s.encodeRemarks(wire)
 		switch {
 		case s.Failure != "" && !s.Copied:

@@ -76,16 +76,24 @@ func addHour(day, hour *archive.Bucket) {
 	if day.LastTime == 0 {
 		day.Begin = hour.Begin
 	}
-	day.LastTime, day.Holds, day.Gap, day.Estimated = hour.LastTime, hour.Holds, day.Gap || hour.Gap, day.Estimated || hour.Estimated
+	day.LastTime = hour.LastTime
+	day.Holds = hour.Holds
+	day.Gap = day.Gap || hour.Gap
+	day.Estimated = day.Estimated || hour.Estimated
 	switch {
 	case hour.Count == 0:
 		return
 	case day.Count == 0:
-		day.Min, day.Max, day.First, day.FirstTime = hour.Min, hour.Max, hour.First, hour.FirstTime
+		day.Min = hour.Min
+		day.Max = hour.Max
+		day.First = hour.First
+		day.FirstTime = hour.FirstTime
 	default:
 		day.Min, day.Max = min(day.Min, hour.Min), max(day.Max, hour.Max)
 		day.Increase += archive.Rise(day.Last, hour.First)
 	}
-	day.Count, day.Sum, day.Increase = day.Count+hour.Count, day.Sum+hour.Sum, day.Increase+hour.Increase
+	day.Count = day.Count + hour.Count
+	day.Sum = day.Sum + hour.Sum
+	day.Increase = day.Increase + hour.Increase
 	day.Last, day.ReadTime = hour.Last, hour.ReadTime
 }

@@ -55,7 +55,9 @@ func (h *History) fetchForJob(ctx context.Context, point router.MountPoint, keys
 	q := &Request{From: from, Until: r.Until, Step: r.Step, Limit: r.Limit, Verbatim: true}
 	series, all := make([]Series, len(keys)), make([]int, len(keys))
 	for i := range keys {
-		q.Addresses, series[i].Type, all[i] = append(q.Addresses, keys[i].Address), keys[i].Type, i
+		q.Addresses = append(q.Addresses, keys[i].Address)
+		series[i].Type = keys[i].Type
+		all[i] = i
 	}
 	if keys[0].IsCopy() {
 		h.ask(ctx, nodeItself, point, q, all, q.Limit, series)

@@ -68,7 +68,9 @@ func (h *History) Read(ctx context.Context, who access.Principal, at model.Addre
 		if len(past.Points) > maxRead {
 			return nil, model.Errorf(model.KindExhausted, "%s has more than %d samples in that time: use a step or a shorter range", at, maxRead)
 		}
-		past.Buckets, past.Step, next = s.Buckets, time.Duration(s.Step)*time.Millisecond, s.Next
+		past.Buckets = s.Buckets
+		past.Step = time.Duration(s.Step) * time.Millisecond
+		next = s.Next
 	}
 	return past, nil
 }

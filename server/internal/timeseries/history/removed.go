@@ -176,7 +176,8 @@ func (h *History) markDescribed(removed []tree.Tombstone) {
 	}
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
-	own, now := h.removed.of[router.MountPoint{}], staleSince{time.Now(), h.cfg.Tree.ChangeHead()}
+	own := h.removed.of[router.MountPoint{}]
+	now := staleSince{time.Now(), h.cfg.Tree.ChangeHead()}
 	for i := 0; i < len(removed) && own != nil; i++ {
 		if hasPast(removed[i].Kind) {
 			own.mark(removed[i].Path, now)
@@ -255,7 +256,8 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	}
 	var found []Removed
 	var unlisted []model.Path
-	partial, settled := false, func(since staleSince) bool { return now.Sub(since.at) > settleWithin }
+	partial := false
+	settled := func(since staleSince) bool { return now.Sub(since.at) > settleWithin }
 	if l.point.Link == "" {
 		through := h.archive.Settled()
 		settled = func(since staleSince) bool { return since.change <= through && since.at.Before(now) }
@@ -339,7 +341,8 @@ func appendRemoved(to []Removed, e archive.Ended, route tree.Route) []Removed {
 		r.Context, r.Above = to[n-1].Context, to[n-1].Above
 	}
 	if c := r.Context; c == nil || c.Path != e.Key.Path || c.ID != e.Key.Context || c.Schema.Kind != e.Key.Kind {
-		r.Context, r.Above = &tree.Context{ID: e.Key.Context, Path: e.Key.Path, Route: route, Schema: &model.Schema{Kind: e.Key.Kind}}, nil
+		r.Context = &tree.Context{ID: e.Key.Context, Path: e.Key.Path, Route: route, Schema: &model.Schema{Kind: e.Key.Kind}}
+		r.Above = nil
 	}
 	return append(to, r)
 }

@@ -25,7 +25,8 @@ var remoteWriteSchema = func() model.Schema {
 		{Name: "ca", Description: "CA certificates in PEM to trust instead of the system's."},
 	}, jobSettings(time.Hour)...)
 	for i := range settings {
-		settings[i].Type, settings[i].Right = cmp.Or(settings[i].Type, model.TypeString), model.RightAdminister
+		settings[i].Type = cmp.Or(settings[i].Type, model.TypeString)
+		settings[i].Right = model.RightAdminister
 	}
 	return model.Schema{
 		Kind: kindRemoteWrite, Settings: settings, Variables: slices.Concat(jobVariables, senderVariables),

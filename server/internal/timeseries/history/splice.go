@@ -12,7 +12,9 @@ import (
 // useCopies completes the answers of one mount from this node's copies: wholly if the owner is
 // missing, and otherwise where the owner knows nothing. The owner's own points always win.
 func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key, part []int, limit int, out []Series) {
-	rules, left, used := *h.copies.Load(), limit, false
+	rules := *h.copies.Load()
+	left := limit
+	used := false
 	for _, i := range part {
 		s, from := &out[i], q.From[i]
 		answered := s.Failure == "" || s.Copied

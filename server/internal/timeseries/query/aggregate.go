@@ -38,8 +38,10 @@ type groupUnit struct {
 }
 
 func groupsOf(found []variable, a *aggregation) *groups {
-	g, numbers := &groups{of: make([]int32, len(found)), units: map[groupUnit]bool{}}, map[string]int32{}
-	byName, builder := !a.without && slices.Contains(a.grouping, labelName), labels.NewBuilder(labels.EmptyLabels())
+	g := &groups{of: make([]int32, len(found)), units: map[groupUnit]bool{}}
+	numbers := map[string]int32{}
+	byName := !a.without && slices.Contains(a.grouping, labelName)
+	builder := labels.NewBuilder(labels.EmptyLabels())
 	var key []byte
 	for i := range found {
 		v := &found[i]
@@ -103,7 +105,8 @@ type batches struct {
 
 // evaluate takes the indexes of the variables of one owner.
 func (all *batches) evaluate(ctx context.Context, part []int) error {
-	steps, samples := all.template.question.steps(), min(batchSamples, all.engine.cfg.MaxSamples/10)
+	steps := all.template.question.steps()
+	samples := min(batchSamples, all.engine.cfg.MaxSamples/10)
 	size := max(1, min(history.MaxAddresses, samples/max(steps, int(all.span/usualInterval))))
 	state, alone := &ownerState{}, len(part) <= size
 	running, ctx := errgroup.WithContext(ctx)

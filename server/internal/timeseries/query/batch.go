@@ -220,7 +220,9 @@ func (r *batchResult) add(b *batch, evaluated *promql.Result) {
 }
 
 func (r *batchResult) addPoints(b *batch, metric labels.Labels, points []promql.FPoint) {
-	t, start, step := r.totalOf(b, metric), b.question.start.UnixMilli(), max(1, b.question.step.Milliseconds())
+	t := r.totalOf(b, metric)
+	start := b.question.start.UnixMilli()
+	step := max(1, b.question.step.Milliseconds())
 	for _, p := range points {
 		t.add(b.operation, int((p.T-start)/step), 1, p.F)
 	}

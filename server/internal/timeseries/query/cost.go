@@ -42,7 +42,8 @@ func costOf(expression parser.Expr, q *question) *cost {
 func (c *cost) add(node parser.Node, span, steps, above float64) {
 	switch n := node.(type) {
 	case *parser.SubqueryExpr:
-		window, step := float64(n.Range.Milliseconds()), float64(max(1, cmp.Or(n.Step, subqueryStep).Milliseconds()))
+		window := float64(n.Range.Milliseconds())
+		step := float64(max(1, cmp.Or(n.Step, subqueryStep).Milliseconds()))
 		work := steps * window / step
 		if n.Timestamp != nil || n.StartOrEnd != 0 { // it is evaluated once
 			work = window / step

@@ -59,7 +59,8 @@ func (answer endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = answer(ctx, r, out)
 	}
 	if err != nil {
-		out, status = &envelope{Status: "error", ErrorType: "bad_data", Error: err.Error()}, http.StatusBadRequest
+		out = &envelope{Status: "error", ErrorType: "bad_data", Error: err.Error()}
+		status = http.StatusBadRequest
 		switch model.KindOf(err) {
 		case model.KindExhausted:
 			out.ErrorType, status = "execution", http.StatusUnprocessableEntity

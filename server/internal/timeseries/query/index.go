@@ -85,11 +85,16 @@ func (x *index) update(t *tree.Tree) {
 		).Head
 		return
 	}
-	x.paths, x.schemas = map[*model.Schema]map[model.Path]struct{}{}, map[string][]*model.Schema{}
+	x.paths = map[*model.Schema]map[model.Path]struct{}{}
+	x.schemas = map[string][]*model.Schema{}
 	x.native = map[*model.Schema]bool{}
 	x.owning = map[*model.Schema]bool{}
 	x.leftOut = map[model.Path][]leftout.Period{}
-	x.change, x.size, x.changes, x.pushed, x.posted = t.ChangeHead(), 0, 0, nil, 0
+	x.change = t.ChangeHead()
+	x.size = 0
+	x.changes = 0
+	x.pushed = nil
+	x.posted = 0
 	t.Walk(model.Root, nil, func(c *tree.Context) bool {
 		x.add(c)
 		x.size++

@@ -118,7 +118,10 @@ func (e *Engine) serve(ctx context.Context, who access.Principal, of []model.Add
 
 func (e *Engine) decodeBatch(of []model.Address, wire *linkv1.AggregateRequest) (*batch, error) {
 	refused := model.Errorf(model.KindInvalid, "the aggregation is malformed or beyond the limits")
-	start, end, step, groups := wire.GetStart(), wire.GetEnd(), wire.GetStep(), wire.GetGroups()
+	start := wire.GetStart()
+	end := wire.GetEnd()
+	step := wire.GetStep()
+	groups := wire.GetGroups()
 	if len(of) == 0 || len(of) > history.MaxAddresses || len(groups) != len(of) || int(slices.Max(groups)) >= len(of) || !slices.Contains(operations, wire.GetOperation()) ||
 		start < -lastTime || end < start || end > lastTime || step < 0 || step > lastTime || step == 0 && start != end || len(wire.GetExpression()) > maxQueryBytes {
 		return nil, refused

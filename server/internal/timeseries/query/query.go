@@ -217,7 +217,8 @@ func (s *source) run(ctx context.Context) (out *outcome, err error) {
 	out = &outcome{value: result.Value, lacks: &s.lacks, reserved: s.reserved, close: prepared.Close}
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
 	mixed := mixedUnits(written, s.units)
-	out.warnings, out.mixedUnits = slices.Concat(s.lacks.warnings(), s.alerts.warnings, s.skewWarnings(), mixed, out.warnings), len(mixed) > 0
+	out.warnings = slices.Concat(s.lacks.warnings(), s.alerts.warnings, s.skewWarnings(), mixed, out.warnings)
+	out.mixedUnits = len(mixed) > 0
 	if s.coarsened {
 		out.infos = append(out.infos, noteClassicBounds)
 	}

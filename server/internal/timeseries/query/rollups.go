@@ -138,7 +138,9 @@ func heldValues(buckets []archive.Bucket, function string) (points []promql.FPoi
 // innerMean returns the mean weighted by time between the first and the last sample of a rollup.
 // Its Area also has the value that held before the first, and the last until the period's end.
 func innerMean(before, b *archive.Bucket) float64 {
-	mean, inner, head := b.Mean(), b.ReadTime-b.FirstTime, int64(0)
+	mean := b.Mean()
+	inner := b.ReadTime - b.FirstTime
+	head := int64(0)
 	if before.Holds {
 		head = b.FirstTime - b.Time
 	}

@@ -132,7 +132,9 @@ func (l *listing) visible(path model.Path, name string) model.Sample {
 
 	entity := access.Entity{Path: path, Kind: c.Schema.Kind, Name: name, Sort: model.EntryVariable}
 	if i := c.Schema.SettingIndex(name); i >= 0 {
-		entity.Sort, entity.Secret, entity.Local = model.EntrySetting, c.Schema.Settings[i].Secret, c.Schema.Settings[i].Local
+		entity.Sort = model.EntrySetting
+		entity.Secret = c.Schema.Settings[i].Secret
+		entity.Local = c.Schema.Settings[i].Local
 	}
 	if !l.engine.cfg.Policies.Decider().Decide(access.Question{Principal: l.who, Entity: entity, Need: model.RightView}).Allowed {
 		return model.Sample{}

@@ -11,7 +11,9 @@ type total struct {
 
 func (t *total) grow(steps int) {
 	if t.counts == nil {
-		t.counts, t.values, t.errors = make([]uint32, steps), make([]float64, steps), make([]float64, steps)
+		t.counts = make([]uint32, steps)
+		t.values = make([]float64, steps)
+		t.errors = make([]float64, steps)
 	}
 }
 

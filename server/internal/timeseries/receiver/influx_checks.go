@@ -23,7 +23,8 @@ const maxDatabases = 10_000
 
 // influxRoutes are what InfluxDB's clients ask before they write.
 func (r *Receivers) influxRoutes() []controller.Route {
-	public, signedIn := access.Requirement{Who: access.Public}, access.Requirement{Who: access.Authenticated}
+	public := access.Requirement{Who: access.Public}
+	signedIn := access.Requirement{Who: access.Authenticated}
 	query := withoutDisplays(http.HandlerFunc(r.influxQuery))
 	return []controller.Route{
 		{Pattern: "GET /ping", Handler: http.HandlerFunc(influxPing), Requirement: public},

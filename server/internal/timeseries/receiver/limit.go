@@ -67,7 +67,8 @@ func contextLimit(receiver *tree.Context) int {
 // already ended takes no place of max_series, and one that exists is never turned away.
 func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, now, hold int64) map[wire.Key]string {
 	units, counted := map[wire.Key]string{}, map[wire.Key]bool{}
-	room, contexts := int(receiver.SettingNamed("max_series").Int64())-x.active, contextLimit(receiver)-len(x.series)
+	room := int(receiver.SettingNamed("max_series").Int64()) - x.active
+	contexts := contextLimit(receiver) - len(x.series)
 	for _, i := range unknown {
 		s := &batch.Series[i]
 		if x.released(s.Key) != nil {

@@ -45,7 +45,8 @@ type lateSamples map[*series][]archive.Point
 // take stores a batch, and counts in it what it rejects.
 func (x *index) take(ctx context.Context, receiver *tree.Context, batch *wire.Batch) error {
 	x.awaitPredecessor(ctx, batch)
-	hold, late := receiver.SettingNamed("stale_after").Duration().Milliseconds(), lateSamples{}
+	hold := receiver.SettingNamed("stale_after").Duration().Milliseconds()
+	late := lateSamples{}
 	if err := x.store(ctx, receiver, batch, hold, late); err != nil || len(late) == 0 {
 		return err
 	}
@@ -126,7 +127,9 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 
 // appendBatch appends to history the samples that continue their series, and publishes them.
 func (x *index) appendBatch(ctx context.Context, receiver *tree.Context, batch *wire.Batch, found []*series, now, hold int64, late lateSamples) (err error) {
-	points, additions, changed := x.scratch.points[:0], x.scratch.additions[:0], x.scratch.changed[:0]
+	points := x.scratch.points[:0]
+	additions := x.scratch.additions[:0]
+	changed := x.scratch.changed[:0]
 	for i, s := range found {
 		if s == nil {
 			x.turnAway(receiver, batch, &batch.Series[i], now)
@@ -218,7 +221,8 @@ func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold in
 		case s.tail.Open && s.tail.Through > s.tail.Time && sample.Time > s.tail.Through:
 			points = append(points, archive.Point{Time: s.tail.Through, Code: archive.GapNoData})
 		}
-		points, s.tail = append(points, p), archive.Tail{Time: p.Time, Open: true, Through: p.Time + hold}
+		points = append(points, p)
+		s.tail = archive.Tail{Time: p.Time, Open: true, Through: p.Time + hold}
 		s.last = lastPoint{p.Bits, p.Code}
 	}
 	return points

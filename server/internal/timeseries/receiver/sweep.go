@@ -18,7 +18,8 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 	}
 	var live tree.Batch
 	var removals []store.Change
-	now, forget := x.cfg.Now().UnixMilli(), x.cfg.Cutoff(receiver.SettingNamed("forget_after").Duration()).UnixMilli()
+	now := x.cfg.Now().UnixMilli()
+	forget := x.cfg.Cutoff(receiver.SettingNamed("forget_after").Duration()).UnixMilli()
 	x.expire(now)
 	x.pruneStreams(now)
 	for key, s := range x.series {

@@ -37,7 +37,9 @@ func (x *index) markTwins(contexts []tree.Context) {
 func (x *index) linkTwins(ctx context.Context, receiver *tree.Context, batch *wire.Batch, found []*series, predecessors map[int]*series) error {
 	var changes []store.Change
 	for i := 0; i < len(found) && len(predecessors) > 0; i++ {
-		from, to, at := predecessors[i], found[i], timeOf(&batch.Series[i])
+		from := predecessors[i]
+		to := found[i]
+		at := timeOf(&batch.Series[i])
 		if from == nil || to == nil {
 			continue
 		}

@@ -50,7 +50,9 @@ func (r *runner) matches(in *input) []model.Address {
 			found, ids = append(found, model.Address{Path: c.Path, Name: v.Name}), append(ids, identity{c.ID, v.Name})
 		}
 	})
-	reader, seen, kept := tags.NewReader(r.m.Tree, r.bindings.decider, r.author.Principal), map[identity]bool{}, found[:0]
+	reader := tags.NewReader(r.m.Tree, r.bindings.decider, r.author.Principal)
+	seen := map[identity]bool{}
+	kept := found[:0]
 	for i, at := range found {
 		if !seen[ids[i]] && (in.tags.IsZero() || in.tags.Matches(reader.At(at.Path))) {
 			seen[ids[i]], kept = true, append(kept, at)

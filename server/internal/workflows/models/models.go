@@ -132,7 +132,9 @@ func (m *Models) run(ctx context.Context) error {
 		m.mu.Lock()
 		var stored map[model.ContextID]tree.Context
 		if now := m.Decider(); m.changed || now != decider {
-			stored, decider, m.changed = maps.Clone(m.stored), now, false
+			stored = maps.Clone(m.stored)
+			decider = now
+			m.changed = false
 		}
 		m.mu.Unlock()
 		if stored != nil {

@@ -167,7 +167,9 @@ func (r *runner) evaluate(ctx context.Context) (results []model.Sample, problem 
 // compute gives the result the worst quality of the inputs, and no value if one of them has none.
 func (r *runner) compute(ctx context.Context, index int, earlier []model.Sample) (model.Sample, error) {
 	v := &r.variables[index]
-	values, units, quality := make([]any, len(v.inputs)), make([][]string, len(v.inputs)), model.QualityGood
+	values := make([]any, len(v.inputs))
+	units := make([][]string, len(v.inputs))
+	quality := model.QualityGood
 	for i := range v.inputs {
 		value, q, err := r.fetch(ctx, &v.inputs[i], earlier, &units[i])
 		if err != nil {

@@ -116,7 +116,8 @@ func (t *target) post(ctx context.Context, queue string, m *fifo.Message, body s
 // describe adds the headers of a message, with those of the Standard Webhooks specification.
 func (t *target) describe(header http.Header, queue string, m *fifo.Message, body string) {
 	// The time tells apart messages that got the same ID before and after a restore.
-	id, timestamp := fmt.Sprintf("%s-%d-%x", queue, m.ID, int64(m.Time)), strconv.FormatInt(time.Now().Unix(), 10)
+	id := fmt.Sprintf("%s-%d-%x", queue, m.ID, int64(m.Time))
+	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	header.Set("Webhook-Id", id)
 	header.Set("Webhook-Timestamp", timestamp)
 	header.Set("Banyan-Message-Id", strconv.FormatUint(m.ID, 10))

@@ -60,7 +60,8 @@ func (p *position) advance(ctx context.Context, log *store.EventLog, now model.T
 	if p.passExpired(now, stats.Dropped.Sum()) {
 		return nil, nil // the page may have some of those; the next call reads it again
 	}
-	p.Key, p.Count = max(p.Key, page.Reached), p.Count+uint64(len(page.Events)+len(page.Damaged))
+	p.Key = max(p.Key, page.Reached)
+	p.Count = p.Count + uint64(len(page.Events)+len(page.Damaged))
 	if n := len(page.Damaged); n > 0 {
 		p.drop(now, int64(n), "%d events are damaged on disk", n)
 	}

@@ -57,7 +57,9 @@ func (t *task) dispatch(life context.Context, running *sync.WaitGroup) {
 func (t *task) next(started *rate) (*run, time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	d, now, wait := t.def.Load(), t.s.cfg.Now(), time.Hour
+	d := t.def.Load()
+	now := t.s.cfg.Now()
+	wait := time.Hour
 	if time.Since(started.since) >= time.Minute {
 		*started = rate{since: time.Now()}
 	}
@@ -110,7 +112,9 @@ func (t *task) begin(life context.Context, r *run) (attempt func(), err error) {
 			return nil, err
 		}
 		next := r.summary
-		next.Status, next.Attempts, next.Error = statusRunning, r.Attempts+1, ""
+		next.Status = statusRunning
+		next.Attempts = r.Attempts + 1
+		next.Error = ""
 		if err := t.s.commit(life, t.put(sortRun, runName(r.Number), next)); err != nil {
 			return nil, err
 		}

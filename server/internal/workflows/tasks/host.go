@@ -148,7 +148,8 @@ func (h *host) call(ctx context.Context, address string, given script.Record) (a
 	if i < 0 {
 		return a, access.NotFound(script.OpCall, at)
 	}
-	f, q := &c.Schema.Functions[i], router.Request{Op: controller.OpCall, Path: at.Path, Name: at.Name}
+	f := &c.Schema.Functions[i]
+	q := router.Request{Op: controller.OpCall, Path: at.Path, Name: at.Name}
 	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: f.Name, Sort: model.EntryFunction, Local: f.Local}
 	if err := h.cfg.Router.Decide(h.who, entity, model.RightView, false).Err(script.OpCall, at); err != nil {
 		return a, err

@@ -92,7 +92,8 @@ func (c *consumer) take(ctx context.Context) (message controller.Arguments, err 
 }
 
 func (c *consumer) process(life context.Context, message controller.Arguments) error {
-	body, receipt := message["body"].Text(), model.Argument{Name: "receipt", Value: message["receipt"]}
+	body := message["body"].Text()
+	receipt := model.Argument{Name: "receipt", Value: message["receipt"]}
 	delivery, err := c.deliveryOf(life, message)
 	if err != nil {
 		return err // the reservation expires

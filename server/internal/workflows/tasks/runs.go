@@ -146,10 +146,15 @@ func (r *run) tell(o script.Outcome) {
 // finish records the end of an attempt, and schedules a retry if one is left. The caller holds the
 // lock. If the commit fails, the run is found interrupted at the next start.
 func (t *task) finish(ctx context.Context, r *run, o script.Outcome, took time.Duration) {
-	d, p, now := t.def.Load(), &t.progress, t.s.cfg.Now()
+	d := t.def.Load()
+	p := &t.progress
+	now := t.s.cfg.Now()
 	stored, err := t.detailOf(context.WithoutCancel(ctx), r.Number)
 	stored.Output, stored.Result = o.Output, o.Result
-	r.Status, r.Error, r.Duration, r.stop = o.Status, o.Error, took, nil
+	r.Status = o.Status
+	r.Error = o.Error
+	r.Duration = took
+	r.stop = nil
 
 	failed := o.Status != script.OK && o.Status != script.Canceled
 	if failed && err == nil && o.Status != statusSkipped && r.Trigger != triggerQueue && r.Attempts <= d.number(settingRetries) {

@@ -135,7 +135,8 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 		if !visible || !when.Holds(&condition.Subject{KeptEvent: e, Path: path, Shown: shown}) {
 			continue
 		}
-		c, fields := cause{trigger: triggerEvent, advance: func(p *progress) { p.Events[of] = e.Key }}, map[string]any{}
+		c := cause{trigger: triggerEvent, advance: func(p *progress) { p.Events[of] = e.Key }}
+		fields := map[string]any{}
 		for _, f := range e.Fields {
 			if fields[f.Name] = json.RawMessage(shown(f.Value).JSON()); f.Value.Type() == model.TypeInt64 {
 				fields[f.Name] = f.Value.Int64()
@@ -186,7 +187,8 @@ func (t *task) followAlerts(ctx context.Context, d *definition) {
 	for grace := time.After(mirrorGrace); ctx.Err() == nil; {
 		for _, change := range changes.Next() {
 			matches := func(p model.Pattern) bool { return startsFor(p, change.After) }
-			raises, clears := slices.ContainsFunc(raising, matches), slices.ContainsFunc(clearing, matches)
+			raises := slices.ContainsFunc(raising, matches)
+			clears := slices.ContainsFunc(clearing, matches)
 			if (raises || clears) && !t.triggerByAlert(ctx, d, change, raises, clears) {
 				return
 			}

@@ -25,9 +25,13 @@ func probe(to netip.AddrPort, hops int) (Step, error) {
 		return Step{}, err
 	}
 
-	level, limit, queue := unix.IPPROTO_IP, unix.IP_TTL, unix.IP_RECVERR
+	level := unix.IPPROTO_IP
+	limit := unix.IP_TTL
+	queue := unix.IP_RECVERR
 	if to.Addr().Is6() {
-		level, limit, queue = unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, unix.IPV6_RECVERR
+		level = unix.IPPROTO_IPV6
+		limit = unix.IPV6_UNICAST_HOPS
+		queue = unix.IPV6_RECVERR
 	}
 	var refused error
 	err = raw.Control(func(fd uintptr) {
@@ -75,9 +79,11 @@ func queuedError(fd int) (sender, outcome string) {
 		data, expired := message.Data, false
 		switch {
 		case len(data) >= atIPv4+4 && data[atOrigin] == unix.SO_EE_ORIGIN_ICMP:
-			sender, expired = netip.AddrFrom4([4]byte(data[atIPv4:])).String(), data[atType] == timeExceeded4
+			sender = netip.AddrFrom4([4]byte(data[atIPv4:])).String()
+			expired = data[atType] == timeExceeded4
 		case len(data) >= atIPv6+16 && data[atOrigin] == unix.SO_EE_ORIGIN_ICMP6:
-			sender, expired = netip.AddrFrom16([16]byte(data[atIPv6:])).String(), data[atType] == timeExceeded6
+			sender = netip.AddrFrom16([16]byte(data[atIPv6:])).String()
+			expired = data[atType] == timeExceeded6
 		}
 		if expired {
 			return sender, hopRouter

@@ -256,7 +256,10 @@ func (m *Monitor) releaseStragglers(reviews []*review) {
 			}
 		}
 		if time.Duration(m.now-r.fewSince) >= wait {
-			r.together, r.released, r.isFresh, r.fewSince = false, true, true, 0
+			r.together = false
+			r.released = true
+			r.isFresh = true
+			r.fewSince = 0
 			for _, t := range r.told() {
 				m.store(t)
 			}

@@ -130,7 +130,9 @@ func (m *Monitor) RunSeeding(ctx context.Context) error {
 // seedOne replaces what a tracker knows, if history knows more. Without history it goes on by itself.
 func (m *Monitor) seedOne(ctx context.Context, t *tracker) {
 	m.Lock.Lock()
-	author, at, pushes := t.group.Author, t.at, t.group.of.pushes
+	author := t.group.Author
+	at := t.at
+	pushes := t.group.of.pushes
 	m.Lock.Unlock()
 
 	var p *past

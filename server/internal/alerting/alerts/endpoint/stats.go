@@ -156,7 +156,8 @@ func statsOf(events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
 			}
 			continue
 		}
-		of, at := source{cmp.Or(e.GetPath(), field(e, lifecycle.FieldDefinition)), subjectOf(e).String(), field(e, lifecycle.FieldVariable)}, timeOf(e)
+		of := source{cmp.Or(e.GetPath(), field(e, lifecycle.FieldDefinition)), subjectOf(e).String(), field(e, lifecycle.FieldVariable)}
+		at := timeOf(e)
 		raises[of] = append(raises[of], at)
 		intervals[int64(at)/int64(floodInterval)]++
 		stats.Raised++

@@ -172,7 +172,8 @@ func pageOf(q *apiv1.GetAlertStatsRequest) (p summaryPage, err error) {
 
 // summarize counts all occurrences, and lists a page of them.
 func summarize(f *filter, all []*occurrence, page summaryPage) *apiv1.AlertSummary {
-	summary, nodes := &apiv1.AlertSummary{Total: &apiv1.AlertCounts{}}, map[string]*apiv1.AlertCounts{}
+	summary := &apiv1.AlertSummary{Total: &apiv1.AlertCounts{}}
+	nodes := map[string]*apiv1.AlertCounts{}
 	places := make(map[*occurrence]position, len(all))
 	for _, o := range all {
 		node := o.alert.Node

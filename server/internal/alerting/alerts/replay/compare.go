@@ -50,7 +50,9 @@ func (s *Source) Compare(ctx context.Context, changes []Change, given controller
 		maps.Copy(after.notes, before.notes)
 		notes := controller.Clip(strings.Join(slices.Sorted(maps.Keys(after.notes)), "; "), 1000)
 
-		state, alerts, without := complete, model.Int64(int64(after.alerts)), model.Int64(int64(before.alerts))
+		state := complete
+		alerts := model.Int64(int64(after.alerts))
+		without := model.Int64(int64(before.alerts))
 		switch {
 		case after.state == unknown, before.state == unknown && c.After == nil:
 			state = unknown

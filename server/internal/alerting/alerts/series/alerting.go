@@ -204,7 +204,8 @@ func (a *Alerting) expand(ctx context.Context, samples []Sample, at time.Time, r
 			continue
 		}
 		in := promrules.Input{Labels: s.Labels, Value: s.Value, At: at, Query: ask}
-		b, t := labels.NewBuilder(labels.FromMap(s.Labels)).Del(labelName), &Texts{Annotations: map[string]string{}}
+		b := labels.NewBuilder(labels.FromMap(s.Labels)).Del(labelName)
+		t := &Texts{Annotations: map[string]string{}}
 		for name, text := range a.labels {
 			b.Set(name, lifecycle.Shorten(text.Expand(ctx, in), lifecycle.MaxValueBytes))
 		}

@@ -60,7 +60,9 @@ func (b *baseline) add(t time.Time, v float64) {
 
 // compare returns the usual value at a time, and how many standard deviations v is away from it.
 func (b *baseline) compare(t time.Time, v float64) (expected, deviation float64, known bool) {
-	usual, n, have := make([]float64, 0, seasons*(2*reach+1)), b.length(), 0
+	usual := make([]float64, 0, seasons*(2*reach+1))
+	n := b.length()
+	have := 0
 	for season := int64(1); season <= seasons; season++ {
 		before, centre := len(usual), b.index(t)-season*b.slots
 		for i := max(centre-reach, b.newest-n+1, 0); i <= min(centre+reach, b.newest); i++ {

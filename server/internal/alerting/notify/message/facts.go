@@ -64,7 +64,9 @@ func sections(n *Notification) []section {
 		return []section{all}
 	}
 	all := []section{sectionActive: {Heading: "Active now"}, sectionEnded: {Heading: "Ended"}, sectionMissed: {Heading: "Came and went"}}
-	latest, occurrences, told := map[string]int{}, map[string]map[string]bool{}, map[string]bool{}
+	latest := map[string]int{}
+	occurrences := map[string]map[string]bool{}
+	told := map[string]bool{}
 	for i := range n.Alerts {
 		a := &n.Alerts[i]
 		series := a.Series()

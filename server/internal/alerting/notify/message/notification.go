@@ -177,7 +177,11 @@ func Sample(id, node, event, severity, message string, now time.Time) *Notificat
 func Example(id, node, event, severity, message string, now time.Time) *Notification {
 	n := Sample(id, node, event, severity, message, now)
 	a := &n.Alerts[0]
-	a.Site, a.Label, a.Current, a.Unit, a.Limit = node, "Example device", "93", "°C", "value > 80"
+	a.Site = node
+	a.Label = "Example device"
+	a.Current = "93"
+	a.Unit = "°C"
+	a.Limit = "value > 80"
 	a.Description, a.Runbook, a.Since = "The definition's description.", "https://wiki.example.com/runbook", a.Since.Add(-12*time.Minute)
 	switch event {
 	case EventAcknowledged:
@@ -185,9 +189,13 @@ func Example(id, node, event, severity, message string, now time.Time) *Notifica
 	case EventResolved:
 		a.Current, a.Ended = "72", n.Time
 	case EventWithdrawn:
-		a.Active, a.Current, a.Reason = true, "", "the definition was removed"
+		a.Active = true
+		a.Current = ""
+		a.Reason = "the definition was removed"
 	case EventUnknown:
-		a.Unknown, a.Current, a.Reason = true, "", "the device does not respond"
+		a.Unknown = true
+		a.Current = ""
+		a.Reason = "the device does not respond"
 	case EventDigest:
 		ended := Example(id+"2", node, EventResolved, severity, message, now).Alerts[0]
 		a.Event, ended.Event = EventRaised, EventResolved

@@ -213,7 +213,9 @@ func (r Return) story(zone *time.Location) string {
 // follows, and then what came and went.
 func summaryTitle(n *Notification) string {
 	back := n.Summary.Back
-	fresh, known, missed := inSection(n, summaryNew), inSection(n, summaryKnown), inSection(n, summaryMissed)
+	fresh := inSection(n, summaryNew)
+	known := inSection(n, summaryKnown)
+	missed := inSection(n, summaryMissed)
 	open := slices.Concat(fresh, known)
 
 	tag := "summary"

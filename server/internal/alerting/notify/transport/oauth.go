@@ -33,7 +33,10 @@ type tokens struct {
 // newTokens returns nil for a channel that does not use OAuth.
 func newTokens(get Settings, config *tls.Config) (*tokens, error) {
 	const example = "https://login.microsoftonline.com/TENANT/oauth2/v2.0/token or https://oauth2.googleapis.com/token"
-	address, client, secret, refresh := get(SettingOAuthURL).Text(), get(SettingOAuthClient).Text(), get(SettingOAuthSecret).Text(), get(SettingOAuthRefresh).Text()
+	address := get(SettingOAuthURL).Text()
+	client := get(SettingOAuthClient).Text()
+	secret := get(SettingOAuthSecret).Text()
+	refresh := get(SettingOAuthRefresh).Text()
 	if address+client+secret+refresh == "" {
 		return nil, nil
 	}

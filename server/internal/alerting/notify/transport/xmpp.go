@@ -176,7 +176,8 @@ func (c *chat) login() (*xmpp.Client, error) {
 // deliver sends to every recipient, even if some refuse.
 func (c *chat) deliver(talk *conversation, text string, only []string) error {
 	skipped := func(jid string) bool { return only != nil && !slices.Contains(only, jid) }
-	to, rooms := slices.DeleteFunc(slices.Clone(c.to), skipped), slices.DeleteFunc(slices.Clone(c.rooms), skipped)
+	to := slices.DeleteFunc(slices.Clone(c.to), skipped)
+	rooms := slices.DeleteFunc(slices.Clone(c.rooms), skipped)
 	for _, jid := range to {
 		talk.say(jid, "chat", text)
 	}

@@ -158,7 +158,10 @@ func (t *Trials) watch(ctx context.Context, r *record) error {
 	r.Step(t.cfg.Now(), readings, t.countAlerts(r, author.Principal))
 	r.unsaved = r.unsaved || r.Report.Verdict != before
 	if !r.active() {
-		r.Subjects, r.Places, r.secrets, r.alerts = nil, nil, nil, nil
+		r.Subjects = nil
+		r.Places = nil
+		r.secrets = nil
+		r.alerts = nil
 	}
 	if !slices.ContainsFunc(r.Subjects, func(s *trial.Subject) bool { return s.Undo == trial.Due }) {
 		return nil

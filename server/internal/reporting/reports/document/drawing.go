@@ -104,7 +104,9 @@ func (c Chart) draw() *drawing {
 }
 
 func (c Chart) drawBars(d *drawing) {
-	ticks, left, bottom := c.ticks(), 0.0, barPitch*float64(len(c.Categories))
+	ticks := c.ticks()
+	left := 0.0
+	bottom := barPitch * float64(len(c.Categories))
 	for _, name := range c.Categories {
 		left = max(left, letters(shortened(name))*letterWidth+3)
 	}
@@ -136,7 +138,9 @@ func (c Chart) drawOverTime(d *drawing) {
 	if len(c.Marks) > 0 {
 		top += 3 // for their names; with more, a first page has room for only one chart
 	}
-	ticks, left, widest := c.ticks(), 0.0, 0.0
+	ticks := c.ticks()
+	left := 0.0
+	widest := 0.0
 	low, high := ticks[0], ticks[len(ticks)-1]
 	y := func(v float64) float64 { return top + (high/2-v/2)/(high/2-low/2)*plotHeight } // halves do not overflow
 	for _, tick := range ticks {

@@ -35,7 +35,9 @@ func (p *printer) table(t *Table) {
 }
 
 func (p *printer) bands(t *Table) []*band {
-	widths, bars, total := make([]float64, len(t.Columns)), map[int][]float64{}, 0.0
+	widths := make([]float64, len(t.Columns))
+	bars := map[int][]float64{}
+	total := 0.0
 	for i, c := range t.Columns {
 		p.font("B", tableSize, ink)
 		widths[i] = p.GetStringWidth(p.drawable(c.Heading()))
@@ -94,7 +96,9 @@ func (p *printer) row(b *band, index int) {
 		style, c, flagged = "", ink, b.table.Rows[index].Flagged
 	}
 	p.font(style, tableSize, c)
-	cells, pathFrom, lines := make([][]string, len(b.columns)), make([]int, len(b.columns)), 1
+	cells := make([][]string, len(b.columns))
+	pathFrom := make([]int, len(b.columns))
+	lines := 1
 	for i, column := range b.columns {
 		text := b.table.Columns[column].Heading()
 		if index >= 0 {

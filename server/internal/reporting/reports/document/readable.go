@@ -45,7 +45,11 @@ func (d *Document) labelled(text string, usable func(label string) bool) string 
 // are usable, the numbers of a column have the same decimals, and those that are not exact are marked.
 func (d *Document) readable(usable func(label string) bool) *Document {
 	out := *d
-	out.Warnings, out.Tables, out.Charts, out.Notes, out.Figures = nil, nil, nil, nil, nil
+	out.Warnings = nil
+	out.Tables = nil
+	out.Charts = nil
+	out.Notes = nil
+	out.Figures = nil
 	for _, note := range d.Notes {
 		out.Notes = append(out.Notes, d.labelled(note, usable))
 	}

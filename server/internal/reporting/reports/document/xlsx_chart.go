@@ -17,7 +17,9 @@ func (b workbook) charts(charts []Chart) error {
 	if len(charts) == 0 {
 		return nil
 	}
-	t, drawn, tops := &Table{Title: chartSheet, Columns: make([]Column, MaxSeries+1)}, []*excelize.Chart{}, []int{}
+	t := &Table{Title: chartSheet, Columns: make([]Column, MaxSeries+1)}
+	drawn := []*excelize.Chart{}
+	tops := []int{}
 	t.Columns[0].Name = chartSheet
 	font := excelize.Font{Color: "404040"}
 	for _, c := range charts {
@@ -69,7 +71,8 @@ func (b workbook) charts(charts []Chart) error {
 }
 
 func splitInexact(s Series) []Series {
-	both, used := []Series{{s.Name, make([]Point, len(s.Points))}, {inexactLegend, make([]Point, len(s.Points))}}, 1
+	both := []Series{{s.Name, make([]Point, len(s.Points))}, {inexactLegend, make([]Point, len(s.Points))}}
+	used := 1
 	for i, p := range s.Points {
 		if p.Inexact {
 			both[1].Points[i], used = p, 2

@@ -129,7 +129,8 @@ func (c *cleaner) wrong(climb, suspects []reading, fall float64) (steepness floa
 			a, b = climb[i-1], climb[i]
 		}
 	}
-	sharp, implausible := b.value-a.value > fall*sharpShare, c.implausible(b.value-a.value, b.at-a.at)
+	sharp := b.value-a.value > fall*sharpShare
+	implausible := c.implausible(b.value-a.value, b.at-a.at)
 	if c.restarts && !implausible {
 		return 0, false
 	}

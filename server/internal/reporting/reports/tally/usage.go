@@ -75,7 +75,9 @@ func (u *Usage) Add(other Usage) {
 	if other.Covered != 0 {
 		u.End = other.End
 	}
-	u.Amount, u.Covered, u.Length = u.Amount+other.Amount, u.Covered+other.Covered, u.Length+other.Length
+	u.Amount = u.Amount + other.Amount
+	u.Covered = u.Covered + other.Covered
+	u.Length = u.Length + other.Length
 	u.Doubts, u.guessed = u.Doubts|other.Doubts, u.guessed || other.guessed
 }
 

@@ -90,9 +90,15 @@ func serveProfile(w http.ResponseWriter, r *http.Request, name string) {
 
 func writeProfile(ctx context.Context, to io.Writer, r *http.Request, name string) error {
 	record, timed := recorders[name]
-	parameter, value, low, high := "debug", 0, 0, 2
+	parameter := "debug"
+	value := 0
+	low := 0
+	high := 2
 	if timed {
-		parameter, value, low, high = "seconds", defaultProfileSeconds, 1, maxProfileSeconds
+		parameter = "seconds"
+		value = defaultProfileSeconds
+		low = 1
+		high = maxProfileSeconds
 	}
 	for given, texts := range r.URL.Query() {
 		if given != parameter {

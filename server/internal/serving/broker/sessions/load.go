@@ -153,7 +153,9 @@ func (l *loader) apply(o op) {
 
 func (l *loader) applySession() {
 	number := l.number()
-	expiry, left, hasWill := time.Duration(l.number()), l.time(), l.flag()
+	expiry := time.Duration(l.number())
+	left := l.time()
+	hasWill := l.flag()
 	key, user := Key{l.text(), l.text()}, l.text()
 	s := l.numbered[number]
 	if s == nil {

@@ -31,7 +31,8 @@ func ParseTerms(text string) []Term {
 	var terms []Term
 	if at := spacedMAC.FindStringIndex(text); at != nil {
 		spaced := strings.TrimSpace(text[at[0]:at[1]])
-		terms, text = append(terms, Term{text: spaced, mac: macDigits(spaced)}), text[:at[0]]+" "+text[at[1]:]
+		terms = append(terms, Term{text: spaced, mac: macDigits(spaced)})
+		text = text[:at[0]] + " " + text[at[1]:]
 	}
 	for word := range strings.FieldsSeq(text) {
 		term := Term{text: word}

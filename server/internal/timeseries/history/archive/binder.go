@@ -137,7 +137,9 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 	}
 	clear(r.leftOut)
 	clear(r.exactRules)
-	r.status.LeftOut, r.status.Full, r.excess = 0, false, max(0, staying-r.applied.MaxSeries)
+	r.status.LeftOut = 0
+	r.status.Full = false
+	r.excess = max(0, staying-r.applied.MaxSeries)
 	if r.excess > 0 { // the newest contexts give way
 		slices.SortFunc(contexts, func(a, b tree.Context) int {
 			return cmp.Or(cmp.Compare(b.ID.Epoch.Ordinal, a.ID.Epoch.Ordinal), cmp.Compare(b.ID.Number, a.ID.Number))

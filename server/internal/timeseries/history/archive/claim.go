@@ -85,7 +85,9 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 		return c, err
 	}
 	if r.Published && until > s.last.Time && (p.Time > s.last.Time || s.last.Silent()) {
-		s.last, s.withheld, s.fence = Point{Time: until, Code: GapNoData}, nil, max(s.fence, until)
+		s.last = Point{Time: until, Code: GapNoData}
+		s.withheld = nil
+		s.fence = max(s.fence, until)
 	}
 	if r.Claim.Corrects { // the next one with this time must not overtake it
 		s.fence = max(s.fence, p.Time)
@@ -140,7 +142,8 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		c.late = fill.Reading{Point: p, Until: fill.ValidUntil(p.Time, cmp.Or(r.Hold, defaultHold), now)}
 		return c
 	default:
-		c.late, s.fence = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}, max(end, p.Time)
+		c.late = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}
+		s.fence = max(end, p.Time)
 	}
 	s.taken, s.source, s.last, s.withheld, s.since = head, r.Source, p, nil, cmp.Or(s.since, p.Time)
 	return c

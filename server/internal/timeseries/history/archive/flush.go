@@ -41,7 +41,9 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 			return nil
 		}
 		a.mu.Lock()
-		list, checkpoint, alive := a.dirty, a.rewrite, a.now()
+		list := a.dirty
+		checkpoint := a.rewrite
+		alive := a.now()
 		if a.dirty, a.rewrite = nil, false; checkpoint {
 			list = a.beginCheckpoint(list)
 		}

@@ -171,7 +171,9 @@ type Part struct {
 
 // ImportPart is ImportSamples for a part of an import.
 func (a *Archive) ImportPart(ctx context.Context, key Key, part Part) (imported Imported, err error) {
-	now, rule, hold := a.now(), a.settings.Load().RuleOf(key), part.Hold
+	now := a.now()
+	rule := a.settings.Load().RuleOf(key)
+	hold := part.Hold
 	readings := make([]fill.Reading, len(part.Samples))
 	for i, p := range part.Samples {
 		if err := rule.checkAge(key.Type, p.Time, now); err != nil {

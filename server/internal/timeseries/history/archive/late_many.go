@@ -20,7 +20,8 @@ func (a *Archive) Backfill(ctx context.Context, late []Addition, hold int64) (do
 	a.intake.turn.Lock()
 	defer a.intake.turn.Unlock()
 	for _, one := range late {
-		rule, readings := a.settings.Load().RuleOf(*one.Key), make([]fill.Reading, 0, len(one.Points))
+		rule := a.settings.Load().RuleOf(*one.Key)
+		readings := make([]fill.Reading, 0, len(one.Points))
 		for _, p := range one.Points {
 			if err := rule.checkAge(one.Key.Type, p.Time, now); err == nil {
 				readings = append(readings, fill.Reading{Point: p, Hold: hold, Until: fill.ValidUntil(p.Time, hold, now)})

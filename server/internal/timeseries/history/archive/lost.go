@@ -111,7 +111,8 @@ func lostBuckets(buckets []Bucket, periods Periods, from, until int64) []Bucket 
 	}
 	for ; i < len(buckets) && buckets[i].Time < until; i++ {
 		b := &buckets[i]
-		b.Gap, held = b.Gap || !held && b.Begin > max(from, b.Time) || !b.Holds && b.LastTime < until, b.Holds
+		b.Gap = b.Gap || !held && b.Begin > max(from, b.Time) || !b.Holds && b.LastTime < until
+		held = b.Holds
 	}
 	return buckets
 }

@@ -73,7 +73,9 @@ type readScratch struct{ buffered, found []Point }
 var idleScratch = sync.Pool{New: func() any { return &readScratch{} }}
 
 func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Result, into *[]Point) error {
-	key, now, from := v.Asked, a.now(), r.From
+	key := v.Asked
+	now := a.now()
+	from := r.From
 	if r.Step != 0 || r.Cadence == cadence.Counted {
 		from = 0 // periods begin earlier, rollups may end earlier, and intervals are learnt from earlier points
 	}

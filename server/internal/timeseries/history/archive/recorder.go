@@ -112,7 +112,8 @@ func (r *recorder) drain() bool {
 	r.followClock()
 	r.follow()
 	rate := float64(r.applied.MaxRate)
-	r.credit, r.refilled = min(r.credit+time.Since(r.refilled).Seconds()*rate, burst*rate), time.Now()
+	r.credit = min(r.credit+time.Since(r.refilled).Seconds()*rate, burst*rate)
+	r.refilled = time.Now()
 	for head := r.cfg.Tree.Head(); ; {
 		run, more := r.reader.Next()
 		if !more {

@@ -157,8 +157,12 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 	}
 	for _, s := range early {
 		if old := a.inMemory(s.key.unpack()); old != nil && !s.displaced && early[old.slot()] != old {
-			s.buffer, s.journaled, s.number = append(old.buffer, s.buffer...), old.journaled, old.number
-			s.pulse, s.runsFrom, s.through = old.pulse, old.runsFrom, max(s.through, old.through)
+			s.buffer = append(old.buffer, s.buffer...)
+			s.journaled = old.journaled
+			s.number = old.number
+			s.pulse = old.pulse
+			s.runsFrom = old.runsFrom
+			s.through = max(s.through, old.through)
 			s.fence, s.ahead = max(s.fence, old.fence), max(s.ahead, old.ahead)
 			if s.reserved = old.reserved && s.bindings == 0; old.reserved && !s.reserved {
 				a.reserved--

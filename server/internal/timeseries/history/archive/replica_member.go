@@ -230,7 +230,11 @@ func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, l
 	if err == nil && next == 0 && v.Expired > 0 && part.From <= v.Expired {
 		var c Coarse
 		c, err = m.storedRollups(ctx, key)
-		part.Days, part.Hours, part.Expired, part.HoursFrom, part.KeptFrom = c.Days, c.Hours, v.Expired, c.HoursFrom, c.KeptFrom
+		part.Days = c.Days
+		part.Hours = c.Hours
+		part.Expired = v.Expired
+		part.HoursFrom = c.HoursFrom
+		part.KeptFrom = c.KeptFrom
 	}
 	if errors.Is(err, codec.ErrDamaged) {
 		m.cfg.Log.Error("a damaged block of history cannot be copied to another member", "variable", key.Address)

@@ -82,7 +82,9 @@ func (a *Archive) place(ctx context.Context, list []*series, all []placed, rest 
 		tx.KeepsRows = true
 		for _, s := range list {
 			a.mu.Lock()
-			key, buffer, bytes := s.key.unpack(), codec.NewBuffer(s.buffer), len(s.buffer)
+			key := s.key.unpack()
+			buffer := codec.NewBuffer(s.buffer)
+			bytes := len(s.buffer)
 			plain := bytes > 0 && !s.displaced && a.retyped(key) == nil
 			a.mu.Unlock()
 

@@ -35,7 +35,9 @@ func (a *Archive) tidy(ctx context.Context, within time.Duration) error {
 		}
 
 		all, err := a.listSegments(ctx)
-		damaged, began, unfinished := db.Damaged(), time.Now(), false
+		damaged := db.Damaged()
+		began := time.Now()
+		unfinished := false
 		for i := 0; i < len(all) && err == nil; i++ {
 			g := all[i]
 			isWasteful := g.Live*4 < g.Total*3 || !damaged[g.ID].IsZero()

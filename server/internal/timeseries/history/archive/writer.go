@@ -36,7 +36,9 @@ const (
 func (a *Archive) maintain(ctx context.Context) {
 	ticker := time.NewTicker(a.cfg.FlushEvery)
 	defer ticker.Stop()
-	compacted, expired, swept := time.Now(), time.Now(), a.settings.Load()
+	compacted := time.Now()
+	expired := time.Now()
+	swept := a.settings.Load()
 	if swept.UnitsOf != nil { // the node may have stopped before it told copies of a declared unit
 		swept = nil
 	}

@@ -196,12 +196,16 @@ func (c *Copy) save(now time.Time) {
 			_ = os.Remove(c.cfg.File) // the next save replaces it
 		}
 	}
-	f.saved, f.size, f.outdated, f.urgent = now, len(data), false, false
+	f.saved = now
+	f.size = len(data)
+	f.outdated = false
+	f.urgent = false
 }
 
 // encode needs no lock, because only this goroutine changes the logs.
 func (c *Copy) encode() ([]byte, error) {
-	head, numbers := image{Time: c.file.looked, Logs: len(c.logs), Outages: map[uint64][][3]int64{}}, map[*model.Schema]int{}
+	head := image{Time: c.file.looked, Logs: len(c.logs), Outages: map[uint64][][3]int64{}}
+	numbers := map[*model.Schema]int{}
 	for path, list := range c.outages {
 		hash := hashOf(path.String())
 		for _, o := range list {

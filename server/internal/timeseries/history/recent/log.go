@@ -106,7 +106,9 @@ func (l *log) add(variable int, p archive.Point) {
 
 // decode returns the points of each variable.
 func (l *log) decode() [][]archive.Point {
-	all, data, now := make([][]archive.Point, len(l.last)), l.data, int64(0)
+	all := make([][]archive.Point, len(l.last))
+	data := l.data
+	now := int64(0)
 	unsigned := func() uint64 {
 		v, n := binary.Uvarint(data)
 		data = data[n:]

@@ -102,7 +102,12 @@ func (c *Copy) Look(ctx context.Context) {
 	c.mu.Lock()
 	if budget != c.budget || c.logs == nil {
 		if c.logs == nil || c.fixed > budget/2 || budget == 0 {
-			c.logs, c.outages, c.fixed, c.variables, c.leftOut, c.overlays = map[model.Path]*log{}, map[model.Path][]outage{}, 0, 0, 0, 0
+			c.logs = map[model.Path]*log{}
+			c.outages = map[model.Path][]outage{}
+			c.fixed = 0
+			c.variables = 0
+			c.leftOut = 0
+			c.overlays = 0
 		}
 		c.budget, c.position, c.swept, c.started = budget, 0, time.Time{}, cmp.Or(c.started, now.UnixMilli())
 	}
@@ -256,7 +261,9 @@ func (c *Copy) noteOutages(now int64) {
 		stale[o.Path] = true
 		if list := c.outages[o.Path]; len(list) == 0 || list[len(list)-1].until != 0 {
 			if len(list) == maxOutages {
-				list[1].since, list[1].noticed, list = list[0].since, list[0].noticed, list[1:]
+				list[1].since = list[0].since
+				list[1].noticed = list[0].noticed
+				list = list[1:]
 			}
 			c.outages[o.Path] = append(list, outage{since: int64(o.Since) / 1e6, noticed: now})
 			c.file.urgent = true

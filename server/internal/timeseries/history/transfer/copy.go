@@ -58,7 +58,8 @@ func (c *copier) take(ctx context.Context, pages []page) error {
 		points := p.joined()
 		// What is read again may be from before a change of unit.
 		if n := sort.Search(len(points), func(i int) bool { return points[i].Time > p.tail.Time }); n > 0 {
-			again, points = append(again, archive.Addition{Key: &p.key, Points: points[:n]}), points[n:]
+			again = append(again, archive.Addition{Key: &p.key, Points: points[:n]})
+			points = points[n:]
 		}
 		if len(points) > 0 || p.tail.Open {
 			additions = append(additions, archive.Addition{Key: &p.key, Points: points, Through: p.through})
@@ -129,7 +130,8 @@ func (c *copier) cutAtCoveredGaps(ctx context.Context, key *archive.Key, points 
 			return nil, nil, err
 		}
 		if n := len(held.Points); n > 0 && !held.Points[n-1].IsGap() {
-			before, start = append(before, archive.Addition{Key: key, Points: points[start:i], Through: p.Time}), i+1
+			before = append(before, archive.Addition{Key: key, Points: points[start:i], Through: p.Time})
+			start = i + 1
 		}
 	}
 	return before, points[start:], nil

@@ -185,7 +185,9 @@ func (f *Feed) erase(ctx context.Context, ranges []*lateRange) error {
 	runs, series := make([]Run, len(ranges)), make([]*followed, len(ranges))
 	for i, r := range ranges {
 		runs[i], series[i] = f.runOf(r.followed, nil), r.followed
-		runs[i].Deleted.From, runs[i].Deleted.Until, runs[i].Revision = r.from, r.until, r.deletion
+		runs[i].Deleted.From = r.from
+		runs[i].Deleted.Until = r.until
+		runs[i].Revision = r.deletion
 	}
 	if err := f.send(ctx, runs, series); err != nil {
 		return err

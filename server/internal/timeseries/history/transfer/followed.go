@@ -211,7 +211,9 @@ func (f *Job) choose(rules any, returning bool) (found []*followedContext, added
 // replace makes a list the followed contexts, and sorts them by source.
 func (f *Job) replace(found []*followedContext) {
 	former := f.contexts
-	f.contexts, f.count, f.current = make(map[model.Path]*followedContext, len(found)), 0, true
+	f.contexts = make(map[model.Path]*followedContext, len(found))
+	f.count = 0
+	f.current = true
 	for _, c := range found {
 		f.contexts[c.Path], f.count, c.removed = c, f.count+len(c.series), time.Time{}
 	}

@@ -40,7 +40,9 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	if src.tells, src.more = changed != nil, false; src.tells {
 		f.note(src, changed)
 	}
-	src.passing, src.queue, src.withheld = true, nil, time.Time{}
+	src.passing = true
+	src.queue = nil
+	src.withheld = time.Time{}
 	for _, c := range src.contexts {
 		all := !src.tells || changed.All || !c.removed.IsZero()
 		for _, s := range c.series {
@@ -100,7 +102,9 @@ func (f *Job) changesOf(ctx context.Context, src *source) (all *Changes, failure
 			continue
 		}
 		// The first answer has the earliest position in new points.
-		all.All, all.More, all.Revision = all.All || some.All || some.Epoch != all.Epoch, all.More || some.More, min(all.Revision, some.Revision)
+		all.All = all.All || some.All || some.Epoch != all.Epoch
+		all.More = all.More || some.More
+		all.Revision = min(all.Revision, some.Revision)
 		all.Contexts, all.Revisions = append(all.Contexts, some.Contexts...), append(all.Revisions, some.Revisions...)
 	}
 	return all, ""

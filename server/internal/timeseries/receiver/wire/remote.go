@@ -57,7 +57,8 @@ func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, e
 	}
 	const usualBytes, usualSeries = 64, 10_000 // of a series with one sample; of a request at most
 	expected := min(len(request)/usualBytes, usualSeries)
-	b, labels := &Batch{Series: make([]Series, 0, expected), restriction: options.Restriction}, make([]Label, 0, maxLabels+1)
+	b := &Batch{Series: make([]Series, 0, expected), restriction: options.Restriction}
+	labels := make([]Label, 0, maxLabels+1)
 	samples, learned := make([]Sample, 0, expected), map[string]knownSeries{}
 	k.mu.RLock()
 	valid := fields(request, func(field protowire.Number, series []byte, _ uint64) bool {

@@ -83,7 +83,8 @@ func scopeLabels(sent *metrics.ScopeMetrics) []Label {
 func (o *origin) complete(name string, own []Label, standard bool) []Label {
 	shared := &o.resource.all
 	if standard {
-		own, shared = slices.Concat(yieldToTarget(own, o.resource.promoted.whole), o.scope), &o.resource.promoted
+		own = slices.Concat(yieldToTarget(own, o.resource.promoted.whole), o.scope)
+		shared = &o.resource.promoted
 	}
 	return slices.Concat(own, shared.fitting(name, own))
 }

@@ -216,7 +216,8 @@ func (b *Batch) addNamed(name, unit string, labels []Label, samples []Sample, na
 		b.Reject(len(samples), err.Error())
 		return
 	}
-	b.Series, b.keyBytes = append(b.Series, Series{Key: key, Unit: unit, Samples: samples, Naming: naming, Folded: folded}), b.keyBytes+len(key)
+	b.Series = append(b.Series, Series{Key: key, Unit: unit, Samples: samples, Naming: naming, Folded: folded})
+	b.keyBytes = b.keyBytes + len(key)
 	b.Named = b.Named || naming != nil
 	b.HasFolded = b.HasFolded || folded != nil
 }

@@ -195,7 +195,9 @@ func commandIn(in *timeline.Incident, asked string) (*corrective.Action, error) 
 // finish records how a command ended, and ticks its step if it succeeded.
 func (k *Keeper) finish(ctx context.Context, path model.Path, started *timeline.Entry, step string, failure error) error {
 	outcome := *started
-	outcome.ID, outcome.Kind, outcome.Text = timeline.NodeID(started.ID), timeline.KindOutcome, ""
+	outcome.ID = timeline.NodeID(started.ID)
+	outcome.Kind = timeline.KindOutcome
+	outcome.Text = ""
 	if failure != nil {
 		outcome.Text = lifecycle.Shorten(failure.Error(), lifecycle.MaxMessageBytes)
 		kind := model.KindOf(failure)

@@ -51,7 +51,9 @@ func (k *Keeper) follow(d *draft, m *timeline.Member, a *alerts.Alert, now model
 		if d.Entry(e.ID) != nil {
 			return
 		}
-		e.Kind, e.Of, e.Seen = timeline.KindAlertChange, m.ID, m.Added.Arrived
+		e.Kind = timeline.KindAlertChange
+		e.Of = m.ID
+		e.Seen = m.Added.Arrived
 		e.Text = lifecycle.Shorten(e.Text, lifecycle.MaxMessageBytes)
 		_ = d.edit().Add(e, now) // if the timeline is full, it says so, and the alert's own has the entry
 	}

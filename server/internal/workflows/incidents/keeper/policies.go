@@ -161,7 +161,9 @@ func (p *pass) factsOf(r *running, a *alerts.Alert) *policy.Facts {
 // place adds an alert to the incident that fits best, or opens one.
 func (p *pass) place(r *running, f *policy.Facts) error {
 	var chosen *draft
-	now, group, best := p.now(), r.Group(f), policy.Unrelated
+	now := p.now()
+	group := r.Group(f)
+	best := policy.Unrelated
 	for _, d := range slices.Backward(p.all) {
 		if fit := r.Fit(d.Incident, f, group, now); fit > best && p.mayKeep(r.author, d) == nil {
 			chosen, best = d, fit

@@ -114,7 +114,8 @@ func (w *parquetWriter) begin() (err error) {
 	if w.file, err = os.CreateTemp(w.Directory, w.prefix+"*.tmp"); err != nil {
 		return sandbox.Explain(w.Directory, err)
 	}
-	w.rows, w.buffered = parquet.NewGenericWriter[any](w.file, w.schema, parquet.Compression(&parquet.Zstd)), 0
+	w.rows = parquet.NewGenericWriter[any](w.file, w.schema, parquet.Compression(&parquet.Zstd))
+	w.buffered = 0
 	return w.file.Chmod(0o640)
 }
 

@@ -52,7 +52,9 @@ func (p *postgres) config() (*pgconn.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.User, config.Password, config.Database = p.Username, p.Password, p.database
+	config.User = p.Username
+	config.Password = p.Password
+	config.Database = p.database
 	config.RuntimeParams = map[string]string{"application_name": "banyan", "client_encoding": "UTF8"}
 	var all []*pgconn.FallbackConfig
 	for _, address := range p.Addresses {
@@ -64,7 +66,10 @@ func (p *postgres) config() (*pgconn.Config, error) {
 		}
 		all = append(all, one)
 	}
-	config.Host, config.Port, config.TLSConfig, config.Fallbacks = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:]
+	config.Host = all[0].Host
+	config.Port = all[0].Port
+	config.TLSConfig = all[0].TLSConfig
+	config.Fallbacks = all[1:]
 	return config, nil
 }
 

@@ -19,7 +19,12 @@ const EndOfTime = rollup.EndOfTime
 func BucketOf(p Point, t model.Type) Bucket {
 	b := Bucket{Time: p.Time, Begin: p.Time, LastTime: p.Time}
 	if v := p.Number(t); p.Usable() && !math.IsNaN(v) && !math.IsInf(v, 0) {
-		b.Count, b.Min, b.Max, b.Sum, b.First, b.Last = 1, v, v, v, v, v
+		b.Count = 1
+		b.Min = v
+		b.Max = v
+		b.Sum = v
+		b.First = v
+		b.Last = v
 		b.FirstTime, b.ReadTime, b.Holds = p.Time, p.Time, true
 		b.Estimated = !p.Good()
 	} else {

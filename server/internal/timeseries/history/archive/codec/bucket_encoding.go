@@ -32,7 +32,9 @@ func DecodeBuckets(data []byte, limit int) ([]Bucket, error) {
 	in.times(len(buckets), func(i int, at int64) { buckets[i].Time = at })
 	for i := range buckets {
 		n := in.Unsigned()
-		buckets[i].Count, buckets[i].Holds, buckets[i].Gap = int64(n>>2), n&2 != 0, n&1 != 0
+		buckets[i].Count = int64(n >> 2)
+		buckets[i].Holds = n&2 != 0
+		buckets[i].Gap = n&1 != 0
 	}
 	for i := range buckets {
 		buckets[i].LastTime = buckets[i].Time + in.Signed()
@@ -212,7 +214,9 @@ func DecodeRollups(data []byte, limit int) ([]Bucket, error) {
 		for n := 0; n < len(times) && flags[i]&flagTimes != 0; n++ {
 			times[n] += in.Signed()
 		}
-		buckets[i].FirstTime, buckets[i].ReadTime, buckets[i].Held = times[0], times[1], times[2]
+		buckets[i].FirstTime = times[0]
+		buckets[i].ReadTime = times[1]
+		buckets[i].Held = times[2]
 	}
 	for i := range flags {
 		flags[i] = uint16(in.Unsigned())

@@ -39,7 +39,8 @@ func (l level[T]) put(ctx context.Context, tx *Tx, series int64, rows []T) error
 		}
 		var data []byte
 		if common.Valid {
-			data, encoded = binary.LittleEndian.AppendUint64([]byte{sharing}, uint64(common.Int64)), encoded[size:]
+			data = binary.LittleEndian.AppendUint64([]byte{sharing}, uint64(common.Int64))
+			encoded = encoded[size:]
 		}
 		_, err = tx.ExecContext(ctx, "INSERT INTO blocks (series, level, first, last, count, common, data) VALUES (?, ?, ?, ?, ?, ?, ?)",
 			series, l.number, rows[0].At(), rows[n-1].At(), n, common, append(data, tx.DB.Pack(encoded)...))

@@ -153,7 +153,8 @@ func (c *Conversion) Bucket(b *Bucket) {
 	if c.spans == nil || b.Count == 0 && !b.Holds {
 		return
 	}
-	early, late := c.UnitAt(cmp.Or(b.FirstTime, b.LastTime)), c.UnitAt(cmp.Or(b.ReadTime, b.LastTime))
+	early := c.UnitAt(cmp.Or(b.FirstTime, b.LastTime))
+	late := c.UnitAt(cmp.Or(b.ReadTime, b.LastTime))
 	if late == c.present && !c.mixes(b) {
 		return
 	}

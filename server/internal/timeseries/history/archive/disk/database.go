@@ -104,7 +104,8 @@ func OpenDatabase(ctx context.Context, file string, t *tree.Tree) (*DB, error) {
 		return nil, err
 	}
 	d.changes = map[segment.ID]*segmentChange{}
-	d.offered, d.readers.turns = map[[sha256.Size]byte]offer{}, make(chan struct{}, maxReaders)
+	d.offered = map[[sha256.Size]byte]offer{}
+	d.readers.turns = make(chan struct{}, maxReaders)
 	d.serial = uint64(time.Now().Unix()) // apart from those of earlier runs
 	if d.packer, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
 		zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithAllLitEntropyCompression(true)); err != nil {

@@ -22,7 +22,8 @@ type Relabeler struct {
 // Comparable returns the stored points in the present unit. One that cannot be converted equals no
 // reading.
 func (r *Relabeler) Comparable() []Point {
-	c, points := NewConversion(r.View.Typ, r.View.Spans, r.Declared, r.Present), slices.Clone(r.Stored)
+	c := NewConversion(r.View.Typ, r.View.Spans, r.Declared, r.Present)
+	points := slices.Clone(r.Stored)
 	for i, p := range points {
 		var ok bool
 		if points[i], ok = c.convert(p, c.UnitAt(p.Time), r.Present); !ok {

@@ -51,7 +51,9 @@ func (r *Rewrite) bounds() segment.Summary {
 
 // Load reads what the database says about the blocks of the inputs.
 func (r *Rewrite) Load(ctx context.Context, d *DB) error {
-	r.db, r.series, r.superseded = d, nil, map[supersededBlock]bool{}
+	r.db = d
+	r.series = nil
+	r.superseded = map[supersededBlock]bool{}
 	all, joins := r.bounds(), len(r.Inputs) > 1
 	query := "SELECT " + d.tables.columns + `, ?3 AND EXISTS (SELECT 1 FROM blocks WHERE series = series.id AND level = ?4 AND first BETWEEN ?5 AND ?6)
 		FROM ` + d.tables.joined + " WHERE series.id BETWEEN ?1 AND ?2 AND filed >= 0 AND (?4 OR cut < ?6) ORDER BY series.id"
@@ -126,7 +128,9 @@ func (r *Rewrite) EachOldBlock(visit func(*Series, OldBlock) error) (err error) 
 		if !lacking {
 			last = blocks[len(blocks)-1].Last
 		}
-		b.Series, b.Through, b.Key = s.ID, last+lengthOf[b.Level]-1, s.key
+		b.Series = s.ID
+		b.Through = last + lengthOf[b.Level] - 1
+		b.Key = s.key
 		err = visit(s, b)
 	}
 	return err
@@ -254,7 +258,10 @@ func (tx *Tx) Replace(ctx context.Context, r *Rewrite, f *Draft) error {
 		return tx.catalogChanged(ctx)
 	}
 	if f.Partial {
-		f.Low, f.High, f.First, f.Last = all.Low, all.High, all.First, all.Last
+		f.Low = all.Low
+		f.High = all.High
+		f.First = all.First
+		f.Last = all.Last
 	}
 	if err := tx.add(ctx, f); err != nil {
 		return err

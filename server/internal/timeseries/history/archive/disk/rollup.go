@@ -220,7 +220,9 @@ func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, kep
 			if len(late)+len(gone) == 0 {
 				continue
 			}
-			i, old, exact := codec.FirstFrom(rows, start), between(rows, start, end), between(after, start, end)
+			i := codec.FirstFrom(rows, start)
+			old := between(rows, start, end)
+			exact := between(after, start, end)
 			incomplete := start <= s.Expired || lost
 			if incomplete && len(old) > 0 && !isOf(&old[0], between(before, start, end)) {
 				var replaced int64

@@ -63,7 +63,8 @@ func (tx *Tx) Append(ctx context.Context, f *Draft, all []Appendix, wanted func(
 
 func (tx *Tx) append(ctx context.Context, level int, a *Appendix) (stored bool, err error) {
 	const filed = "filed = iif(?1 > 0, max(filed, 0) + ?1, filed)"
-	update, args := "UPDATE ends SET "+filed+", rolled = ?4 WHERE id = ?2 AND rolled = ?3", []any{a.bytes, a.ID, a.before, a.rolled}
+	update := "UPDATE ends SET " + filed + ", rolled = ?4 WHERE id = ?2 AND rolled = ?3"
+	args := []any{a.bytes, a.ID, a.before, a.rolled}
 	if level == LevelSamples {
 		update = "UPDATE ends SET " + filed + ", last = ?5, open = ?6, through = ?7 WHERE id = ?2 AND last = ?3 AND rolled = ?4"
 		args = append(args, a.Last, a.open, a.Through)

@@ -15,7 +15,9 @@ func (v *View) Reach(ctx context.Context, now int64, result *Result) (r reach, e
 		return r, nil
 	}
 	if !codec.Numeric(v.Typ) {
-		result.SamplesFrom, result.HoursFrom, result.KeptFrom = v.Expired+1, v.Expired+1, v.Expired+1
+		result.SamplesFrom = v.Expired + 1
+		result.HoursFrom = v.Expired + 1
+		result.KeptFrom = v.Expired + 1
 		return r, nil
 	}
 	// Whole periods let a reader go on with the finer level where the coarser one ends.

@@ -26,7 +26,9 @@ var errDamaged = model.Errorf(model.KindCorrupt, "the journal of recorded sample
 // Apply adds the next row.
 func (r *Replay) Apply(format Format, row []byte) error {
 	if r.series == nil {
-		r.Pulses, r.series, r.names = map[uint64][]int64{}, map[int64]*replayed{}, map[string]string{}
+		r.Pulses = map[uint64][]int64{}
+		r.series = map[int64]*replayed{}
+		r.names = map[string]string{}
 	}
 	in, s := newInput(format, row), &replayed{}
 	for len(in.columns[heads]) > 0 && !in.failed {

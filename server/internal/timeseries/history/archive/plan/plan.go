@@ -33,7 +33,9 @@ type Usage struct {
 
 // Next returns the level that gives way when a budget is used up, or -1 if all are empty.
 func Next(budget int64, levels [Levels]Usage) int {
-	samples, hours, days := levels[Samples], levels[Hours], levels[Days]
+	samples := levels[Samples]
+	hours := levels[Hours]
+	days := levels[Days]
 	switch {
 	case !days.Empty && days.Bytes > budget/dayShare:
 		return Days

@@ -65,8 +65,12 @@ func (b *Bucket) Add(next *Bucket) {
 	if next.Holds {
 		b.Last = next.Last // a deletion can leave it without its sample
 	}
-	b.Area, b.Held, b.LastTime = b.Area+next.Area, b.Held+next.Held, next.LastTime
-	b.Holds, b.Gap, b.Estimated = next.Holds, b.Gap || next.Gap, b.Estimated || next.Estimated
+	b.Area = b.Area + next.Area
+	b.Held = b.Held + next.Held
+	b.LastTime = next.LastTime
+	b.Holds = next.Holds
+	b.Gap = b.Gap || next.Gap
+	b.Estimated = b.Estimated || next.Estimated
 	if b.Min == b.Max && b.Count > 0 && !b.Estimated { // products have no rounding errors to store
 		b.Sum, b.Area = b.Last*float64(b.Count), b.First*float64(b.Held)
 	}
@@ -78,7 +82,10 @@ func (b *Bucket) addSamples(next *Bucket) {
 	case next.Count == 0:
 		return
 	case b.Count == 0:
-		b.Min, b.Max, b.First, b.FirstTime = next.Min, next.Max, next.First, next.FirstTime
+		b.Min = next.Min
+		b.Max = next.Max
+		b.First = next.First
+		b.FirstTime = next.FirstTime
 	default:
 		b.Min, b.Max = min(b.Min, next.Min), max(b.Max, next.Max)
 		increase += Rise(b.Last, next.First)
@@ -86,7 +93,9 @@ func (b *Bucket) addSamples(next *Bucket) {
 			increase = next.Last - b.First // the same, without rounding errors
 		}
 	}
-	b.Count, b.Sum, b.Increase = b.Count+next.Count, b.Sum+next.Sum, increase
+	b.Count = b.Count + next.Count
+	b.Sum = b.Sum + next.Sum
+	b.Increase = increase
 	b.Last, b.ReadTime = next.Last, next.ReadTime
 }
 
@@ -147,8 +156,12 @@ func (b Bucket) split(at int64) (early, late Bucket) {
 		late.addSamples(&b)
 		early.Count = min(max(1, int64(share*float64(b.Count))), b.Count-1)
 		early.Sum, early.Increase = b.Sum*float64(early.Count)/float64(b.Count), b.Increase*share
-		late.Count, late.Sum, late.Increase = b.Count-early.Count, b.Sum-early.Sum, b.Increase-early.Increase
-		early.Last, early.ReadTime, early.Holds = b.First+(b.Last-b.First)*share, at-1, true
+		late.Count = b.Count - early.Count
+		late.Sum = b.Sum - early.Sum
+		late.Increase = b.Increase - early.Increase
+		early.Last = b.First + (b.Last-b.First)*share
+		early.ReadTime = at - 1
+		early.Holds = true
 		late.First, late.FirstTime = early.Last, at
 	}
 	held := float64(b.Held) / float64(b.LastTime-b.Begin)

@@ -12,7 +12,9 @@ func (b *Bucket) Estimate() {
 	if b.Count > 1 || !b.Holds {
 		b.Begin = b.Time
 	}
-	b.First, b.FirstTime, b.ReadTime = b.Min, b.Begin, b.LastTime
+	b.First = b.Min
+	b.FirstTime = b.Begin
+	b.ReadTime = b.LastTime
 	b.Increase = b.Max - b.Min + Rise(b.Max, b.Last)
 	b.hold(b.Sum/float64(b.Count), b.LastTime-b.Begin)
 }

@@ -55,7 +55,9 @@ func release(b *rollup.Bucket, value float64, millis int64) {
 	if millis <= 0 {
 		return
 	}
-	b.Area, b.Held, b.Gap = b.Area-float64(value*float64(millis)), b.Held-millis, true
+	b.Area = b.Area - float64(value*float64(millis))
+	b.Held = b.Held - millis
+	b.Gap = true
 	if b.Held <= 0 {
 		b.Area, b.Held = 0, 0
 	}

@@ -96,7 +96,8 @@ func (p *pending) add(part Part) {
 	}
 	p.points += max(1, len(part.Points))
 	if n := len(p.Parts) - 1; n >= 0 && !p.Parts[n].Inserted && !part.Inserted && p.Parts[n].Key == part.Key {
-		p.Parts[n].Points, p.Parts[n].Through = append(p.Parts[n].Points, part.Points...), max(p.Parts[n].Through, part.Through)
+		p.Parts[n].Points = append(p.Parts[n].Points, part.Points...)
+		p.Parts[n].Through = max(p.Parts[n].Through, part.Through)
 	} else {
 		p.Parts = append(p.Parts, part)
 	}

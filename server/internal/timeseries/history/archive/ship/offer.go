@@ -65,7 +65,9 @@ func (l *Log) Offer(ctx context.Context, want *Want) (*Offer, error) {
 				if offer.More = f.Number == next && size >= maxOfferBytes; offer.More || f.Number != next {
 					return false
 				}
-				offer.Frames, next, size = append(offer.Frames, f), next+1, size+len(f.Data)+64
+				offer.Frames = append(offer.Frames, f)
+				next = next + 1
+				size = size + len(f.Data) + 64
 				return true
 			})
 		})

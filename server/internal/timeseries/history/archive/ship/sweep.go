@@ -70,7 +70,8 @@ func (l *Log) PlanSweep(offer *Offer) *Sweep {
 	for _, lack := range mine.Lacks(offer.Runs) {
 		if slices.Contains(offer.Beyond, lack.Offered.ID) {
 			// A sender's clock may be ahead, and so may the times of its samples.
-			sweep.From, sweep.Until = min(sweep.From, max(1, lack.Has.End-sweepMargin)), max(sweep.Until, lack.Offered.End+24*3_600_000)
+			sweep.From = min(sweep.From, max(1, lack.Has.End-sweepMargin))
+			sweep.Until = max(sweep.Until, lack.Offered.End+24*3_600_000)
 			sweep.Runs = append(sweep.Runs, lack.Offered)
 		}
 	}
