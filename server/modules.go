@@ -21,8 +21,10 @@ import (
 	"banyan/server/internal/admin/tenants"
 	"banyan/server/internal/admin/tunnels"
 	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/devicealarms"
+	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/alerting/mutenodes"
 	"banyan/server/internal/alerting/notify"
 	"banyan/server/internal/alerting/notify/explanation"
@@ -63,7 +65,7 @@ import (
 	"banyan/server/internal/serving/catalog"
 	"banyan/server/internal/serving/health"
 	"banyan/server/internal/serving/proxies"
-	"banyan/server/internal/serving/sso"
+	"banyan/server/internal/serving/signin"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
 	"banyan/server/internal/timeseries/receiver"
@@ -158,6 +160,10 @@ func (n *Node) list() []controller.Module {
 		n.topology.Module(), // before alerts, which ask it about those that they restore
 		n.checks.Module(),   // before alerts, which evaluate them
 		n.alertsAPI().Serve(n.alerts.Module()),
+		maintenance.Module(maintenance.Config{
+			Env: n.env(), Decider: n.router.Decider, Folder: alerts.Root, CheckPlace: alerts.CheckPlace,
+			Definitions: n.alerts.DefinitionPaths, AlertPath: lifecycle.ContextPath,
+		}),
 		deviceAlarms.Module(),
 		n.mute.Module(),
 		senderalerts.Module(senderalerts.Config{Env: n.env(), Alerts: n.alerts, Senders: n.auth.Senders}),
@@ -166,11 +172,11 @@ func (n *Node) list() []controller.Module {
 		n.cluster.Module(),
 		failovergaps.Module(n.env(), n.logs.All[model.LogEvent]),
 		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),
-		n.sso.Module(),
+		n.signin.Module(),
 		n.acme.Module(),
 		browser.New(browser.Config{
 			ID: n.ID(), Now: n.cfg.Now, Reached: new(n.env()).Reached, Log: n.log.Named("browser"),
-			API: n.api, Auth: n.auth, FinishSSO: n.sso.FinishSso, Console: n.cluster.Console(n.cfg.Console),
+			API: n.api, Auth: n.auth, FinishSSO: n.signin.FinishSso, Console: n.cluster.Console(n.cfg.Console),
 		}).Module(),
 		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),
@@ -212,7 +218,7 @@ func (n *Node) compose(context.Context) error {
 		Authors: func() map[access.AuthorKey]*access.Restriction { return n.peers.Restrictions() },
 	})
 	n.authors = runas.NewRemote(runas.Config{Env: env, Sealer: n.sealer, Decider: n.auth.Policies.Decider, Changed: n.auth.Policies.Changed})
-	n.sso = sso.New(sso.Config{Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer})
+	n.signIn = signin.New(signin.Config{Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer})
 	n.acme = acme.New(acme.Config{Env: env, Options: n.cfg.ACME, Sealer: n.sealer})
 	n.jobKeys = push.NewJobKeys()
 	n.router = router.New(router.Config{

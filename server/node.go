@@ -45,7 +45,7 @@ import (
 	"banyan/server/internal/serving/api"
 	"banyan/server/internal/serving/broker"
 	"banyan/server/internal/serving/catalog"
-	"banyan/server/internal/serving/sso"
+	"banyan/server/internal/serving/signin"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
 	"banyan/server/internal/timeseries/receiver"
@@ -84,7 +84,7 @@ type Node struct {
 	audit       *audit.Log
 	auth        *auth.Auth
 	authors     *runas.Remote
-	sso         *sso.SSO
+	signIn      *signin.SSO
 	jobKeys     *push.JobKeys
 	brokers     *broker.Storage
 	acme        *acme.Manager

@@ -39,7 +39,7 @@ var confined = []struct {
 		"PostgreSQL is monitored, or receives records; the node's own state never depends on it"},
 	{"github.com/go-sql-driver/mysql", []string{"devices/sql"},
 		"it allocates what a server tells it to; one package guards against that"},
-	{"github.com/go-ldap/ldap", []string{"server/internal/serving/sso"},
+	{"github.com/go-ldap/ldap", []string{"server/internal/serving/signin"},
 		"it sends passwords in plain text unless told otherwise; one package requires TLS"},
 	{"github.com/yuin/goldmark", []string{"internal/help"},
 		"only the program's own Markdown is rendered; what users write is shown as text"},

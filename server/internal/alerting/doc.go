@@ -4,6 +4,8 @@
 //   - checks: Decides which checks and overrides apply to each device and row, stores what they
 //     learn and which parts they expect, and serves the /checks of the node and of each tenant.
 //     checks/rule evaluates one.
+//   - maintenance: Maintenance windows: their settings, what they cover, and the rights of their
+//     authors. maintenance/schedule says when one is in effect.
 //   - alerts: Evaluates definitions and checks, and lists the open alerts of all tiers. An alert is
 //     a context, so mirrors and the request queue carry it. The state machine is alerts/lifecycle,
 //     the list alerts/index and the API alerts/endpoint; alerts/series judges query results,

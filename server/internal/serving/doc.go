@@ -3,7 +3,8 @@
 //
 //   - acme: Orders and renews the API's certificate.
 //   - proxies: Finds the client's address behind trusted reverse proxies.
-//   - sso: Sign-in through OpenID Connect providers, whose groups map to roles.
+//   - signin: Sign-in through OpenID Connect providers and LDAP directories, whose groups map to
+//     roles.
 //   - browser: Session cookies, sign-in tickets, and the one live connection of a console tab.
 //   - health: The gRPC health service and the build_info metric.
 //   - api: The API listener: gRPC, JSON, REST, and the routes of modules.

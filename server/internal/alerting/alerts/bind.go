@@ -8,6 +8,7 @@ import (
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
@@ -161,7 +162,7 @@ func (e *engine) configure(c *tree.Context) *definition {
 	if c.Schema.Kind == KindMaintenance {
 		delete(e.windows, c.Path)
 		delete(e.phases, c.Path)
-		if w, err := parseWindow(c.Path, c.SettingNamed); err != nil {
+		if w, err := maintenance.Parse(c.Path, c.SettingNamed); err != nil {
 			e.Log.Error("a maintenance window cannot be used", "path", c.Path, "error", err)
 		} else {
 			e.windows[c.Path] = w

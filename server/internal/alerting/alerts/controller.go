@@ -10,7 +10,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
-	"banyan/server/internal/alerting/alerts/schedule"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
@@ -37,7 +36,7 @@ func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 		}
 		return nil
 	}
-	if err := cmp.Or(checkPlace(p), refuseWritten(p)); err != nil {
+	if err := cmp.Or(CheckPlace(p), refuseWritten(p)); err != nil {
 		return err
 	}
 	for i, s := range p.Settings {
@@ -61,40 +60,13 @@ func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 	return nil
 }
 
-// checkPlace refuses the folders that other modules interpret, and paths with no room below them.
-func checkPlace(p *controller.Proposal) error {
+// CheckPlace refuses the folders that other modules interpret, and paths with no room below them.
+func CheckPlace(p *controller.Proposal) error {
 	_, tooLong := p.Path.Child(lifecycle.Digest(""))
 	if tooLong != nil || slices.ContainsFunc(controller.OwnPlaces, func(place controller.OwnPlace) bool { return place.Path.Contains(p.Path) }) {
 		return invalid.Input("choose one like /alerts/NAME", "%s", "a context of the kind "+p.Schema.Kind+" cannot be at this path")
 	}
 	return nil
-}
-
-// windows is the controller of maintenance windows.
-type windows struct{ controller.Passive }
-
-// Check refuses a window that has no clear schedule, and records its author.
-func (windows) Check(_ context.Context, p *controller.Proposal) error {
-	if p.Op == controller.OpRemove {
-		return nil
-	}
-	if err := cmp.Or(checkPlace(p), refuseWritten(p)); err != nil {
-		return err
-	}
-	w, err := parseWindow(p.Path, p.After)
-	if err != nil {
-		return err
-	}
-	if err := w.fitRights(p); err != nil {
-		return err
-	}
-
-	// Whoever ends one occurrence should not decide with their rights about all later ones.
-	endsThisTime := len(p.Settings) == 1 && p.Settings[0].Name == schedule.SettingEndedEarly
-	if p.Op != controller.OpCreate && endsThisTime {
-		return nil
-	}
-	return runas.Sign(p)
 }
 
 // openAlerts is the controller of the alerts that this node owns.

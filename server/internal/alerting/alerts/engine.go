@@ -17,6 +17,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/alerting/checks/rule"
+	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
@@ -31,7 +32,7 @@ type engine struct {
 	changed     func()                // tells the index to look again
 	hasCause    func(model.Path) bool // asks the index whether a root cause covers a path
 	drills      *drill.Keeper
-	openWindows atomic.Pointer[windowSet]
+	openWindows atomic.Pointer[maintenance.Set]
 	write       chan struct{} // capacity 1: there is something to commit
 	reschedule  chan struct{} // capacity 1: a timer was added from outside the evaluation loop
 	correct     chan struct{} // capacity 1: a corrective action is due
@@ -45,7 +46,7 @@ type engine struct {
 	decider  *access.Decider
 
 	definitions map[model.Path]*definition
-	windows     map[model.Path]*window
+	windows     map[model.Path]*maintenance.Window
 	phases      map[model.Path]phase     // what was last published for each window
 	records     map[model.Path]*instance // by the path of their contexts
 	timers      timers

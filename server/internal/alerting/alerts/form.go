@@ -1,9 +1,6 @@
 package alerts
 
-import (
-	"banyan/internal/schedule"
-	"banyan/model"
-)
+import "banyan/model"
 
 var definitionForm = model.Form{
 	{Setting: "watch", Basic: true, Syntax: model.SyntaxVariables, List: true, Example: "/devices/*:temperature"},
@@ -26,15 +23,4 @@ var definitionForm = model.Form{
 	{Setting: "on_clear", Syntax: model.SyntaxCode},
 	{Setting: "on_escalate", Syntax: model.SyntaxCode},
 	{Setting: "builtin", Internal: true},
-}
-
-var maintenanceForm = model.Form{
-	{Setting: "paths", Basic: true, Syntax: model.SyntaxPatterns, List: true, Example: "/devices"},
-	{Setting: "from", Basic: true},
-	{Setting: "until", Basic: true, Example: "2030-01-31T18:00:00Z"},
-	{Setting: "comment", Basic: true},
-	{Setting: "at", Syntax: model.SyntaxClock},
-	{Setting: "days", Choices: schedule.DayChoices, Open: true, List: true},
-	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
-	{Setting: "ended_early", Internal: true},
 }

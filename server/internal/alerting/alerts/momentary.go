@@ -85,22 +85,3 @@ func (e *engine) setExpectedIn(in *instance, window model.Path) {
 		e.applyWindows(in)
 	}
 }
-
-// windowsAt returns the windows that were in effect at a time.
-func (e *engine) windowsAt(at model.Time) *windowSet {
-	if e.windowsApplied && at == e.now {
-		return e.openWindows.Load()
-	}
-	return e.findWindows(at)
-}
-
-func (e *engine) findWindows(at model.Time) *windowSet {
-	var open windowSet
-	for _, w := range e.windows {
-		if w.Open(at) && e.authorPresent(w) {
-			open = append(open, w)
-		}
-	}
-	slices.SortFunc(open, func(a, b *window) int { return a.path.Compare(b.path) })
-	return &open
-}

@@ -8,7 +8,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/replay"
-	"banyan/server/internal/alerting/alerts/schedule"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/runas"
 )
@@ -48,12 +47,6 @@ const (
 	variableProblem
 	variableWarning
 	variableProblemAt
-)
-
-// Variables of a maintenance window.
-const (
-	variableInEffect   = "in_effect"
-	variableNextChange = "next_change"
 )
 
 // severityOfEvent as a definition's severity takes that of the event.
@@ -153,27 +146,4 @@ func actionFunctions() []model.Function {
 		}
 	}
 	return functions
-}
-
-var maintenanceSchema = model.Schema{
-	Kind: KindMaintenance, Description: "A maintenance window: alerts are still listed, but nobody is notified and no corrective action runs.",
-	Form: maintenanceForm,
-	Settings: slices.Concat([]model.Setting{
-		flag(settingEnabled, true, "False switches the window off."),
-		text("paths", "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),
-		setting("from", model.TypeTime, model.Value{}, "Not before this time."),
-		setting("until", model.TypeTime, model.Value{}, "Not after this time. A one-off window needs it."),
-		text("at", "Makes the window recur: the time of day when it starts, like 02:00."),
-		duration("duration", 0, "How long a recurring window lasts, at most 168h."),
-		text("days", "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
-		setting("timezone", model.TypeString, model.String("UTC"), "The time zone of at and days, like Europe/Berlin."),
-		text("comment", "What the window is for."),
-	}, runas.Settings, []model.Setting{
-		text(schedule.SettingEndedEarly, "The times at which single occurrences of a recurring window were ended, separated by commas."),
-	}),
-	Variables: []model.Variable{
-		runas.Variable,
-		{Name: variableInEffect, Type: model.TypeBool, Description: "Whether the window applies now."},
-		{Name: variableNextChange, Type: model.TypeTime, Description: "When it ends if it applies now, and otherwise when it next begins."},
-	},
 }

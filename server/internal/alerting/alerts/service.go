@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 
@@ -17,9 +18,9 @@ import (
 	"banyan/server/internal/alerting/alerts/metrics"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/core/runas"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/federation/fleet/sitetrial"
 	recorder "banyan/server/internal/timeseries/history"
@@ -66,8 +67,6 @@ type Service struct {
 	*server
 	engine *engine
 	index  *index.Index
-
-	windowAuthors *runas.Monitor
 }
 
 // server is embedded one level deep, so that its fields do not compete with those of Config.
@@ -82,7 +81,7 @@ func New(cfg Config) *Service {
 	s.engine = &engine{
 		Config: &s.Config, changed: func() { s.index.Wake() }, hasCause: func(path model.Path) bool { return s.index.HasCause(path) },
 		write: make(chan struct{}, 1), reschedule: make(chan struct{}, 1), correct: make(chan struct{}, 1),
-		definitions: map[model.Path]*definition{}, windows: map[model.Path]*window{}, records: map[model.Path]*instance{},
+		definitions: map[model.Path]*definition{}, windows: map[model.Path]*maintenance.Window{}, records: map[model.Path]*instance{},
 		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})}, phases: map[model.Path]phase{},
 	}
 	s.engine.blind = blind.New(blind.Config{
@@ -90,11 +89,10 @@ func New(cfg Config) *Service {
 		AwaitsReport: cfg.AwaitsReport, DownDelay: s.engine.ownDelayAt,
 	})
 	s.engine.drills = drill.New(cfg.Env)
-	s.engine.openWindows.Store(new(windowSet))
+	s.engine.openWindows.Store(new(maintenance.Set))
 	s.index = index.New(index.Config{
 		Env: cfg.Env, Router: cfg.Router, KnowsDrills: cfg.Checks.KnowsDrills, Windows: func() index.Windows { return s.engine.openWindows.Load() },
 	})
-	s.windowAuthors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == KindMaintenance }, s.engine.windowProblem)
 	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API, Explainer: cfg.Explainer}}
 	return s
 }
@@ -108,9 +106,7 @@ func (s *Service) Module() controller.Module {
 		Kinds: []controller.Declaration{
 			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{Config: &s.Config, engine: e}, Whole: true, Implied: implied, Folder: Root}},
 			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
-			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied, Folder: Root}},
 		},
-		Observe: s.windowAuthors.Observe, Checks: s.checkWindows,
 		Start: func(ctx context.Context) error {
 			if err := s.createBuiltins(ctx); err != nil {
 				return err
@@ -124,7 +120,6 @@ func (s *Service) Module() controller.Module {
 			{Name: "history of watched values", Run: e.blind.RunSeeding},
 			{Name: "sources of watched models", Run: e.runSourceListing},
 			{Name: "alert timers", Run: e.runCheckpoints},
-			{Name: "authors of maintenance windows", Run: s.windowAuthors.Run},
 			{Name: "alerts on queries", Run: e.runQueries},
 			{Name: "alert evaluation", Run: e.evaluate}, {Name: "alert commits", Run: e.runWriter},
 			{Name: "alert pulse", Run: e.pulse.run},
@@ -145,6 +140,15 @@ func (s *Service) Module() controller.Module {
 			},
 		}},
 	}
+}
+
+// DefinitionPaths returns the paths of this node's definitions, in no order.
+func (s *Service) DefinitionPaths() []model.Path {
+	e := s.engine
+	e.lock()
+	defer e.mu.Unlock()
+	e.sync()
+	return slices.Collect(maps.Keys(e.definitions))
 }
 
 // Open returns the open alerts of all tiers, most severe first.

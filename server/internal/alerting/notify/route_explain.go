@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/alerting/notify/explanation"
 	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/alerting/notify/standby"
@@ -75,7 +76,7 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 	when := cmp.Or(given["at"].Time(), model.TimeOf(s.cfg.Now()))
 
 	reason, matches := r.explain(o, at.SettingNamed(settingEnabled).Bool(), when)
-	if window, covered := alerts.InMaintenance(s.cfg.Tree, decider, by, o.path, when); matches && covered {
+	if window, covered := maintenance.Find(s.cfg.Tree, decider, by, o.path, when); matches && covered {
 		reason, matches = "the maintenance window "+window.String()+" covers it", false
 	}
 	supposed := &alerts.Alert{Path: o.path, Definition: o.definition}

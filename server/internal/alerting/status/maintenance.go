@@ -6,8 +6,8 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/alerting/alerts"
-	"banyan/server/internal/alerting/alerts/schedule"
+	"banyan/server/internal/alerting/maintenance"
+	"banyan/server/internal/alerting/maintenance/schedule"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
@@ -16,8 +16,8 @@ import (
 type window struct {
 	context  tree.Context
 	until    model.Time
-	patterns []model.Pattern          // in this node's tree
-	covers   func(*tree.Context) bool // by its author's rights; nil if only its owner knows them
+	patterns []model.Pattern     // in this node's tree
+	own      *maintenance.Window // nil for that of another node, which alone knows its author's rights
 }
 
 // openWindows returns the windows of all tiers that the user sees, the one that ends last first.
@@ -40,7 +40,7 @@ func (v *view) openWindows() (open []window) {
 			w.until = c.SettingNamed("until").Time()
 		}
 		if controller.Own(&c) {
-			if _, w.covers, err = alerts.Maintenance(&c, v.decider); err != nil {
+			if w.own, err = maintenance.Parse(c.Path, c.SettingNamed); err != nil {
 				continue
 			}
 		}
@@ -59,7 +59,7 @@ func (v *view) maintenanceOf(path model.Path, open []window) *apiv1.Maintenance 
 		if !w.selects(path) {
 			continue
 		}
-		if c, there := v.cfg.Tree.Lookup(path); there && w.covers != nil && !w.covers(&c) {
+		if c, there := v.cfg.Tree.Lookup(path); there && w.own != nil && !w.own.Covers(v.decider, &c) {
 			continue
 		}
 		return &apiv1.Maintenance{Window: w.context.Path.String(), Until: w.until.String(), Comment: w.context.SettingNamed("comment").Text()}

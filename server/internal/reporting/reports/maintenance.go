@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/server/internal/reporting/reports/tally"
@@ -32,7 +32,7 @@ func (r *run) windows() (all []window, err error) {
 	}
 	r.cfg.Tree.Walk(model.Root, descend, func(c *tree.Context) bool {
 		switch {
-		case c.Schema.Kind != alerts.KindMaintenance || !slices.ContainsFunc(r.maintenance, func(p model.Pattern) bool { return p.Matches(c.Path) }):
+		case c.Schema.Kind != maintenance.Kind || !slices.ContainsFunc(r.maintenance, func(p model.Pattern) bool { return p.Matches(c.Path) }):
 		case !controller.Sees(r.decider, r.who, c) || !r.mayRead(c, settingPaths):
 		case controller.Own(c):
 			found = append(found, *c)
@@ -48,13 +48,13 @@ func (r *run) windows() (all []window, err error) {
 	}
 	total := 0
 	for i := range found {
-		when, covers, err := alerts.Maintenance(&found[i], r.decider)
+		parsed, err := maintenance.Parse(found[i].Path, found[i].SettingNamed)
 		if err != nil {
 			r.doc.Warn("The maintenance window %s is not valid, and is not left out.", found[i].Path)
 			continue
 		}
-		w := window{covers: covers}
-		for start, end := range when.Spans(r.period.From, r.period.Until) {
+		w := window{covers: func(c *tree.Context) bool { return parsed.Covers(r.decider, c) }}
+		for start, end := range parsed.Spans(r.period.From, r.period.Until) {
 			total++
 			if total > maxSpans {
 				return nil, model.Errorf(model.KindExhausted, "the maintenance windows occur more than %d times: select fewer, or a shorter period", maxSpans)

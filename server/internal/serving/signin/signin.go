@@ -1,11 +1,11 @@
-// Package sso signs users in through OpenID Connect providers, with the authorization code flow and
+// Package signin signs users in through OpenID Connect providers, with the authorization code flow and
 // PKCE, and through LDAP directories. It verifies who someone is and maps their groups to roles;
 // package auth owns the lockout, and the users and sessions that result.
 //
 // The node stores nothing for a sign-in that is under way. The client that began it holds its state,
 // nonce and PKCE verifier in encrypted form. So unauthenticated clients cannot fill the node's
 // memory, a sign-in survives a change of leader, and a code is useless to any other client.
-package sso
+package signin
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package alerts
+package maintenance
 
 import (
 	"slices"
@@ -7,20 +7,23 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
 // fitRights refuses a window that covers more than its author may put into maintenance. To someone
 // who sees only some devices of a node, those are the whole site, so their new window is narrowed
 // to them.
-func (w *window) fitRights(p *controller.Proposal) error {
-	by := &author{Principal: p.By}
+func (w *Window) fitRights(p *controller.Proposal) error {
+	mayConfigure := func(e access.Entity) bool {
+		return p.Rights.Decide(access.Question{Principal: p.By, Entity: e, Need: model.RightConfigure}).Allowed
+	}
 	mayCover := func(patterns ...model.Pattern) bool {
-		subject := &access.Subject{Kind: KindMaintenance, Patterns: patterns}
-		return by.may(p.Rights, access.Entity{Path: p.Path, Kind: KindMaintenance, Subject: subject}, model.RightConfigure)
+		subject := &access.Subject{Kind: Kind, Patterns: patterns}
+		return mayConfigure(access.Entity{Path: p.Path, Kind: Kind, Subject: subject})
 	}
 	place := access.Entity{Path: p.Path, Kind: controller.KindFolder} // a right on the path itself allows any window
-	if mayCover(w.patterns...) || by.may(p.Rights, place, model.RightConfigure) {
+	if mayCover(w.patterns...) || mayConfigure(place) {
 		return nil
 	}
 
@@ -38,9 +41,9 @@ func (w *window) fitRights(p *controller.Proposal) error {
 
 // visibleParts returns the largest allowed subtrees with the window's devices that its author sees.
 // It returns none if one of those devices is mounted or not allowed.
-func (w *window) visibleParts(p *controller.Proposal, allowed func(model.Path) bool) (parts []string) {
+func (w *Window) visibleParts(p *controller.Proposal, allowed func(model.Path) bool) (parts []string) {
 	p.Tree.Walk(model.Root, func(at model.Path) bool { return p.Rights.MayMatchBelow(p.By, at) }, func(c *tree.Context) bool {
-		if !isDevice(c.Schema) || !w.selects(c.Path) || !controller.Sees(p.Rights, p.By, c) {
+		if !subjects.IsDevice(c.Schema) || !w.selects(c.Path) || !controller.Sees(p.Rights, p.By, c) {
 			return true
 		}
 		if !controller.Own(c) || !allowed(c.Path) {

@@ -1,58 +1,53 @@
-package alerts
+package maintenance
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
 	"banyan/access"
 	"banyan/doctor"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
-// windowProblem says why a window that is not over cannot silence alerts, or is empty.
-func (e *engine) windowProblem(c *tree.Context) string {
+// authorProblem says why a window that is not over cannot silence alerts, or is empty.
+func (s *windows) authorProblem(c *tree.Context) string {
 	until := c.SettingNamed("until").Time()
-	if !c.SettingNamed(settingEnabled).Bool() || until != 0 && until <= model.TimeOf(e.Now()) {
+	if !c.SettingNamed(settingEnabled).Bool() || until != 0 && until <= model.TimeOf(s.cfg.Now()) {
 		return ""
 	}
-	w, err := parseWindow(c.Path, c.SettingNamed)
+	w, err := Parse(c.Path, c.SettingNamed)
 	if err != nil {
 		return "its settings cannot be read"
 	}
 
-	e.lock()
-	e.sync()
-	present := e.authorPresent(w)
-	decider := e.decider
-	definitions := slices.Collect(maps.Keys(e.definitions))
-	e.mu.Unlock()
-	if !present {
+	p := probe{window: w, decider: s.cfg.Decider(), definitions: s.cfg.Definitions(), alertPath: s.cfg.AlertPath}
+	if !w.AuthorPresent(s.cfg.Tree, p.decider) {
 		return runas.Gone
 	}
 
 	for _, pattern := range w.patterns {
-		if !(probe{w.author, decider, definitions}).silencesAny(e.Tree, pattern) {
+		if !p.silencesAny(s.cfg.Tree, pattern) {
 			return "its author may not operate the alerts of " + pattern.String()
 		}
 	}
 	return ""
 }
 
-// probe finds out whether an author could shelve alerts, which need not exist.
+// probe finds out whether a window's author could shelve alerts, which need not exist.
 type probe struct {
-	author      *author
+	window      *Window
 	decider     *access.Decider
 	definitions []model.Path // of this node
+	alertPath   func(definition, subject model.Path, key string) model.Path
 }
 
-// silencesAny reports whether that holds for some alert at or below a pattern. An author who has lost
-// a part keeps the rest, which is no problem.
+// silencesAny reports whether the author could shelve some alert at or below a pattern. An author who
+// has lost a part keeps the rest, which is no problem.
 func (p probe) silencesAny(t *tree.Tree, pattern model.Pattern) bool {
 	if p.silencesOwn(pattern.Prefix()) {
 		return true
@@ -63,11 +58,11 @@ func (p probe) silencesAny(t *tree.Tree, pattern model.Pattern) bool {
 		mounted, definition bool
 	}
 	var covered []subject
-	w := window{patterns: []model.Pattern{pattern}}
+	w := Window{patterns: []model.Pattern{pattern}}
 	descend := func(at model.Path) bool { return w.selects(at) || pattern.MayMatchBelow(at) }
 	t.Walk(pattern.Prefix(), descend, func(c *tree.Context) bool {
-		isDefinition := c.Schema.Kind == KindDefinition
-		hasAlerts := isDefinition || isDevice(c.Schema)
+		isDefinition := c.Schema.Kind == access.KindAlert
+		hasAlerts := isDefinition || subjects.IsDevice(c.Schema)
 		if pattern.Matches(c.Path) || hasAlerts && w.selects(c.Path) {
 			covered = append(covered, subject{c.Path, !controller.Own(c), isDefinition})
 		}
@@ -104,13 +99,13 @@ func (p probe) silencesMounted(subject model.Path) bool {
 var deviceDownPath = model.MustPath("/alerts/device-down")
 
 func (p probe) silences(definition, atOwner, subject model.Path) bool {
-	return p.author.may(p.decider, alertAt(lifecycle.ContextPath(definition, atOwner, ""), subject, nil), model.RightOperate)
+	return p.window.authorMayOperate(p.decider, alertAt(p.alertPath(definition, atOwner, ""), subject, nil))
 }
 
-// checkWindows names the windows that have a problem, for `banyan doctor`.
-func (s *Service) checkWindows(_ context.Context, by access.Principal) (found []doctor.Finding) {
-	s.windowAuthors.Each(func(c *tree.Context, problem string) {
-		if problem != "" && controller.Sees(s.Router.Decider(), by, c) {
+// findings names the windows that have a problem, for `banyan doctor`.
+func (s *windows) findings(_ context.Context, by access.Principal) (found []doctor.Finding) {
+	s.authors.Each(func(c *tree.Context, problem string) {
+		if problem != "" && controller.Sees(s.cfg.Decider(), by, c) {
 			found = append(found, doctor.Found("authors", doctor.Warning, "save it again to become its author, or remove it", "%s does not work: %s", c.Path, problem))
 		}
 	})

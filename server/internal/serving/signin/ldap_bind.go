@@ -1,4 +1,4 @@
-package sso
+package signin
 
 import (
 	"cmp"

@@ -1,0 +1,136 @@
+package alerts
+
+import (
+	"cmp"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/maintenance"
+	"banyan/server/internal/core/controller"
+	"banyan/tree"
+)
+
+// windowOf returns the window that covers an alert. Checks that notify nobody name their switch as
+// one, because nodes of every release leave an alert in maintenance alone; hidden says whether that
+// hides a real one.
+func (e *engine) windowOf(in *instance, open *maintenance.Set) (window model.Path, hidden bool) {
+	if in.def.builtin == builtin.IncidentWaiting { // maintenance is for equipment, and this is a user's call
+		return model.Root, false
+	}
+
+	window = cmp.Or(open.Covering(e.decider, in.context(), in.path, in.Record.Related()), in.Record.ExpectedIn)
+	if in.def.builtin != builtinChecks {
+		return window, false
+	}
+	added := in.Record.Maintenance == e.Checks.QuietFor(in.def.path, true) // until its check is known again
+	if in.check != nil {
+		added = in.check.Added
+	}
+	if quiet := e.Checks.QuietFor(in.def.path, added); !quiet.IsRoot() {
+		return quiet, !window.IsRoot()
+	}
+	return window, false
+}
+
+func (e *engine) endOfWindow(path model.Path) model.Time {
+	if w := e.windows[path]; w != nil {
+		return w.End(e.now)
+	}
+	return 0
+}
+
+// updateWindows finds the windows that are in effect, and applies them to the own alerts.
+func (e *engine) updateWindows(rightsChanged bool) {
+	open := *e.findWindows(e.now)
+	e.publishWindows(open)
+	switch {
+	// The first pass also ends the windows that stored alerts name, and that closed while the node was down.
+	case !e.windowsApplied:
+
+	// A window covers only what its author may operate.
+	case rightsChanged && len(open) > 0:
+	case slices.Equal(open, *e.openWindows.Load()):
+		return
+	}
+
+	e.openWindows.Store(&open)
+	e.windowsApplied = true
+	for _, in := range e.records {
+		if in.Record.Open() {
+			e.applyWindows(in)
+		}
+	}
+	e.changed()
+}
+
+// phase is where a window stands in its schedule.
+type phase struct {
+	inEffect   bool
+	nextChange model.Time // zero for none
+}
+
+// publishWindows sets the variables of the windows whose phase has changed.
+func (e *engine) publishWindows(open maintenance.Set) {
+	for path, w := range e.windows {
+		now := phase{inEffect: slices.Contains(open, w)}
+		was, published := e.phases[path]
+		overdue := was.nextChange != 0 && was.nextChange <= e.now
+		if published && was.inEffect == now.inEffect && !overdue {
+			continue
+		}
+		c, there := e.Tree.Lookup(path)
+		if !there || c.Schema.VariableIndex(maintenance.VariableNextChange) < 0 {
+			continue
+		}
+
+		if now.inEffect {
+			now.nextChange = w.End(e.now)
+		} else if !w.Open(e.now) { // otherwise it has lost its author
+			now.nextChange = w.NextStart(e.now)
+		}
+		e.phases[path] = now
+
+		var batch tree.Batch
+		slot := func(name string) tree.Slot { return c.Slots.First + tree.Slot(c.Schema.VariableIndex(name)) }
+		batch.Add(slot(maintenance.VariableInEffect), model.Sample{Value: model.Bool(now.inEffect), Source: e.now})
+		batch.Add(slot(maintenance.VariableNextChange), model.Sample{Value: controller.InstantOrNone(now.nextChange), Source: e.now})
+		e.Tree.Publish(&batch)
+	}
+}
+
+func (e *engine) applyWindows(in *instance) {
+	r := in.Record
+	by, hidden := e.windowOf(in, e.openWindows.Load())
+	end := e.endOfWindow(by)
+	if !r.ExpectedIn.IsRoot() { // it stays in maintenance, also at a tier that is cut off
+		end = 0
+	}
+	if end != r.MaintenanceEnd || hidden != r.QuietInWindow {
+		r.MaintenanceEnd = end
+		r.QuietInWindow = hidden
+		e.touch(in)
+	}
+	if by != r.Maintenance {
+		e.setMaintenance(in, by)
+	}
+}
+
+// windowsAt returns the windows that were in effect at a time.
+func (e *engine) windowsAt(at model.Time) *maintenance.Set {
+	if e.windowsApplied && at == e.now {
+		return e.openWindows.Load()
+	}
+	return e.findWindows(at)
+}
+
+func (e *engine) findWindows(at model.Time) *maintenance.Set {
+	var open maintenance.Set
+	for _, w := range e.windows {
+		if w.Open(at) && w.AuthorPresent(e.Tree, e.decider) {
+			open = append(open, w)
+		}
+	}
+	slices.SortFunc(open, func(a, b *maintenance.Window) int { return a.Path.Compare(b.Path) })
+	return &open
+}

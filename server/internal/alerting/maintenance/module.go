@@ -1,0 +1,73 @@
+// Package maintenance defines maintenance windows: their settings, who may create them, and what they
+// cover. It does not change alerts: package alerts asks it which window covers each of them.
+package maintenance
+
+import (
+	"cmp"
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerting/maintenance/schedule"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+)
+
+// Config is what the module needs of a node.
+type Config struct {
+	controller.Env
+	Decider func() *access.Decider
+
+	// Folder is the usual place for windows, which they share with alert definitions.
+	Folder model.Path
+	// CheckPlace refuses the paths at which no alert definition can be either.
+	CheckPlace func(*controller.Proposal) error
+	// Definitions lists this node's alert definitions.
+	Definitions func() []model.Path
+	// AlertPath returns where a definition would put its alert about a subject.
+	AlertPath func(definition, subject model.Path, key string) model.Path
+}
+
+// windows is the controller of maintenance windows.
+type windows struct {
+	controller.Passive
+	cfg     Config
+	authors *runas.Monitor
+}
+
+// Module is what maintenance windows add to a node.
+func Module(cfg Config) controller.Module {
+	s := &windows{cfg: cfg}
+	s.authors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == Kind }, s.authorProblem)
+	return controller.Module{
+		Name:    "maintenance",
+		Kinds:   []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: s, Implied: runas.Implied, Folder: cfg.Folder}}},
+		Observe: s.authors.Observe,
+		Checks:  s.findings,
+		Tasks:   []controller.Task{{Name: "authors of maintenance windows", Run: s.authors.Run}},
+	}
+}
+
+// Check refuses a window that has no clear schedule, and records its author.
+func (s *windows) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if err := cmp.Or(s.cfg.CheckPlace(p), runas.RefuseGiven(p)); err != nil {
+		return err
+	}
+	w, err := Parse(p.Path, p.After)
+	if err != nil {
+		return err
+	}
+	if err := w.fitRights(p); err != nil {
+		return err
+	}
+
+	// Whoever ends one occurrence should not decide with their rights about all later ones.
+	endsThisTime := len(p.Settings) == 1 && p.Settings[0].Name == schedule.SettingEndedEarly
+	if p.Op != controller.OpCreate && endsThisTime {
+		return nil
+	}
+	return runas.Sign(p)
+}

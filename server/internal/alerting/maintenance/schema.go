@@ -1,0 +1,64 @@
+package maintenance
+
+import (
+	"slices"
+
+	"banyan/access"
+	calendar "banyan/internal/schedule"
+	"banyan/model"
+	"banyan/server/internal/alerting/maintenance/schedule"
+	"banyan/server/internal/core/runas"
+)
+
+// Kind is the kind of a window's context.
+const Kind = access.KindMaintenance
+
+const settingEnabled = "enabled"
+
+// The variables of a window that the alert engine publishes.
+const (
+	VariableInEffect   = "in_effect"
+	VariableNextChange = "next_change"
+)
+
+var schema = model.Schema{
+	Kind: Kind, Description: "A maintenance window: alerts are still listed, but nobody is notified and no corrective action runs.",
+	Form: form,
+	Settings: slices.Concat([]model.Setting{
+		setting(settingEnabled, model.TypeBool, model.Bool(true), "False switches the window off."),
+		text("paths", "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),
+		setting("from", model.TypeTime, model.Value{}, "Not before this time."),
+		setting("until", model.TypeTime, model.Value{}, "Not after this time. A one-off window needs it."),
+		text("at", "Makes the window recur: the time of day when it starts, like 02:00."),
+		setting("duration", model.TypeDuration, model.Duration(0), "How long a recurring window lasts, at most 168h."),
+		text("days", "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
+		setting("timezone", model.TypeString, model.String("UTC"), "The time zone of at and days, like Europe/Berlin."),
+		text("comment", "What the window is for."),
+	}, runas.Settings, []model.Setting{
+		text(schedule.SettingEndedEarly, "The times at which single occurrences of a recurring window were ended, separated by commas."),
+	}),
+	Variables: []model.Variable{
+		runas.Variable,
+		{Name: VariableInEffect, Type: model.TypeBool, Description: "Whether the window applies now."},
+		{Name: VariableNextChange, Type: model.TypeTime, Description: "When it ends if it applies now, and otherwise when it next begins."},
+	},
+}
+
+var form = model.Form{
+	{Setting: "paths", Basic: true, Syntax: model.SyntaxPatterns, List: true, Example: "/devices"},
+	{Setting: "from", Basic: true},
+	{Setting: "until", Basic: true, Example: "2030-01-31T18:00:00Z"},
+	{Setting: "comment", Basic: true},
+	{Setting: "at", Syntax: model.SyntaxClock},
+	{Setting: "days", Choices: calendar.DayChoices, Open: true, List: true},
+	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
+	{Setting: "ended_early", Internal: true},
+}
+
+func setting(name string, t model.Type, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: t, Default: defaultValue, Right: model.RightConfigure, Description: description}
+}
+
+func text(name, description string) model.Setting {
+	return setting(name, model.TypeString, model.Value{}, description)
+}

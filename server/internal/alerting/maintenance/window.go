@@ -1,0 +1,113 @@
+package maintenance
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/alerting/maintenance/schedule"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/subjects"
+	"banyan/tree"
+)
+
+// Window is a parsed maintenance window. It is immutable.
+type Window struct {
+	*schedule.Schedule
+	Path model.Path
+
+	author   *runas.Author // nil if the node itself is the author
+	patterns []model.Pattern
+}
+
+// Parse reads the window at a path from its settings.
+func Parse(path model.Path, get func(string) model.Value) (w *Window, err error) {
+	w = &Window{Path: path}
+	for i, text := range controller.SplitList(get("paths").Text()) {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return nil, invalid.Setting("paths", "write it like /devices/hall-a or /sites/*/devices/ups", "item %d: %v", i+1, err)
+		}
+		w.patterns = append(w.patterns, pattern)
+	}
+	if principal := get(runas.SettingPrincipal).Text(); principal != "" {
+		if w.author, err = runas.Parse(principal); err != nil {
+			return nil, invalid.In(runas.SettingPrincipal, err)
+		}
+	}
+	if len(w.patterns) == 0 {
+		return nil, invalid.Setting("paths", "set it like paths=/devices/hall-a", "the window covers nothing")
+	}
+	w.Schedule, err = schedule.New(get)
+	return w, err
+}
+
+// Covers reports whether the window covers a context. As with alerts, it covers only what its
+// author may operate.
+func (w *Window) Covers(d *access.Decider, c *tree.Context) bool {
+	return w.selects(c.Path) && w.authorMayOperate(d, access.Entity{Path: c.Path, Kind: c.Schema.Kind})
+}
+
+// AuthorPresent reports whether the window still has an author. An author who no longer sees a part
+// of what it covers keeps the rest.
+func (w *Window) AuthorPresent(t *tree.Tree, d *access.Decider) bool {
+	return w.author == nil || w.author.Present(t, d, w.Path, Kind) || w.author.Present(t, d, w.Path, controller.KindFolder)
+}
+
+func (w *Window) authorMayOperate(d *access.Decider, e access.Entity) bool {
+	return w.author == nil || d.Decide(access.Question{Principal: w.author.Principal, Entity: e, Need: model.RightOperate}).Allowed
+}
+
+// selects reports whether a pattern matches the path or one of its ancestors.
+func (w *Window) selects(path model.Path) bool {
+	for ; ; path = path.Parent() {
+		if slices.ContainsFunc(w.patterns, func(p model.Pattern) bool { return p.Matches(path) }) {
+			return true
+		}
+		if path.IsRoot() {
+			return false
+		}
+	}
+}
+
+// Find returns a window of this node that who may see, and that covers a path at a time.
+func Find(t *tree.Tree, d *access.Decider, who access.Principal, path model.Path, at model.Time) (model.Path, bool) {
+	for _, c := range controller.OwnWhere(t, func(c *tree.Context) bool { return c.Schema.Kind == Kind }) {
+		w, err := Parse(c.Path, c.SettingNamed)
+		if err != nil || !w.Open(at) {
+			continue
+		}
+		if controller.Sees(d, who, &c) && !(&Set{w}).Covering(d, path, path, nil).IsRoot() {
+			return c.Path, true
+		}
+	}
+	return model.Root, false
+}
+
+// Set holds the windows that are in effect.
+type Set []*Window
+
+// Covering returns the first window that covers an alert, or the root path. The alert's context is
+// at, and related lists what the alert is the cause of, and the device that is its cause. A window
+// silences only what its author could shelve.
+func (s *Set) Covering(d *access.Decider, at, subject model.Path, related []model.Path) model.Path {
+	for _, w := range *s {
+		selected := w.selects(subject) || w.selects(at) || slices.ContainsFunc(related, w.selects)
+		if selected && w.authorMayOperate(d, alertAt(at, subject, related)) {
+			return w.Path
+		}
+	}
+	return model.Root
+}
+
+// alertAt describes an alert, whose context may not exist yet.
+func alertAt(at, subject model.Path, related []model.Path) access.Entity {
+	s := &access.Subject{Kind: access.KindOpenAlert, Path: subject}
+	if strings.Contains(at.String(), subjects.LinkDown+"/links/") {
+		s.Sites = related
+	}
+	return access.Entity{Path: at, Kind: access.KindOpenAlert, Subject: s}
+}
