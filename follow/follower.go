@@ -237,8 +237,9 @@ func (f *Follower) addEntry(changes *Changes, c *tree.Context) {
 		delete(f.known, entry.Path)
 		// A context that was removed and restored unchanged is sent anyway, because the
 		// subscriber's values for it may be outdated.
-		same := k.Change == 0 || k.Change == c.Change
-		if same && k.ID == c.ID && k.Version == c.Version && k.Content == Content(entry.Context.Label, entry.Schema.Hash, entry.Setting, c.Route, entry.Extra) {
+		sameChange := k.Change == 0 || k.Change == c.Change
+		sameVersion := sameChange && k.ID == c.ID && k.Version == c.Version
+		if sameVersion && k.Content == Content(entry.Context.Label, entry.Schema.Hash, entry.Setting, c.Route, entry.Extra) {
 			return
 		}
 		if k.ID != c.ID {
@@ -409,7 +410,8 @@ func (v *View) MayShow(path model.Path, hop tree.Ends) (some, over bool) {
 
 // Through reports whether everything has been fetched, as of the last Look.
 func (f *Follower) Through() bool {
-	return len(f.ready) == 0 && len(f.fresh) == 0 && f.throttle == nil && f.reader.Through()
+	nothingQueued := len(f.ready) == 0 && len(f.fresh) == 0
+	return nothingQueued && f.throttle == nil && f.reader.Through()
 }
 
 // SamplesThrough returns the ring position up to which samples were sent.

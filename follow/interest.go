@@ -33,7 +33,10 @@ func (p Pace) Or(other Pace) Pace {
 
 // more reports whether p sends something that than does not.
 func (p Pace) more(than Pace) bool {
-	return p.Interval >= 0 && (than.Interval < 0 || p.Interval < than.Interval || p.Deadband < than.Deadband)
+	if p.Interval < 0 {
+		return false
+	}
+	return than.Interval < 0 || p.Interval < than.Interval || p.Deadband < than.Deadband
 }
 
 // InterestRule requests a pace for the contexts that match a pattern. The last matching rule wins.

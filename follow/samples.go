@@ -161,8 +161,12 @@ func keepUpTo(run *tree.Run, at uint64) (some bool) {
 			some = true
 			continue
 		}
-		run.Slots[n], run.Bits[n], run.Source[n], run.Owner[n] = run.Slots[i], run.Bits[i], run.Source[i], run.Owner[i]
-		run.Quality[n], run.Versions[n] = run.Quality[i], run.Versions[i]
+		run.Slots[n] = run.Slots[i]
+		run.Bits[n] = run.Bits[i]
+		run.Source[n] = run.Source[i]
+		run.Owner[n] = run.Owner[i]
+		run.Quality[n] = run.Quality[i]
+		run.Versions[n] = run.Versions[i]
 		if i < len(run.Boxed) {
 			run.Boxed[n] = run.Boxed[i]
 		}
@@ -226,8 +230,12 @@ func sortByPosition(run *tree.Run) {
 		order[i] = i
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(run.Versions[a], run.Versions[b]) })
-	run.Slots, run.Bits, run.Source, run.Owner = ordered(run.Slots, order), ordered(run.Bits, order), ordered(run.Source, order), ordered(run.Owner, order)
-	run.Quality, run.Versions = ordered(run.Quality, order), ordered(run.Versions, order)
+	run.Slots = ordered(run.Slots, order)
+	run.Bits = ordered(run.Bits, order)
+	run.Source = ordered(run.Source, order)
+	run.Owner = ordered(run.Owner, order)
+	run.Quality = ordered(run.Quality, order)
+	run.Versions = ordered(run.Versions, order)
 	if len(run.Boxed) > 0 {
 		boxed := make([]model.Value, len(order))
 		copy(boxed, run.Boxed)
@@ -376,7 +384,10 @@ func (v *View) Relative(value model.Value) model.Value {
 func (v *View) relativeRef(value model.Value) model.Value {
 	to, inside := value.Ref()
 	below, contained := v.Root.Below(to.Path)
-	if !inside || !contained || !v.mayName(to) && !fault.Planted(fault.ReferenceTellsPath) {
+	if !inside || !contained {
+		return model.RefOutside()
+	}
+	if !v.mayName(to) && !fault.Planted(fault.ReferenceTellsPath) {
 		return model.RefOutside()
 	}
 	return model.Ref(model.Address{Path: below, Name: to.Name})

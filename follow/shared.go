@@ -25,7 +25,11 @@ func (f *Follower) hasAll(of viewState) bool { return of.newest <= f.acked && f.
 func (f *Follower) takeCached() bool {
 	v, at := f.view, f.reader.Position()
 	k := v.batches.at(at).kept.Load()
-	if k == nil || k.first != at || f.throttle != nil || f.reader.Conflates() || f.overlaysChanged() {
+	if k == nil || k.first != at {
+		return false
+	}
+	needsOwnBatch := f.throttle != nil || f.reader.Conflates() || f.overlaysChanged()
+	if needsOwnBatch {
 		return false
 	}
 	if now := v.shape.Load(); k.state != now.viewState || now.seen < v.tree.ChangeHead() || !f.mayShare(k.state, at, k.batch.Through) {
@@ -55,14 +59,18 @@ func (f *Follower) takeShared(run *tree.Run) bool {
 	s := v.batches.at(run.First)
 	s.mu.Lock() // other followers wait here and reuse this encoding
 	defer s.mu.Unlock()
-	if k := s.kept.Load(); k != nil && k.first == run.First && k.state == state && f.mayShare(state, run.First, k.batch.Through) {
+	k := s.kept.Load()
+	cached := k != nil && k.first == run.First && k.state == state
+	if cached && f.mayShare(state, run.First, k.batch.Through) {
 		f.reader.UnreadFrom(k.batch.Through)
 		f.ready = append(f.ready, k.batch)
 		return true
 	}
 	e := v.takeEncoder()
 	defer v.giveBack(e)
-	if head := v.tree.Head(); len(run.Slots) < maxBatch && head > run.Next && head-run.First <= proto.MaxSamples && f.mayShare(state, run.First, head) {
+	head := v.tree.Head()
+	canExtend := len(run.Slots) < maxBatch && head > run.Next && head-run.First <= proto.MaxSamples
+	if canExtend && f.mayShare(state, run.First, head) {
 		e.join(run, f.reader, head)
 	}
 	by, all := f.encodeWith(e, run, []cut{{len(run.Slots), run.Next, false}})

@@ -131,8 +131,10 @@ func (h *throttle) pass(slot tree.Slot, bits uint64, quality uint16) {
 func (h *throttle) admits(pace *paced, slot tree.Slot, kind model.Type, bits uint64, quality uint16, version uint64) bool {
 	p, s := h.at(slot)
 	known, overdue := p.state[s]&isKnown != 0, p.state[s]&isOverdue != 0
+	qualityChanged := known && quality != p.quality[s]
+	firstMustPass := !known && (quality != 0 || h.unsure)
 	switch {
-	case pace.Live(), overdue && version >= p.bits[s], known && quality != p.quality[s], !known && (quality != 0 || h.unsure):
+	case pace.Live(), overdue && version >= p.bits[s], qualityChanged, firstMustPass:
 		h.pass(slot, bits, quality)
 		return true
 	case overdue, pace.Interval < 0, known && pace.within(kind, bits, p.bits[s]):

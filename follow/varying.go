@@ -79,7 +79,8 @@ func (v *View) Resumes(after uint64) bool {
 			return v.varies(c.Schema.Kind) && v.Root.Contains(c.Path) && !v.told[placed{c.ID, c.Path}]
 		},
 		func(stone *tree.Tombstone) bool {
-			return (stone.Kind == "" || v.varies(stone.Kind)) && v.Root.Contains(stone.Path) && !v.selected(stone)
+			mayVary := stone.Kind == "" || v.varies(stone.Kind)
+			return mayVary && v.Root.Contains(stone.Path) && !v.selected(stone)
 		})
 	return len(d.Contexts)+len(d.Tombstones) == 0
 }

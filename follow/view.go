@@ -139,7 +139,9 @@ func (v *View) advance() {
 		d := v.tree.ChangesSince(v.seen, advancePart, nil)
 		// An empty view cannot have missed removals, unless tombstones expired after its first
 		// part.
-		if v.seen+1 < d.Horizon && (first && v.seen > 0 || !first && d.Horizon > horizon) {
+		wasFilled := first && v.seen > 0
+		expiredMeanwhile := !first && d.Horizon > horizon
+		if v.seen+1 < d.Horizon && (wasFilled || expiredMeanwhile) {
 			const all = 1<<31 - 1
 			d = v.tree.ChangesSince(0, all, nil)
 			v.dropMissing(d.Contexts)
@@ -232,7 +234,8 @@ func (v *View) take(c *tree.Context) {
 		return
 	}
 	reduced := v.hidesSummaries(c)
-	redefined := m.schema == nil || m.id != c.ID || m.full.Hash != c.Schema.Hash || m.slots != c.Slots
+	isNew := m.schema == nil || m.id != c.ID
+	redefined := isNew || m.full.Hash != c.Schema.Hash || m.slots != c.Slots
 	if redefined || m.reduced != reduced {
 		shown, err := v.schemaOf(c, reduced)
 		if fault.Planted(fault.ReboundShowsAll) && m.schema != nil && m.id == c.ID {
@@ -275,7 +278,8 @@ func (v *View) showed(stone *tree.Tombstone) bool {
 
 func (v *View) selected(stone *tree.Tombstone) bool {
 	// A tombstone from before a restart has no kind, so it may be of one that varies.
-	if v.varies(stone.Kind) || stone.Kind == "" && !stone.Withdrawn && v.varies(access.KindMaintenance) {
+	kindUnknown := stone.Kind == "" && !stone.Withdrawn
+	if v.varies(stone.Kind) || kindUnknown && v.varies(access.KindMaintenance) {
 		return v.told[placed{stone.ID, stone.Path}]
 	}
 	return v.Root.Contains(stone.Path) && v.selection.Selects(stone.Path, stone.Kind)

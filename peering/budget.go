@@ -143,7 +143,8 @@ func (i *requestBudget) settle(share int64, taken time.Time) {
 		return
 	}
 	left := time.Duration(share)*time.Second/maxUnpacked - time.Since(taken)
-	if share <= smallShare || left <= 0 && share < hugeShare || fault.Planted(fault.RequestsUnpaced) {
+	heldLongEnough := left <= 0 && share < hugeShare
+	if share <= smallShare || heldLongEnough || fault.Planted(fault.RequestsUnpaced) {
 		i.give(share)
 		return
 	}

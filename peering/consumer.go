@@ -159,7 +159,8 @@ func (c *Consumer) beatFrame(beat *linkv1.Beat) *linkv1.ConsumerFrame {
 func (c *Consumer) Pending() bool {
 	terms := c.welcomed && (c.asking || c.permit != nil)
 	beats := c.tick != nil || c.echo != nil || c.mark != 0
-	return terms || beats || c.hello != nil || c.ack || c.known != nil
+	syncing := c.hello != nil || c.ack || c.known != nil
+	return terms || beats || syncing
 }
 
 // WantBulk reports, once, that the provider asked for the bulk connection.
@@ -280,7 +281,9 @@ func (c *Consumer) begin(w *linkv1.Welcome) error {
 		m.cfg.Peer.Name = w.GetName()
 	}
 	m.remoteHops.setUpgraded(Upgraded{From: w.GetUpgradedFrom(), At: model.Time(w.GetUpgradedAt())})
-	c.welcomed, c.peerName, c.version = true, m.cfg.Peer.Name, min(protocolVersion, w.GetVersion())
+	c.welcomed = true
+	c.peerName = m.cfg.Peer.Name
+	c.version = min(protocolVersion, w.GetVersion())
 	c.heartbeats.negotiateInterval(w.GetBeatMilliseconds())
 	m.learned = nil
 	m.revoked.Store(notRevoked)

@@ -182,7 +182,8 @@ func (l *link) try(ctx context.Context) bool {
 	defer ticker.Stop()
 	for {
 		l.mu.Lock()
-		done := l.tries != before || l.status.State == StateUp || l.status.State == StateIdle || l.status.State == StatePartial
+		connected := l.status.State == StateUp || l.status.State == StateIdle || l.status.State == StatePartial
+		done := l.tries != before || connected
 		l.mu.Unlock()
 		if done {
 			return true

@@ -275,9 +275,13 @@ func (s *consumerSession) figures(now model.Time, status *FeedStatus) {
 	status.Skew = s.machine.heartbeats.skew
 	status.Heard = m.place.Heard
 	status.Beat, status.Wanted = s.machine.heartbeats.interval, s.machine.wanted
-	status.Stale, status.Contexts, status.Loop = m.stale.link != nil, m.Count(), m.Loop()
+	status.Stale = m.stale.link != nil
+	status.Contexts = m.Count()
+	status.Loop = m.Loop()
 	status.Refused = m.Refused()
-	status.AsOf, status.Lanes, status.Interval = s.machine.asOf(now), s.machine.heartbeats.behind(now), s.machine.interval()
+	status.AsOf = s.machine.asOf(now)
+	status.Lanes = s.machine.heartbeats.behind(now)
+	status.Interval = s.machine.interval()
 }
 
 // refresh updates the statistics of the link's feeds, which age between ticks. The caller holds mu.

@@ -78,7 +78,9 @@ func (b *remoteHops) set(mount model.Path, self model.NodeID, wire *linkv1.Fresh
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.hops, b.told, b.clock = hops, model.Time(wire.GetClock()), model.Time(wire.GetClock())
+	b.hops = hops
+	b.told = model.Time(wire.GetClock())
+	b.clock = model.Time(wire.GetClock())
 	return nil
 }
 

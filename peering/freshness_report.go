@@ -89,9 +89,18 @@ func (h *HopFreshness) like(told *HopFreshness, passed model.Time, beat time.Dur
 	if h.Upgraded != told.Upgraded {
 		return false
 	}
-	return h.Path == told.Path && h.From == told.From && h.To == told.To && h.State == told.State && h.Since == told.Since && h.Interval == told.Interval &&
-		time.Duration(h.AsOf-expected).Abs() <= 2*beat && (h.Lag-told.Lag).Abs() <= max(50*time.Millisecond, told.Lag/2) &&
-		(h.Skew-told.Skew).Abs() <= time.Second && slices.EqualFunc(h.Lanes, told.Lanes, func(a, b LaneLag) bool {
+	sameHop := h.Path == told.Path && h.From == told.From && h.To == told.To
+	sameState := h.State == told.State && h.Since == told.Since && h.Interval == told.Interval
+	if !sameHop || !sameState {
+		return false
+	}
+	onSchedule := time.Duration(h.AsOf-expected).Abs() <= 2*beat
+	similarLag := (h.Lag - told.Lag).Abs() <= max(50*time.Millisecond, told.Lag/2)
+	similarSkew := (h.Skew - told.Skew).Abs() <= time.Second
+	if !onSchedule || !similarLag || !similarSkew {
+		return false
+	}
+	return slices.EqualFunc(h.Lanes, told.Lanes, func(a, b LaneLag) bool {
 		return a.Kind == b.Kind && (a.Behind-b.Behind).Abs() <= max(time.Second, b.Behind/4)
 	})
 }

@@ -143,7 +143,8 @@ func (b *heartbeats) announce(kind linkv1.LaneKind, head uint64, now model.Time)
 		b.lanes[kind] = l
 	}
 	l.head = max(l.head, head)
-	if l.applied < head && (len(l.announced) == 0 || l.announced[len(l.announced)-1].head < head) && len(l.announced) < maxAnnouncedHeads {
+	newest := len(l.announced) == 0 || l.announced[len(l.announced)-1].head < head
+	if l.applied < head && newest && len(l.announced) < maxAnnouncedHeads {
 		l.announced = append(l.announced, announcedHead{head, now})
 	}
 	if l.applied >= l.target {

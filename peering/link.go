@@ -63,7 +63,8 @@ const maxFeeds = 64
 // a different export when its own is removed.
 func ExportFor(link, name string, exports []string) (at int, found bool) {
 	for i, e := range exports {
-		if e == name || name == "" && (e == link || len(exports) == 1) {
+		isDefault := e == link || len(exports) == 1
+		if e == name || name == "" && isDefault {
 			return i, true
 		}
 	}
@@ -80,9 +81,12 @@ func (l *link) beat() time.Duration {
 
 // sameLink reports whether two configurations are equal apart from exports and mounts.
 func (c *LinkConfig) sameLink(other *LinkConfig) bool {
-	return c.ID == other.ID && c.Name == other.Name && c.Peer == other.Peer && c.Role == other.Role && c.Dials == other.Dials &&
-		slices.Equal(c.Addresses, other.Addresses) && c.Proxy == other.Proxy && c.Beat == other.Beat && c.Refused == other.Refused && c.Refusal == other.Refusal &&
-		c.FollowMembers == other.FollowMembers && c.Purged == other.Purged && c.ServerName == other.ServerName
+	sameIdentity := c.ID == other.ID && c.Name == other.Name && c.Role == other.Role
+	samePeer := c.Peer == other.Peer && c.ServerName == other.ServerName && c.FollowMembers == other.FollowMembers
+	sameRoute := c.Dials == other.Dials && slices.Equal(c.Addresses, other.Addresses) && c.Proxy == other.Proxy
+	sameRefusal := c.Refused == other.Refused && c.Refusal == other.Refusal && c.Purged == other.Purged
+	sameConnection := samePeer && sameRoute && c.Beat == other.Beat
+	return sameIdentity && sameConnection && sameRefusal
 }
 
 // link is one running link: an authenticated connection that carries feeds on a consumer, or export
@@ -192,8 +196,9 @@ func (l *link) begin(cfg *LinkConfig) {
 func (l *link) run(ctx context.Context) {
 	l.logged.until(ctx)
 	defer l.finish()
+	revoked := l.cfg.Refused && l.cfg.Refusal == pki.Revoked
 	switch {
-	case l.cfg.Refused && l.cfg.Refusal == pki.Revoked && l.cfg.Role == pki.RoleProvider && l.cfg.Dials:
+	case revoked && l.cfg.Role == pki.RoleProvider && l.cfg.Dials:
 		l.tellRevoked(ctx)
 		return
 	case l.cfg.Refused, l.cfg.Role == pki.RoleProvider && !l.cfg.Dials:

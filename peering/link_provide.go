@@ -111,7 +111,8 @@ func (l *link) enter(hello *linkv1.Hello, conn *peerConn, cancel context.CancelF
 func (l *link) leave(s *providerSession) {
 	l.mu.Lock()
 	l.sessions = slices.DeleteFunc(l.sessions, func(other *providerSession) bool { return other == s })
-	gone := len(l.sessions) == 0 && !l.cfg.Dials && (l.current == nil || closed(l.current))
+	disconnected := l.current == nil || closed(l.current)
+	gone := len(l.sessions) == 0 && !l.cfg.Dials && disconnected
 	l.mu.Unlock()
 	close(s.done)
 	l.wake()

@@ -94,9 +94,12 @@ func (f *FeedStatus) setState(state State, detail string, now model.Time) {
 
 // sameReport reports whether two statuses are equal apart from statistics.
 func (f *FeedStatus) sameReport(other *FeedStatus) bool {
-	return f.Mount == other.Mount && f.Export == other.Export && f.State == other.State && f.Detail == other.Detail &&
-		f.Stale == other.Stale && f.Loop == other.Loop && f.Refused == other.Refused &&
-		f.Beat == other.Beat && slices.EqualFunc(f.Wanted, other.Wanted, sameRule)
+	sameFeed := f.Mount == other.Mount && f.Export == other.Export
+	sameState := f.State == other.State && f.Detail == other.Detail && f.Stale == other.Stale
+	sameRejections := f.Loop == other.Loop && f.Refused == other.Refused
+	sameRates := f.Beat == other.Beat && slices.EqualFunc(f.Wanted, other.Wanted, sameRule)
+	sameStatus := sameState && sameRejections && sameRates
+	return sameFeed && sameStatus
 }
 
 // worst lists the states of feeds that are not up, most severe first.

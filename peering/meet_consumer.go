@@ -103,7 +103,11 @@ func (l *link) arrived(conn *peerConn) {
 
 func takeTurns(list []arrival) bool {
 	n := len(list)
-	return n == maxTurns && list[0].key == list[2].key && list[1].key == list[3].key && time.Duration(list[n-1].at-list[0].at) < turnsTime
+	if n != maxTurns {
+		return false
+	}
+	alternating := list[0].key == list[2].key && list[1].key == list[3].key
+	return alternating && time.Duration(list[n-1].at-list[0].at) < turnsTime
 }
 
 // refusedEpoch returns the error for calls from a consumer whose epoch was rejected.

@@ -281,7 +281,11 @@ func (m *Mirror) Purge() {
 	m.all(func(id model.ContextID, c *mirrored) { m.goes(r, id, c, true) })
 	m.change(r)
 	m.contexts, m.count = make(map[model.ContextID]*mirrored), 0
-	m.keys, m.waiting, m.place, m.comparison, m.holds = keyTable{}, nil, Place{}, nil, memoryUse{}
+	m.keys = keyTable{}
+	m.waiting = nil
+	m.place = Place{}
+	m.comparison = nil
+	m.holds = memoryUse{}
 	m.applied = 0
 	m.settled = 0
 	m.newest = 0

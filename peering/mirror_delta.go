@@ -451,7 +451,12 @@ func (m *Mirror) take(r *decodedDelta, row *Row, defined uint64, occupants map[m
 		r.lostEntries = r.lostEntries || losesEntries(c.schema, row.Schema)
 	}
 	m.newest = max(m.newest, row.Change)
-	c.path, c.version, c.schema, c.defined, c.content, c.change = row.Path, row.Version, row.Schema, defined, m.content(row), row.Change
+	c.content = m.content(row)
+	c.path = row.Path
+	c.version = row.Version
+	c.schema = row.Schema
+	c.defined = defined
+	c.change = row.Change
 	m.holds.contexts -= c.cost
 	c.cost = rowCost(row)
 	m.holds.contexts += c.cost

@@ -16,7 +16,8 @@ func (m *Mirror) bind(b *linkv1.Bindings) error {
 		return err
 	}
 	count := len(b.GetKey())
-	if b.GetFirst() != m.place.Bindings || len(b.GetOrigin()) != count || len(b.GetNumberSteps()) != count || len(b.GetDefined()) != count {
+	sameLengths := len(b.GetOrigin()) == count && len(b.GetNumberSteps()) == count && len(b.GetDefined()) == count
+	if b.GetFirst() != m.place.Bindings || !sameLengths {
 		return model.Errorf(model.KindCorrupt, "received bindings out of sequence")
 	}
 	if count > maxBindings {

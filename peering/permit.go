@@ -31,7 +31,8 @@ func Free() Permit { return Permit{Nodes: Unlimited, Hops: Unlimited} }
 var freePermit = &linkv1.Permit{Nodes: Unlimited, Hops: Unlimited}
 
 func (p *Permit) equal(other *Permit) bool {
-	return p.Nodes == other.Nodes && p.Hops == other.Hops && p.Closed == other.Closed && slices.Equal(p.Revoked, other.Revoked) &&
+	sameLimits := p.Nodes == other.Nodes && p.Hops == other.Hops && p.Closed == other.Closed
+	return sameLimits && slices.Equal(p.Revoked, other.Revoked) &&
 		slices.EqualFunc(p.Patterns, other.Patterns, model.Pattern.Equal)
 }
 

@@ -188,7 +188,11 @@ func (p *Provider) Acknowledge(ack proto.Ack, now model.Time) {
 // Rests returns the time until which Tick has no work, unless a frame arrives or data is published.
 // It returns 0 if Tick must be called continually.
 func (p *Provider) Rests() model.Time {
-	if p.follower == nil || p.held || p.onBulk() || p.follower.Paced() {
+	if p.follower == nil {
+		return 0
+	}
+	usesBulk := p.held || p.onBulk()
+	if usesBulk || p.follower.Paced() {
 		return 0
 	}
 	return p.heartbeats.idleUntil()

@@ -34,7 +34,10 @@ func (p *Provider) ImpatientForBulk(now model.Time, timeout time.Duration) bool 
 
 // onBulk reports whether data sent on the bulk stream may still be in flight.
 func (p *Provider) onBulk() bool {
-	return p.taken && (p.bulk || p.held || p.follower.Acknowledged() < p.bulkThrough)
+	if !p.taken {
+		return false
+	}
+	return p.bulk || p.held || p.follower.Acknowledged() < p.bulkThrough
 }
 
 // BulkEnded reports that the bulk stream has broken. Data in flight may be lost, in which case the

@@ -293,7 +293,8 @@ func (s *providerSession) wake() {
 func (s *providerSession) dialBulk(ctx context.Context, work *sync.WaitGroup) {
 	l := s.link
 	l.mu.Lock()
-	needed := l.cfg.Dials && !l.dialling && (l.bulk == nil || closed(l.bulk))
+	noBulk := l.bulk == nil || closed(l.bulk)
+	needed := l.cfg.Dials && !l.dialling && noBulk
 	l.dialling = l.dialling || needed
 	l.mu.Unlock()
 	if !needed {

@@ -38,9 +38,13 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	newest := max(hello.GetChanges(), hello.GetNewest())
 	common := chain.Common(newest, p.cfg.Chain)
 	p.from = hello.GetChanges()
+	otherView := hello.GetView() != p.cfg.View.ID && !fault.Planted(fault.ResumeAcrossViews)
+	forked := common < newest
 	switch {
 	case newest == 0:
-	case hello.GetView() != p.cfg.View.ID && !fault.Planted(fault.ResumeAcrossViews) || p.from+1 < p.cfg.Tree.Horizon() || common < newest,
+	case otherView,
+		p.from+1 < p.cfg.Tree.Horizon(), // tombstones that the consumer needs have expired
+		forked,
 		p.from == 0, // a follower from 0 would take the consumer for empty
 		!p.cfg.View.Resumes(p.from),
 		newest > p.cfg.Tree.ChangeHead():

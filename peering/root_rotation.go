@@ -52,7 +52,9 @@ func (h *Hub) recordRefusal(who pki.Peer, err error) {
 	}
 	for _, r := range h.all() {
 		l := r.link
-		if l.cfg.Peer != who.Node || l.cfg.Dials || l.cfg.Refused || l.cfg.Role != who.Role().Other() {
+		isPeer := l.cfg.Peer == who.Node && l.cfg.Role == who.Role().Other()
+		listens := !l.cfg.Dials && !l.cfg.Refused
+		if !isPeer || !listens {
 			continue
 		}
 		l.mu.Lock()

@@ -43,8 +43,9 @@ func (b *bulkConns) open(spare *peerConn) {
 			b.bulk = nil
 		}
 		wait := bulkPoll
+		unconnected := b.bulk == nil && spare == nil
 		switch {
-		case len(wanting) > 0 && b.bulk == nil && spare == nil && sc.link.cfg.Dials:
+		case len(wanting) > 0 && unconnected && sc.link.cfg.Dials:
 			if spare, _ = sc.link.dial(sc.ctx); spare == nil {
 				wait = retryDelay(failed, sc.link.hub.cfg.Reconnect)
 				failed++

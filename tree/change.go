@@ -345,7 +345,10 @@ func (t *Tree) ChangesOf(number uint64, most int, keep func(*Context) bool, gone
 	var c Context // outside the loop, since passing it to keep allocates it
 	for ; at < len(l.entries) && l.entries[at].number <= d.Head; at++ {
 		e := &l.entries[at]
-		if !t.current(e) || e.tombstone != nil && gone != nil && !gone(e.tombstone) {
+		if !t.current(e) {
+			continue
+		}
+		if e.tombstone != nil && gone != nil && !gone(e.tombstone) {
 			continue
 		}
 		if e.tombstone == nil {

@@ -102,10 +102,18 @@ func (t *Tree) fill(c *chunk, b *Batch, done int, limit Slot, now model.Time) in
 		}
 		position := c.first + uint64(at)
 		p, s := t.slots.pages[slot>>pageBits], slot&pageMask
-		p.bits[s], p.source[s], p.owner[s], p.received[s] = b.Bits[from], b.Source[from], owner, now
-		p.version[s], p.quality[s] = position+1, code
+		p.bits[s] = b.Bits[from]
+		p.source[s] = b.Source[from]
+		p.owner[s] = owner
+		p.received[s] = now
+		p.version[s] = position + 1
+		p.quality[s] = code
 		p.newest = position + 1
-		c.slots[at], c.bits[at], c.source[at], c.owner[at], c.quality[at] = slot, b.Bits[from], b.Source[from], owner, code
+		c.slots[at] = slot
+		c.bits[at] = b.Bits[from]
+		c.source[at] = b.Source[from]
+		c.owner[at] = owner
+		c.quality[at] = code
 		if !p.kind[s].IsScalar() {
 			value := model.Value{}
 			if len(b.Boxed) > from {

@@ -157,7 +157,9 @@ func (t *Tree) Read(address model.Address) (model.Reading, bool) {
 	version := uint64(settingVersion)
 	if at := c.Schema.SettingIndex(address.Name); at >= 0 {
 		definition := &c.Schema.Settings[at]
-		reading.Setting, reading.Unit, reading.Revision = true, definition.Unit, c.Version
+		reading.Setting = true
+		reading.Unit = definition.Unit
+		reading.Revision = c.Version
 		if !definition.Secret {
 			reading.Sample.Value = c.Setting(at)
 		}

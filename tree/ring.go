@@ -136,8 +136,10 @@ func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *S
 		old := r.chunks[drop]
 		// A chunk may have taken long to fill. Its last samples are as new as the next chunk.
 		end, filled := old.first+chunkSamples, r.chunks[drop+1].began
-		young := time.Duration(now-old.began) < r.keepFor && end > first || time.Duration(now-filled) < holdFor && end > held
-		if young && len(r.chunks)-drop < r.maxChunks && !of.over() {
+		stillWanted := time.Duration(now-old.began) < r.keepFor && end > first
+		stillHeld := time.Duration(now-filled) < holdFor && end > held
+		needed := stillWanted || stillHeld
+		if needed && len(r.chunks)-drop < r.maxChunks && !of.over() {
 			break
 		}
 		r.release(old)

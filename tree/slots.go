@@ -120,7 +120,11 @@ func (s *slotTable) allocate(variables []model.Variable, oldest uint64) Slot {
 	}
 	for i, v := range variables {
 		p, at := s.page(first + Slot(i))
-		p.bits[at], p.source[at], p.owner[at], p.received[at], p.version[at] = 0, 0, 0, 0, 0
+		p.bits[at] = 0
+		p.source[at] = 0
+		p.owner[at] = 0
+		p.received[at] = 0
+		p.version[at] = 0
 		p.quality[at] = model.QualityNotRead.Code() | flagNone
 		p.kind[at] = v.Type
 		if p.boxed != nil {
@@ -140,7 +144,11 @@ func (s *slotTable) release(first Slot, count uint32, head uint64) {
 	}
 	for slot := first; slot < first+Slot(count); slot++ {
 		p, at := s.page(slot)
-		p.bits[at], p.source[at], p.owner[at], p.received[at], p.version[at] = 0, 0, 0, 0, 0
+		p.bits[at] = 0
+		p.source[at] = 0
+		p.owner[at] = 0
+		p.received[at] = 0
+		p.version[at] = 0
 		p.quality[at] = model.QualityNotRead.Code() | flagNone
 		if p.boxed != nil {
 			p.boxed[at] = model.Value{}

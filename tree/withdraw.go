@@ -41,7 +41,10 @@ func (t *Tree) wipe(runs []SlotRun) {
 
 // without returns a copy of the chunk in which the samples of some slots are blanked.
 func (c *chunk) without(gone func(Slot) bool) *chunk {
-	to := &chunk{first: c.first, began: c.began, bytes: c.bytes, full: c.full, parts: c.parts, slots: c.slots, bits: c.bits, source: c.source, owner: c.owner, quality: c.quality}
+	to := &chunk{
+		first: c.first, began: c.began, bytes: c.bytes, full: c.full, parts: c.parts,
+		slots: c.slots, bits: c.bits, source: c.source, owner: c.owner, quality: c.quality,
+	}
 	filled := c.filled.Load()
 	to.filled.Store(filled)
 	boxed := c.boxed.Load()
@@ -54,7 +57,11 @@ func (c *chunk) without(gone func(Slot) bool) *chunk {
 		if !gone(to.slots[i]) {
 			continue
 		}
-		to.slots[i], to.bits[i], to.source[i], to.owner[i], to.quality[i] = NoSlot, 0, 0, 0, flagNone
+		to.slots[i] = NoSlot
+		to.bits[i] = 0
+		to.source[i] = 0
+		to.owner[i] = 0
+		to.quality[i] = flagNone
 		if boxed != nil {
 			boxed[i] = model.Value{}
 		}
@@ -122,7 +129,10 @@ func (t *Tree) WithdrawTombstones(changes map[uint64]bool) (last uint64) {
 		if t.inUse(&stone) { // readers would take a new tombstone for the removal of what is there now
 			l.horizon = max(l.horizon, stone.Change+1)
 		} else {
-			stone.Index, stone.Change, stone.Withdrawn, stone.at = none, t.number(0), true, t.now()
+			stone.Index = none
+			stone.Change = t.number(0)
+			stone.Withdrawn = true
+			stone.at = t.now()
 			t.bury(&stone)
 		}
 		last = max(last, stone.Change)

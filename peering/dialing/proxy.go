@@ -53,14 +53,17 @@ func CheckUser(name string) error {
 func parseProxy(text string, mayHoldPassword bool) (*proxy, error) {
 	const remedy = "write http://HOST:PORT, https://HOST:PORT or none"
 	u, err := url.Parse(text)
-	switch {
-	case err != nil || u.Host == "" || u.Hostname() == "" || len(text) > 1024:
+	hasHost := err == nil && u.Host != "" && u.Hostname() != ""
+	if !hasHost || len(text) > 1024 {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "invalid proxy URL", Remedy: remedy}
+	}
+	hasPath := u.Path != "" && u.Path != "/"
+	switch {
 	case u.Scheme != "http" && u.Scheme != "https":
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "the proxy scheme " + u.Scheme + " is not supported", Remedy: remedy}
 	case u.User != nil && !mayHoldPassword:
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "the proxy URL must not contain a user name or password, since everyone who can see the link can read it", Remedy: "give proxy_user and proxy_password"}
-	case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
+	case hasPath || u.RawQuery != "" || u.Fragment != "":
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "a proxy URL must not have a path", Remedy: remedy}
 	}
 	p := &proxy{host: u.Hostname(), secured: u.Scheme == "https"}

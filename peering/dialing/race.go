@@ -127,7 +127,8 @@ func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 func (r *race) next(patient bool) *candidate {
 	var best *candidate
 	for _, l := range r.candidates {
-		if l.asking > 0 && l.started == 0 && len(l.found) == 0 && !patient && best == nil {
+		resolving := l.asking > 0 && l.started == 0 && len(l.found) == 0
+		if resolving && !patient && best == nil {
 			return nil
 		}
 		if len(l.found) > 0 && (best == nil || l.started < best.started) {
