@@ -19,7 +19,11 @@ const (
 // rules before an index, and returns that rule's number.
 func (p *Policy) hidesSubject(text string, before int) (rule int, hidden bool) {
 	leaf := len(text) - alertKeyLength - 1
-	if before == 0 || leaf < 0 || text[leaf] != '/' || strings.Trim(text[leaf+1:], "0123456789abcdef") != "" {
+	if before == 0 || leaf < 0 {
+		return 0, false
+	}
+	endsInAlertKey := text[leaf] == '/' && strings.Trim(text[leaf+1:], "0123456789abcdef") == ""
+	if !endsInAlertKey {
 		return 0, false
 	}
 	for from := 0; ; from++ {

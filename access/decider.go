@@ -44,7 +44,8 @@ func (c *Config) validate() error {
 		}
 	}
 	for link, grant := range c.Grants {
-		if link == "" || grant == nil || model.CheckName(grant.Node) != nil || slices.Contains(grant.Exports, nil) {
+		complete := grant != nil && model.CheckName(grant.Node) == nil && !slices.Contains(grant.Exports, nil)
+		if link == "" || !complete {
 			return model.Errorf(model.KindInvalid, "the grant of link %s is incomplete", safeName(link))
 		}
 		if n := len(grant.Exports); n > MaxExports {
@@ -126,7 +127,8 @@ const (
 )
 
 func (e *Entity) enrolsProbe() bool {
-	return e.Sort == model.EntryFunction && e.Kind == "links" && (e.Name == FunctionInviteProbe || e.Name == FunctionWithdrawProbe)
+	managesProbes := e.Name == FunctionInviteProbe || e.Name == FunctionWithdrawProbe
+	return e.Sort == model.EntryFunction && e.Kind == "links" && managesProbes
 }
 
 // Question asks whether a principal may do something to one entity. An operation on many contexts,
@@ -149,7 +151,8 @@ func (d *Decider) Decide(q Question) Decision {
 	} else {
 		d.decideLocal(&q, &out)
 	}
-	out.Allowed = out.Cause <= CauseGrant && out.Visible && out.Has >= out.Need && declared(q.Need)
+	hasRight := out.Has >= out.Need && declared(q.Need)
+	out.Allowed = out.Cause <= CauseGrant && out.Visible && hasRight
 	if out.Visible && !declared(q.Need) {
 		out.Cause = CauseUndeclared
 	}
@@ -269,7 +272,9 @@ func (d *Decider) narrow(e *Entity, out *Decision) {
 // policyOf returns the policy of a local user, or nil for any other principal.
 func (d *Decider) policyOf(who *Principal) *Policy {
 	person := &who.Chain.Person
-	if who.Link != "" || len(who.Chain.Hops) > 0 || person.Node != "" && person.Node != d.node {
+	forwarded := who.Link != "" || len(who.Chain.Hops) > 0
+	foreign := person.Node != "" && person.Node != d.node
+	if forwarded || foreign {
 		return nil
 	}
 	return d.people[person.Name]
@@ -279,7 +284,8 @@ func (d *Decider) policyOf(who *Principal) *Policy {
 // not that peer.
 func (d *Decider) grantOf(who *Principal) *Grant {
 	hops, grant := who.Chain.Hops, d.grants[who.Link]
-	if grant == nil || len(hops) == 0 || len(hops) > MaxHops || hops[len(hops)-1].ID != grant.ID {
+	validLength := len(hops) > 0 && len(hops) <= MaxHops
+	if grant == nil || !validLength || hops[len(hops)-1].ID != grant.ID {
 		return nil
 	}
 	return grant

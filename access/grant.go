@@ -22,7 +22,8 @@ func (d *Decider) CanGrant(who Principal, rules []Rule) error {
 		return model.Errorf(model.KindInvalid, "%d rules are to be granted, at most %d are allowed", len(rules), MaxRules)
 	}
 	for i, rule := range rules {
-		if rule.Related && rule.Right > model.RightNone && d.least(&who, rule.Pattern) >= rule.Right && !d.hasRelated(&who, rule) {
+		grantsRelated := rule.Related && rule.Right > model.RightNone
+		if grantsRelated && d.least(&who, rule.Pattern) >= rule.Right && !d.hasRelated(&who, rule) {
 			return &model.Error{
 				Kind: model.KindDenied, Node: d.node, Remedy: "give the rule without related",
 				Detail: fmt.Sprintf("denied by %s: rule %d includes the alerts, checks and maintenance of %s, which %s is not guaranteed", d.node, i+1, rule.Pattern, who.Chain.who()),
@@ -61,7 +62,9 @@ func (d *Decider) least(who *Principal, pattern model.Pattern) model.Right {
 		least = max(min(least, policy.least(pattern)), model.RightView)
 	}
 	switch {
-	case d.links.touches(pattern) || d.own.touches(pattern) || d.users.touches(pattern) && least < model.RightAdminister:
+	case d.links.touches(pattern) || d.own.touches(pattern):
+		return min(least, model.RightView)
+	case d.users.touches(pattern) && least < model.RightAdminister:
 		return min(least, model.RightView)
 	case !d.users.holds(pattern):
 		return min(least, model.RightConfigure)

@@ -126,10 +126,12 @@ func compare(p, q []string, overlap bool) bool {
 			case i < len(p) && p[i] == "**":
 				yes = at(i+1, j) || j < len(q) && at(i, j+1)
 			case j < len(q) && q[j] == "**":
-				yes = overlap && (at(i, j+1) || i < len(p) && at(i+1, j))
+				if overlap {
+					yes = at(i, j+1) || i < len(p) && at(i+1, j)
+				}
 			case i < len(p) && j < len(q):
-				same := p[i] == "*" || p[i] == q[j] || overlap && q[j] == "*"
-				yes = same && at(i+1, j+1)
+				wildcard := p[i] == "*" || overlap && q[j] == "*"
+				yes = (wildcard || p[i] == q[j]) && at(i+1, j+1)
 			}
 			table[i*width+j] = yes
 		}

@@ -88,7 +88,8 @@ func (m Methods) Check(served []string) error {
 // the name.
 func safeMethodName(method string) string {
 	service, name, ok := strings.Cut(strings.TrimPrefix(method, "/"), "/")
-	if ok && method[0] == '/' && model.CheckName(service) == nil && model.CheckName(name) == nil {
+	wellFormed := ok && method[0] == '/'
+	if wellFormed && model.CheckName(service) == nil && model.CheckName(name) == nil {
 		return method
 	}
 	return safeName(method)

@@ -95,7 +95,10 @@ func minimal(patterns []model.Pattern) []model.Pattern {
 		covered := false
 		for j, other := range sorted {
 			// If two patterns cover each other, keep the first.
-			covered = covered || i != j && covers(other, p) && (j < i || !covers(p, other))
+			if covered || i == j {
+				continue
+			}
+			covered = covers(other, p) && (j < i || !covers(p, other))
 		}
 		if !covered {
 			kept = append(kept, p)
@@ -252,7 +255,10 @@ func (s *Selection) rightOn(e *Entity) model.Right {
 // RightNone if the selection hides anything.
 func (s *Selection) least(pattern model.Pattern) model.Right {
 	for _, p := range s.parts {
-		if len(p.kinds)+len(p.except)+len(p.hidden) > 0 || p.without[model.EntryUnknown] || p.events > model.SeverityDebug || !p.secrets || p.people != nil {
+		hidesContexts := len(p.kinds)+len(p.except) > 0 || p.people != nil
+		hidesEntries := len(p.hidden) > 0 || p.without[model.EntryUnknown]
+		hidesData := p.events > model.SeverityDebug || !p.secrets
+		if hidesContexts || hidesEntries || hidesData {
 			return model.RightNone
 		}
 		if !slices.ContainsFunc(p.matchers, func(m matcher) bool { return covers(m.pattern, pattern) }) {

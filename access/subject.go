@@ -63,7 +63,10 @@ type Subjects interface {
 // resolve sets the subject that the entity has in a tree.
 func (e *Entity) resolve(subjects Subjects) {
 	e.resolveParts(subjects)
-	if e.Subject != nil || subjects == nil || e.Kind != "" && !HasSubject(e.Kind) {
+	if e.Subject != nil || subjects == nil {
+		return
+	}
+	if e.Kind != "" && !HasSubject(e.Kind) {
 		return
 	}
 	if s := subjects.Of(e.Path); s != nil && (e.Kind == "" || e.Kind == s.Kind) { // a batch may replace it with another kind

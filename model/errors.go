@@ -96,10 +96,16 @@ func (e *Error) Unwrap() error { return e.Err }
 // Is makes errors.Is(err, &Error{Kind: k}) a test of the kind alone.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
-	if !ok || t.Edit != 0 || t.Code != "" || t.Err != nil || len(t.Also) > 0 || !t.Path.IsRoot() {
+	if !ok {
 		return false
 	}
-	return t.Op == "" && t.Name == "" && t.Node == "" && t.Detail == "" && t.Remedy == "" && e.Kind == t.Kind
+	hasCause := t.Code != "" || t.Err != nil || len(t.Also) > 0
+	hasTarget := !t.Path.IsRoot() || t.Name != "" || t.Node != ""
+	hasText := t.Op != "" || t.Detail != "" || t.Remedy != ""
+	if hasCause || hasTarget || hasText {
+		return false
+	}
+	return t.Edit == 0 && e.Kind == t.Kind
 }
 
 // KindOf returns the kind of the first *Error in err's chain. Context errors map to KindTimeout and

@@ -36,7 +36,9 @@ const (
 // the producer has reused its buffers. Table and bytes values in fields are shared.
 func (e *Event) Clone() Event {
 	c := *e
-	c.Name, c.Source, c.Message = strings.Clone(e.Name), strings.Clone(e.Source), strings.Clone(e.Message)
+	c.Name = strings.Clone(e.Name)
+	c.Source = strings.Clone(e.Source)
+	c.Message = strings.Clone(e.Message)
 	c.Fields, c.Raw = slices.Clone(e.Fields), slices.Clone(e.Raw)
 	for i, f := range c.Fields {
 		c.Fields[i].Name = strings.Clone(f.Name)

@@ -91,7 +91,10 @@ func checkSegment(s string) error {
 var segmentByte = func() (set [256]bool) {
 	for c := range 256 {
 		b := byte(c)
-		set[c] = b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9' || b == '_' || b == '.' || b == '-'
+		letter := b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z'
+		digit := b >= '0' && b <= '9'
+		punctuation := b == '_' || b == '.' || b == '-'
+		set[c] = letter || digit || punctuation
 	}
 	return set
 }()

@@ -114,7 +114,10 @@ func (c Chain) EpochOf(number uint64) (Epoch, bool) {
 // within that epoch's range.
 func (c Chain) Holds(p Position) bool {
 	i := c.Index(p.Epoch)
-	return i >= 0 && p.Number >= c[i].First && (i+1 == len(c) || p.Number < c[i+1].First)
+	if i < 0 || p.Number < c[i].First {
+		return false
+	}
+	return i+1 == len(c) || p.Number < c[i+1].First
 }
 
 // Common compares c, the chain of a receiver that has everything up to number at, with the sender's

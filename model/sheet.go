@@ -160,5 +160,6 @@ func isTitle(row []Cell, below [][]Cell) bool {
 		return slices.ContainsFunc(below, func(other []Cell) bool { return filled(other) > 1 })
 	}
 	apart := below[0][0].Record > row[0].Record+1
-	return strings.HasPrefix(first, "# ") || strings.HasSuffix(first, ":") || apart && filled(below[0]) > n
+	isNote := strings.HasPrefix(first, "# ") || strings.HasSuffix(first, ":")
+	return isNote || apart && filled(below[0]) > n
 }

@@ -62,10 +62,18 @@ func (s *splitter) lineEnd() bool {
 // bare consumes an unquoted field, up to the next separator or line end, and trims spaces.
 func (s *splitter) bare() string {
 	start := s.at
-	for s.at < len(s.text) && s.text[s.at] != s.separator && s.text[s.at] != '\n' && s.text[s.at] != '\r' {
+	for s.at < len(s.text) && !s.endsField(s.text[s.at]) {
 		s.at++
 	}
-	return strings.TrimFunc(s.text[start:s.at], func(r rune) bool { return unicode.IsSpace(r) || r == 0 || r == '\u200b' || r == '\uFEFF' })
+	return strings.TrimFunc(s.text[start:s.at], isPadding)
+}
+
+func (s *splitter) endsField(c byte) bool { return c == s.separator || c == '\n' || c == '\r' }
+
+// isPadding reports whether r is white space, NUL, a zero-width space or a byte order mark.
+func isPadding(r rune) bool {
+	invisible := r == 0 || r == '\u200b' || r == '\uFEFF'
+	return unicode.IsSpace(r) || invisible
 }
 
 func (s *splitter) field() (string, error) {

@@ -110,9 +110,11 @@ func (s *Sheet) number(t Type, column int, text string) (Value, error) {
 			usual = ','
 		}
 		own := digits[len(digits)-4]
+		likelyFraction := t == TypeFloat64 && own == usual
+		likelyThousands := t == TypeInt64 && own != usual && s.Separator != '\t'
 		if mark = s.columnMark(column); exponent != "" {
 			mark = own
-		} else if mark == 0 && (t == TypeFloat64 && own == usual || t == TypeInt64 && own != usual && s.Separator != '\t') {
+		} else if mark == 0 && (likelyFraction || likelyThousands) {
 			mark = usual
 		}
 		if mark == 0 || mark == '?' {

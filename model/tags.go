@@ -26,7 +26,11 @@ var reservedTags = []string{"kind", "node", "node_id", "path"}
 func CheckTagKey(key string) error {
 	valid := key != "" && len(key) <= MaxTagKeyBytes && !strings.HasPrefix(key, "__")
 	for i, r := range key {
-		valid = valid && (r == '_' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || i > 0 && r >= '0' && r <= '9')
+		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+		laterDigit := i > 0 && r >= '0' && r <= '9'
+		if r != '_' && !letter && !laterDigit {
+			valid = false
+		}
 	}
 	if !valid {
 		return invalidf("%.80q is not a tag key: use 1 to %d of A-Z a-z 0-9 _, not starting with a digit or __", key, MaxTagKeyBytes)

@@ -76,8 +76,9 @@ func (i Identity) uri() *url.URL {
 // Identity if it is not a Banyan certificate. Only the exact form that this package writes is
 // accepted, so each identity has one spelling.
 func identityOf(c *x509.Certificate) Identity {
-	if c.IsCA || !c.BasicConstraintsValid || c.KeyUsage != x509.KeyUsageDigitalSignature || len(c.EmailAddresses) > 0 ||
-		len(c.UnknownExtKeyUsage) > 0 || len(c.UnhandledCriticalExtensions) > 0 || weak(c) {
+	signingLeaf := !c.IsCA && c.BasicConstraintsValid && c.KeyUsage == x509.KeyUsageDigitalSignature
+	hasExtras := len(c.EmailAddresses) > 0 || len(c.UnknownExtKeyUsage) > 0 || len(c.UnhandledCriticalExtensions) > 0
+	if !signingLeaf || hasExtras || weak(c) {
 		return Identity{}
 	}
 	hosts := len(c.DNSNames) + len(c.IPAddresses)
@@ -98,7 +99,8 @@ func identityOf(c *x509.Certificate) Identity {
 	} else {
 		claimed.Class = ClassLink
 	}
-	if err != nil || claimed.Class == ClassMember && (claimed.Member < 1 || claimed.Member > MaxMember) || *claimed.uri() != *c.URIs[0] {
+	badMember := claimed.Class == ClassMember && (claimed.Member < 1 || claimed.Member > MaxMember)
+	if err != nil || badMember || *claimed.uri() != *c.URIs[0] {
 		return Identity{}
 	}
 	return claimed
@@ -176,7 +178,9 @@ func CheckHost(text string) error {
 	}
 	ok := len(text) <= 253
 	for label := range strings.SplitSeq(text, ".") {
-		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' || strings.Trim(label, hostCharacters) != "" {
+		badLength := label == "" || len(label) > 63
+		hyphenAtEdge := strings.HasPrefix(label, "-") || strings.HasSuffix(label, "-")
+		if badLength || hyphenAtEdge || strings.Trim(label, hostCharacters) != "" {
 			ok = false
 		}
 	}

@@ -63,7 +63,8 @@ func decodeBlocks(path string, data []byte) (key *ecdsa.PrivateKey, certificates
 		case "PRIVATE KEY":
 			parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 			ec, ok := parsed.(*ecdsa.PrivateKey)
-			if err != nil || !ok || ec.Curve != elliptic.P256() || key != nil {
+			isP256 := err == nil && ok && ec.Curve == elliptic.P256()
+			if !isP256 || key != nil {
 				return nil, nil, nil, damaged(path, "its private key cannot be read")
 			}
 			key = ec

@@ -142,10 +142,11 @@ func checkRoot(c *x509.Certificate) error {
 // the CPU of P-256, which nodes use.
 func checkRootForm(c *x509.Certificate) error {
 	key, isECDSA := c.PublicKey.(*ecdsa.PublicKey)
+	signsCertificates := c.IsCA && c.BasicConstraintsValid && c.KeyUsage&x509.KeyUsageCertSign != 0
 	switch {
 	case !isECDSA && c.PublicKeyAlgorithm != x509.Ed25519, isECDSA && key.Curve != elliptic.P256():
 		return errors.New("the root's key is neither ECDSA on P-256 nor Ed25519")
-	case !c.IsCA || !c.BasicConstraintsValid || !c.MaxPathLenZero || c.KeyUsage&x509.KeyUsageCertSign == 0:
+	case !signsCertificates || !c.MaxPathLenZero:
 		return errors.New("the root is not a certificate authority with a path length of 0")
 	}
 	return nil

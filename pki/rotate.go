@@ -220,7 +220,8 @@ func (r rootState) follow() (model.NodeID, error) {
 		}
 		by = s.Root
 	}
-	if r.first != nil && Fingerprint(r.first) != id || !by.Equal(r.root) || len(r.successions) > MostSuccessions {
+	wrongStart := r.first != nil && Fingerprint(r.first) != id
+	if wrongStart || !by.Equal(r.root) || len(r.successions) > MostSuccessions {
 		return id, model.Errorf(model.KindCorrupt, "its root rotation documents do not lead to its root")
 	}
 	return id, nil

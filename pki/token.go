@@ -80,7 +80,8 @@ func (t Token) check() error {
 			return err
 		}
 	}
-	if t.Node.IsZero() || t.Inviter != RoleConsumer && t.Inviter != RoleProvider || t.Secret.bytes == nil {
+	knownRole := t.Inviter == RoleConsumer || t.Inviter == RoleProvider
+	if t.Node.IsZero() || !knownRole || t.Secret.bytes == nil {
 		return model.Errorf(model.KindInvalid, "an invitation names its node, a role and a secret")
 	}
 	return nil

@@ -15,8 +15,13 @@ func FromCounts(counts map[model.EventClass]uint64) *linkv1.CountResponse {
 		if !class.Others {
 			value = tables.word(class.Value)
 		}
-		m.Context, m.Name, m.Severity = append(m.Context, tables.context(class.Context)), append(m.Name, tables.word(class.Name)), append(m.Severity, uint32(class.Severity))
-		m.Value, m.Period, m.Size, m.Count = append(m.Value, value), append(m.Period, class.Period), append(m.Size, class.Size), append(m.Count, count)
+		m.Context = append(m.Context, tables.context(class.Context))
+		m.Name = append(m.Name, tables.word(class.Name))
+		m.Severity = append(m.Severity, uint32(class.Severity))
+		m.Value = append(m.Value, value)
+		m.Period = append(m.Period, class.Period)
+		m.Size = append(m.Size, class.Size)
+		m.Count = append(m.Count, count)
 	}
 	m.Contexts, m.Words = tables.message.GetContexts(), tables.message.GetWords()
 	return m
@@ -39,7 +44,9 @@ func ToCounts(m *linkv1.CountResponse) (map[model.EventClass]uint64, error) {
 		context := m.GetContext()[i]
 		name := m.GetName()[i]
 		value := m.GetValue()[i]
-		if context == 0 || uint(context) > uint(len(contexts)) || name == 0 || uint(max(name, value)) > uint(len(m.GetWords())) {
+		badContext := context == 0 || uint(context) > uint(len(contexts))
+		badWord := name == 0 || uint(max(name, value)) > uint(len(m.GetWords()))
+		if badContext || badWord {
 			return nil, model.Errorf(model.KindInvalid, "count %d of %d names what is not there", i+1, n)
 		}
 		class := model.EventClass{

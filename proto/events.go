@@ -17,7 +17,8 @@ func ToEventRange(m *linkv1.EventRange) (model.EventRange, error) {
 		EventSource: model.EventSource{Origin: node, Epoch: ToEpoch(m.GetSource().GetEpoch())}, First: m.GetFirst(), Last: m.GetLast(),
 		Least: model.Severity(min(m.GetSeverity(), uint32(model.SeverityCritical))), Choice: m.GetChoice(), Lost: m.GetLost(),
 	}
-	if err == nil && (r.First == 0 || r.First > r.Last || r.Last >= 1<<62 || r.Epoch.IsZero()) {
+	badNumbers := r.First == 0 || r.First > r.Last || r.Last >= 1<<62
+	if err == nil && (badNumbers || r.Epoch.IsZero()) {
 		err = model.Errorf(model.KindInvalid, "a range of events from %d to %d", r.First, r.Last)
 	}
 	return r, err
@@ -146,7 +147,9 @@ func ToEvents(m *linkv1.FetchEventsResponse, piece *linkv1.EventPiece) (of model
 			e.Event = quarantined(m, piece.GetRange(), copied, err)
 			problems++
 		}
-		e.Origin, e.Position, e.Committed = of.Origin, model.Position{Epoch: of.Epoch, Number: before}, model.Time(copied.GetCommitted())
+		e.Origin = of.Origin
+		e.Position = model.Position{Epoch: of.Epoch, Number: before}
+		e.Committed = model.Time(copied.GetCommitted())
 	}
 	return of, events, problems, nil
 }

@@ -64,7 +64,10 @@ func openColumn(to []byte, field protowire.Number) ([]byte, int) {
 func closeColumn(to []byte, start int) {
 	n := len(to) - start
 	at := to[start-lengthBytes:]
-	at[0], at[1], at[2], at[3] = byte(n)|0x80, byte(n>>7)|0x80, byte(n>>14)|0x80, byte(n>>21)&0x7f
+	at[0] = byte(n) | 0x80
+	at[1] = byte(n>>7) | 0x80
+	at[2] = byte(n>>14) | 0x80
+	at[3] = byte(n>>21) & 0x7f
 }
 
 // Append appends the encoded batch.
@@ -263,7 +266,8 @@ func (s *Samples) decodeBoxed(encoded []byte) error {
 // finish checks that the columns fit together and computes the owner times.
 func (s *Samples) finish(owner []byte) (err error) {
 	n := len(s.Keys)
-	if len(s.Bits) != n || len(s.Source) != n || len(s.Quality) != 0 && len(s.Quality) != n {
+	badQuality := len(s.Quality) != 0 && len(s.Quality) != n // the column is optional
+	if len(s.Bits) != n || len(s.Source) != n || badQuality {
 		return damaged("samples")
 	}
 	if len(s.Boxed) > 0 && s.Boxed[len(s.Boxed)-1].Index >= n {

@@ -88,7 +88,7 @@ func (c *counter) count(raw []byte, descriptor protoreflect.MessageDescriptor, d
 				return model.Errorf(model.KindExhausted, "received a %s of more than %d parts", descriptor.Name(), maxParts)
 			}
 			field := fields.ByNumber(number)
-			if field != nil && field.Index() < maxFields && (field.IsList() && !field.IsPacked() || field.Message() != nil) {
+			if field != nil && field.Index() < maxFields && isCounted(field) {
 				times[field.Index()]++
 				if most := maxOccurrences(field); times[field.Index()] > most {
 					return model.Errorf(model.KindExhausted, "received a %s with more than %d %s", descriptor.Name(), most, plainly(field))
@@ -111,4 +111,10 @@ var valueDescriptor = (*modelv1.Value)(nil).ProtoReflect().Descriptor()
 // plainly returns a field's name for messages.
 func plainly(field protoreflect.FieldDescriptor) string {
 	return strings.ReplaceAll(string(field.Name()), "_", " ")
+}
+
+// isCounted reports whether the occurrences of a field are limited: it is a message or a list that
+// is not packed.
+func isCounted(field protoreflect.FieldDescriptor) bool {
+	return field.IsList() && !field.IsPacked() || field.Message() != nil
 }
