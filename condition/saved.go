@@ -47,7 +47,9 @@ func (r *Recent) Restore(data []byte) {
 			s.samples, last = append(s.samples, sample{model.Time(x.At), v}), x.At
 		}
 		if len(list) > 0 && len(s.samples) == len(list) {
-			s.since, r.series[name], r.latest = s.samples[0].at, s, max(r.latest, model.Time(last))
+			s.since = s.samples[0].at
+			r.series[name] = s
+			r.latest = max(r.latest, model.Time(last))
 		}
 	}
 }

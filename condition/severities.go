@@ -19,7 +19,10 @@ func (c *Condition) MayHold(of model.Severity) bool {
 // onSeverity evaluates a comparison of severity with a constant for every severity.
 func (q *fastCompiler) onSeverity(call ast.CallExpr) (all severities, is bool) {
 	arguments, holds := call.Args(), comparisons[call.FunctionName()]
-	if holds == nil || len(arguments) != 2 || arguments[0].Kind() != ast.IdentKind || arguments[0].AsIdent() != "severity" {
+	if holds == nil || len(arguments) != 2 {
+		return all, false
+	}
+	if arguments[0].Kind() != ast.IdentKind || arguments[0].AsIdent() != "severity" {
 		return all, false
 	}
 	constant := q.constant(arguments[1])
@@ -51,7 +54,9 @@ func (q *fastCompiler) severities(e ast.Expr) (all severities) {
 	}
 	a, b := q.severities(call.Args()[0]), q.severities(call.Args()[1])
 	for severity := range all {
-		if excluded := a[severity] == no; excluded == (b[severity] == no) && excluded || name == operators.LogicalAnd && (excluded || b[severity] == no) {
+		bothFalse := a[severity] == no && b[severity] == no
+		eitherFalse := a[severity] == no || b[severity] == no
+		if bothFalse || name == operators.LogicalAnd && eitherFalse {
 			all[severity] = no
 		}
 	}

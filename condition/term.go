@@ -115,8 +115,12 @@ func (q *fastCompiler) termOf(e ast.Expr, constants []ref.Val) *Term {
 	t := &Term{}
 	if name, is := q.field(e); is {
 		t.Part = fieldPart + name
-	} else if e.Kind() == ast.IdentKind && parts[e.AsIdent()] != nil && e.AsIdent() != "severity" && e.AsIdent() != "count" { // not selective enough
-		t.Part = e.AsIdent()
+	} else if e.Kind() == ast.IdentKind {
+		name := e.AsIdent()
+		selective := name != "severity" && name != "count"
+		if parts[name] != nil && selective {
+			t.Part = name
+		}
 	}
 	for _, constant := range constants {
 		switch c := constant.(type) {

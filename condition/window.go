@@ -299,5 +299,11 @@ func (w *Window) counts(v model.Value) bool {
 	case "!=":
 		return n != operand
 	}
-	return n < operand && w.Operator[0] == '<' || n > operand && w.Operator[0] == '>' || n == operand && len(w.Operator) == 2
+	switch {
+	case n < operand:
+		return w.Operator[0] == '<'
+	case n > operand:
+		return w.Operator[0] == '>'
+	}
+	return n == operand && len(w.Operator) == 2 // ==, <= or >=
 }

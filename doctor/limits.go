@@ -105,8 +105,11 @@ func pingGroups(text string, groups []int) bool {
 	}
 	first, errFirst := strconv.ParseInt(fields[0], 10, 64)
 	last, errLast := strconv.ParseInt(fields[1], 10, 64)
+	if errFirst != nil || errLast != nil {
+		return false
+	}
 	for _, g := range groups {
-		if errFirst == nil && errLast == nil && int64(g) >= first && int64(g) <= last {
+		if int64(g) >= first && int64(g) <= last {
 			return true
 		}
 	}

@@ -99,13 +99,22 @@ func (l *List) Allows(to netip.AddrPort) bool {
 		return isOtherHost(at)
 	}
 	return slices.ContainsFunc(l.entries, func(e entry) bool {
-		return (e.port == 0 || e.port == to.Port()) && (e.prefix.Contains(at) || !e.prefix.IsValid() && isPublic(at))
+		if e.port != 0 && e.port != to.Port() {
+			return false
+		}
+		return e.prefix.Contains(at) || !e.prefix.IsValid() && isPublic(at)
 	})
 }
 
 // Equal reports whether two lists have the same entries.
 func (l *List) Equal(other *List) bool {
-	return l == other || l != nil && other != nil && l.otherHosts == other.otherHosts && slices.Equal(l.entries, other.entries)
+	if l == other {
+		return true
+	}
+	if l == nil || other == nil {
+		return false
+	}
+	return l.otherHosts == other.otherHosts && slices.Equal(l.entries, other.entries)
 }
 
 var (
@@ -119,6 +128,9 @@ var (
 )
 
 func isPublic(at netip.Addr) bool {
-	return at.IsGlobalUnicast() && !at.IsPrivate() && (at.Is4() || globalIPv6.Contains(at)) &&
-		!slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(at) })
+	if !at.IsGlobalUnicast() || at.IsPrivate() {
+		return false
+	}
+	allocated := at.Is4() || globalIPv6.Contains(at)
+	return allocated && !slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(at) })
 }

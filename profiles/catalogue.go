@@ -208,7 +208,9 @@ func Standard(name, table, variable string) DeviceCheck {
 	if table == "" {
 		part = strings.ReplaceAll(variable, "_", " ")
 	}
-	c.Table, c.Variable, c.Message = table, variable, strings.ReplaceAll(c.Message, "{part}", part)
+	c.Table = table
+	c.Variable = variable
+	c.Message = strings.ReplaceAll(c.Message, "{part}", part)
 	return c
 }
 
@@ -221,7 +223,8 @@ func Any(expressions ...string) string { return join(" || ", expressions) }
 func join(operator string, expressions []string) string {
 	given := slices.DeleteFunc(slices.Clone(expressions), func(text string) bool { return text == "" })
 	for i, text := range given {
-		if len(given) > 1 && (strings.Contains(text, "||") || strings.Contains(text, "?")) {
+		bindsLoosely := strings.Contains(text, "||") || strings.Contains(text, "?")
+		if len(given) > 1 && bindsLoosely {
 			given[i] = "(" + text + ")"
 		}
 	}

@@ -99,7 +99,8 @@ func checkDependencies(checks []DeviceCheck, sources []*Source) {
 		}
 		for name := range strings.SplitSeq(c.DependsOn, ",") {
 			beside := func(o DeviceCheck) bool {
-				return o.Name == name && (o.Table == "" || o.Table == c.Table || c.Table == "")
+				sameScope := o.Table == "" || o.Table == c.Table || c.Table == ""
+				return o.Name == name && sameScope
 			}
 			// The driver or another profile may have a standard check.
 			if !slices.ContainsFunc(checks, beside) && !slices.ContainsFunc(standardChecks, beside) {
@@ -143,7 +144,10 @@ func (p *Profile) ReadCheck(s *Source, c DeviceCheck) DeviceCheck {
 	k.checkExpressions(s, scope)
 	numeric := k.Measure != "" || variable.Type == model.TypeInt64 || variable.Type == model.TypeFloat64
 	if !numeric {
-		c.Warning.Threshold, c.Critical.Threshold, k.Hysteresis, k.Unit = nil, nil, 0, ""
+		c.Warning.Threshold = nil
+		c.Critical.Threshold = nil
+		k.Hysteresis = 0
+		k.Unit = ""
 	}
 	c.Warning = level(s, "warning", c.Warning, k.Warning, k.WarningWhen, k.WarningLimit, numeric)
 	c.Critical = level(s, "critical", c.Critical, k.Critical, k.CriticalWhen, k.CriticalLimit, numeric)
@@ -161,7 +165,10 @@ func (p *Profile) ReadCheck(s *Source, c DeviceCheck) DeviceCheck {
 	c.Description = k.Description
 	c.Disabled = !k.Enabled
 	c.Fallback = k.Fallback
-	c.Strict, c.ClearWhen, c.KeepAlert, c.DependsOn = k.Strict, k.ClearWhen, k.KeepAlert, strings.Join(k.DependsOn, ",")
+	c.Strict = k.Strict
+	c.ClearWhen = k.ClearWhen
+	c.KeepAlert = k.KeepAlert
+	c.DependsOn = strings.Join(k.DependsOn, ",")
 	c.validate(s)
 	return c
 }
@@ -227,11 +234,12 @@ func (k *checkKeys) checkExpressions(s *Source, scope []model.Variable) {
 func level(s *Source, key string, l Level, threshold, when, limit string, numeric bool) Level {
 	l.When, l.Limit = Any(l.When, when), cmp.Or(limit, l.Limit)
 	number, err := strconv.ParseFloat(threshold, 64)
+	finite := err == nil && !math.IsNaN(number) && !math.IsInf(number, 0)
 	switch {
 	case threshold == "" && (numeric || limit == ""):
 	case threshold == "none":
 		l.Threshold = nil
-	case threshold != "" && (err != nil || math.IsNaN(number) || math.IsInf(number, 0)):
+	case threshold != "" && !finite:
 		s.Fault(key, "write a number or none; a condition belongs in "+key+"_when", "%s is %.80q", key, threshold)
 	case !numeric:
 		s.Fault(key, "add a measure that gives a number, or use "+key+"_when", "its value is no number, so it cannot reach a threshold")
@@ -244,10 +252,11 @@ func level(s *Source, key string, l Level, threshold, when, limit string, numeri
 // validate reports keys that conflict.
 func (c *DeviceCheck) validate(s *Source) {
 	warning, critical := c.Warning.Threshold, c.Critical.Threshold
+	twoThresholds := warning != nil && critical != nil && *warning != *critical
 	switch {
 	case c.Warning == Level{} && c.Critical == Level{}:
 		s.Fault("", "add ok, warning, critical, warning_when or critical_when", "it can never fail")
-	case warning != nil && critical != nil && *warning != *critical && *warning > *critical != c.Below:
+	case twoThresholds && (*warning > *critical) != c.Below:
 		s.Fault("warning", "give both thresholds, and below: true if low values are bad", "critical (%g) is reached before warning (%g)", *critical, *warning)
 	case c.Hysteresis < 0:
 		s.Fault("hysteresis", "write 0 or more", "hysteresis is negative")

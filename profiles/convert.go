@@ -166,7 +166,10 @@ func (p *Point) unscaled(v float64) float64 {
 var outOfRange = model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
 
 func (p *Point) judge(v float64) model.Quality {
-	if math.IsNaN(v) || math.IsInf(v, 0) || p.Min != nil && v < *p.Min || p.Max != nil && v > *p.Max {
+	finite := !math.IsNaN(v) && !math.IsInf(v, 0)
+	tooLow := p.Min != nil && v < *p.Min
+	tooHigh := p.Max != nil && v > *p.Max
+	if !finite || tooLow || tooHigh {
 		return outOfRange
 	}
 	return model.QualityGood

@@ -59,8 +59,11 @@ func (k *stepKeys) step(s *Source) func(string) (string, bool) {
 	if s.Has("dbm") {
 		given = append(given, "dbm")
 	}
+	operations := len(given) + min(len(k.Map), 1)
+	strayOutput := s.Has("output") && k.Regex == ""
+	strayWith := s.Has("with") && k.Replace == ""
 	switch {
-	case len(given)+min(len(k.Map), 1) != 1 || s.Has("output") && k.Regex == "" || s.Has("with") && k.Replace == "":
+	case operations != 1 || strayOutput || strayWith:
 		s.Fault("", "give regex and output, reject, replace and with, trim_left and trim_right, map, from, or dbm", "a step does one thing")
 	case k.Regex != "":
 		pattern, err := regexp.Compile(k.Regex)

@@ -213,7 +213,8 @@ func (r *Registry) look() (changed []string) {
 	r.twice = twice
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		info, before := found[name], r.own[name]
-		if before != nil && before.name == info.Name() && before.modified.Equal(info.ModTime()) && before.size == info.Size() {
+		sameFile := before != nil && before.name == info.Name()
+		if sameFile && before.modified.Equal(info.ModTime()) && before.size == info.Size() {
 			continue
 		}
 		if r.read(name, info) {

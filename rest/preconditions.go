@@ -62,7 +62,9 @@ func (h *Handler) stale(ctx context.Context, path, expected string, err error) e
 		return err // it was removed meanwhile, or the conflict has another cause
 	}
 	p := problemOf(err)
-	p.Status, p.Title, p.Revision = http.StatusPreconditionFailed, http.StatusText(http.StatusPreconditionFailed), now.GetRevision()
+	p.Status = http.StatusPreconditionFailed
+	p.Title = http.StatusText(http.StatusPreconditionFailed)
+	p.Revision = now.GetRevision()
 	p.Detail = "somebody changed it: its revision is " + p.Revision + " now, not " + expected
 	p.Remedy = "read it again and reapply your change"
 	p.header.Set("ETag", etag(p.Revision))

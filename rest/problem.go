@@ -129,7 +129,10 @@ func problemOf(err error) *Problem {
 	}
 	p := newProblem(kind, status, model.ErrorCode(wire.GetCode()).Plain(wire.GetDetail()), wire.GetRemedy())
 	p.Code = wire.GetCode()
-	p.Operation, p.Path, p.Name, p.Node = wire.GetOperation(), wire.GetPath(), wire.GetName(), wire.GetNode()
+	p.Operation = wire.GetOperation()
+	p.Path = wire.GetPath()
+	p.Name = wire.GetName()
+	p.Node = wire.GetNode()
 	if kind == model.KindDenied {
 		p.Rule = p.Detail
 	}

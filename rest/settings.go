@@ -138,7 +138,8 @@ func (h *Handler) replace(ctx context.Context, in *replaceRequest) (*doneAnswer,
 			return doneOf(now.GetRevision(), true, nil, nil), nil
 		}
 		done, err := h.change(ctx, in.path(), now.GetRevision(), in.id(), in.document(expected), edit)
-		if err != nil && expected == "" && problemOf(err).Status == http.StatusPreconditionFailed && try < maxReplaceAttempts {
+		lostRace := err != nil && expected == "" && problemOf(err).Status == http.StatusPreconditionFailed
+		if lostRace && try < maxReplaceAttempts {
 			continue
 		}
 		return done, err

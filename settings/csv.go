@@ -136,7 +136,8 @@ func (i *instance) parse(t model.Type, text string, at place) (model.Value, erro
 		}
 	}
 	v, err := parse(t, text)
-	if err == nil && (column < 0 || t != model.TypeFloat64 || !strings.ContainsAny(text, "123456789")) {
+	floatFromCell := column >= 0 && t == model.TypeFloat64 && strings.ContainsAny(text, "123456789")
+	if err == nil && !floatFromCell {
 		return v, nil // only a number from a cell can be valid as typed and mean something else
 	}
 	return i.sheet.Value(t, column, text)

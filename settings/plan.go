@@ -162,7 +162,8 @@ func (p *planner) context(w *wanted) {
 	if e.Op == Create && e.skipped && len(e.Secrets) == 0 {
 		p.plan.WithoutSecrets = append(p.plan.WithoutSecrets, e.Path)
 	}
-	if e.Op == Create || e.Label != nil || len(e.Tags) > 0 || len(e.Settings) > 0 {
+	differs := e.Label != nil || len(e.Tags) > 0 || len(e.Settings) > 0
+	if e.Op == Create || differs {
 		p.edits = append(p.edits, e)
 	}
 }

@@ -40,7 +40,10 @@ func (p *planner) prune() {
 // replaced reports whether a context will be removed and recreated with another kind. That requires
 // Prune, and that none of its descendants stays.
 func (p *planner) replaced(w *wanted, present *Context) bool {
-	if present == nil || !p.options.Prune || !w.kind.given || !p.goes(present) {
+	if present == nil || !p.options.Prune {
+		return false
+	}
+	if !w.kind.given || !p.goes(present) {
 		return false
 	}
 	name, _, ok := p.expand(w.kind.value, w.kind.at, w.with)
@@ -48,7 +51,11 @@ func (p *planner) replaced(w *wanted, present *Context) bool {
 		return false
 	}
 	for path, c := range p.state.Contexts {
-		if path != w.path && w.path.Contains(path) && !c.Found && (p.byPath[path] != nil || !p.goes(c)) {
+		descendant := path != w.path && w.path.Contains(path)
+		if !descendant || c.Found {
+			continue
+		}
+		if p.byPath[path] != nil || !p.goes(c) {
 			return false
 		}
 	}

@@ -42,6 +42,6 @@ func (e *Edit) stillApplies(now *Context) bool {
 	if then.Owner == "" && !maps.Equal(then.Secrets, now.Secrets) {
 		return false
 	}
-	return then.Kind.Name == now.Kind.Name && then.Owner == now.Owner && then.Label == now.Label && maps.Equal(then.Tags, now.Tags) &&
-		maps.EqualFunc(then.Values, now.Values, model.Value.Equal)
+	sameContext := then.Kind.Name == now.Kind.Name && then.Owner == now.Owner && then.Label == now.Label
+	return sameContext && maps.Equal(then.Tags, now.Tags) && maps.EqualFunc(then.Values, now.Values, model.Value.Equal)
 }

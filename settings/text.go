@@ -20,13 +20,17 @@ func scalarText(text string, flow bool) string {
 }
 
 func isPlain(text string, flow bool) bool {
-	if text == "" || strings.HasSuffix(text, ":") || text[len(text)-1] == ' ' || strings.Contains(text, ": ") || strings.Contains(text, " #") {
+	badEnd := strings.HasSuffix(text, ":") || strings.HasSuffix(text, " ")
+	hasSyntax := strings.Contains(text, ": ") || strings.Contains(text, " #")
+	if text == "" || badEnd || hasSyntax {
 		return false
 	}
 	for i, r := range text {
-		letter := unicode.IsLetter(r) && r != '\uFEFF' || r == '/' || r == '_'
-		inside := r >= '0' && r <= '9' || strings.ContainsRune(" .:@+*=()-;", r) || !flow && r == ','
-		if !letter && (!inside || i == 0 && (r < '0' || r > '9')) {
+		letter := unicode.IsLetter(r) && r != '\uFEFF'
+		digit := r >= '0' && r <= '9'
+		safeAnywhere := letter || digit || strings.ContainsRune("/_", r)
+		safeInside := strings.ContainsRune(" .:@+*=()-;", r) || !flow && r == ','
+		if !safeAnywhere && (i == 0 || !safeInside) {
 			return false
 		}
 	}

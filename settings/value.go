@@ -182,7 +182,8 @@ func (r reading) explicit(n *yaml.Node, table *model.Table, what string) bool {
 		for _, c := range columns {
 			text, read := r.reader.Text(c.Value, "the type of a column")
 			t, err := model.ParseType(text)
-			if read && (err != nil || !t.IsScalar() && t != model.TypeString && t != model.TypeBytes && t != model.TypeRef) {
+			allowed := t.IsScalar() || slices.Contains([]model.Type{model.TypeString, model.TypeBytes, model.TypeRef}, t)
+			if read && (err != nil || !allowed) {
 				r.problems.add(r.here(c.Value), "write bool, int64, float64, string, bytes, time, duration or ref", "%q is not a valid column type", text)
 				read = false
 			}

@@ -80,7 +80,8 @@ func (w *writer) context(c *Context) {
 	for _, s := range w.state.unknownSecretsOf(c) {
 		fmt.Fprintf(&settings, "      %s: {secret: %s, optional: true}\n", s.Name, scalarText(SecretName(c.Path, s.Name), true))
 	}
-	if c.Fixed && settings.Len() == 0 && c.Label == c.Usual && len(c.Tags) == 0 {
+	hasDefaults := settings.Len() == 0 && c.Label == c.Usual && len(c.Tags) == 0
+	if c.Fixed && hasDefaults {
 		return // a built-in context with its defaults
 	}
 	fmt.Fprintf(&w.body, "  %s:\n    kind: %s\n", c.Path, scalarText(c.Kind.Name, false))

@@ -124,7 +124,10 @@ func distance(a, b string) int {
 				change++
 			}
 			rows[i][j] = min(rows[i-1][j]+1, rows[i][j-1]+1, change)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
+			if i == 1 || j == 1 {
+				continue
+			}
+			if transposed := a[i-1] == b[j-2] && a[i-2] == b[j-1]; transposed {
 				rows[i][j] = min(rows[i][j], rows[i-2][j-2]+1)
 			}
 		}

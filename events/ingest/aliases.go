@@ -31,7 +31,7 @@ func takeAliases(e *model.Event, keys []model.Argument, has *given) {
 			if f.Value.Type() == model.TypeString {
 				text = f.Value.Text()
 			}
-			if own != (key == "time" || key == "severity" || key == "message" || key == "source" || key == "name") {
+			if own != isOwnKey(key) {
 				continue
 			}
 			switch key {
@@ -157,4 +157,13 @@ func cutZone(text string) (clock string, ahead int, ok bool) {
 	}
 	ahead, ok = dialect.Offset(name, 0, nil)
 	return text, ahead, ok
+}
+
+// isOwnKey reports whether a lower-case key is Banyan's own name for a part of an event.
+func isOwnKey(key string) bool {
+	switch key {
+	case "time", "severity", "message", "source", "name":
+		return true
+	}
+	return false
 }

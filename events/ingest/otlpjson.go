@@ -217,7 +217,9 @@ func (d *jsonLogs) unsigned() uint64 {
 	if v, err := strconv.ParseUint(raw, 10, 64); err == nil {
 		return v
 	}
-	if v, err := strconv.ParseFloat(raw, 64); err == nil && v >= 0 && v < 1<<64 && v == math.Trunc(v) { // 1.7e18
+	v, err := strconv.ParseFloat(raw, 64) // such as 1.7e18
+	inRange := v >= 0 && v < 1<<64
+	if err == nil && inRange && v == math.Trunc(v) {
 		return uint64(v)
 	}
 	d.fail("%.40q is not a whole number of 64 bits without a sign", raw)
@@ -229,7 +231,9 @@ func (d *jsonLogs) signed() int64 {
 	if v, err := strconv.ParseInt(raw, 10, 64); err == nil {
 		return v
 	}
-	if v, err := strconv.ParseFloat(raw, 64); err == nil && v >= -1<<63 && v < 1<<63 && v == math.Trunc(v) {
+	v, err := strconv.ParseFloat(raw, 64)
+	inRange := v >= -1<<63 && v < 1<<63
+	if err == nil && inRange && v == math.Trunc(v) {
 		return int64(v)
 	}
 	d.fail("%.40q is not a whole number of 64 bits", raw)

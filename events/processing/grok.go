@@ -163,8 +163,13 @@ func (g *grok) each(groups []int, visit func(c *capture, from, to int)) {
 func (g *grok) splitsNumber(text string, groups []int) (splits bool) {
 	digit := func(at int) bool { return at >= 0 && at < len(text) && text[at]-'0' <= 9 }
 	g.each(groups, func(c *capture, from, to int) {
-		splits = splits || c.numeric && (digit(from-1) && digit(from) || digit(to-1) && digit(to) ||
-			g.strict && digit(from-2) && text[from-1] == '.')
+		if splits || !c.numeric {
+			return
+		}
+		cutAtStart := digit(from-1) && digit(from)
+		cutAtEnd := digit(to-1) && digit(to)
+		afterDot := g.strict && digit(from-2) && text[from-1] == '.'
+		splits = cutAtStart || cutAtEnd || afterDot
 	})
 	return splits
 }

@@ -51,7 +51,9 @@ func New(p Processor, names func(address string) string) (*Ready, error) {
 	if r.parser, err = parserOf(p.Parse, p.Pattern); err != nil {
 		return nil, err
 	}
-	if p.Parse == "" && p.Table == nil && p.Resolve == "" && p.Source == "" && p.Severity == 0 && !p.Drop {
+	addsFields := p.Parse != "" || p.Table != nil || p.Resolve != ""
+	changesEvent := p.Source != "" || p.Severity != 0 || p.Drop
+	if !addsFields && !changesEvent {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "the processor does nothing", Remedy: "set parse, table, contexts, resolve, source, severity or drop"}
 	}
 	r.costly = r.when.Costly() || r.Pattern != ""
@@ -157,7 +159,9 @@ func add(e *model.Event, fields []model.Argument) {
 	for _, f := range fields {
 		f.Name = cut(f.Name, model.MaxEventSource)
 		more := len(f.Name) + f.Value.Size() + 8
-		if f.Name == "" || f.Value.IsNone() || len(e.Fields) >= model.MaxEventFields || size+more > model.MaxEventBytes {
+		empty := f.Name == "" || f.Value.IsNone()
+		fits := len(e.Fields) < model.MaxEventFields && size+more <= model.MaxEventBytes
+		if empty || !fits {
 			continue
 		}
 		if slices.ContainsFunc(e.Fields, func(other model.Argument) bool { return other.Name == f.Name }) {

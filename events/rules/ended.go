@@ -44,7 +44,8 @@ func (e *Engine) ended(s *condition.Subject, at model.Time, depth int) {
 			return
 		}
 		r.tried = e.observed
-		if r.when.Holds(s) || r.then != nil && r.then.Holds(s) || !r.counts(e.first, &e.parts) {
+		matchesItself := r.when.Holds(s) || r.then != nil && r.then.Holds(s)
+		if matchesItself || !r.counts(e.first, &e.parts) {
 			return
 		}
 		if g := e.group(r, at); g != nil && g.first <= at {

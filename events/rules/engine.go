@@ -107,7 +107,10 @@ func (e *Engine) Set(rules []Rule, idle ...model.ContextID) error {
 		numbers[id] = e.number(id)
 	}
 	e.idle = numbers
-	e.rules, e.index, e.byID, e.bytes = next, indexOf(next), make(map[model.ContextID]*running, len(next)), 0
+	e.rules = next
+	e.index = indexOf(next)
+	e.byID = make(map[model.ContextID]*running, len(next))
+	e.bytes = 0
 	for _, r := range next {
 		e.byID[r.ID] = r
 		r.all = &e.bytes

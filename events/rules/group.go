@@ -225,7 +225,9 @@ func (h *baseline) add(m *matcher, at model.Time, count uint64) bool {
 		h.Count, h.Told = 0, false
 	}
 	h.Count = sum(h.Count, count)
-	if h.Told || h.Windows < minWindows || h.Count < uint64(m.Count) || float64(h.Count) < m.Usual*h.Usual {
+	learning := h.Windows < minWindows
+	tooFew := h.Count < uint64(m.Count) || float64(h.Count) < m.Usual*h.Usual
+	if h.Told || learning || tooFew {
 		return false
 	}
 	h.Told = true

@@ -96,9 +96,18 @@ func (r Rule) Behind(finding *model.Event) (func(*condition.Subject) bool, error
 		return slices.EqualFunc(parts[:len(key)], key, func(part, of string) bool { return valid(part) == of })
 	}
 	return func(s *condition.Subject) bool {
-		if at := happened(s); at < finding.First || at > finding.Last || s.Context == r.ID || !late && isLate(s) {
+		at := happened(s)
+		outside := at < finding.First || at > finding.Last
+		if outside || s.Context == r.ID {
 			return false
 		}
-		return m.counts(s, &parts) && same() || m.then != nil && m.Unless == "" && m.follows(s, &parts) && same()
+		if !late && isLate(s) {
+			return false
+		}
+		if m.counts(s, &parts) && same() {
+			return true
+		}
+		isSequence := m.then != nil && m.Unless == ""
+		return isSequence && m.follows(s, &parts) && same()
 	}, nil
 }

@@ -19,7 +19,9 @@ func (s *Span) add(e *condition.Subject, set model.Time) {
 	if s.First == 0 {
 		s.First, s.Since, s.Set = e.Committed, e.Key.Time(), set
 	}
-	s.First, s.Last, s.Came = min(s.First, e.Committed), max(s.Last, e.Committed), max(s.Came, e.Key.Time())
+	s.First = min(s.First, e.Committed)
+	s.Last = max(s.Last, e.Committed)
+	s.Came = max(s.Came, e.Key.Time())
 }
 
 // Over returns the time up to which all groups have been expired and reported.

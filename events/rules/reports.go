@@ -46,8 +46,14 @@ const reportBytes = 500
 // bytes.
 func (w reports) add(name string, f *model.KeptEvent) (bytes int) {
 	of, corrects := w[name], textOf(&f.Event, FieldCorrects)
+	updates := func(r *report) bool {
+		if corrects != "" {
+			return r.at == corrects
+		}
+		return f.Name == EventEnded && !r.late
+	}
 	at := len(of) - 1
-	for at >= 0 && (corrects != "" && of[at].at != corrects || corrects == "" && (f.Name != EventEnded || of[at].late)) {
+	for at >= 0 && !updates(of[at]) {
 		at--
 	}
 	switch {
@@ -77,7 +83,7 @@ func (w *report) afterwards(name string, corrects *report) model.Event {
 	e := w.Event
 	e.Name = name
 	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), func(f model.Argument) bool {
-		return f.Name == FieldFinding || f.Name == FieldTold || f.Name == FieldLate || f.Name == FieldCorrects
+		return slices.Contains([]string{FieldFinding, FieldTold, FieldLate, FieldCorrects}, f.Name)
 	})
 	e.Fields = append(e.Fields, model.Argument{Name: FieldLate, Value: model.Bool(true)})
 	if corrects != nil {

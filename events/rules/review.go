@@ -154,7 +154,8 @@ func (r *running) cut(key []byte, at model.Time) {
 
 func (v *review) observe(s *condition.Subject) bool {
 	v.at = happened(s)
-	if s.Key.Time() >= v.missed.Since && s.Committed >= v.missed.First && s.Committed <= v.missed.Last && s.Context != v.r.ID && v.r.concerns(s, &v.parts) {
+	missed := s.Key.Time() >= v.missed.Since && s.Committed >= v.missed.First && s.Committed <= v.missed.Last
+	if missed && s.Context != v.r.ID && v.r.concerns(s, &v.parts) {
 		v.late(v.at)
 	}
 	v.engine.Observe(s)

@@ -111,6 +111,7 @@ func (m *matcher) readParts() error {
 }
 
 func (r *Rule) checkNumbers() error {
+	waitsOrDistinct := r.Then != "" || r.Unless != "" || r.Distinct != ""
 	switch {
 	case r.Count < 1 || r.Count > MaxCount:
 		return invalid.Input("", "a count of %d: 1 to %d are allowed", r.Count, MaxCount)
@@ -122,7 +123,7 @@ func (r *Rule) checkNumbers() error {
 		return invalid.Input("", "events are grouped by %d attributes, at most %d are allowed", len(r.By), MaxBy)
 	case r.Then != "" && r.Unless != "":
 		return invalid.Input("", "a rule cannot wait for an event and for its absence: set `then` or `unless`")
-	case r.Usual != 0 && (r.Then != "" || r.Unless != "" || r.Distinct != ""):
+	case r.Usual != 0 && waitsOrDistinct:
 		return invalid.Input("", "a rule with `usual` cannot have `then`, `unless` or `distinct`")
 	case r.Usual != 0 && (r.Usual < minUsualFactor || r.Usual > 1e6):
 		return invalid.Input("", "%g times as many as usual: %g to 1000000 are allowed", r.Usual, minUsualFactor)

@@ -93,7 +93,10 @@ func (e *Engine) Continue(told map[model.ContextID]uint64) {
 }
 
 func (r *running) restore(from *savedRule) {
-	r.Counts, r.missed, r.number, r.set = from.Counts, from.Missed, from.Number, from.Set
+	r.Counts = from.Counts
+	r.missed = from.Missed
+	r.number = from.Number
+	r.set = from.Set
 	for i := range from.Groups {
 		saved := &from.Groups[i]
 		key := string(keyOf(saved.Key, nil))
@@ -101,7 +104,15 @@ func (r *running) restore(from *savedRule) {
 			continue
 		}
 		g := newGroup(key, saved.Key)
-		g.count, g.told, g.first, g.last, g.due, g.phase, g.depth, g.baseline, g.seen = saved.Count, saved.Told, saved.First, saved.Last, saved.Due, phase(saved.Phase), saved.Depth, saved.Habit, saved.Seen
+		g.count = saved.Count
+		g.told = saved.Told
+		g.first = saved.First
+		g.last = saved.Last
+		g.due = saved.Due
+		g.phase = phase(saved.Phase)
+		g.depth = saved.Depth
+		g.baseline = saved.Habit
+		g.seen = saved.Seen
 		for _, s := range saved.Seen {
 			g.bytes += s.size()
 			if r.Distinct != "" {

@@ -88,7 +88,9 @@ func (v *view) at(number uint64, name string, op Op, act func(n *node, failed sy
 
 func (n *node) attributes(out *fuse.Attr) {
 	out.Ino, out.Mode, out.Nlink = n.number, n.mode, n.links
-	out.Size, out.Blocks, out.Blksize = uint64(len(n.data)), uint64(blocks(len(n.data))/512), 4096
+	out.Size = uint64(len(n.data))
+	out.Blocks = uint64(blocks(len(n.data)) / 512)
+	out.Blksize = 4096
 	at := n.changed
 	out.SetTimes(&at, &at, &at)
 }

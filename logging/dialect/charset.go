@@ -95,7 +95,8 @@ func western(text string) bool {
 		_, size := utf8.DecodeRuneInString(text[i:])
 		undefined := charmap.Windows1252.DecodeByte(text[i]) == utf8.RuneError
 		run++
-		if run > 3 || size > 1 || undefined || text[i] == 0xff { // ÿ is far rarer than binary data
+		binary := undefined || text[i] == 0xff // ÿ is far rarer than binary data
+		if run > 3 || size > 1 || binary {
 			return false
 		}
 	}

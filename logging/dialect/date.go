@@ -7,7 +7,10 @@ type Date struct{ Year, Month, Day int }
 
 // Valid reports whether the calendar has this day.
 func (d Date) Valid() bool {
-	return d.Month >= 1 && d.Month <= 12 && d.Day >= 1 && (d.Day <= 28 || d.start().Day() == d.Day)
+	if d.Month < 1 || d.Month > 12 || d.Day < 1 {
+		return false
+	}
+	return d.Day <= 28 || d.start().Day() == d.Day
 }
 
 func (d Date) start() time.Time {

@@ -91,12 +91,14 @@ func CutOffset(text string) (seconds, n int) {
 		value = 10*value + int(text[n]-'0')
 	}
 	hours, minutes := value, 0
-	switch rest := text[n:]; {
+	rest := text[n:]
+	colon := len(rest) >= 3 && rest[0] == ':'
+	switch {
 	case n == 5:
 		hours, minutes = value/100, value%100
 	case n != 2 && n != 3:
 		return 0, 0
-	case len(rest) >= 3 && rest[0] == ':' && rest[1]-'0' <= 9 && rest[2]-'0' <= 9:
+	case colon && rest[1]-'0' <= 9 && rest[2]-'0' <= 9:
 		minutes, n = int(rest[1]-'0')*10+int(rest[2]-'0'), n+3
 	}
 	if hours > 23 || minutes > 59 {

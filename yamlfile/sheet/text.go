@@ -35,6 +35,13 @@ func IsUTF16(source []byte) bool {
 
 // Read returns a file as CSV text. An error about one line is a *model.SheetError.
 func Read(source []byte, o Options) (string, error) {
+	// Without a byte order mark, UTF-16 shows in the zero bytes of its first two characters.
+	var littleEndian, bigEndian bool
+	if len(source) >= 4 {
+		littleEndian = source[0] != 0 && source[1] == 0 && source[3] == 0
+		bigEndian = source[1] != 0 && source[0] == 0 && source[2] == 0
+	}
+
 	switch name := o.Encoding; {
 	case IsWorkbook(source):
 		return readWorkbook(source, o)
@@ -44,9 +51,9 @@ func Read(source []byte, o Options) (string, error) {
 		return "", errors.New("a sheet is named, and the file is not a workbook")
 	case bytes.HasPrefix(source, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(source, []byte("\x00\x00\xfe\xff")):
 		return "", errors.New("it is in UTF-32: save it as UTF-8")
-	case bytes.HasPrefix(source, []byte("\xff\xfe")), len(source) >= 4 && source[0] != 0 && source[1] == 0 && source[3] == 0:
+	case bytes.HasPrefix(source, []byte("\xff\xfe")), littleEndian:
 		return decode(source, "utf-16le")
-	case bytes.HasPrefix(source, []byte("\xfe\xff")), len(source) >= 4 && source[1] != 0 && source[0] == 0 && source[2] == 0:
+	case bytes.HasPrefix(source, []byte("\xfe\xff")), bigEndian:
 		return decode(source, "utf-16be")
 	case name != "" && !bytes.HasPrefix(source, []byte("\uFEFF")):
 		return decode(source, name)
@@ -100,8 +107,9 @@ func notWestern(source []byte) int {
 			}
 		}
 		r := charmap.Windows1252.DecodeByte(source[i])
-		usual := r >= 'À' && r <= 'ÿ' && r != '÷' || strings.ContainsRune("’–´·œ°µºª\u00a0", r) ||
-			strings.ContainsRune("€£§©®™±²³½«»„“”‘—…•¿¡", r) && (!letter(i-1) || !letter(i+1))
+		accented := r >= 'À' && r <= 'ÿ' && r != '÷'
+		signBesideWord := strings.ContainsRune("€£§©®™±²³½«»„“”‘—…•¿¡", r) && (!letter(i-1) || !letter(i+1))
+		usual := accented || strings.ContainsRune("’–´·œ°µºª\u00a0", r) || signBesideWord
 		run++
 		if run > 3 || !usual {
 			return i

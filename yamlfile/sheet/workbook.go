@@ -76,8 +76,12 @@ func (w workbook) onlyTable(names, columns []string, fits func(*model.Sheet) boo
 			first = text
 		}
 		table, err := model.ParseSheet(text, columns)
-		if err == nil && len(table.Rows) > 0 && (len(columns) > 0 || len(table.Header) > 1) && (fits == nil || fits(table)) &&
-			!slices.ContainsFunc(columns, func(c string) bool { return table.Find(c) == nil }) {
+		if err != nil || len(table.Rows) == 0 {
+			continue
+		}
+		wideEnough := len(columns) > 0 || len(table.Header) > 1
+		accepted := wideEnough && (fits == nil || fits(table))
+		if accepted && !slices.ContainsFunc(columns, func(c string) bool { return table.Find(c) == nil }) {
 			chosen, tables = text, append(tables, name)
 		}
 	}
@@ -154,7 +158,11 @@ func (w workbook) fillMerged(sheet string, rows [][]string) error {
 	for _, m := range merged {
 		x, top, a := excelize.CellNameToCoordinates(m.GetStartAxis())
 		right, bottom, b := excelize.CellNameToCoordinates(m.GetEndAxis())
-		for y := top; a == nil && b == nil && x == right && y < min(bottom, len(rows)) && x <= len(rows[y]); y++ {
+		oneColumn := a == nil && b == nil && x == right
+		if !oneColumn {
+			continue
+		}
+		for y := top; y < min(bottom, len(rows)) && x <= len(rows[y]); y++ {
 			rows[y][x-1] = rows[top-1][x-1]
 		}
 	}
@@ -173,7 +181,9 @@ func (w workbook) value(sheet string, x, y int, stored, shown string) string {
 	switch {
 	case err != nil:
 		return stored
-	case shown == "TRUE" || shown == "FALSE" || paddedNumber.MatchString(shown) && n == math.Trunc(n):
+	case shown == "TRUE" || shown == "FALSE":
+		return shown
+	case paddedNumber.MatchString(shown) && n == math.Trunc(n):
 		return shown
 	case w.isDate(sheet, x, y):
 		at, err := excelize.ExcelDateToTime(math.Floor(n), w.from1904)
@@ -207,5 +217,8 @@ func (w workbook) isDate(sheet string, x, y int) bool {
 		return strings.ContainsAny(formatLiterals.ReplaceAllString(*style.CustomNumFmt, ""), "ydhsYDHS")
 	}
 	id := style.NumFmt // ECMA-376 part 1, section 18.8.30
-	return id >= 14 && id <= 22 || id >= 27 && id <= 36 || id >= 45 && id <= 47 || id >= 50 && id <= 58
+	within := func(first, last int) bool { return id >= first && id <= last }
+	common := within(14, 22) || within(45, 47)
+	eastAsian := within(27, 36) || within(50, 58)
+	return common || eastAsian
 }
