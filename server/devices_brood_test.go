@@ -64,10 +64,7 @@ func switchOn(relay devices.Publisher) {
 // rested ends the pause after a commit that failed.
 func rested(n *linkedNode, parent string) {
 	c, _ := n.Tree().Lookup(model.MustPath(parent))
-	b := n.devices.BroodOf(c.ID)
-	b.Making.Lock()
-	defer b.Making.Unlock()
-	b.Failed = time.Time{}
+	n.devices.BroodOf(c.ID).EndRetryDelay()
 }
 
 // TestAnyLabelCanBeFound: what a device calls its parts is not up to the node, and one odd name hides no other.

@@ -143,18 +143,12 @@ func TestStreamsLook(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
 	looks := func() (at, below []string) {
-		i := n.peers.Interests
-		i.Mu.Lock()
-		defer i.Mu.Unlock()
-		for made := range i.Looks {
-			if made.Until.IsZero() {
-				for _, p := range made.At {
-					at = append(at, p.String())
-				}
-				for _, p := range made.Below {
-					below = append(below, p.String())
-				}
-			}
+		contexts, subtrees := n.peers.WatchedPaths()
+		for _, p := range contexts {
+			at = append(at, p.String())
+		}
+		for _, p := range subtrees {
+			below = append(below, p.String())
 		}
 		return at, below
 	}

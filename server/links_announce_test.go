@@ -216,8 +216,7 @@ func TestLinkThatIsCreatedAgainInheritsNothing(t *testing.T) {
 	berlin.set("/links/hq", "addresses", model.String(listener(t, func(conn net.Conn) { _ = conn.Close() })))
 	berlin.peers.Links.Settle(t.Context())
 
-	hq.peers.Pinning.Lock() // holds up hq's reconcile loop
-	resume := sync.OnceFunc(hq.peers.Pinning.Unlock)
+	resume := hq.peers.PauseReconcile()
 	defer resume()
 	hq.remove("/mounts/berlin")
 	hq.remove("/links/berlin")

@@ -242,12 +242,11 @@ func TestContextsMayComeAfterAnOutage(t *testing.T) {
 		caught time.Duration // how long ago; 0 for not yet
 		want   bool
 	}{{0, true}, {time.Second, true}, {eventlog.ContextWithin + time.Second, false}} {
-		in.Listed.Mu.Lock()
-		delete(in.Listed.All, mount.ID)
+		var since time.Time
 		if c.caught > 0 {
-			in.Listed.All[mount.ID] = time.Now().Add(-c.caught)
+			since = time.Now().Add(-c.caught)
 		}
-		in.Listed.Mu.Unlock()
+		in.Listed.SetCaughtUp(mount.ID, since)
 		if telling.Undecided(e) != c.want {
 			t.Errorf("the mount had caught up %s ago: still open is %v", c.caught, !c.want)
 		}
@@ -381,9 +380,7 @@ func TestRemovedExportsAreForgotten(t *testing.T) {
 		}
 		berlin.must(router.Request{Op: controller.OpRemove, Path: path})
 	}
-	x.Mu.Lock()
-	defer x.Mu.Unlock()
-	if len(x.Known) > 2 {
-		t.Errorf("%d exports are known, where one is left and one was the last to go", len(x.Known))
+	if x.Count() > 2 {
+		t.Errorf("%d exports are known, where one is left and one was the last to go", x.Count())
 	}
 }

@@ -50,9 +50,7 @@ func TestOwnersWhileTheTreeChanges(t *testing.T) {
 			t.Fatal("the tree stands still")
 		default:
 		}
-		e.Owners.Mu.Lock()
-		e.Owners.As = time.Time{}
-		e.Owners.Mu.Unlock()
+		e.Owners.Expire()
 		e.Owners.Now()
 	}
 }

@@ -81,12 +81,7 @@ func TestPermitGoesWithItsLink(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	links := berlin.peers
-	keeps := func(key string) bool {
-		links.Mu.RLock()
-		defer links.Mu.RUnlock()
-		_, kept := links.Permits[key]
-		return kept
-	}
+	keeps := func(key string) bool { return slices.Contains(links.PolicyKeys(), key) }
 	berlin.until("hq has said what it permits", func() bool { return keeps("hq/hq") })
 	links.Permitted(peering.Permitted{Link: "hq", Export: "before"})
 	links.Permitted(peering.Permitted{Link: "before", Export: "hq"})
@@ -139,9 +134,7 @@ func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
 	peers := north.peers
 	// The test speaks for the consumers. Their own policies, sent at each connection, would replace its.
 	north.until("both consumers have sent their policies", func() bool {
-		peers.Mu.RLock()
-		defer peers.Mu.RUnlock()
-		return len(peers.Permits) == 2
+		return len(peers.PolicyKeys()) == 2
 	})
 	for name, consumer := range map[string]*linkedNode{"hq": hq, "other": other} {
 		north.waits("/links/"+name+":state", is("up good"))

@@ -64,7 +64,7 @@ func TestPinnedRootStays(t *testing.T) {
 	if !l.Pinned(peer, before.Root()) {
 		t.Fatal("the first root is not pinned")
 	}
-	l.Pinning.Lock()
+	resume := l.PauseReconcile()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -72,7 +72,7 @@ func TestPinnedRootStays(t *testing.T) {
 	}()
 	berlin.until("links are looked at", func() bool { return waitsForLock("(*Links).Reconcile") })
 	err := l.Pin(t.Context(), store.Audit{Who: "hq", Operation: "succeed", Outcome: audit.OutcomeDone}, peer, after.Root())
-	l.Pinning.Unlock()
+	resume()
 	<-done
 	if err != nil || !l.Pinned(peer, after.Root()) || l.Pinned(peer, before.Root()) {
 		t.Errorf("the root before is pinned again: %v", err)

@@ -182,9 +182,7 @@ func TestEveryWayInByEveryRole(t *testing.T) {
 		t.Helper()
 		asked++
 		// There are more ways in than one address may try without a token in a burst.
-		n.auth.Limits.Mu.Lock()
-		clear(n.auth.Limits.Strangers)
-		n.auth.Limits.Mu.Unlock()
+		n.auth.Limits.ForgetAddresses()
 		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/old%d", asked)), Kind: controller.KindFolder})
 		body := of.body
 		if strings.Contains(body, "%d") {

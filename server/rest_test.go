@@ -89,9 +89,7 @@ func TestRESTDenies(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	for route, requirement := range rest.Routes {
-		n.auth.Limits.Mu.Lock()
-		clear(n.auth.Limits.Strangers) // there are more of them than a stranger may ask at once
-		n.auth.Limits.Mu.Unlock()
+		n.auth.Limits.ForgetAddresses() // there are more routes than an unauthenticated client may ask for at once
 		method, target, _ := strings.Cut(route, " ")
 		target = strings.TrimPrefix(target, rest.Prefix)
 		target = strings.NewReplacer("{path}", "system", "{address}", "system:name").Replace(target)

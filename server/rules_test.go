@@ -378,9 +378,7 @@ func TestAbsentNodes(t *testing.T) {
 	absent := func(why string, behind time.Time, want ...string) {
 		t.Helper()
 		hq.until(why, func() bool {
-			events.Mu.Lock()
-			events.Behind = behind
-			events.Mu.Unlock()
+			events.SetBehindSince(behind)
 			return slices.Equal(hq.peers.Absent(), want)
 		})
 	}

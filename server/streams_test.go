@@ -408,7 +408,7 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 	n.user("bob", rule("/devices/**", model.RightView))
 	w := n.watch(n.login("bob", "correct horse"), "/devices/sim:step")
 	w.next()
-	n.commits.Mu.Lock()
+	resume := n.commits.PauseObservers()
 	ended := make(chan error, 1)
 	go func() { // not by the router, which hears of everything before it judges who gives rights
 		bob, _ := n.Tree().Lookup(model.MustPath("/users/bob"))
@@ -425,7 +425,7 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 	}
 	n.Tree().SetOverlay(tree.Overlay{Path: controller.DevicesPath, Since: 7})
 	w.until("a look after the change", shows("step", "1 uncertain"))
-	n.commits.Mu.Unlock()
+	resume()
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
@@ -482,9 +482,7 @@ func TestFollowersShareAView(t *testing.T) {
 	for _, name := range []string{"bob", "carol", "dave", "eve"} {
 		n.follow(n.login(name, "correct horse"), "/devices").next()
 	}
-	n.Node.api.Follows.Mu.Lock()
-	defer n.Node.api.Follows.Mu.Unlock()
-	if views := len(n.Node.api.Follows.Views); views != 3 {
+	if views := n.Node.api.Follows.Count(); views != 3 {
 		t.Errorf("%d views", views)
 	}
 }

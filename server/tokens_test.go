@@ -29,9 +29,7 @@ func TestDamagedTokenIsReadOnce(t *testing.T) {
 	if _, good := n.auth.Tokens.Caller(t.Context(), hash, "127.0.0.1:1"); !good {
 		t.Error("the other token is refused")
 	}
-	n.auth.Tokens.Mu.Lock()
-	defer n.auth.Tokens.Mu.Unlock()
-	if n.auth.Tokens.Stale {
+	if n.auth.Tokens.NeedsReload() {
 		t.Error("all tokens are read again for each request")
 	}
 }

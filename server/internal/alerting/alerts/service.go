@@ -85,9 +85,9 @@ func New(cfg Config) *Service {
 		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})}, phases: map[model.Path]phase{},
 	}
 	s.engine.blind = blind.New(blind.Config{
-		Env: &s.Config.Env, History: cfg.History, Lock: &s.engine.mu, Selects: s.engine.selectsForBlind, Outage: s.engine.outageAt,
+		Env: &s.Config.Env, History: cfg.History, Selects: s.engine.selectsForBlind, Outage: s.engine.outageAt,
 		AwaitsReport: cfg.AwaitsReport, DownDelay: s.engine.ownDelayAt,
-	})
+	}, &s.engine.mu)
 	s.engine.drills = drill.New(cfg.Env)
 	s.engine.openWindows.Store(new(maintenance.Set))
 	s.index = index.New(index.Config{

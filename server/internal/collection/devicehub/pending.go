@@ -23,9 +23,9 @@ type pendingChildren struct {
 	parent       model.ContextID
 	pendingChild map[string]*pendingChild // by segment, about 2,000 at most; guarded by the hub's mu
 
-	Making  sync.Mutex // held while children are created; guards the fields below
-	failure error      // of the last attempt
-	Failed  time.Time
+	creating sync.Mutex // held while children are created; guards the fields below
+	failure  error      // of the last attempt
+	Failed   time.Time
 }
 
 // pendingChild is a child that has yet to be created.
@@ -87,8 +87,8 @@ func (b *pendingChildren) add(path model.Path, label string, schema *model.Schem
 
 // commit creates the pending children. They stop being pending when the hub observes the commit.
 func (b *pendingChildren) commit() error {
-	b.Making.Lock()
-	defer b.Making.Unlock()
+	b.creating.Lock()
+	defer b.creating.Unlock()
 	if b.resting() {
 		return b.failure
 	}
@@ -179,4 +179,11 @@ func labelOf(name string) string {
 		return r
 	}, name)
 	return clip.Prefix(name, store.MaxLabelBytes)
+}
+
+// EndRetryDelay lets the next publish retry a failed commit at once. It is for tests.
+func (b *pendingChildren) EndRetryDelay() {
+	b.creating.Lock()
+	defer b.creating.Unlock()
+	b.Failed = time.Time{}
 }

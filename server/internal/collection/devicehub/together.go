@@ -35,8 +35,8 @@ func (h *Hub) createTogether(parents []*pendingChildren) {
 	h.creating.Lock()
 	defer h.creating.Unlock()
 	for _, b := range parents {
-		b.Making.Lock()
-		defer b.Making.Unlock()
+		b.creating.Lock()
+		defer b.creating.Unlock()
 	}
 
 	for rest := parents; len(rest) > 0; {

@@ -158,8 +158,8 @@ func (t *Tokens) openLogin(ctx context.Context, c *tree.Context) (*deviceLogin, 
 }
 
 func (t *Tokens) findLogin(ctx context.Context, key loginKey) *apiToken {
-	t.Mu.Lock()
-	defer t.Mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if t.Stale {
 		t.read(ctx)
 	}

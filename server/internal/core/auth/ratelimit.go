@@ -73,7 +73,7 @@ type limits struct {
 	Changes atomic.Uint64 // counts changes to the node's or a user's settings, from 1
 	Refused atomic.Int64
 
-	Mu        sync.Mutex // guards the fields below
+	mu        sync.Mutex // guards the fields below
 	Strangers map[string]*addressBucket
 	overflow  addressBucket // shared by the addresses beyond MostStrangers
 	swept     time.Time
@@ -183,8 +183,8 @@ func (l *limits) allowed(user string) (limit rate.Limit, burst int, streams int6
 }
 
 func (l *limits) admitAnonymous(source string, now time.Time) error {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	of := l.Strangers[source]
 	if of == nil {
 		of = l.newAddressBucket(source, now)
@@ -193,7 +193,7 @@ func (l *limits) admitAnonymous(source string, now time.Time) error {
 	return l.take(of.rate, now, "authenticated callers have a higher limit")
 }
 
-// newAddressBucket starts tracking an address, or returns the shared bucket if the table is full. l.Mu
+// newAddressBucket starts tracking an address, or returns the shared bucket if the table is full. l.mu
 // must be held.
 func (l *limits) newAddressBucket(source string, now time.Time) *addressBucket {
 	if now.Sub(l.swept) >= ForgetAfter {
@@ -249,4 +249,11 @@ func (l *limits) LeaveStream(c *Caller) {
 	if c.Allowance != nil {
 		c.streams.Add(-1)
 	}
+}
+
+// ForgetAddresses gives every unauthenticated address a full burst again. It is for tests.
+func (l *limits) ForgetAddresses() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.Strangers)
 }

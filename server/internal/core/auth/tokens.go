@@ -49,7 +49,7 @@ type Tokens struct {
 	releases  *releases.Node
 	creating  sync.Mutex // held while a device login is added
 
-	Mu      sync.Mutex // guards the fields below
+	mu      sync.Mutex // guards the fields below
 	Stale   bool
 	byHash  map[TokenHash]*apiToken
 	byLogin map[loginKey]*apiToken
@@ -204,15 +204,15 @@ func netsText(nets []netip.Prefix) string {
 
 // changed marks the loaded tokens as outdated.
 func (t *Tokens) changed() {
-	t.Mu.Lock()
+	t.mu.Lock()
 	t.Stale = true
-	t.Mu.Unlock()
+	t.mu.Unlock()
 }
 
 // find returns the token with this hash, or nil.
 func (t *Tokens) find(ctx context.Context, hash TokenHash) *apiToken {
-	t.Mu.Lock()
-	defer t.Mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if t.Stale {
 		t.read(ctx)
 	}
@@ -222,8 +222,8 @@ func (t *Tokens) find(ctx context.Context, hash TokenHash) *apiToken {
 // ByID returns the token with this context ID, or nil. It returns an error if the token exists but
 // cannot be loaded.
 func (t *Tokens) ByID(ctx context.Context, id model.ContextID) (*apiToken, error) {
-	t.Mu.Lock()
-	defer t.Mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if t.Stale {
 		t.read(ctx)
 	}
@@ -302,4 +302,11 @@ func within(nets []netip.Prefix, address string) bool {
 	}
 	addr := at.Addr().Unmap().WithZone("")
 	return slices.ContainsFunc(nets, func(n netip.Prefix) bool { return n.Contains(addr) })
+}
+
+// NeedsReload reports whether the next request reads all tokens again. It is for tests.
+func (t *Tokens) NeedsReload() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.Stale
 }

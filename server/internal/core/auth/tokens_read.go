@@ -9,7 +9,7 @@ import (
 	"banyan/tree"
 )
 
-// read loads the tokens in the tree. Tokens are immutable, so each is parsed only once. t.Mu must
+// read loads the tokens in the tree. Tokens are immutable, so each is parsed only once. t.mu must
 // be held.
 func (t *Tokens) read(ctx context.Context) {
 	byHash := map[TokenHash]*apiToken{}

@@ -38,12 +38,12 @@ func (t *Tokens) Run(ctx context.Context) error {
 
 // Tell publishes the token uses since its last call to the tree.
 func (t *Tokens) Tell(ctx context.Context) {
-	t.Mu.Lock()
+	t.mu.Lock()
 	known := make([]*apiToken, 0, len(t.known))
 	for _, token := range t.known {
 		known = append(known, token)
 	}
-	t.Mu.Unlock()
+	t.mu.Unlock()
 	var batch tree.Batch
 	var first []store.Audit
 	for _, token := range known {
@@ -88,8 +88,8 @@ func (a *apiToken) use() (used model.Time, address string, fresh bool) {
 
 // Present returns a user's tokens that have been used, or those of all users if user is empty.
 func (t *Tokens) Present(user string) []sessionInfo {
-	t.Mu.Lock()
-	defer t.Mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	var found []sessionInfo
 	for _, token := range t.known {
 		token.mu.Lock()

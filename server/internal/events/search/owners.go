@@ -19,7 +19,7 @@ type Owners struct {
 	Counts func(*tree.Context) bool // selects the contexts whose owners count; nil for all
 	Sets   *atomic.Uint64           // generates set numbers
 
-	Mu   sync.Mutex // guards all below
+	mu   sync.Mutex // guards all below
 	all  map[model.NodeID]bool
 	set  uint64 // changes whenever the owners do
 	As   time.Time
@@ -28,8 +28,8 @@ type Owners struct {
 
 // Now returns the cached owners, and a number that identifies this set of them.
 func (o *Owners) Now() (all map[model.NodeID]bool, set uint64) {
-	o.Mu.Lock()
-	defer o.Mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	head := o.Tree.ChangeHead()
 	if o.all != nil && (o.head == head || time.Since(o.As) < KnownOwners) {
 		return o.all, o.set
@@ -51,3 +51,10 @@ func (o *Owners) Now() (all map[model.NodeID]bool, set uint64) {
 
 // KnownOwners is the minimum time for which Owners caches its result.
 const KnownOwners = 5 * time.Second
+
+// Expire makes the next call of Now read the tree again, if that has changed. It is for tests.
+func (o *Owners) Expire() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.As = time.Time{}
+}

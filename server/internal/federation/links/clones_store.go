@@ -128,9 +128,9 @@ func (l *Links) Choose(ctx context.Context, link *tree.Context, id int) error {
 		return err
 	}
 
-	l.Mu.Lock()
+	l.mu.Lock()
 	delete(l.Readmitted, link.Path.Base())
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	if before.Accepted.ID != id {
 		l.Hub.Disconnect(link.Path.Base())
 	}

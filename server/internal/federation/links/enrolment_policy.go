@@ -279,9 +279,9 @@ func (l *Links) PermitsTold(rows []tree.Context) (found []consumerPermit) {
 				continue
 			}
 			key := link.Path.Base() + "/" + export.Name
-			l.Mu.RLock()
+			l.mu.RLock()
 			p, told := l.Permits[key]
-			l.Mu.RUnlock()
+			l.mu.RUnlock()
 			if !told {
 				p = peering.Permitted{Nodes: peering.Unlimited, Hops: peering.Unlimited}
 			}
@@ -298,10 +298,10 @@ func (l *Links) PermitsTold(rows []tree.Context) (found []consumerPermit) {
 // Permitted stores a consumer's policy.
 func (l *Links) Permitted(p peering.Permitted) {
 	key := p.Link + "/" + p.Export
-	l.Mu.Lock()
+	l.mu.Lock()
 	changed := !reflect.DeepEqual(l.Permits[key], p)
 	l.Permits[key] = p
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	if changed {
 		controller.Signal(l.wake)
 	}
@@ -325,15 +325,15 @@ func (l *Links) forgetPermits(here []consumerPermit) {
 	for i := range here {
 		may[here[i].key] = true
 	}
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	maps.DeleteFunc(l.Permits, func(key string, _ peering.Permitted) bool { return !may[key] })
 }
 
 func (l *Links) allowMount(c *tree.Context, above []consumerPermit) {
-	l.Mu.RLock()
+	l.mu.RLock()
 	m := l.Running[c.ID]
-	l.Mu.RUnlock()
+	l.mu.RUnlock()
 	if m == nil {
 		return
 	}

@@ -135,8 +135,8 @@ func (l *Links) Meet(ctx context.Context, m peering.Meeting) error {
 
 // applyReadmission overrules a refusal if the link is to accept whichever epoch connects next.
 func (l *Links) applyReadmission(m *peering.Meeting, verdict epochVerdict, now time.Time) epochVerdict {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if verdict.final || !now.Before(l.Readmitted[m.Link]) {
 		return verdict
 	}
@@ -270,9 +270,9 @@ func readHistory(c *tree.Context) (restores []peering.RestoreID, left []model.Ep
 }
 
 func (l *Links) acceptAnyEpoch(at *tree.Context) {
-	l.Mu.Lock()
+	l.mu.Lock()
 	l.Readmitted[at.Path.Base()] = l.Config.Now().Add(ReadmitFor)
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	l.PublishValues(at, map[string]model.Value{VariableClone: model.String("")})
 }
 

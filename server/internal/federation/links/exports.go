@@ -49,8 +49,8 @@ func (l *Links) Exported(at *tree.Context) (*follow.View, *access.Selection, err
 		sight := subjects.Sight{Tree: l.Tree, Sees: selected.Shows}
 		made.Mask = func(at model.Address, v model.Value) model.Value { return sight.Setting(l.Config.Subjects, at, v) }
 	}
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.reaches[made.ID] = reach(root, export.Paths)
 	if known := l.views[made.ID]; known != nil {
 		return known, selected, nil

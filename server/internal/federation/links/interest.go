@@ -88,7 +88,7 @@ type interests struct {
 	links *Links
 	wake  chan struct{} // capacity 1
 
-	Mu    sync.Mutex // guards Looks
+	mu    sync.Mutex // guards Looks
 	Looks map[*watch]bool
 }
 
@@ -106,14 +106,14 @@ func newInterests(l *Links) *interests {
 func (l *Links) Look(at, below []model.Path) (end func()) {
 	i := l.Interests
 	made := &watch{At: at, Below: below}
-	i.Mu.Lock()
+	i.mu.Lock()
 	i.Looks[made] = true
-	i.Mu.Unlock()
+	i.mu.Unlock()
 	controller.Signal(i.wake)
 	return sync.OnceFunc(func() {
-		i.Mu.Lock()
+		i.mu.Lock()
 		made.Until = l.Config.Now().Add(watchLinger)
-		i.Mu.Unlock()
+		i.mu.Unlock()
 		controller.Signal(i.wake)
 	})
 }
@@ -141,8 +141,8 @@ func (i *interests) run(ctx context.Context) {
 func (i *interests) apply(now time.Time) time.Duration {
 	demand, next := i.demand(now)
 	l := i.links
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	for id, m := range l.Running {
 		c := l.contextOf(id)
 		if c == nil {
@@ -173,7 +173,7 @@ func wishOf(root model.Path, rules []follow.InterestRule, reach []model.Path) *p
 func (i *interests) demand(now time.Time) (*peering.Demand, time.Duration) {
 	next := time.Hour
 	demand := peering.NewDemand(follow.Never)
-	i.Mu.Lock()
+	i.mu.Lock()
 	for made := range i.Looks {
 		if left := made.Until.Sub(now); !made.Until.IsZero() {
 			if left <= 0 {
@@ -189,7 +189,7 @@ func (i *interests) demand(now time.Time) (*peering.Demand, time.Duration) {
 			demand.RaiseBelow(path, follow.Pace{})
 		}
 	}
-	i.Mu.Unlock()
+	i.mu.Unlock()
 	for _, w := range i.links.Hub.Wishes() {
 		demand.Raise(wishOf(w.View.Root, w.Rules, i.links.reachOf(w.View)))
 	}
@@ -198,8 +198,8 @@ func (i *interests) demand(now time.Time) (*peering.Demand, time.Duration) {
 
 // reachOf returns the subtrees that a view covers. Its consumer cannot raise rates elsewhere.
 func (l *Links) reachOf(v *follow.View) []model.Path {
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	if reach, known := l.reaches[v.ID]; known {
 		return reach
 	}

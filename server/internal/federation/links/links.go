@@ -65,9 +65,9 @@ type Links struct {
 	Rehearsed *Rehearsals
 
 	redeeming sync.Mutex // held while an invitation is checked and redeemed
-	Pinning   sync.Mutex // held while a pinned root CA is replaced
+	pinning   sync.Mutex // held while a pinned root CA is replaced
 
-	Mu          sync.RWMutex // guards all below
+	mu          sync.RWMutex // guards all below
 	Running     map[model.ContextID]*Mount
 	points      map[model.Path]router.MountPoint // of Running
 	below       map[string][]model.Path          // mounts by their link
@@ -108,11 +108,11 @@ func (l *Links) Reconcile(ctx context.Context) {
 	roots := make(map[model.NodeID][]*x509.Certificate)
 	used := make(map[model.ContextID]bool)
 	views := make(map[uint64]*follow.View)
-	l.Pinning.Lock() // otherwise the root CAs read here could overwrite one that is pinned meanwhile
+	l.pinning.Lock() // otherwise the root CAs read here could overwrite one that is pinned meanwhile
 	head := l.Tree.ChangeHead()
 	rows := controller.DirectlyBelow(l.Tree, controller.LinksPath)
 	mounts := mountsByLink(l.Tree)
-	l.Mu.Lock()
+	l.mu.Lock()
 	l.mounted = pointsOf(mounts)
 	l.below = make(map[string][]model.Path, len(mounts))
 	for link, list := range mounts {
@@ -120,7 +120,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 			l.below[link] = append(l.below[link], list[i].Path)
 		}
 	}
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	wanted := make([]peering.LinkConfig, 0, len(rows))
 	for i := range rows {
 		c := &rows[i]
@@ -135,11 +135,11 @@ func (l *Links) Reconcile(ctx context.Context) {
 		}
 		wanted = append(wanted, cfg)
 	}
-	l.Mu.Lock()
+	l.mu.Lock()
 	maps.DeleteFunc(l.reaches, func(id uint64, _ []model.Path) bool { return views[id] == nil })
 	l.PinnedRoots, l.views = roots, views // drops unused views
-	l.Mu.Unlock()
-	l.Pinning.Unlock()
+	l.mu.Unlock()
+	l.pinning.Unlock()
 	l.allow(rows, mounts) // set enrolment policies before sessions start, since a session sends its policy first
 	l.announceChanges()
 	l.Hub.Reconcile(wanted)
@@ -203,8 +203,8 @@ func RoleOf(c *tree.Context) pki.Role {
 
 // Roots returns the root CAs pinned for a node.
 func (l *Links) Roots(node model.NodeID) ([]*x509.Certificate, error) {
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	return l.PinnedRoots[node], nil
 }
 

@@ -114,9 +114,9 @@ func (l *Links) mountsFor(ctx context.Context, cfg *peering.LinkConfig, set []tr
 			continue
 		}
 		export := c.SettingNamed(SettingExport).Text()
-		l.Mu.RLock()
+		l.mu.RLock()
 		m := l.Running[c.ID]
-		l.Mu.RUnlock()
+		l.mu.RUnlock()
 		switch {
 		case m != nil && !m.is(path, cfg.Name, export, cfg.Peer):
 			controller.Signal(l.wake)
@@ -166,8 +166,8 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 			l.Log.Warn("a mount's cache is no longer being written", "mount", at.Path, "error", err)
 		}
 	}()
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.Running[id] = m
 	l.points[at.Path] = at
 	return m, nil
@@ -177,7 +177,7 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 // tombstones of either, so returning consumers must compare everything.
 func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 	dropped := make(map[model.ContextID]*Mount)
-	l.Mu.Lock()
+	l.mu.Lock()
 	for id, m := range l.Running {
 		if !used[id] && !l.suspended(id, m) {
 			dropped[id] = m
@@ -188,7 +188,7 @@ func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 	for _, m := range l.Running {
 		l.points[m.Path] = m.MountPoint
 	}
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	if len(dropped) == 0 {
 		return
 	}
@@ -358,14 +358,14 @@ func CheckMount(in controller.View, text string, except model.Path) error {
 
 // AllMounts returns the mounts that exist now.
 func (l *Links) AllMounts() []*Mount {
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	return slices.Collect(maps.Values(l.Running))
 }
 
 // MountsByID returns the running mounts by the IDs of their contexts.
 func (l *Links) MountsByID() map[model.ContextID]*Mount {
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	return maps.Clone(l.Running)
 }

@@ -65,9 +65,9 @@ func (l *Links) publish(name string, status peering.Status) {
 	for i := range status.Feeds {
 		feeds[status.Feeds[i].Mount] = &status.Feeds[i]
 	}
-	l.Mu.RLock()
+	l.mu.RLock()
 	below := l.below[name]
-	l.Mu.RUnlock()
+	l.mu.RUnlock()
 	for _, path := range below {
 		m, there := l.Tree.Lookup(path)
 		feed := feeds[path.Base()]
@@ -125,11 +125,11 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 	if err != nil {
 		return
 	}
-	l.Mu.RLock()
+	l.mu.RLock()
 	if m := l.Running[c.ID]; m != nil {
 		m.store.Confirm(feed.Heard, !feed.Stale)
 	}
-	l.Mu.RUnlock()
+	l.mu.RUnlock()
 	state, detail, since := "good", "", feed.Since
 	if o, stale := l.Tree.Staleness(path); stale && o.Before == 0 {
 		state, detail, since = "stale", cmp.Or(cut, o.Hop), o.Since

@@ -79,9 +79,9 @@ func (r *renewals) run(ctx context.Context) {
 }
 
 func (r *renewals) startDue(ctx context.Context, work *sync.WaitGroup) {
-	r.links.Mu.RLock()
+	r.links.mu.RLock()
 	mounted := r.links.mounted
-	r.links.Mu.RUnlock()
+	r.links.mu.RUnlock()
 	now, decider := time.Now(), r.links.Config.Policies.Decider()
 
 	r.mu.Lock()

@@ -14,8 +14,8 @@ import (
 
 // PointOf returns the mount that contains a path.
 func (l *Links) PointOf(path model.Path) (router.MountPoint, bool) {
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	for ; !path.IsRoot(); path = path.Parent() {
 		if p, there := l.points[path]; there {
 			return p, true

@@ -21,8 +21,8 @@ const maxRestrictionBytes = 4 * access.MaxRestrictionBytes
 // is absent for a moment when it moves.
 func (l *Links) providerOf(link string) (p runas.Provider) {
 	_, p.ID, _ = l.Provider(link)
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	p.Mounts = l.mounted[link]
 	return p
 }

@@ -21,8 +21,8 @@ const ClockTolerance = 5 * time.Minute
 // succeed pins a peer's rotated root CA in place of the old one, which is then rejected on all
 // links with that node.
 func (l *Links) succeed(ctx context.Context, who pki.Peer) error {
-	l.Pinning.Lock()
-	defer l.Pinning.Unlock()
+	l.pinning.Lock()
+	defer l.pinning.Unlock()
 	if l.Pinned(who.Node, who.Root) && !l.Pinned(who.Node, who.Succeeds) {
 		return nil // another connection has already pinned the new root CA
 	}
@@ -60,16 +60,16 @@ func (l *Links) Pin(ctx context.Context, row store.Audit, node model.NodeID, roo
 	if _, err := l.Commits.Do(ctx, commit); err != nil {
 		return err
 	}
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.PinnedRoots[node] = []*x509.Certificate{root} // the next connection may arrive before the next reconcile
 	return nil
 }
 
 // PinAndReadmit pins a root CA for the peer of a link, and accepts whichever epoch of it connects next.
 func (l *Links) PinAndReadmit(ctx context.Context, row store.Audit, link *tree.Context, peer pki.Peer, more store.Change) error {
-	l.Pinning.Lock()
-	defer l.Pinning.Unlock()
+	l.pinning.Lock()
+	defer l.pinning.Unlock()
 	if err := l.Pin(ctx, row, peer.Node, peer.Root, more); err != nil {
 		return err
 	}
@@ -79,14 +79,14 @@ func (l *Links) PinAndReadmit(ctx context.Context, row store.Audit, link *tree.C
 
 // HasPinnedRoot reports whether any root CA is pinned for a node.
 func (l *Links) HasPinnedRoot(node model.NodeID) bool {
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	return len(l.PinnedRoots[node]) > 0
 }
 
 func (l *Links) Pinned(node model.NodeID, root *x509.Certificate) bool {
-	l.Mu.RLock()
-	defer l.Mu.RUnlock()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
 	for _, known := range l.PinnedRoots[node] {
 		if known.Equal(root) {
 			return true

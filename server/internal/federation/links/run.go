@@ -42,10 +42,10 @@ func (l *Links) Run(ctx context.Context) error {
 	l.Rehearsed.stop()
 	l.hooks.Stopping()
 	work.Wait()
-	l.Mu.Lock()
+	l.mu.Lock()
 	mounts := l.Running
 	l.Running = map[model.ContextID]*Mount{}
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	for _, m := range mounts {
 		m.store.Confirm(m.mirror.Place().Heard, true) // the hub has stopped using the mirror
 		m.cancel()

@@ -22,7 +22,7 @@ type CopiedLog struct {
 	To   *eventlog.Log
 	Wish store.Wish
 
-	Mu           sync.Mutex                                 // guards all below
+	mu           sync.Mutex                                 // guards all below
 	Offers       map[model.EventSource][]model.CountedRange // what the provider last offered
 	fetching     bool
 	changed      bool                         // Offers changed since the last call of Missing
@@ -36,8 +36,8 @@ type CopiedLog struct {
 
 // setBehind records whether there is a backlog, that is, more is missing than the newest events.
 func (l *CopiedLog) setBehind(behind bool) {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if !behind && !l.disconnected {
 		l.Behind = time.Time{}
 	} else if l.Behind.IsZero() {
@@ -47,23 +47,23 @@ func (l *CopiedLog) setBehind(behind bool) {
 
 // Lose records that contact with the provider is lost.
 func (l *CopiedLog) Lose() {
-	l.Mu.Lock()
+	l.mu.Lock()
 	l.disconnected = true
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	l.setBehind(true)
 }
 
 // owes reports whether a missing range includes events that already existed when contact resumed.
 func (l *CopiedLog) owes(m *model.EventRange) bool {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	return m.First <= l.Owed[m.EventSource]
 }
 
 // Lag returns how long there has been a backlog.
 func (l *CopiedLog) Lag() time.Duration {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if l.Behind.IsZero() {
 		return 0
 	}
@@ -76,8 +76,8 @@ func (l *CopiedLog) Hear(offer *linkv1.LogOffer, anew bool) error {
 	if err != nil {
 		return err
 	}
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if anew {
 		clear(l.Offers)
 		l.disconnected, l.Owed = false, map[model.EventSource]uint64{}
@@ -131,8 +131,8 @@ func readOffer(offer *linkv1.LogOffer) (map[model.EventSource][]model.CountedRan
 
 // fetchMissing starts the fetch goroutine if the offers have changed.
 func (l *CopiedLog) fetchMissing(ctx context.Context) {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if !l.changed || l.fetching {
 		return
 	}
@@ -142,8 +142,8 @@ func (l *CopiedLog) fetchMissing(ctx context.Context) {
 
 // settled marks fetching as finished, unless the offers have changed again.
 func (l *CopiedLog) settled(ctx context.Context) bool {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if l.changed && ctx.Err() == nil {
 		return false
 	}
@@ -205,9 +205,9 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 // besides. It also records lost events. waiting means that events are offered for nodes whose
 // contexts have not arrived yet; a provider may speak only for itself and the nodes it has mounted.
 func (l *CopiedLog) Missing(ctx context.Context, besides []store.Piece) (wanted []model.EventRange, waiting bool, err error) {
-	l.Mu.Lock()
+	l.mu.Lock()
 	l.changed = false
-	l.Mu.Unlock()
+	l.mu.Unlock()
 	missing := l.To.Kept.Missing(l.Offered(), l.Wish, besides)
 	if len(missing) == 0 {
 		l.setBehind(l.Passed.hides(0))
@@ -246,8 +246,8 @@ func (l *CopiedLog) Missing(ctx context.Context, besides []store.Piece) (wanted 
 
 // Offered returns all ranges that the provider last offered.
 func (l *CopiedLog) Offered() (offers []model.CountedRange) {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for _, ranges := range l.Offers {
 		offers = append(offers, ranges...)
 	}

@@ -42,7 +42,7 @@ const (
 type eventExports struct {
 	links *Replication
 
-	Mu    sync.Mutex // guards Known
+	mu    sync.Mutex // guards Known
 	Known map[model.ContextID]*EventExport
 
 	sets atomic.Uint64 // counts changes to the owners of any export
@@ -69,8 +69,8 @@ func (x *eventExports) Of(link, name string) (*EventExport, error) {
 	if !there {
 		return nil, &model.Error{Kind: model.KindNotFound, Detail: "no export of this name is available over this link"}
 	}
-	x.Mu.Lock()
-	defer x.Mu.Unlock()
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	if e := x.Known[c.ID]; e != nil && e.version == c.Version {
 		return e, nil
 	}

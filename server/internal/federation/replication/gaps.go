@@ -67,9 +67,9 @@ func (l *CopiedLog) noteLost(ctx context.Context, gone []model.CountedRange) err
 	gone = l.Nowhere(gone)
 	if len(gone) > lostAtOnce {
 		gone = gone[:lostAtOnce]
-		l.Mu.Lock()
+		l.mu.Lock()
 		l.changed = true // the next pass records the rest
-		l.Mu.Unlock()
+		l.mu.Unlock()
 	}
 	if len(gone) == 0 {
 		return nil

@@ -16,14 +16,14 @@ import (
 type listed struct {
 	links *Replication
 
-	Mu  sync.Mutex                    // guards all
+	mu  sync.Mutex                    // guards all
 	All map[model.ContextID]time.Time // by mount; only those that have caught up
 }
 
 // Hear receives a mount's status; feed is nil if its link does not carry it.
 func (l *listed) Hear(mount model.ContextID, feed *peering.FeedStatus) {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	whole := feed != nil && (feed.State == peering.StateWithdrawn || feed.State == peering.StateUp && !feed.Stale) // nothing more comes from a withdrawn export
 	if !whole {
 		delete(l.All, mount)
@@ -40,8 +40,8 @@ func (l *listed) Since(of model.NodeID) (last time.Time, all bool) {
 		behind, _ := m.Owners.Now()
 		return !behind[of]
 	})
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for id := range mounts {
 		since, caught := l.All[id]
 		if !caught {

@@ -20,7 +20,7 @@ const maxViews = 64
 type follows struct {
 	tree *tree.Tree
 
-	Mu    sync.Mutex // guards views and their users
+	mu    sync.Mutex // guards views and their users
 	Views map[string]*followedView
 }
 
@@ -38,8 +38,8 @@ func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path)
 	if err != nil {
 		return nil, err
 	}
-	f.Mu.Lock()
-	defer f.Mu.Unlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if v := f.Views[key]; v != nil {
 		v.users++
 		return v, nil
@@ -70,8 +70,8 @@ func (f *follows) enter(p *auth.Policies, who access.Principal, path model.Path)
 
 // leave releases a view.
 func (f *follows) leave(v *followedView) {
-	f.Mu.Lock()
-	defer f.Mu.Unlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	v.users--
 	if v.users == 0 && f.Views[v.key] == v {
 		delete(f.Views, v.key)
@@ -181,3 +181,10 @@ func (s personal) Schema(schema *model.Schema) (*model.Schema, error) {
 }
 
 func notFollowed(path model.Path) error { return access.NotFound("follow", model.Address{Path: path}) }
+
+// Count returns how many views have subscribers. It is for tests.
+func (f *follows) Count() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.Views)
+}

@@ -27,8 +27,6 @@ const (
 type Config struct {
 	*controller.Env
 	History *history.History
-	// Lock must be held to call the monitor or a Handle. Its own tasks take it themselves.
-	Lock sync.Locker
 	// Selects reports whether a definition still asks for a variable, whether or not that exists.
 	Selects func(definition model.Path, at model.Address) bool
 	// Outage returns the site or the device whose outage cuts a path off, or the root.
@@ -42,6 +40,8 @@ type Config struct {
 // Monitor follows the values that limits watch. One look is Begin, See for each value, and Conclude.
 type Monitor struct {
 	Config
+	lock sync.Locker // guards all below
+
 	now       model.Time
 	started   model.Time
 	look      uint64 // counts the looks
@@ -54,10 +54,11 @@ type Monitor struct {
 	seed     chan struct{} // capacity 1
 }
 
-// New makes a Monitor that knows no value.
-func New(cfg Config) *Monitor {
+// New makes a Monitor that knows no value. Callers hold the lock while they use the monitor or a Handle,
+// and its own tasks take it themselves.
+func New(cfg Config, lock sync.Locker) *Monitor {
 	return &Monitor{
-		Config: cfg, equipment: map[equipmentKey]*equipment{}, unsaved: map[string]*tracker{},
+		Config: cfg, lock: lock, equipment: map[equipmentKey]*equipment{}, unsaved: map[string]*tracker{},
 		save: make(chan struct{}, 1), seed: make(chan struct{}, 1),
 	}
 }

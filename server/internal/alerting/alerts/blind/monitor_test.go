@@ -78,7 +78,7 @@ func (s *site) restart(down time.Duration) {
 		Env:     &controller.Env{Tree: s.tree},
 		Selects: func(model.Path, model.Address) bool { return true },
 		Outage:  func(model.Path) model.Path { return model.Root },
-	})
+	}, nil)
 	s.Monitor.now = s.now
 	for key, value := range s.records {
 		if !s.restore(key, value) {

@@ -117,10 +117,10 @@ func (m *Monitor) RunSeeding(ctx context.Context) error {
 			return nil
 		}
 
-		m.Lock.Lock()
+		m.lock.Lock()
 		waiting := m.unseeded
 		m.unseeded = nil
-		m.Lock.Unlock()
+		m.lock.Unlock()
 		for i := 0; i < len(waiting) && ctx.Err() == nil; i++ {
 			m.seedOne(ctx, waiting[i])
 		}
@@ -129,19 +129,19 @@ func (m *Monitor) RunSeeding(ctx context.Context) error {
 
 // seedOne replaces what a tracker knows, if history knows more. Without history it goes on by itself.
 func (m *Monitor) seedOne(ctx context.Context, t *tracker) {
-	m.Lock.Lock()
+	m.lock.Lock()
 	author := t.group.Author
 	at := t.at
 	pushes := t.group.of.pushes
-	m.Lock.Unlock()
+	m.lock.Unlock()
 
 	var p *past
 	if author != nil {
 		p, _ = m.readPast(ctx, *author, at, pushes) // a variable need not be recorded
 	}
 
-	m.Lock.Lock()
-	defer m.Lock.Unlock()
+	m.lock.Lock()
+	defer m.lock.Unlock()
 	t.seeding = false
 	accepted := t.Seeded
 	t.Seeded = ctx.Err() == nil

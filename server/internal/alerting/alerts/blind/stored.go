@@ -166,7 +166,7 @@ func (m *Monitor) RunSaves(ctx context.Context) error {
 		}
 	}
 
-	m.Lock.Lock()
+	m.lock.Lock()
 	for _, q := range m.equipment {
 		for _, g := range q.groups {
 			for _, t := range g.trackers {
@@ -176,7 +176,7 @@ func (m *Monitor) RunSaves(ctx context.Context) error {
 			}
 		}
 	}
-	m.Lock.Unlock()
+	m.lock.Unlock()
 
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommit)
 	defer cancel()
@@ -200,8 +200,8 @@ func (m *Monitor) flush(ctx context.Context) error {
 }
 
 func (m *Monitor) takeUnsaved() (taken map[string]*tracker, changes []store.Change) {
-	m.Lock.Lock()
-	defer m.Lock.Unlock()
+	m.lock.Lock()
+	defer m.lock.Unlock()
 	taken = map[string]*tracker{}
 	for key, t := range m.unsaved {
 		if len(taken) == perCommit {
@@ -219,8 +219,8 @@ func (m *Monitor) takeUnsaved() (taken map[string]*tracker, changes []store.Chan
 }
 
 func (m *Monitor) putBack(taken map[string]*tracker) {
-	m.Lock.Lock()
-	defer m.Lock.Unlock()
+	m.lock.Lock()
+	defer m.lock.Unlock()
 	for key, t := range taken {
 		if _, newer := m.unsaved[key]; !newer {
 			m.unsaved[key] = t

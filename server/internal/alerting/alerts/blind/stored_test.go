@@ -11,7 +11,7 @@ func FuzzRestore(f *testing.F) {
 	f.Add([]byte(`{"subject":"/devices/a","device":"/devices/a","bad":{"length":9}}`))
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		restored := func(stored []byte) []byte {
-			m := New(Config{})
+			m := New(Config{}, nil)
 			if !m.restore("key", stored) {
 				return nil
 			}
