@@ -193,7 +193,10 @@ func (s *Snapshot) AuditAfter(ctx context.Context, revision uint64, visit func(I
 // the file would have too.
 func IsCorrupt(err error) bool {
 	var e sqlite3.Error
-	return errors.Is(err, errChecksum) || errors.As(err, &e) && (e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB)
+	if errors.Is(err, errChecksum) {
+		return true
+	}
+	return errors.As(err, &e) && (e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB)
 }
 
 var errChecksum = errors.New("its checksum is wrong")

@@ -159,7 +159,8 @@ func (l *EventLog) open(ctx context.Context, x *extent) error {
 		return err
 	}
 	l.markUnreadable()
-	if end != nil && end.ordinal < l.active.ordinal && !slices.Contains(ordinals, end.ordinal) && end.now.key == l.Last() {
+	lastSegmentGone := end != nil && end.ordinal < l.active.ordinal && !slices.Contains(ordinals, end.ordinal)
+	if lastSegmentGone && end.now.key == l.Last() {
 		if err := l.redoDropped(); err != nil {
 			return err
 		}

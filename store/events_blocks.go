@@ -191,7 +191,10 @@ func (s *stretch) compactedNumbers(ctx context.Context, from model.EventKey, new
 		if number >= first && number <= last {
 			found[number] = true
 		}
-		return newest && number > first || !newest && number < last
+		if newest {
+			return number > first
+		}
+		return number < last
 	})
 }
 

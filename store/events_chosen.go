@@ -206,7 +206,9 @@ func (s *stretch) numbersUntil(ctx context.Context, order string, first, last ui
 		if err := rows.Scan(&number); err != nil {
 			return err
 		}
-		if order == "ASC" && number > last || order == "DESC" && number < first {
+		aboveRange := order == "ASC" && number > last
+		belowRange := order == "DESC" && number < first
+		if aboveRange || belowRange {
 			return nil
 		}
 		if number >= first && number <= last {

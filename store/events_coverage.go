@@ -230,7 +230,8 @@ func (l *EventLog) Missing(offers []model.CountedRange, wish Wish, besides []Pie
 	defer l.covering.RUnlock()
 	for i := range offers {
 		o := &offers[i]
-		if o.Origin == l.node || o.First == 0 || o.First > o.Last || o.Last == math.MaxUint64 || l.tooOld(o.EventSource) {
+		invalidRange := o.First == 0 || o.First > o.Last || o.Last == math.MaxUint64
+		if o.Origin == l.node || invalidRange || l.tooOld(o.EventSource) {
 			continue
 		}
 		least := max(wish.Least, o.Least)

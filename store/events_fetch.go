@@ -60,8 +60,14 @@ func (b *rowBatch) add(r *columnar.Row) {
 // numbers reads a row's numbers, without checking them.
 func (b *rowBatch) numbers(row int, r *columnar.Row) {
 	at := row * eventColumnCount
-	r.Key, r.Number, r.Time, r.Late = b.Int(at), b.Int(at+1), b.Int(at+2), b.Int(at+3)
-	r.Severity, r.Context, r.Source, r.Name = b.Int(at+4), b.Int(at+5), b.Int(at+6), b.Int(at+7)
+	r.Key = b.Int(at)
+	r.Number = b.Int(at + 1)
+	r.Time = b.Int(at + 2)
+	r.Late = b.Int(at + 3)
+	r.Severity = b.Int(at + 4)
+	r.Context = b.Int(at + 5)
+	r.Source = b.Int(at + 6)
+	r.Name = b.Int(at + 7)
 }
 
 // load reads a whole row, and verifies its checksum. Its texts point into the batch.

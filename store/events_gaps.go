@@ -70,11 +70,17 @@ func bound(gaps []Gap, r *run) {
 	behind, _ := slices.BinarySearchFunc(gaps, r, func(g Gap, r *run) int {
 		return cmp.Or(compareSources(g.EventSource, r.source()), cmp.Compare(g.First, r.last))
 	})
-	if behind < len(gaps) && gaps[behind].Origin == r.origin && (gaps[behind].after.from == 0 || gaps[behind].after.compare(r) < 0) {
-		gaps[behind].after = *r
+	if behind < len(gaps) && gaps[behind].Origin == r.origin {
+		next := &gaps[behind]
+		if next.after.from == 0 || next.after.compare(r) < 0 {
+			next.after = *r
+		}
 	}
-	if behind > 0 && gaps[behind-1].Origin == r.origin && (gaps[behind-1].before.from == 0 || gaps[behind-1].before.compare(r) > 0) {
-		gaps[behind-1].before = *r
+	if behind > 0 && gaps[behind-1].Origin == r.origin {
+		previous := &gaps[behind-1]
+		if previous.before.from == 0 || previous.before.compare(r) > 0 {
+			previous.before = *r
+		}
 	}
 }
 

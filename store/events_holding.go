@@ -56,7 +56,8 @@ func (l *EventLog) Holding() Holding {
 		if i+1 < len(l.segments) {
 			end = l.segments[i+1].begin.key
 		}
-		if (s.unreadable || gone[s] || s.partlyDamaged()) && s.begin.key < end {
+		damaged := s.unreadable || gone[s] || s.partlyDamaged()
+		if damaged && s.begin.key < end {
 			lost = append(lost, span{uint64(s.begin.key) + 1, uint64(end)})
 		}
 	}

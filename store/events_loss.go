@@ -64,7 +64,8 @@ func (loss *Loss) atLeast(least model.Severity) (events uint64) {
 func (l *EventLog) Incomplete(q *EventSearch) bool {
 	return slices.ContainsFunc(l.Losses(), func(loss Loss) bool {
 		// Copies may have been committed at any time before they arrived.
-		return loss.atLeast(q.Least) > 0 && q.From <= loss.Through.Time() && (q.Until == 0 || q.Until > loss.After.Time() || loss.copies)
+		reachesLoss := q.Until == 0 || q.Until > loss.After.Time() || loss.copies
+		return loss.atLeast(q.Least) > 0 && q.From <= loss.Through.Time() && reachesLoss
 	})
 }
 

@@ -116,7 +116,9 @@ func (m *mergedRows) translate(r *columnar.Row, from *dictionary) (err error) {
 		}
 		return id
 	}
-	r.Context, r.Source, r.Name = translated(r.Context), translated(r.Source), translated(r.Name)
+	r.Context = translated(r.Context)
+	r.Source = translated(r.Source)
+	r.Name = translated(r.Name)
 	if len(r.Fields) == 0 {
 		return err
 	}

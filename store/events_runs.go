@@ -117,10 +117,14 @@ func (l *runList) ended() {
 	if l.mapped != nil {
 		return
 	}
-	l.sources, l.reach, l.ordinal = slices.Clone(l.sources), slices.Clone(l.reach), nil
+	l.sources = slices.Clone(l.sources)
+	l.reach = slices.Clone(l.reach)
+	l.ordinal = nil
 	if len(l.packed) > maxHeapRunBytes {
 		if m, err := newMapping(l.scratch, l.blocks, l.packed); err == nil {
-			l.mapped, l.blocks, l.packed = m, m.data[:len(l.blocks)], m.data[len(l.blocks):]
+			l.mapped = m
+			l.packed = m.data[len(l.blocks):]
+			l.blocks = m.data[:len(l.blocks)]
 			return
 		}
 	}

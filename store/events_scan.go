@@ -101,6 +101,14 @@ type keyRange struct {
 // long reports whether the range is worth counting in bulk.
 func (k *keyRange) long() bool { return k.whole && k.events > nearRuns }
 
+// mergesWith reports whether the next range should be joined to k. passed is the number of events
+// between the two.
+func (k *keyRange) mergesWith(next *keyRange, passed uint64) bool {
+	contiguous := passed == 0 && k.whole && next.whole
+	shortAndClose := passed <= nearRuns && !k.long() && !next.long()
+	return contiguous || shortAndClose
+}
+
 // between returns the key ranges, between first and last, of the runs whose numbers count. Short
 // ranges that are close together are merged.
 func (s *segment) between(first, last model.EventKey, numbers func(model.EventSource) uint64) (found []keyRange) {
@@ -120,7 +128,7 @@ func (s *segment) between(first, last model.EventKey, numbers func(model.EventSo
 		if whole := r.to - r.from; whole > k.to-k.from {
 			k.events = uint64(float64(k.events)*float64(k.to-k.from)/float64(whole)) + 1
 		}
-		if n := len(found); n > 0 && (passed == 0 && found[n-1].whole && k.whole || passed <= nearRuns && !found[n-1].long() && !k.long()) {
+		if n := len(found); n > 0 && found[n-1].mergesWith(&k, passed) {
 			before := &found[n-1]
 			before.to = k.to
 			before.events = before.events + passed + k.events

@@ -24,7 +24,11 @@ type EventSearch struct {
 
 // Meant reports whether an event matches everything except Wanted and Where.
 func (q *EventSearch) Meant(e *model.KeptEvent) bool {
-	if e.Severity < q.Least || e.Committed < q.From || q.Until != 0 && e.Committed >= q.Until || len(q.Words) > 0 && !q.Words.In(q.Words.searched(&e.Event)) {
+	outOfRange := e.Committed < q.From || q.Until != 0 && e.Committed >= q.Until
+	if e.Severity < q.Least || outOfRange {
+		return false
+	}
+	if len(q.Words) > 0 && !q.Words.In(q.Words.searched(&e.Event)) {
 		return false
 	}
 	return q.After.IsZero() || q.Before(q.After, e.Place())
@@ -91,7 +95,9 @@ type ranking struct {
 // counts reports whether an event is within the range, and wanted.
 func (r *ranking) counts(e *model.KeptEvent) bool {
 	place := e.Place()
-	if place.Compare(r.first) < 0 || place.Compare(r.end) >= 0 || !r.Newest && !r.After.IsZero() && place.Compare(r.After) <= 0 {
+	outOfRange := place.Compare(r.first) < 0 || place.Compare(r.end) >= 0
+	onEarlierPage := !r.Newest && !r.After.IsZero() && place.Compare(r.After) <= 0
+	if outOfRange || onEarlierPage {
 		return false
 	}
 	return r.Wanted == nil || r.Wanted(e)

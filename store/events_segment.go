@@ -171,7 +171,10 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 		w.epochs = before.epochs
 		w.marks = before.marks
 		w.covered = before.covered
-		w.own, w.counted, w.applied, w.keptAfter = before.own, before.counted, before.applied, before.keptAfter
+		w.own = before.own
+		w.counted = before.counted
+		w.applied = before.applied
+		w.keptAfter = before.keptAfter
 	}
 	err = durable.SyncDir(l.dir)
 	if err == nil {

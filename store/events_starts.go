@@ -25,7 +25,9 @@ type knownStarts struct {
 
 // openCovered adopts the coverage stored in the newest segment.
 func (l *EventLog) openCovered(covered map[model.EventSource]*coverage) {
-	l.covered, l.written, l.starts = covered, uint64(len(covered)), map[model.NodeID]knownStarts{}
+	l.covered = covered
+	l.written = uint64(len(covered))
+	l.starts = map[model.NodeID]knownStarts{}
 	for source := range covered {
 		l.learnStart(source)
 	}

@@ -114,7 +114,8 @@ func UnmarshalRecording(encoded []byte) (*Recording, error) {
 	if d.err != nil {
 		return nil, d.err
 	}
-	if d.bad || table.bad || len(d.left) > 0 || log >= uint64(model.Logs) {
+	malformed := d.bad || table.bad || len(d.left) > 0
+	if malformed || log >= uint64(model.Logs) {
 		return nil, model.Errorf(model.KindCorrupt, "a recording cannot be decoded")
 	}
 	_, err := r.Validate()
@@ -153,7 +154,9 @@ func (d *recordingReader) id(raw []byte) (id model.ContextID) {
 func (d *recordingReader) event(e *model.Event) {
 	e.Time, e.Severity = model.Time(d.uvarint()), model.Severity(d.uvarint())
 	e.Context = d.id([]byte(d.word(int64(d.uvarint()))))
-	e.Source, e.Name, e.Message = d.word(int64(d.uvarint())), d.word(int64(d.uvarint())), string(d.bytes())
+	e.Source = d.word(int64(d.uvarint()))
+	e.Name = d.word(int64(d.uvarint()))
+	e.Message = string(d.bytes())
 	rest := details{left: d.bytes()}
 	if err := rest.into(e, func(id int64) (string, error) { return d.word(id), nil }); err != nil {
 		d.err = err
@@ -163,7 +166,11 @@ func (d *recordingReader) event(e *model.Event) {
 func (d *recordingReader) piece(p *Piece) {
 	copy(p.Origin[:], d.take(uint64(len(p.Origin))))
 	p.Epoch = model.Epoch{Ordinal: d.uvarint(), Random: d.uvarint()}
-	p.First, p.Last, p.Least, p.Choice, p.Lost = d.uvarint(), d.uvarint(), model.Severity(d.uvarint()), d.uvarint(), d.uvarint() != 0
+	p.First = d.uvarint()
+	p.Last = d.uvarint()
+	p.Least = model.Severity(d.uvarint())
+	p.Choice = d.uvarint()
+	p.Lost = d.uvarint() != 0
 	for _, counts := range []*model.SeverityCounts{&p.Before, &p.Through} {
 		for i := range counts {
 			counts[i] = d.uvarint()

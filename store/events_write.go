@@ -44,7 +44,8 @@ func (r *Recording) Validate() (size int, err error) {
 
 // validate checks that a piece has only events of its range, in order.
 func (p *Piece) validate() (size int, err error) {
-	if p.First == 0 || p.First > p.Last || p.Last > math.MaxInt64 || p.Lost && len(p.Events) > 0 {
+	invalidRange := p.First == 0 || p.First > p.Last || p.Last > math.MaxInt64
+	if invalidRange || p.Lost && len(p.Events) > 0 {
 		return 0, model.Errorf(model.KindInvalid, "a piece of another node's events from %d to %d", p.First, p.Last)
 	}
 	before := p.First - 1
@@ -140,7 +141,12 @@ func eventFailure(doing string, err error) error {
 
 // undo restores the in-memory state after a failed transaction.
 func (w *segmentWriter) undo(before *segmentWriter, known int) {
-	w.now, w.own, w.epochs, w.run, w.late, w.contextID = before.now, before.own, before.epochs, before.run, before.late, 0
+	w.now = before.now
+	w.own = before.own
+	w.epochs = before.epochs
+	w.run = before.run
+	w.late = before.late
+	w.contextID = 0
 	w.counting, w.sums = w.counting[:0], sums{}
 	clear(w.fresh)
 	if len(w.ids) > known {

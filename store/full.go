@@ -37,14 +37,21 @@ func isFullAt(dir string, err error) bool {
 		return IsFull(err)
 	}
 	var fs syscall.Statfs_t
-	return syscall.Statfs(dir, &fs) == nil && (fs.Bavail == 0 || fs.Files > 0 && fs.Ffree == 0)
+	if syscall.Statfs(dir, &fs) != nil {
+		return false
+	}
+	outOfInodes := fs.Files > 0 && fs.Ffree == 0
+	return fs.Bavail == 0 || outOfInodes
 }
 
 // isIndexFull reports whether the WAL index could not grow. It is the only disk-full error that
 // occurs after the transaction has been written to the WAL.
 func isIndexFull(err error) bool {
 	var e sqlite3.Error
-	return errors.As(err, &e) && e.ExtendedCode == sqlite3.ErrIoErrSHMSize && (e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT)
+	if !errors.As(err, &e) || e.ExtendedCode != sqlite3.ErrIoErrSHMSize {
+		return false
+	}
+	return e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT
 }
 
 // void erases a transaction whose COMMIT failed because the WAL index was full. It is invisible

@@ -71,7 +71,9 @@ const (
 )
 
 func (l *Ledger) check() (size int, err error) {
-	if l.Role < RoleMade || l.Role > RoleOwner || l.Fate < model.FatePending || l.Fate > model.FateUnknown || len(l.Via) > maxLedgerVia {
+	validRole := l.Role >= RoleMade && l.Role <= RoleOwner
+	validOutcome := l.Fate >= model.FatePending && l.Fate <= model.FateUnknown
+	if !validRole || !validOutcome || len(l.Via) > maxLedgerVia {
 		return 0, model.Errorf(model.KindInvalid, "invalid queued request: role %d, outcome %d, %d nodes", l.Role, l.Fate, len(l.Via))
 	}
 	size = 256
@@ -111,7 +113,8 @@ func (t *Transaction) writeLedger(l *Ledger) error {
 	if err != nil {
 		return err
 	}
-	if found && (known.role != l.Role || known.person != l.Person || known.link != l.Link) {
+	sameRequest := known.role == l.Role && known.person == l.Person && known.link == l.Link
+	if found && !sameRequest {
 		return model.RequestIDReusedError()
 	}
 	return t.exec(`INSERT INTO ledger (id, role, fate, who, person, link, account, digest, operation, path, name, made, until, since, attempts, doubt,

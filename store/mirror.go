@@ -133,7 +133,8 @@ func (s *mirrorSet) all() []*Mirror {
 func (s *mirrorSet) numbers(last uint64) (greatest, lost uint64) {
 	for _, m := range s.all() {
 		greatest = max(greatest, m.change)
-		if m.closed != last && !m.begun && (lost == 0 || m.change+1 < lost) {
+		unclean := m.closed != last && !m.begun
+		if unclean && (lost == 0 || m.change+1 < lost) {
 			lost = m.change + 1
 		}
 	}

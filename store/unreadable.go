@@ -24,7 +24,9 @@ func explainDamage(dir string, e *model.Error) {
 		return
 	}
 	if err := readAll(dir); err != nil {
-		e.Kind, e.Detail, e.Err = model.KindUnavailable, "the disk cannot read the database", errors.Join(err, e.Err)
+		e.Kind = model.KindUnavailable
+		e.Detail = "the disk cannot read the database"
+		e.Err = errors.Join(err, e.Err)
 		e.Remedy = "check the disk and the kernel log, and start the node again once the disk works; if it does not, restore the newest backup on another disk"
 	} else if malformed {
 		e.Kind = model.KindCorrupt
