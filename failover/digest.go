@@ -95,7 +95,8 @@ func (t *Term) requestDigests(ctx context.Context) {
 		members := g.Roster().Members
 		started := slices.ContainsFunc(members, func(m Member) bool {
 			r := g.lastReport(&m)
-			return r.state() == StateUp && r.Compares && r.Digest == nil && r.Copied == t.number || m.id() == g.id && r.Digest == nil
+			ready := r.state() == StateUp && r.Compares && r.Copied == t.number
+			return (ready || m.id() == g.id) && r.Digest == nil
 		})
 		if len(members) < 2 || !started && time.Since(asked) < g.cfg.DigestEvery {
 			inARow = 0
@@ -113,7 +114,8 @@ func (t *Term) requestDigests(ctx context.Context) {
 // compared at all. Different versions cannot, since one may have migrated its rows.
 func compareDigests(a, b *report) (differing []string, comparable bool) {
 	for _, r := range []*report{a, b} {
-		if r == nil || r.Diverged != "" || r.Digest == nil || r.Digest.Sums == nil {
+		hasSums := r != nil && r.Digest != nil && r.Digest.Sums != nil
+		if !hasSums || r.Diverged != "" {
 			return nil, false
 		}
 	}

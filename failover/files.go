@@ -40,10 +40,14 @@ func listFiles(dir, name string) (files []fileHeader, err error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if err == nil && info.Mode().IsRegular() && !strings.HasPrefix(e.Name(), ".") && filepath.Ext(name) != ".part" {
+		if err != nil {
+			return err
+		}
+		hiddenOrPartial := strings.HasPrefix(e.Name(), ".") || filepath.Ext(name) == ".part"
+		if info.Mode().IsRegular() && !hiddenOrPartial {
 			files = append(files, fileHeader{Name: name, Size: info.Size(), Time: info.ModTime()})
 		}
-		return err
+		return nil
 	})
 	return files, err
 }

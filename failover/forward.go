@@ -32,7 +32,8 @@ func (g *Group) route(life context.Context, listener string, client net.Conn) {
 		return
 	}
 	leader, upstream, taken := g.findLeader(life, listener, client)
-	if !taken && upstream == nil && g.cfg.Refuse != nil && life.Err() == nil {
+	noLeader := !taken && upstream == nil
+	if noLeader && g.cfg.Refuse != nil && life.Err() == nil {
 		g.cfg.Refuse(listener, client, g.whyNoLeader())
 	}
 	<-g.waiting

@@ -219,7 +219,9 @@ func (g *Group) run(ctx context.Context) (err error) {
 func (g *Group) startRaft(life context.Context) (err error) {
 	timeout := g.Roster().Timeout
 	options := raft.DefaultConfig()
-	options.LocalID, options.Logger, options.NoLegacyTelemetry = g.id, quiet{g.log.Named("raft")}, true
+	options.LocalID = g.id
+	options.Logger = quiet{g.log.Named("raft")}
+	options.NoLegacyTelemetry = true
 	options.HeartbeatTimeout = timeout
 	options.ElectionTimeout = timeout
 	options.LeaderLeaseTimeout = timeout

@@ -125,7 +125,8 @@ func (g *Group) checkEntries(term, prevIndex, prevTerm uint64, entries []*raft.L
 		}
 		differs := contradicts(have, prevIndex, prevTerm)
 		for _, l := range entries {
-			differs = differs || contradicts(have, l.Index, l.Term) || l.Index == have.Index && stampOf(l) != have
+			otherEntry := l.Index == have.Index && stampOf(l) != have
+			differs = differs || contradicts(have, l.Index, l.Term) || otherEntry
 		}
 		if differs {
 			g.diverge(lostWrites)
@@ -136,7 +137,9 @@ func (g *Group) checkEntries(term, prevIndex, prevTerm uint64, entries []*raft.L
 // contradicts reports whether one log cannot hold both entries. Terms never fall along a log. Later
 // indexes prove nothing, since a file may have its stamp from an earlier cluster.
 func contradicts(have store.Stamp, index, term uint64) bool {
-	return index < have.Index && term > have.Term || index == have.Index && term != have.Term
+	termFalls := index < have.Index && term > have.Term
+	termsConflict := index == have.Index && term != have.Term
+	return termFalls || termsConflict
 }
 
 // compareHistory asks the leader whether its history includes all that this member has applied. It
@@ -200,7 +203,8 @@ func (g *Group) serveHistory(ctx context.Context, conn net.Conn, q *request) err
 	}
 	// A caller from a later term either knows a later leader, or belongs to a history that the
 	// majority has forgotten. The majority tells which.
-	if !g.leads() || q.Term > term && (t == nil || t.Confirm(ctx) != nil) {
+	confirmed := func() bool { return t != nil && t.Confirm(ctx) == nil }
+	if !g.leads() || q.Term > term && !confirmed() {
 		return refuse(conn, errNoLeader)
 	}
 	included, err := g.includes(q.Progress[:files], t != nil)

@@ -38,7 +38,10 @@ func (r *report) supplies(other *report) bool {
 
 // repairs reports whether a copy of a member's files would give another one events, and cost it none.
 func (r *report) repairs(other *report) bool {
-	return r.state() == StateUp && other != nil && r.supplies(other) && !other.supplies(r)
+	if r.state() != StateUp || other == nil {
+		return false
+	}
+	return r.supplies(other) && !other.supplies(r)
 }
 
 // betterVoter returns a voter that repairs this member, or nil.
@@ -52,7 +55,9 @@ func (g *Group) betterVoter(ctx context.Context) *Member {
 	var best *Member
 	var last uint64
 	for i, r := range reports {
-		if m := &members[i]; m.id() != g.id && servers[m.id()] && r.repairs(&own) && r.Last >= last {
+		m := &members[i]
+		otherVoter := m.id() != g.id && servers[m.id()]
+		if otherVoter && r.repairs(&own) && r.Last >= last {
 			best, last = m, r.Last
 		}
 	}
@@ -93,7 +98,8 @@ func (g *Group) repairEvents(ctx context.Context, leader *Member) {
 	status := statusOf(members, reports, func(i int) bool { return servers[members[i].id()] })
 	source := g.lastReport(leader)
 	first := slices.IndexFunc(reports, func(r *report) bool { return source.repairs(r) && r.Voter })
-	if !servers[g.id] || first >= 0 && status[first].id() == g.id && Tolerance(status) > 0 {
+	ownTurn := first >= 0 && status[first].id() == g.id
+	if !servers[g.id] || ownTurn && Tolerance(status) > 0 {
 		g.fail(&damage{model.Errorf(model.KindCorrupt, "some of the member's event files are missing or damaged")})
 	}
 }

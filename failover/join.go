@@ -47,7 +47,9 @@ func parseToken(text string) (*token, error) {
 	t := &token{}
 	body, ours := strings.CutPrefix(strings.TrimSpace(text), TokenPrefix)
 	raw, err := base64.RawURLEncoding.DecodeString(body)
-	if !ours || err != nil || json.Unmarshal(raw, t) != nil || len(t.Secret) == 0 || len(t.Members) == 0 || len(t.Members) > MaxMembers {
+	decoded := ours && err == nil && json.Unmarshal(raw, t) == nil
+	complete := len(t.Secret) > 0 && len(t.Members) > 0 && len(t.Members) <= MaxMembers
+	if !decoded || !complete {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "this is not a complete cluster token", Remedy: "copy the whole output of `banyan cluster invite`"}
 	}
 	return t, nil

@@ -73,7 +73,8 @@ func (t *Term) reconcile(ctx context.Context, committed uint64) error {
 // site is gone.
 func (t *Term) caughtUp(ctx context.Context, m *Member, committed uint64) bool {
 	r, err := t.group.reporters.ask(ctx, t.group.network, m)
-	return err == nil && r.state() == StateUp && r.Copied == t.number && r.Applied >= committed
+	up := err == nil && r.state() == StateUp
+	return up && r.Copied == t.number && r.Applied >= committed
 }
 
 func (t *Term) configure(ctx context.Context, step string, m *Member, change func() raft.Future) error {
@@ -151,7 +152,8 @@ func checkWithout(r *Roster, status []MemberStatus, m *Member) error {
 			Remedy: "first repair the network paths that `banyan cluster status` names",
 		}
 	}
-	if !votes || Tolerance(rest) >= 0 || voters == 0 && successor {
+	replaceable := voters == 0 && successor
+	if !votes || Tolerance(rest) >= 0 || replaceable {
 		return nil
 	}
 	return &model.Error{
@@ -176,7 +178,10 @@ func (t *Term) Transfer(ctx context.Context, name string) error {
 		return &model.Error{Kind: model.KindConflict, Detail: "member " + name + " has lost event files", Remedy: "wait until it is rebuilt; see `banyan cluster status`"}
 	}
 	at := slices.IndexFunc(status, func(s MemberStatus) bool {
-		return s.Works() && (!whole || s.State != StateDamaged) && (s.Role == RoleVoter && (name == "" || s.Name == name) || s.Role == RoleStandby && s.Name == name)
+		eligible := s.Works() && (!whole || s.State != StateDamaged)
+		requestedVoter := s.Role == RoleVoter && (name == "" || s.Name == name)
+		requestedStandby := s.Role == RoleStandby && s.Name == name
+		return eligible && (requestedVoter || requestedStandby)
 	})
 	if at < 0 {
 		return &model.Error{

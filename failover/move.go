@@ -86,7 +86,8 @@ func (b *addressBook) pending() map[string]move {
 }
 
 func (m *Member) isAt(other *Member) bool {
-	return m.Address == other.Address && m.API == other.API && m.Links == other.Links && slices.Equal(m.Hosts, other.Hosts)
+	sameAddresses := m.Address == other.Address && m.API == other.API && m.Links == other.Links
+	return sameAddresses && slices.Equal(m.Hosts, other.Hosts)
 }
 
 // Move describes new addresses for a stopped member and the others of its cluster.

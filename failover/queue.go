@@ -99,7 +99,8 @@ func (q *queue) take() (group []*pending, more bool) {
 		}
 		line := q.waiting[class]
 		n := 0
-		for ; n < len(line) && len(group) < most && (bytes < mostBytes || len(group) == 0); n++ {
+		hasCapacity := func() bool { return len(group) < most && (bytes < mostBytes || len(group) == 0) }
+		for ; n < len(line) && hasCapacity(); n++ {
 			<-q.room[class]
 			if line[n].state.CompareAndSwap(waiting, taken) {
 				group = append(group, line[n])

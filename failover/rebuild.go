@@ -61,7 +61,11 @@ func asDamage(err error) error {
 
 // checkDatabase returns an error only if node.db is damaged.
 func (r *replica) checkDatabase(ctx context.Context) error {
-	if err := r.store.QuickCheck(ctx); err != nil && ctx.Err() == nil && (store.IsCorrupt(err) || model.KindOf(err) == model.KindCorrupt) {
+	err := r.store.QuickCheck(ctx)
+	if err == nil || ctx.Err() != nil {
+		return nil
+	}
+	if store.IsCorrupt(err) || model.KindOf(err) == model.KindCorrupt {
 		return &damage{fmt.Errorf("node.db is damaged: %w", err)}
 	}
 	return nil
@@ -120,7 +124,10 @@ func repair(ctx context.Context, cfg *GroupConfig, cause error) error {
 		if err != nil || len(roster.Members) < 2 {
 			return errors.Join(cause, err)
 		}
-		serving := slices.ContainsFunc(reports, func(r *report) bool { return r != nil && r.Leader && (r.Serving || !r.Compares) })
+		serving := slices.ContainsFunc(reports, func(r *report) bool {
+			isLeader := r != nil && r.Leader
+			return isLeader && (r.Serving || !r.Compares)
+		})
 		if !serving || Tolerance(surveyOf(roster, reports)) < 0 {
 			continue
 		}
@@ -196,7 +203,11 @@ func (g *Group) finishRebuild(ctx context.Context, leader *Member) {
 		return
 	}
 	r, err := g.reporters.ask(ctx, g.network, leader)
-	if err != nil || !r.Leader || !backoff.Sleep(ctx, reconcileEvery) || g.raft.CurrentTerm() != r.Term || g.raft.CommitIndex() < r.Last {
+	if err != nil || !r.Leader || !backoff.Sleep(ctx, reconcileEvery) {
+		return
+	}
+	caughtUp := g.raft.CurrentTerm() == r.Term && g.raft.CommitIndex() >= r.Last
+	if !caughtUp {
 		return
 	}
 	// The events of a damaged member would double its disk usage for good. Its database stays.

@@ -69,7 +69,9 @@ func (m *Member) Validate() error {
 	for _, address := range []string{m.Address, m.API, m.Links} {
 		host, port, err := net.SplitHostPort(address)
 		number, _ := strconv.ParseUint(port, 10, 16)
-		if ip, _ := netip.ParseAddr(host); err != nil || number == 0 || host == "" || ip.IsUnspecified() {
+		ip, _ := netip.ParseAddr(host)
+		reachableHost := host != "" && !ip.IsUnspecified()
+		if err != nil || number == 0 || !reachableHost {
 			return model.Errorf(model.KindInvalid, "%q is not a HOST:PORT that other machines can connect to", address)
 		}
 		hosts = append(hosts, host)
@@ -102,7 +104,9 @@ type Roster struct {
 
 func (r *Roster) clone() *Roster {
 	c := *r
-	c.Members, c.Invitations, c.Files = slices.Clone(r.Members), slices.Clone(r.Invitations), maps.Clone(r.Files)
+	c.Members = slices.Clone(r.Members)
+	c.Invitations = slices.Clone(r.Invitations)
+	c.Files = maps.Clone(r.Files)
 	return &c
 }
 

@@ -54,7 +54,8 @@ type MemberStatus struct {
 
 // Works reports whether the member counts towards a majority, if it is a voter.
 func (s *MemberStatus) Works() bool {
-	return s.Up && s.State != StateDiskHung && s.State != StateDiverged && s.State != StateRebuilding
+	impaired := s.State == StateDiskHung || s.State == StateDiverged || s.State == StateRebuilding
+	return s.Up && !impaired
 }
 
 // UnreachableNames returns the names of Unreachable.
@@ -175,7 +176,12 @@ func Survey(ctx context.Context, dir string) ([]MemberStatus, error) {
 func surveyOf(roster *Roster, reports []*report) []MemberStatus {
 	var newest *report
 	for _, r := range reports {
-		if r != nil && len(r.Voters) > 0 && r.Diverged == "" && (newest == nil || r.Leader || !newest.Leader && r.Last > newest.Last) {
+		knowsVoters := r != nil && len(r.Voters) > 0 && r.Diverged == ""
+		if !knowsVoters {
+			continue
+		}
+		furtherAhead := newest != nil && !newest.Leader && r.Last > newest.Last
+		if newest == nil || r.Leader || furtherAhead {
 			newest = r
 		}
 	}

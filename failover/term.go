@@ -216,7 +216,8 @@ func (t *Term) hasMajority(ctx context.Context) bool {
 			asked++
 			go func() {
 				r, err := g.reporters.ask(ctx, g.network, m)
-				agrees <- err == nil && r.Term <= t.number && r.Diverged == "" && !r.Rebuilding
+				canVote := err == nil && r.Diverged == "" && !r.Rebuilding
+				agrees <- canVote && r.Term <= t.number
 			}()
 		}
 	}

@@ -131,7 +131,11 @@ func (t *transport) run(ctx context.Context) {
 }
 
 func (t *transport) overhear(from sender) {
-	if last := t.overheard.Load(); last == nil || *last != from && (from.term >= last.term || t.group.diverged.Load() != nil) {
+	last := t.overheard.Load()
+	if last != nil && *last == from {
+		return
+	}
+	if last == nil || from.term >= last.term || t.group.diverged.Load() != nil {
 		t.overheard.Store(&from)
 		t.group.changed.ring()
 	}
