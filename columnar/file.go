@@ -47,7 +47,9 @@ func decodeDirectory(content []byte) (blocks []summary, err error) {
 	for last := int64(0); len(in.left) > 0; {
 		rows := in.varint()
 		b := summary{int(rows), in.varint(), in.varint(), in.varint(), in.varint(), in.varint()}
-		if rows < 1 || rows > MaxBlockRows || b.first <= last || b.last < b.first {
+		validCount := rows >= 1 && rows <= MaxBlockRows
+		ascending := b.first > last && b.last >= b.first
+		if !validCount || !ascending {
 			return nil, errMalformed
 		}
 		blocks, last = append(blocks, b), b.last
@@ -67,7 +69,9 @@ func (f *File) Blocks(q *Query) (found []int) {
 		if q.Newest {
 			i = until - 1 - n
 		}
-		if b := &f.blocks[i]; b.severity >= q.Severity && (!q.Timed || b.latest >= q.From && b.earliest <= q.To) {
+		b := &f.blocks[i]
+		overlaps := !q.Timed || b.latest >= q.From && b.earliest <= q.To
+		if b.severity >= q.Severity && overlaps {
 			found = append(found, i)
 		}
 	}

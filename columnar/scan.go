@@ -124,9 +124,11 @@ func (c *Cursor) matches() bool {
 	if q.Template != nil && !c.admits() && !c.Damaged {
 		return false
 	}
-	if q.Timed && c.Load(Attributes) && (c.Row.Committed() < q.From || c.Row.Committed() > q.To) {
-		c.Damaged = false // whatever else is damaged, the row is not asked for
-		return false
+	if q.Timed && c.Load(Attributes) {
+		if committed := c.Row.Committed(); committed < q.From || committed > q.To {
+			c.Damaged = false // whatever else is damaged, the row is not asked for
+			return false
+		}
 	}
 	return q.Message == nil || c.Load(Message) && q.Message(unsafe.String(unsafe.SliceData(c.Row.Message), len(c.Row.Message)))
 }
@@ -184,7 +186,13 @@ func (c *Cursor) load(columns Columns) bool {
 		}
 		c.Template = messages.templates[messages.rows[c.row]]
 	}
-	if columns&Message != 0 && !c.text(0, &r.Message) || columns&Header != 0 && !c.text(1, &r.Header) || columns&Fields != 0 && !c.text(2, &r.Fields) {
+	if columns&Message != 0 && !c.text(0, &r.Message) {
+		return false
+	}
+	if columns&Header != 0 && !c.text(1, &r.Header) {
+		return false
+	}
+	if columns&Fields != 0 && !c.text(2, &r.Fields) {
 		return false
 	}
 	c.loaded |= columns

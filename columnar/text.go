@@ -43,7 +43,9 @@ func (t *textWriter) add(text []byte) (id int64, template, digits []byte) {
 			t.ids = map[string]int64{}
 		}
 		id = int64(len(t.templates))
-		t.templates, t.widths, t.uses = append(t.templates, string(template)), append(t.widths, len(digits)), append(t.uses, 0)
+		t.templates = append(t.templates, string(template))
+		t.widths = append(t.widths, len(digits))
+		t.uses = append(t.uses, 0)
 		t.ids[t.templates[id]] = id
 	}
 	t.uses[id]++
