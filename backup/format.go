@@ -125,7 +125,8 @@ func checkName(name string) error {
 		return nil
 	}
 	file, profile := strings.CutPrefix(name, profileDir+"/")
-	if profile && strings.HasSuffix(file, ".yaml") && model.CheckSegment(file) == nil && !strings.HasPrefix(file, ".") {
+	visibleYAML := strings.HasSuffix(file, ".yaml") && !strings.HasPrefix(file, ".")
+	if profile && visibleYAML && model.CheckSegment(file) == nil {
 		return nil
 	}
 	return damaged("it holds a part " + strconv.QuoteToASCII(name[:min(len(name), 64)]) + ", which no node has")
