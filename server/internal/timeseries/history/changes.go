@@ -189,7 +189,10 @@ func (h *History) askChanges(ctx context.Context, who access.Principal, point ro
 func decodeChanges(mount model.Path, q transfer.ChangesQuery, wire *linkv1.HistoryChanges) (*transfer.Changes, error) {
 	scope, err := pathBelow(mount, wire.GetScope())
 	out := &transfer.Changes{Scope: scope, Epoch: wire.GetEpoch(), Position: wire.GetPosition(), All: wire.GetAll(), Revision: wire.GetRevision(), More: wire.GetMore()}
-	if err != nil || !scope.Contains(q.At) || out.Revision < 1 || out.Revision > maxTime*1000 || out.More && out.Revision == q.Revision {
+	validRevision := out.Revision >= 1 && out.Revision <= maxTime*1000
+	noProgress := out.More && out.Revision == q.Revision
+	coversQuery := err == nil && scope.Contains(q.At)
+	if !coversQuery || !validRevision || noProgress {
 		return nil, errBadAnswer
 	}
 	// A path that is too long below the mount is not in this node's tree.
@@ -206,7 +209,9 @@ func decodeChanges(mount model.Path, q transfer.ChangesQuery, wire *linkv1.Histo
 		}
 	}
 	if slices.ContainsFunc(out.Revisions, func(r transfer.Revision) bool {
-		return r.Number < 1 || r.Number > out.Revision || r.From < 1 || r.Until > maxTime
+		validNumber := r.Number >= 1 && r.Number <= out.Revision
+		validRange := r.From >= 1 && r.Until <= maxTime
+		return !validNumber || !validRange
 	}) {
 		return nil, errBadAnswer
 	}

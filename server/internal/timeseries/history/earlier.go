@@ -43,7 +43,9 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 		for i := range all {
 			if round < len(all[i]) && out[i].Next != q.From[i] {
 				sources, indexes = append(sources, all[i][round]), append(indexes, i)
-				sub.Addresses, sub.From, sub.Step = append(sub.Addresses, all[i][round].key.Address), append(sub.From, q.From[i]), out[i].Step
+				sub.Addresses = append(sub.Addresses, all[i][round].key.Address)
+				sub.From = append(sub.From, q.From[i])
+				sub.Step = out[i].Step
 			}
 		}
 
@@ -124,7 +126,8 @@ func (h *History) readEarlier(ctx context.Context, q *Request, sources []source)
 		}
 
 		unanswered := old.Failure != "" && old.Failure != NotFound && !old.Copied
-		if unanswered || s.orphan && len(old.Points)+len(old.Buckets) == 0 && old.Next == 0 && !h.hasCopy(ctx, s.key) {
+		emptyOrphan := s.orphan && len(old.Points)+len(old.Buckets) == 0 && old.Next == 0
+		if unanswered || emptyOrphan && !h.hasCopy(ctx, s.key) {
 			old.Result = missingSince(q, q.From[i])
 		}
 	}
@@ -180,7 +183,8 @@ const maxOverlap = archive.Hour / 60
 // reading of a counter may be above the new one's first, which would otherwise look like a reset.
 func yieldOverlap(old, next *archive.Bucket) {
 	overlap := old.LastTime - next.FirstTime
-	if old.Holds || old.FirstTime >= next.FirstTime || overlap <= 0 || overlap > maxOverlap {
+	brief := overlap > 0 && overlap <= maxOverlap
+	if old.Holds || old.FirstTime >= next.FirstTime || !brief {
 		return
 	}
 

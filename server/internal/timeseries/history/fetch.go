@@ -79,7 +79,8 @@ type Series struct {
 }
 
 func (q *Request) check() error {
-	if len(q.Addresses) > MaxAddresses || len(q.From) != len(q.Addresses) || q.Step != 0 && len(q.Addresses) != 1 {
+	rollupsNotOfOne := q.Step != 0 && len(q.Addresses) != 1
+	if len(q.Addresses) > MaxAddresses || len(q.From) != len(q.Addresses) || rollupsNotOfOne {
 		return model.Errorf(model.KindInvalid, "history is read for at most %d variables at a time, rollups for one, each from a time", MaxAddresses)
 	}
 	if q.Limit < 1 || q.Limit > MaxSamples {
@@ -88,13 +89,14 @@ func (q *Request) check() error {
 	if g := &q.Steps; min(g.Step, g.Phase, g.Length) < 0 || max(g.Step, g.Phase, g.Length) > maxTime {
 		return model.Errorf(model.KindInvalid, "the steps of the query are out of range")
 	}
+	invalidStep := q.Step < 0 || q.Step > maxTime
 	for _, from := range q.From {
 		switch {
 		case from < 1 || q.Until > maxTime:
 			return model.Errorf(model.KindInvalid, "history reaches from 1970 to 2262")
 		case from >= q.Until:
 			return model.Errorf(model.KindInvalid, "the range must begin before it ends")
-		case q.Step < 0 || q.Step > maxTime || q.Step > 0 && (q.Until-from)/q.Step > maxRollups:
+		case invalidStep || q.Step > 0 && (q.Until-from)/q.Step > maxRollups:
 			return model.Errorf(model.KindInvalid, "the range has more than %d steps: use a longer step or a shorter range", maxRollups)
 		}
 	}
@@ -127,10 +129,16 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 	finder := &resolver{History: h, who: who, op: "history"}
 	for i, at := range q.Addresses {
 		c, v, gone, err := finder.find(ctx, at)
-		if kind := model.KindOf(err); err != nil && v == nil && kind != model.KindNotFound && kind != model.KindDenied {
+		kind := model.KindOf(err)
+		lookupFailed := err != nil && kind != model.KindNotFound && kind != model.KindDenied
+		if lookupFailed && v == nil {
 			return nil, err // it is not known whether a removed series is there
 		}
-		if err != nil || !archive.Recordable(v.Type) || q.Step != 0 && !archive.Numeric(v.Type) || gone && h.isHandedOver(who, c.ID, v) {
+		if err != nil || !archive.Recordable(v.Type) {
+			continue
+		}
+		lacksRollups := q.Step != 0 && !archive.Numeric(v.Type)
+		if lacksRollups || gone && h.isHandedOver(who, c.ID, v) {
 			continue
 		}
 		key := archive.KeyOf(c, v)

@@ -52,7 +52,8 @@ type formerAncestor struct {
 // appendTo ignores what no context above a path can have been.
 func (a formerAncestor) appendTo(above []*tree.Context, root, below model.Path) []*tree.Context {
 	at, err := addressFrom(root, a.Path)
-	if err != nil || at.Path == below || !at.Path.Contains(below) || len(a.Kind) > maxUnitBytes || a.Tags.Check() != nil {
+	isAncestor := err == nil && at.Path != below && at.Path.Contains(below)
+	if !isAncestor || len(a.Kind) > maxUnitBytes || a.Tags.Check() != nil {
 		return above
 	}
 	return append(above, &tree.Context{Path: at.Path, Schema: &model.Schema{Kind: a.Kind}, Extra: proto.TagsExtra(a.Tags.Encode())})
@@ -209,7 +210,9 @@ func (h *History) addDescriptions(who access.Principal, root model.Path, page *l
 			return
 		}
 		if c := found[i].Context; i == 0 || c != found[i-1].Context {
-			wire.Label, wire.Tags, size = c.Label, proto.TagsOf(c.Extra).Encode(), size+len(c.Label)+len(c.Extra)
+			wire.Label = c.Label
+			wire.Tags = proto.TagsOf(c.Extra).Encode()
+			size += len(c.Label) + len(c.Extra)
 			wire.Metric, wire.MetricLabels = MetricName(c.Schema), seriesText(c)
 			size += len(wire.GetMetric()) + len(wire.GetMetricLabels())
 			for _, a := range found[i].Above {
@@ -235,7 +238,9 @@ func takeDescription(r *Removed, root model.Path, wire *linkv1.RemovedSeries) {
 	}
 	describeSeries(r.Context, wire.GetMetric(), wire.GetMetricLabels())
 	tags, err := model.ParseTags(wire.GetTags())
-	if label := wire.GetLabel(); err == nil && (label != "" || len(tags) > 0) && len(label) <= store.MaxLabelBytes && tags.Check() == nil {
+	label := wire.GetLabel()
+	valid := err == nil && len(label) <= store.MaxLabelBytes && tags.Check() == nil
+	if valid && (label != "" || len(tags) > 0) {
 		describe(r.Context, label, tags)
 	}
 }

@@ -66,7 +66,9 @@ func (h *History) handoverChecks(who access.Principal) (found []doctor.Finding) 
 		for _, path := range h.cfg.Tree.ByID(id) {
 			c, there := h.cfg.Tree.Lookup(path)
 			_, isStale := h.cfg.Tree.Staleness(path)
-			if there && !isStale && heir.below.IsRoot() && h.HasHeir(id) && controller.Sees(h.cfg.Router.Decider(), who, &c) {
+			stillPolled := there && !isStale
+			handedOver := stillPolled && heir.below.IsRoot() && h.HasHeir(id)
+			if handedOver && controller.Sees(h.cfg.Router.Decider(), who, &c) {
 				found = append(found, warning("banyan remove "+path.String()+" --below", "%s was handed over, but its old node still has it, so it counts twice", path))
 			}
 		}

@@ -125,7 +125,8 @@ func (h *History) Archive() *archive.Archive { return h.archive }
 // InBackups reports whether scheduled backups include history.
 func (h *History) InBackups() bool {
 	c, there := h.cfg.Tree.Lookup(storagePath)
-	return there && controller.Own(&c) && c.Schema.Kind == kindStorage && c.SettingNamed("backup").Bool()
+	configured := there && controller.Own(&c) && c.Schema.Kind == kindStorage
+	return configured && c.SettingNamed("backup").Bool()
 }
 
 // Module registers history with a node.

@@ -26,8 +26,11 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 	if err != nil {
 		return nil, err
 	}
-	at, given, dryRun := model.Address{Path: c.Path, Name: v.Name}, wire.GetSamples(), len(wire.GetDryRunSamples()) > 0
-	if dryRun && len(given) > 0 || wire.GetFollowing() < 0 || wire.GetFollowing() > maxFollowing {
+	at := model.Address{Path: c.Path, Name: v.Name}
+	given := wire.GetSamples()
+	dryRun := len(wire.GetDryRunSamples()) > 0
+	invalidFollowing := wire.GetFollowing() < 0 || wire.GetFollowing() > maxFollowing
+	if dryRun && len(given) > 0 || invalidFollowing {
 		return nil, model.Errorf(model.KindInvalid, "a request has either samples or dry_run_samples, and up to %d can follow", maxFollowing)
 	} else if dryRun {
 		given = wire.GetDryRunSamples()

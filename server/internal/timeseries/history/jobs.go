@@ -219,12 +219,13 @@ func (h *History) jobChecks(by access.Principal) (found []doctor.Finding) {
 		}
 		detail := h.cfg.Variable(c.Path, "detail").Text()
 		lost := h.cfg.Variable(c.Path, "last_loss_time").Time()
+		lostRecently := func() bool { return lost != 0 && h.cfg.Now().Sub(lost.Std()) < lossWarning }
 		switch state := h.cfg.Variable(c.Path, "state").Text(); {
 		case state == stateFailing:
 			warn(c.Path.String()+" is failing: "+detail, "correct the cause; it continues where it stopped")
 		case h.cfg.Variable(c.Path, "left_out").Int64() > 0:
 			warn(c.Path.String()+" leaves out variables: "+detail, "raise the limit, or narrow paths and variables")
-		case state != stateIncomplete && detail != "" && lost != 0 && h.cfg.Now().Sub(lost.Std()) < lossWarning:
+		case state != stateIncomplete && detail != "" && lostRecently():
 			warn(c.Path.String()+" could not pass everything on: "+detail, "see its variables rejected, expired and deletions; a store takes late samples only within its out-of-order window")
 		}
 	}

@@ -83,7 +83,8 @@ func (h *History) ask(ctx context.Context, who access.Principal, point router.Mo
 			out[i] = Series{Type: series[n].Type, Failure: failureOf(err)}
 		}
 	}
-	if err == nil && q.followsZone(series[0].Step) && (answer.GetRevision() == 0 || request.GetZone() == "") {
+	zoneIgnored := answer.GetRevision() == 0 || request.GetZone() == ""
+	if err == nil && q.followsZone(series[0].Step) && zoneIgnored {
 		h.askDays(ctx, who, point, q, &out[part[0]])
 	}
 }
@@ -107,7 +108,8 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 		if !slices.Contains([]string{"", NotFound, failedDown, TimedOut, failedVersion, failedRefused}, s.Failure) {
 			s.Failure = failedStorage
 		}
-		s.Copied = s.Failure != "" && s.Failure != NotFound && len(wire.GetData()) > 0 && wire.GetType() == uint32(s.Type)
+		ownerFailed := s.Failure != "" && s.Failure != NotFound
+		s.Copied = ownerFailed && len(wire.GetData()) > 0 && wire.GetType() == uint32(s.Type)
 		switch {
 		case s.Failure != "" && !s.Copied:
 		case wire.GetType() != uint32(s.Type): // the variable has just changed
@@ -119,7 +121,10 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 				decode = archive.DecodeBuckets
 			}
 			s.Buckets, err = decode(wire.GetData(), maxRollups+3)
-			if n := len(s.Buckets); s.Step < q.GetStep() || s.Step > maxTime+archive.Day || n > 0 && s.Buckets[n-1].Time >= q.GetUntil() {
+			n := len(s.Buckets)
+			invalidStep := s.Step < q.GetStep() || s.Step > maxTime+archive.Day
+			endsLate := n > 0 && s.Buckets[n-1].Time >= q.GetUntil()
+			if invalidStep || endsLate {
 				return errBadAnswer
 			}
 		default:
@@ -130,7 +135,10 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 				end = s.Next
 			}
 			n := len(s.Points)
-			if end < from || s.Next >= q.GetUntil() || n > 0 && s.Points[n-1].Time >= end || n > 1 && s.Points[1].Time < from {
+			invalidNext := end < from || s.Next >= q.GetUntil()
+			endsLate := n > 0 && s.Points[n-1].Time >= end
+			beginsEarly := n > 1 && s.Points[1].Time < from
+			if invalidNext || endsLate || beginsEarly {
 				return errBadAnswer
 			}
 			left -= n
@@ -142,11 +150,14 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 			return err
 		}
 		s.Recording, s.Unrecorded = wire.GetRecording(), wire.GetUnrecorded()
-		s.SamplesFrom, s.HoursFrom, s.KeptFrom = wire.GetSamplesFrom(), wire.GetHoursFrom(), wire.GetKeptFrom()
+		s.SamplesFrom = wire.GetSamplesFrom()
+		s.HoursFrom = wire.GetHoursFrom()
+		s.KeptFrom = wire.GetKeptFrom()
 		if min(s.SamplesFrom, s.HoursFrom, s.KeptFrom) < 0 || max(s.SamplesFrom, s.HoursFrom, s.KeptFrom) > maxTime {
 			return errBadAnswer
 		}
-		progress = progress || s.Next == 0 || len(s.Points) > 0 && s.Points[len(s.Points)-1].Time >= from
+		hasPointInRange := len(s.Points) > 0 && s.Points[len(s.Points)-1].Time >= from
+		progress = progress || s.Next == 0 || hasPointInRange
 	}
 	if !progress {
 		return errBadAnswer

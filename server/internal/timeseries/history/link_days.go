@@ -22,7 +22,9 @@ func zoneName(zone *time.Location) string {
 
 // followsZone reports whether rollups of this length differ from those in UTC.
 func (q *Request) followsZone(step int64) bool {
-	return q.Zone != nil && q.Zone != time.UTC && step != 0 && step%archive.Day == 0
+	localZone := q.Zone != nil && q.Zone != time.UTC
+	wholeDays := step != 0 && step%archive.Day == 0
+	return localZone && wholeDays
 }
 
 // askDays replaces days in UTC by those of the request's zone, which it makes from hourly rollups.

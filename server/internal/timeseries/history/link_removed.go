@@ -67,7 +67,9 @@ func decodeRemoved(wire *linkv1.RemovedSeries, root model.Path, provider tree.Ho
 		e.Key.Context, err = model.ParseContextID(wire.GetContext())
 	}
 	names := wire.GetRouteNames()
-	if err != nil || e.Key.Name == "" || len(e.Key.Kind) > maxUnitBytes || len(e.Unit) > maxUnitBytes || !archive.Recordable(e.Key.Type) || len(names) != len(wire.GetRouteIds()) {
+	validKey := e.Key.Name != "" && len(e.Key.Kind) <= maxUnitBytes && archive.Recordable(e.Key.Type)
+	validSeries := validKey && len(e.Unit) <= maxUnitBytes
+	if err != nil || !validSeries || len(names) != len(wire.GetRouteIds()) {
 		return e, nil, errBadAnswer
 	}
 	route = tree.Route{provider}

@@ -102,7 +102,8 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 	var unlinked []archive.Key
 	behind := map[*links.Mount][]archive.Key{}
 	for _, key := range keys {
-		if rules.of(key.Address) == nil || !hasPast(key.Kind) || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
+		copied := rules.of(key.Address) != nil && hasPast(key.Kind)
+		if !copied || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
 			continue
 		}
 		if i := slices.IndexFunc(mounts, func(m *links.Mount) bool { return m.Path.Contains(key.Path) && h.answersFor(m, key) }); i >= 0 {

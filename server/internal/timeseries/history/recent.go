@@ -27,7 +27,11 @@ func (h *History) recentBudget() int64 {
 // narrowed export hides it at once.
 func (h *History) useRecent(q *Request, key archive.Key, from int64, s *Series) (used bool) {
 	isDown := s.Failure == failedDown || s.Failure == TimedOut
-	if s.Copied || !isDown && (s.Failure != "" || !s.mayHaveLost(q, from)) {
+	if s.Copied {
+		return false
+	}
+	needed := isDown || s.Failure == "" && s.mayHaveLost(q, from)
+	if !needed {
 		return false
 	}
 	c, there := h.cfg.Tree.Lookup(key.Path)

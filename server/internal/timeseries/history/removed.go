@@ -271,14 +271,17 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	if err != nil && (l.point.Link == "" || ctx.Err() != nil) {
 		return err
 	}
-	if partial = partial || err != nil; len(found) > 0 || len(series) > 0 && !partial {
+	partial = partial || err != nil
+	if len(found) > 0 || len(series) > 0 && !partial {
 		series = replaceRemoved(series, found, paths, partial)
 	}
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
 	whole := paths[0] == l.point.Path
 	l.unlisted = append(slices.DeleteFunc(l.unlisted, paths[0].Contains), unlisted...)
-	if l.series, l.partial = series, partial || l.partial && !whole; l.point.Link != "" && len(series) > maxRemoved {
+	l.series = series
+	l.partial = partial || l.partial && !whole
+	if l.point.Link != "" && len(series) > maxRemoved {
 		l.series, l.partial = series[:maxRemoved], true
 	}
 	switch l.failed = err != nil && model.KindOf(err) != model.KindUnavailable; {
@@ -340,7 +343,9 @@ func appendRemoved(to []Removed, e archive.Ended, route tree.Route) []Removed {
 	if n := len(to); n > 0 {
 		r.Context, r.Above = to[n-1].Context, to[n-1].Above
 	}
-	if c := r.Context; c == nil || c.Path != e.Key.Path || c.ID != e.Key.Context || c.Schema.Kind != e.Key.Kind {
+	c := r.Context
+	samePlace := c != nil && c.Path == e.Key.Path
+	if !samePlace || c.ID != e.Key.Context || c.Schema.Kind != e.Key.Kind {
 		r.Context = &tree.Context{ID: e.Key.Context, Path: e.Key.Path, Route: route, Schema: &model.Schema{Kind: e.Key.Kind}}
 		r.Above = nil
 	}
@@ -413,7 +418,10 @@ func (h *History) unlisted(asked bool) (mounts []model.Path) {
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
 	for point, list := range h.removed.of {
-		if list.failed || point.Link != "" && (len(list.series) == maxRemoved || asked && len(list.listing) > 0) {
+		truncated := len(list.series) == maxRemoved
+		awaited := asked && len(list.listing) > 0
+		incomplete := point.Link != "" && (truncated || awaited)
+		if list.failed || incomplete {
 			mounts = append(mounts, point.Path)
 		} else {
 			mounts = append(mounts, list.unlisted...)

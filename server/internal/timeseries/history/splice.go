@@ -18,7 +18,10 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 	for _, i := range part {
 		s, from := &out[i], q.From[i]
 		answered := s.Failure == "" || s.Copied
-		if rules.of(keys[i].Address) == nil || s.Failure == NotFound || answered && !s.hasHoles(from) {
+		if rules.of(keys[i].Address) == nil || s.Failure == NotFound {
+			continue
+		}
+		if answered && !s.hasHoles(from) {
 			continue
 		}
 		if !answered && h.isWithheld(keys[i]) { // an answer shows that it is exported
@@ -84,7 +87,11 @@ func unfilled(holes []cadence.Hole, others []archive.Point) []cadence.Hole {
 
 // unknown reports whether a point says only that the node which answered has no history from then on.
 func unknown(p archive.Point) bool {
-	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied || p.Code == archive.GapLost || lostByCluster(p)
+	switch p.Code {
+	case archive.GapStopped, archive.GapNotCopied, archive.GapLost:
+		return true
+	}
+	return lostByCluster(p)
 }
 
 // unknownOrElsewhere is unknown for a variable that another node may have had while this one did not.
@@ -123,16 +130,18 @@ func splicePoints(own, copied []archive.Point, from, until int64, unknown func(a
 			p, own, known = own[0], own[1:], !unknown(own[0])
 			// The copy may have got further before a failover than the new leader has.
 			goesOn := len(copied) > 0 && (len(own) == 0 || copied[0].Time < own[0].Time)
-			if n := len(all); lostByCluster(p) && goesOn && n > 0 && all[n-1] == lastCopied {
+			followsCopied := len(all) > 0 && all[len(all)-1] == lastCopied
+			if lostByCluster(p) && goesOn && followsCopied {
 				continue
 			}
-			if n := len(all); p.Code == archive.GapLost && n > 0 && all[n-1] == lastCopied {
+			if p.Code == archive.GapLost && followsCopied {
 				continue // the copy has what the owner has lost
 			}
 		} else {
 			p, lastCopied, copied = copied[0], copied[0], copied[1:]
 			// A sample that was still on its way to the recorder can be older than the gap that it was lost in.
-			if lost := !p.IsGap() && len(own) > 0 && lostByCluster(own[0]); known && !lost {
+			lost := !p.IsGap() && len(own) > 0 && lostByCluster(own[0])
+			if known && !lost {
 				continue
 			}
 		}
@@ -177,7 +186,8 @@ func spliceBuckets(own, copied []archive.Bucket, from int64) (all []archive.Buck
 
 // precedes reports whether the values of a rollup end before those of another begin.
 func precedes(a, b *archive.Bucket) bool {
-	return a.Count > 0 && b.Count > 0 && !a.Holds && a.ReadTime < b.FirstTime
+	haveValues := a.Count > 0 && b.Count > 0
+	return haveValues && !a.Holds && a.ReadTime < b.FirstTime
 }
 
 // joinBuckets adds two rollups that were read, and so already cover their whole period.

@@ -161,7 +161,9 @@ func (s *batchSource) addWithheld(ctx context.Context, result *batchResult) (err
 }
 
 func (b *batch) skips(s *series) bool {
-	return b.forConsumer && s.failure != "" || b.skipHoles && s.holes
+	failed := b.forConsumer && s.failure != ""
+	incomplete := b.skipHoles && s.holes
+	return failed || incomplete
 }
 
 // evaluateHere adds some series of a batch to its result, from their samples.

@@ -43,7 +43,8 @@ func (n *naming) spansSources(selected [][]variable) bool {
 			scraped = scraped || v.kind != archive.KindReceived
 		}
 	}
-	return scraped && (n.dropsTarget || n.matchesAll && shared)
+	collides := n.dropsTarget || n.matchesAll && shared
+	return scraped && collides
 }
 
 // siteLabel returns the label that tells the owners of the metrics apart, or nothing if there is one owner.

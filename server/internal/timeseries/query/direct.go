@@ -41,7 +41,11 @@ func directOf(prepared promql.Query) *direct {
 	}
 
 	d.selector, is = selector.(*parser.VectorSelector)
-	if !is || d.selector.Timestamp != nil || d.selector.Anchored || d.selector.Smoothed {
+	if !is {
+		return nil
+	}
+	hasModifier := d.selector.Timestamp != nil || d.selector.Anchored || d.selector.Smoothed
+	if hasModifier {
 		return nil
 	}
 	return d

@@ -53,7 +53,8 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 		schemas = slices.Collect(maps.Keys(x.paths))
 	}
 	schemas = slices.DeleteFunc(slices.Clone(schemas), func(schema *model.Schema) bool {
-		return onePath && !x.owning[schema] || x.paths[schema] == nil || len(s.variablesOf(schema)) == 0
+		coveredByPath := onePath && !x.owning[schema]
+		return coveredByPath || x.paths[schema] == nil || len(s.variablesOf(schema)) == 0
 	})
 	s.mayOwn = s.mode != asVariables && s.aware && slices.ContainsFunc(schemas, func(schema *model.Schema) bool { return x.owning[schema] })
 	for _, schema := range schemas {

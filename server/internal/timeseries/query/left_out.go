@@ -94,7 +94,9 @@ func (v *variable) isPostponed() bool { return v.metric != nil && v.metric.postp
 func selectedMetric(series devices.LeftOut, matchers []*labels.Matcher) string {
 	for name := range series.Metrics() {
 		prefix, shortened := strings.CutSuffix(name, "*")
-		if shortened && mayMatchPrefix(matchers, prefix) || !shortened && matchAll(matchers, name) {
+		matchesPrefix := shortened && mayMatchPrefix(matchers, prefix)
+		matchesName := !shortened && matchAll(matchers, name)
+		if matchesPrefix || matchesName {
 			return name
 		}
 	}

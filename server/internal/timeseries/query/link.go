@@ -45,13 +45,16 @@ func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResul
 		if b.operation == "count" && len(values) == 0 && len(counts) == steps {
 			values = make([]float64, steps)
 		}
-		if !slices.Contains(b.groups, g.GetGroup()) || len(counts) != steps || len(values) != steps || slices.Max(counts) > size {
+		fitsSteps := len(counts) == steps && len(values) == steps
+		if !slices.Contains(b.groups, g.GetGroup()) || !fitsSteps || slices.Max(counts) > size {
 			return false
 		}
 		result.totals[g.GetGroup()] = total{counts, values, make([]float64, steps)}
 	}
 	for _, g := range answer.GetGaps() {
-		if g.GetIndex() >= size || len(g.GetReason()) > 32 || model.CheckSegment(g.GetReason()) != nil || g.GetFrom() < 0 || g.GetUntil() < g.GetFrom() || g.GetUntil() > lastTime {
+		validReason := len(g.GetReason()) <= 32 && model.CheckSegment(g.GetReason()) == nil
+		validRange := g.GetFrom() >= 0 && g.GetUntil() >= g.GetFrom() && g.GetUntil() <= lastTime
+		if g.GetIndex() >= size || !validReason || !validRange {
 			return false
 		}
 		m := &result.members[g.GetIndex()]
@@ -122,8 +125,14 @@ func (e *Engine) decodeBatch(of []model.Address, wire *linkv1.AggregateRequest) 
 	end := wire.GetEnd()
 	step := wire.GetStep()
 	groups := wire.GetGroups()
-	if len(of) == 0 || len(of) > history.MaxAddresses || len(groups) != len(of) || int(slices.Max(groups)) >= len(of) || !slices.Contains(operations, wire.GetOperation()) ||
-		start < -lastTime || end < start || end > lastTime || step < 0 || step > lastTime || step == 0 && start != end || len(wire.GetExpression()) > maxQueryBytes {
+	validCount := len(of) > 0 && len(of) <= history.MaxAddresses
+	validGroups := validCount && len(groups) == len(of) && int(slices.Max(groups)) < len(of)
+	validRange := start >= -lastTime && end >= start && end <= lastTime
+	instant := step == 0 && start == end
+	validStep := instant || step > 0 && step <= lastTime
+	validQuery := slices.Contains(operations, wire.GetOperation()) && len(wire.GetExpression()) <= maxQueryBytes
+	validTimes := validRange && validStep
+	if !validGroups || !validTimes || !validQuery {
 		return nil, refused
 	}
 	b := &batch{
@@ -131,8 +140,10 @@ func (e *Engine) decodeBatch(of []model.Address, wire *linkv1.AggregateRequest) 
 		operation: wire.GetOperation(), addresses: of, groups: groups, owner: &ownerState{}, forConsumer: true, skipHoles: wire.GetSkipHoles(),
 	}
 	expression, err := e.parser.ParseExpr(b.question.text)
-	if steps := b.question.steps(); err != nil || expression.Type() != parser.ValueTypeVector || soleSelector(expression) == nil ||
-		steps-1 > maxSteps || steps*int(slices.Max(groups)+1) > maxBatchValues {
+	steps := b.question.steps()
+	supported := err == nil && expression.Type() == parser.ValueTypeVector && soleSelector(expression) != nil
+	tooLarge := steps-1 > maxSteps || steps*int(slices.Max(groups)+1) > maxBatchValues
+	if !supported || tooLarge {
 		return nil, refused
 	}
 	return b, checkWork(float64(len(of))*costOf(expression, &b.question).work, model.KindExhausted)

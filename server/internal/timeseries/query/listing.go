@@ -89,7 +89,9 @@ func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, look 
 // parseBound reads the start or the end of a listing, in milliseconds. Clients that mean "any time" send
 // years far outside those that a node can store, so these are open too.
 func parseBound(name, text string, open int64) (int64, error) {
-	if seconds, err := strconv.ParseFloat(text, 64); text == "" || farYear.MatchString(text) || err == nil && math.Abs(seconds) >= lastTime/1000 {
+	seconds, err := strconv.ParseFloat(text, 64)
+	outOfRange := farYear.MatchString(text) || err == nil && math.Abs(seconds) >= lastTime/1000
+	if text == "" || outOfRange {
 		return open, nil
 	}
 	t, err := parseTime(name, text, time.Time{})

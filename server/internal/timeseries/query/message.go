@@ -30,7 +30,10 @@ func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question)
 		}
 	}
 
-	out.Type, out.Warnings, out.Missing = string(o.value.Type()), append(o.warnings, o.infos...), o.lacks.missing
+	out.Type = string(o.value.Type())
+	out.Warnings = o.warnings
+	out.Warnings = append(out.Warnings, o.infos...)
+	out.Missing = o.lacks.missing
 	out.Gaps, out.Estimated = o.lacks.gaps(), o.lacks.estimated() || o.mixedUnits
 	out.Incomplete = len(out.Missing)+len(out.Gaps) > 0
 	switch v := o.value.(type) {

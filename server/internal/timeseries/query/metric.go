@@ -153,7 +153,9 @@ func (m *metric) label(name string) (value string, decided bool) {
 	} else if value != "" {
 		return value, true
 	}
-	if i := slices.Index(builtIn, name); i >= 0 && m.owns[i] || m.shown != nil && !m.shown.shows(m, name) {
+	i := slices.Index(builtIn, name)
+	ownedByMetric := i >= 0 && m.owns[i]
+	if ownedByMetric || m.shown != nil && !m.shown.shows(m, name) {
 		return "", true
 	}
 	if name == labelSource {

@@ -180,7 +180,13 @@ func shareValue(selected [][]variable, name string) bool {
 // shows reports whether a metric gets one of Banyan's labels.
 func (n *naming) shows(m *metric, name string) bool {
 	if name == labelSource {
-		return n.mentioned[name] || !n.all && len(n.clashes) > 0 && n.clashes[m.target()]
+		if n.mentioned[name] {
+			return true
+		}
+		return !n.all && len(n.clashes) > 0 && n.clashes[m.target()]
 	}
-	return (n.all || n.mentioned[name]) && (!n.owned[name] || !slices.Contains(builtIn, name))
+	if !n.all && !n.mentioned[name] {
+		return false
+	}
+	return !n.owned[name] || !slices.Contains(builtIn, name)
 }

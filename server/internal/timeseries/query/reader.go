@@ -139,7 +139,10 @@ func (s *series) add(page *history.Series, w window) int {
 	}
 	s.holes = s.holes || page.HasHoles(s.next)
 	withoutMissedPolls(page, s.next, w)
-	s.next, s.found, s.removed, s.state = page.Next, true, page.Removed, page.Result
+	s.next = page.Next
+	s.found = true
+	s.removed = page.Removed
+	s.state = page.Result
 	s.state.Points = nil
 	s.missed = append(s.missed, page.Holes...)
 	if w.sums() {
@@ -192,7 +195,8 @@ func (s *series) noteFailure(p *archive.Point, w window) {
 	}
 	q := model.QualityFromCode(p.Code &^ tree.NoValue)
 	// A device reports so what it does not have, such as the certificate of a check without TLS.
-	none := q.Reason == model.ReasonUnsupported || q.Level == model.Uncertain && q.Reason == model.ReasonNotSet && !p.HasValue()
+	unset := q.Level == model.Uncertain && q.Reason == model.ReasonNotSet && !p.HasValue()
+	none := q.Reason == model.ReasonUnsupported || unset
 	if s.inBad = !p.IsGap() && q.Level != model.Good && !none; s.inBad {
 		s.earlier, s.badSince = s.bad, p.Time
 		restored := q.Reason == model.ReasonStale && s.inGap && p.Time > w.from // the restart is named as a gap
@@ -231,7 +235,9 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 		s.gaps = append(s.gaps, s.bad)
 	}
 	s.addHoles(w)
-	switch off := !s.state.Recording && !s.removed && s.failure == "" && len(s.floats) == 0 && s.state.SamplesFrom == 0; {
+	noSamples := s.failure == "" && len(s.floats) == 0 && s.state.SamplesFrom == 0
+	off := !s.state.Recording && !s.removed && noSamples
+	switch {
 	case s.failure != "": // the owner is named as missing
 		s.gaps = nil
 	case len(s.gaps) == 0 && !off && !s.state.Unrecorded:

@@ -168,7 +168,8 @@ func runsOf(buckets []archive.Bucket, w window) (runs []run) {
 	var later *archive.Bucket
 	for i := len(buckets) - 1; i >= 0; i-- {
 		b := &buckets[i]
-		if b.Count < 1 || b.ReadTime < b.FirstTime || later != nil && b.ReadTime >= later.FirstTime {
+		overlapsLater := later != nil && b.ReadTime >= later.FirstTime
+		if b.Count < 1 || b.ReadTime < b.FirstTime || overlapsLater {
 			continue
 		}
 		span := b.ReadTime - b.FirstTime

@@ -203,10 +203,15 @@ func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick
 		v.tags = withPushed(from.tags, s.respell(from.kind, buckets.QueryLabels(history.PushedLabels(c))))
 		placed := v.matches(s.path) && v.matches(s.context)
 		matches = placed && v.matches(s.tags)
+		reportsDoubt := placed && doubted != nil
 		for _, p := range picks {
-			if v.Variable = p.Variable; takes(p) && matches {
+			v.Variable = p.Variable
+			if !takes(p) {
+				continue
+			}
+			if matches {
 				to = append(to, v)
-			} else if takes(p) && placed && p.metric == "" && doubted != nil && !v.refutes(s.tags) {
+			} else if reportsDoubt && p.metric == "" && !v.refutes(s.tags) {
 				doubted(&v)
 			}
 		}
@@ -241,5 +246,6 @@ func (s *selector) keeps(v *variable) bool {
 	for i := 0; len(s.owned) > 0 && i < len(builtIn); i++ {
 		v.metric.owns[i] = s.owned[metricLabel{v.metric.name, builtIn[i]}]
 	}
-	return v.matches(s.path) && v.matches(s.context) && (!s.mayOwn || v.matches(s.tags))
+	placed := v.matches(s.path) && v.matches(s.context)
+	return placed && (!s.mayOwn || v.matches(s.tags))
 }

@@ -99,7 +99,8 @@ func (s *shortfall) note(v variable, gaps []gap, failure string) {
 		s.missing = append(s.missing, history.Missing(v.owner, v.path, failure))
 	}
 	// An alert finds the series of a missing node by the label node, which this one uses otherwise.
-	if failure != "" && v.metric != nil && v.metric.own[labelNode] != "" && len(s.listed) < maxListedGaps {
+	hidesNodeLabel := failure != "" && v.metric != nil && v.metric.own[labelNode] != ""
+	if hidesNodeLabel && len(s.listed) < maxListedGaps {
 		s.listed = append(s.listed, &apiv1.QueryGap{Labels: v.labels().Map(), Reason: failure})
 	}
 	if i := slices.IndexFunc(gaps, func(g gap) bool { return g.reason == reasonOff }); i >= 0 {

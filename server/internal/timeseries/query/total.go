@@ -25,7 +25,9 @@ func (t *total) add(operation string, step int, count uint32, v float64) {
 	case t.counts[step] == count:
 		t.values[step] = v
 	case operation == "min" || operation == "max":
-		if math.IsNaN(old) || operation == "min" && v < old || operation == "max" && v > old {
+		newMinimum := operation == "min" && v < old
+		newMaximum := operation == "max" && v > old
+		if math.IsNaN(old) || newMinimum || newMaximum {
 			t.values[step] = v
 		}
 	default:

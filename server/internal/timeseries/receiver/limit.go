@@ -77,7 +77,8 @@ func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, 
 		}
 		_, admitted := units[s.Key]
 		current := slices.ContainsFunc(s.Samples, func(sample wire.Sample) bool { return sample.Time+hold > now && !value.IsStaleNaN(sample.Value) })
-		if !admitted && (len(units) >= contexts || current && len(counted) >= room) {
+		overLimit := len(units) >= contexts || current && len(counted) >= room
+		if !admitted && overLimit {
 			continue
 		}
 		if admitted && s.Quality != model.QualityGood { // a marker does not describe its series

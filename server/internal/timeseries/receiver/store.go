@@ -240,7 +240,9 @@ func (s *series) publish(points []archive.Point, now, hold int64, live *tree.Bat
 			live.Add(s.slot, s.latest)
 			continue
 		}
-		samples, s.seen, s.latest.Quality = samples+1, max(now, p.Time), model.QualityStale
+		samples++
+		s.seen = max(now, p.Time)
+		s.latest.Quality = model.QualityStale
 		if p.HasValue() {
 			s.latest.Value, s.latest.Source = p.Value(model.TypeFloat64), model.Time(p.Time*1e6)
 		}

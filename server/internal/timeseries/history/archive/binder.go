@@ -84,7 +84,10 @@ func (t *slotTable) set(slot tree.Slot, s *series) {
 func (r *recorder) follow() {
 	t, settings := r.cfg.Tree, r.settings.Load()
 	wanted := func(c *tree.Context) bool {
-		return len(c.Route) == 0 && (r.bound.Get(c.ID) != nil || r.leftOut[c.ID].variables > 0 || settings.Reaches(c.Path))
+		if len(c.Route) > 0 {
+			return false
+		}
+		return r.bound.Get(c.ID) != nil || r.leftOut[c.ID].variables > 0 || settings.Reaches(c.Path)
 	}
 	defer r.followRates()
 	if settings == r.applied {
@@ -210,7 +213,8 @@ func (a *Archive) unplaced(s *series) {
 
 // wants reports whether a variable is to be recorded from the tree.
 func (s *Settings) wants(key Key) bool {
-	return s.RuleOf(key).Record && Recordable(key.Type) && key.Kind != KindReceived && s.Reaches(key.Path)
+	fromTree := Recordable(key.Type) && key.Kind != KindReceived
+	return s.RuleOf(key).Record && fromTree && s.Reaches(key.Path)
 }
 
 // ruleOf returns nil for a variable that is not to be recorded.
@@ -261,7 +265,9 @@ func (r *recorder) bind(c *tree.Context) {
 	// A current value that the reader has passed already holds from now on.
 	latest := r.cfg.Tree.Latest([]tree.SlotRun{c.Slots})
 	for i, slot := range latest.Slots {
-		if s := r.slots.at(slot); s != nil && s.since == 0 && latest.Versions[i] > s.taken && latest.Versions[i] <= r.unread {
+		s := r.slots.at(slot)
+		unstarted := s != nil && s.since == 0
+		if unstarted && latest.Versions[i] > s.taken && latest.Versions[i] <= r.unread {
 			r.record(s, s.rounded(pointAt(&latest, i, s.key.Type)), 0, r.now())
 		}
 	}

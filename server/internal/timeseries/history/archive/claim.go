@@ -37,10 +37,11 @@ func (s *series) clock(now int64) int64 {
 func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err error) {
 	s, settings := a.inMemory(r.Key), a.settings.Load()
 	rule := settings.RuleOf(r.Key)
+	needsPlace := s == nil || !s.placed()
 	switch {
 	case !rule.Record || !Recordable(r.Key.Type) || !settings.Reaches(r.Key.Path):
 		return c, nil
-	case (s == nil || !s.placed()) && a.status.Full && a.status.Series+a.reserved >= settings.MaxSeries:
+	case needsPlace && a.status.Full && a.status.Series+a.reserved >= settings.MaxSeries:
 		return c, model.Errorf(model.KindExhausted, "%s is not recorded: history has reached max_series of /history/storage", r.Key.Name)
 	case a.buffered >= settings.bufferLimit():
 		return c, model.Errorf(model.KindUnavailable, "history cannot be written fast enough")
@@ -84,7 +85,8 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 	if err := rule.checkAge(r.Key.Type, p.Time, now); err != nil {
 		return c, err
 	}
-	if r.Published && until > s.last.Time && (p.Time > s.last.Time || s.last.Silent()) {
+	takesOver := p.Time > s.last.Time || s.last.Silent()
+	if r.Published && until > s.last.Time && takesOver {
 		s.last = Point{Time: until, Code: GapNoData}
 		s.withheld = nil
 		s.fence = max(s.fence, until)
@@ -102,9 +104,11 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 	if end >= now+2*maxLead { // the clock was set back
 		end, s.fence = 0, 0
 	}
-	again := r.Timed && millis(r.Source) == millis(s.source) && s.since != 0 && !s.last.Silent()
+	sameSourceTime := r.Timed && millis(r.Source) == millis(s.source)
+	again := sameSourceTime && s.since != 0 && !s.last.Silent()
 	settled := p == s.last && s.fence < p.Time
 	corrects := r.Claim.Corrects && p.Time <= s.last.Time && !settled
+	implausibleTime := p.Time <= end || p.Time > now || p.Time < now-Hour
 	switch {
 	case again && corrects && r.Claim.Yields: // the recorder will note that the live value is bad
 		return c
@@ -119,7 +123,7 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		return c
 	case again: // the sender's clock is coarser than its readings
 		p.Time = max(p.Time, s.last.Time+1)
-	case !r.Timed && (p.Time <= end || p.Time > now || p.Time < now-Hour), rule.checkAge(r.Key.Type, p.Time, now) != nil:
+	case !r.Timed && implausibleTime, rule.checkAge(r.Key.Type, p.Time, now) != nil:
 		p.Time = max(now, end+1)
 	}
 	// The first reading of a backlog may show that nothing was missed since the last mark of silence.
@@ -145,15 +149,28 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		c.late = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}
 		s.fence = max(end, p.Time)
 	}
-	s.taken, s.source, s.last, s.withheld, s.since = head, r.Source, p, nil, cmp.Or(s.since, p.Time)
+	s.taken = head
+	s.source = r.Source
+	s.last = p
+	s.withheld = nil
+	s.since = cmp.Or(s.since, p.Time)
 	return c
 }
 
 // thins reports whether a sample is one that the rule leaves out or delays. That is the recorder's job.
 func (r *Rule) thins(s *series, p Point) bool {
+	if s.since == 0 || s.unitDue || p.Code != s.last.Code {
+		return false
+	}
+	tooSoon := r.Interval > 0 && p.Time-s.last.Time < r.Interval.Milliseconds()
+	return tooSoon || r.Deadband > 0 && r.withinDeadband(s, &p)
+}
+
+// withinDeadband reports whether a sample is a number that differs from the last one of its series
+// by at most the deadband.
+func (r *Rule) withinDeadband(s *series, p *Point) bool {
 	t := s.key.Type
-	return s.since != 0 && !s.unitDue && p.Code == s.last.Code && (r.Interval > 0 && p.Time-s.last.Time < r.Interval.Milliseconds() ||
-		r.Deadband > 0 && Numeric(t) && t != model.TypeBool && math.Abs(p.Number(t)-s.last.Number(t)) <= r.Deadband)
+	return Numeric(t) && t != model.TypeBool && math.Abs(p.Number(t)-s.last.Number(t)) <= r.Deadband
 }
 
 // fenceOff keeps Take from appending a reading at a time that an addition is about to use.
@@ -175,7 +192,11 @@ func (a *Archive) inserted(all []insertion) {
 	defer a.mu.Unlock()
 	for _, in := range all {
 		s, last := a.inMemory(in.key), in.points[len(in.points)-1]
-		if s != nil && s.bindings > 0 && (last.Time > s.last.Time && last.Time >= s.fence || s.last.Silent() && slices.Contains(in.hidden, s.last.Time)) {
+		if s == nil || s.bindings <= 0 {
+			continue
+		}
+		extendsSeries := last.Time > s.last.Time && last.Time >= s.fence
+		if extendsSeries || s.last.Silent() && slices.Contains(in.hidden, s.last.Time) {
 			s.last = last
 		}
 	}
@@ -183,6 +204,17 @@ func (a *Archive) inserted(all []insertion) {
 
 // maxLookBack is how many marks of silence in a row are looked through for the sample before them.
 const maxLookBack = 16
+
+// endsWithSeparateSamples reports whether the last two points are not silent, and are more than a
+// millisecond apart.
+func endsWithSeparateSamples(points []Point) bool {
+	n := len(points)
+	if n < 2 {
+		return false
+	}
+	previous, last := &points[n-2], &points[n-1]
+	return !last.Silent() && !previous.Silent() && last.Time > previous.Time+1
+}
 
 // around returns the stored points next to each of some ordered times: from the last one before it
 // that is not silent to the first such one after it. The disk lock is held.
@@ -205,7 +237,7 @@ func around(ctx context.Context, v *disk.View, times []Point) (near []Point, err
 				idle = 0
 			}
 			idle++
-			if idle > 3 && n > 1 && !near[n-1].Silent() && !near[n-2].Silent() && !p.Silent() && near[n-1].Time > near[n-2].Time+1 {
+			if idle > 3 && !p.Silent() && endsWithSeparateSamples(near) {
 				if len(times) == 0 || idle > disk.BlockRows && len(times) < given {
 					rest = times
 					return false

@@ -30,7 +30,12 @@ func (a *Archive) deleteRange(ctx context.Context, key Key, from, until int64) (
 		})
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		if s := a.inMemory(key); err == nil && gap.Time != 0 && s != nil && len(s.buffer) == 0 && s.last.Time >= from && s.last.Time < until {
+		s := a.inMemory(key)
+		if err != nil || gap.Time == 0 || s == nil {
+			return err
+		}
+		lastDeleted := s.last.Time >= from && s.last.Time < until
+		if len(s.buffer) == 0 && lastDeleted {
 			s.last = gap // so that the next sample is recorded even if it is the same
 		}
 		return err

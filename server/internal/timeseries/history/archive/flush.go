@@ -49,7 +49,8 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 		}
 		revisions := a.behind.takeRevisions()
 		a.mu.Unlock()
-		if len(list)+len(revisions) == 0 && !checkpoint && !final && time.Since(a.flushed) < aliveEvery {
+		nothingToWrite := len(list)+len(revisions) == 0 && !checkpoint
+		if nothingToWrite && !final && time.Since(a.flushed) < aliveEvery {
 			return nil
 		}
 		if checkpoint {

@@ -129,7 +129,8 @@ func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (ad
 	if err == nil {
 		err = tx.Relabel(ctx, in.key, in.units)
 	}
-	if err != nil || !in.behind || in.key.IsCopy() || added+len(in.hidden) == 0 {
+	revisesOwnPast := in.behind && !in.key.IsCopy() && added+len(in.hidden) != 0
+	if err != nil || !revisesOwnPast {
 		return added, err
 	}
 	last := in.points[len(in.points)-1].Time

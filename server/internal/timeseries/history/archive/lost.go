@@ -44,7 +44,8 @@ func (a *Archive) Found(l Loss) bool {
 func (a *Archive) RecordsBefore(epoch uint64) (found bool) {
 	settings := a.settings.Load()
 	a.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
-		for i := 0; i < len(c.Schema.Variables) && !found && len(c.Route) == 0 && c.ID.Epoch.Ordinal < epoch; i++ {
+		ownAndEarlier := len(c.Route) == 0 && c.ID.Epoch.Ordinal < epoch
+		for i := 0; ownAndEarlier && !found && i < len(c.Schema.Variables); i++ {
 			found = c.Schema.Kind == KindReceived || settings.wants(KeyOf(c, &c.Schema.Variables[i]))
 		}
 		return !found
@@ -56,7 +57,7 @@ func (a *Archive) RecordsBefore(epoch uint64) (found bool) {
 // and late readings fill it as they fill any empty time.
 func (a *Archive) markLost(key Key, r Range, result *Result) {
 	losses := a.losses.Load()
-	if losses == nil || key.IsCopy() || !result.Recording && len(result.Points)+len(result.Buckets) == 0 || result.Next == r.From {
+	if losses == nil || key.IsCopy() || nothingToMark(r, result) {
 		return
 	}
 	var loss Loss
@@ -111,8 +112,17 @@ func lostBuckets(buckets []Bucket, periods Periods, from, until int64) []Bucket 
 	}
 	for ; i < len(buckets) && buckets[i].Time < until; i++ {
 		b := &buckets[i]
-		b.Gap = b.Gap || !held && b.Begin > max(from, b.Time) || !b.Holds && b.LastTime < until
+		gapAtStart := !held && b.Begin > max(from, b.Time)
+		gapAtEnd := !b.Holds && b.LastTime < until
+		b.Gap = b.Gap || gapAtStart || gapAtEnd
 		held = b.Holds
 	}
 	return buckets
+}
+
+// nothingToMark reports whether a result can have no gaps marked in it: its series is neither
+// recorded nor has any data, or none of the range was read.
+func nothingToMark(r Range, result *Result) bool {
+	noHistory := !result.Recording && len(result.Points)+len(result.Buckets) == 0
+	return noHistory || result.Next == r.From
 }

@@ -170,7 +170,10 @@ func (a *Archive) look(v *disk.View, db *disk.DB, key Key) (isStoring bool) {
 	if s == nil {
 		return isStoring
 	}
-	v.Memory, v.Newest, v.Unit, v.Bound = s.snapshot(), s.last, s.unitText(), s.bindings > 0
+	v.Memory = s.snapshot()
+	v.Newest = s.last
+	v.Unit = s.unitText()
+	v.Bound = s.bindings > 0
 	v.Recording = v.Recording || v.Bound
 	return isStoring || s.transit == storing
 }

@@ -139,7 +139,14 @@ func (r *recorder) recordRun(run *tree.Run) {
 			r.release()
 		}
 		s := r.slots.at(slot)
-		if s == nil || run.Lapped && run.Versions[i] <= s.taken || !run.Lapped && run.First+uint64(i) < s.taken {
+		if s == nil {
+			continue
+		}
+		alreadyTaken := run.First+uint64(i) < s.taken
+		if run.Lapped {
+			alreadyTaken = run.Versions[i] <= s.taken
+		}
+		if alreadyTaken {
 			continue
 		}
 		// Before its first sample, a series has no value that a gap would have to end. The first polls of a
@@ -202,17 +209,23 @@ func (r *recorder) record(s *series, p Point, source model.Time, published int64
 		newest = s.withheld
 	}
 	repeated := source == s.source
-	if repeated && source != 0 && s.since != 0 && p.Code == newest.Code && p.Bits == newest.Bits && p.Text == newest.Text {
-		return // the same observation, published again after a change of schema
+	if repeated && source != 0 && s.since != 0 {
+		unchanged := p.Code == newest.Code && p.Bits == newest.Bits && p.Text == newest.Text
+		if unchanged {
+			return // the same observation, published again after a change of schema
+		}
 	}
 	s.source, p.Time = source, millis(source)
-	if repeated || p.Time <= newest.Time || p.Time < max(r.started, published-Hour) || p.Time > published {
+	isNew := !repeated && p.Time > newest.Time
+	plausible := isNew && p.Time >= max(r.started, published-Hour) && p.Time <= published
+	if !plausible {
 		p.Time = published
 	}
 	r.releaseWithheld(s, p.Time)
-	if s.since != 0 && p.Code == s.last.Code && (!s.unitDue || !p.HasValue()) && p.Time >= s.last.Time-2*maxLead {
-		t := s.key.Type
-		if s.rule.Deadband > 0 && Numeric(t) && t != model.TypeBool && math.Abs(p.Number(t)-s.last.Number(t)) <= s.rule.Deadband {
+	sameQuality := s.since != 0 && p.Code == s.last.Code
+	carriesUnit := s.unitDue && p.HasValue()
+	if sameQuality && !carriesUnit && p.Time >= s.last.Time-2*maxLead {
+		if s.rule.Deadband > 0 && s.rule.withinDeadband(s, &p) {
 			s.dropWithheld()
 			return
 		}

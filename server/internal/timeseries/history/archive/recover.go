@@ -43,7 +43,9 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	found := make([]*series, 0, len(parts))
 	for i, p := range parts {
 		parts[i] = nil // on a large node they take as much memory as their series
-		if a.numbered = p.Number; p.Name.Context == "" || len(p.Data) == 0 && p.Through == 0 && !p.Placed {
+		a.numbered = p.Number
+		unused := len(p.Data) == 0 && p.Through == 0 && !p.Placed
+		if p.Name.Context == "" || unused {
 			continue
 		}
 		if interleaved {

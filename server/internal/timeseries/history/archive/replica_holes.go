@@ -13,7 +13,7 @@ import (
 func (a *Archive) markHoles(key Key, r Range, result *Result) {
 	holes := a.Replica().Holes()
 	// A copy has its own end, and the next leader fetches the rest from the owner.
-	if len(holes) == 0 || key.IsCopy() || !result.Recording && len(result.Points)+len(result.Buckets) == 0 || result.Next == r.From {
+	if len(holes) == 0 || key.IsCopy() || nothingToMark(r, result) {
 		return
 	}
 	from, until := r.From, cmp.Or(result.Next, r.Until)

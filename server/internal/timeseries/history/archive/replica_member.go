@@ -69,7 +69,8 @@ func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err
 			if err == nil && kind && current {
 				err = m.preferLeader(ctx, &add)
 			}
-			if err == nil && !kind && !current && add.Through != 0 {
+			appendsFromOldRun := !kind && !current
+			if err == nil && appendsFromOldRun && add.Through != 0 {
 				var tail Tail
 				if tail, err = m.Tail(ctx, key); tail.Through >= add.Through {
 					add.Through = 0
@@ -129,7 +130,10 @@ func (member) Covers(d *ship.Deletion, text string) bool {
 	if other, ok := key.Retyped(); ok && other.Type == deleted.Type {
 		key = other
 	}
-	return err == nil && failure == nil && key.Via == deleted.Via && (key.Identity() == deleted.Identity() || key.Place() == deleted.Place())
+	if err != nil || failure != nil || key.Via != deleted.Via {
+		return false
+	}
+	return key.Identity() == deleted.Identity() || key.Place() == deleted.Place()
 }
 
 // Delete is as in ship.Series. A series of a forgotten subtree leaves no trace, unless it goes on.
@@ -227,7 +231,8 @@ func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, l
 			return err
 		})
 	}
-	if err == nil && next == 0 && v.Expired > 0 && part.From <= v.Expired {
+	finished := err == nil && next == 0
+	if finished && v.Expired > 0 && part.From <= v.Expired {
 		var c Coarse
 		c, err = m.storedRollups(ctx, key)
 		part.Days = c.Days
@@ -280,7 +285,8 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 		err = tx.DB.EachPoint(ctx, &before, key.Type, fresh[0].Time-Hour, fresh[n-1].Time+1, func(p Point) { own = append(own, ship.Point(p)) })
 		isGap := func(p ship.Point) bool { return Point(p).IsGap() }
 		isRemoved := func(p ship.Point) bool {
-			return p.Time > max(part.Points[0].Time, part.Expired) && p.Time < covered && !isGap(p) && Point(p).Silent()
+			inSweptRange := p.Time > max(part.Points[0].Time, part.Expired) && p.Time < covered
+			return inSweptRange && !isGap(p) && Point(p).Silent()
 		}
 		if fresh, void = ship.Reconcile(own, fresh, GapStopped, isGap, isRemoved); err == nil && len(void) > 0 {
 			err = tx.DropPoints(ctx, key, void)
@@ -299,7 +305,8 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 	if err == nil && (part.Units != nil || part.Expired != 0) {
 		err = adoptRow(ctx, tx, key, part, len(fresh) > 0)
 	}
-	if err == nil && added > 0 && m.cfg.Role == ship.Leader && !key.IsCopy() {
+	isOwner := m.cfg.Role == ship.Leader && !key.IsCopy()
+	if err == nil && added > 0 && isOwner {
 		err = tx.Revise(ctx, key, fresh[0].Time, fresh[len(fresh)-1].Time+1, false)
 	}
 	return err

@@ -77,7 +77,8 @@ func (a *Archive) firstBreach(ctx context.Context, add Addition, level int, own,
 		key, err := disk.ParseKey(b.Key)
 		return err == nil && gives(key, b.Through, b.Bytes)
 	})
-	if err == nil && own > 0 && excess > 0 && retention == 0 {
+	undecided := excess > 0 && retention == 0
+	if err == nil && own > 0 && undecided {
 		gives(*add.Key, newest, own)
 	}
 	return victim, retention, err

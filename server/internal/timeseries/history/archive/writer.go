@@ -333,7 +333,8 @@ func (a *Archive) cut(s *series, stored disk.Snapshot) {
 
 // dropIfUnused lets a series leave memory if nothing keeps it there. mu is held.
 func (a *Archive) dropIfUnused(s *series) {
-	if !s.placed() && len(s.buffer) == 0 && s.through == 0 && a.series[s.slot()] == s {
+	unused := !s.placed() && len(s.buffer) == 0 && s.through == 0
+	if unused && a.series[s.slot()] == s {
 		delete(a.series, s.slot())
 		a.changes.depart(s)
 	}

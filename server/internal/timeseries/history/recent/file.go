@@ -107,7 +107,9 @@ func (c *Copy) restore(now time.Time) {
 	}
 	f.waiting = slices.DeleteFunc(f.waiting, func(stored storedLog) bool {
 		for _, path := range c.cfg.Tree.ByID(stored.ID) {
-			if of, there := c.cfg.Tree.Lookup(path); there && hashOf(path.String()) == stored.Path && len(of.Route) > 0 && of.Route[0].Node == stored.Via {
+			of, there := c.cfg.Tree.Lookup(path)
+			samePath := there && hashOf(path.String()) == stored.Path
+			if samePath && len(of.Route) > 0 && of.Route[0].Node == stored.Via {
 				c.adopt(&of, &stored, now.UnixMilli())
 				return true
 			}
@@ -173,7 +175,9 @@ func (f *file) ended(points []archive.Point, path model.Path) []archive.Point {
 
 func (f *file) due(now time.Time) bool {
 	age := now.Sub(f.saved)
-	return age >= saveEvery || age >= savePause && f.outdated || f.urgent && age >= savePause+time.Duration(f.size/savedPerSecond)*time.Second
+	outdated := f.outdated && age >= savePause
+	urgent := f.urgent && age >= savePause+time.Duration(f.size/savedPerSecond)*time.Second
+	return age >= saveEvery || outdated || urgent
 }
 
 // save writes the file. One that cannot be written is removed if it has what is no longer mounted.

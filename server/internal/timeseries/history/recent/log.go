@@ -81,7 +81,8 @@ func (n newest) supersedes(p archive.Point) bool { return !p.Good() && p.Time/10
 // add appends a point if it is a change.
 func (l *log) add(variable int, p archive.Point) {
 	last, t := &l.last[variable], l.schema.Variables[variable].Type
-	if !archive.Numeric(t) || p.Time <= 0 || last.time != 0 && p.Bits == last.bits && p.Code == last.code {
+	unchanged := last.time != 0 && p.Bits == last.bits && p.Code == last.code
+	if !archive.Numeric(t) || p.Time <= 0 || unchanged {
 		return
 	}
 	if last.code == archive.GapNotCopied && p.Time <= last.time { // the last value before a restart

@@ -109,7 +109,10 @@ func (c *Copy) Look(ctx context.Context) {
 			c.leftOut = 0
 			c.overlays = 0
 		}
-		c.budget, c.position, c.swept, c.started = budget, 0, time.Time{}, cmp.Or(c.started, now.UnixMilli())
+		c.budget = budget
+		c.position = 0
+		c.swept = time.Time{}
+		c.started = cmp.Or(c.started, now.UnixMilli())
 	}
 	c.mu.Unlock()
 	if budget == 0 {
@@ -201,7 +204,9 @@ func (c *Copy) logOf(of *tree.Context) (l *log, fits bool) {
 	if old != nil && old.isOf(of) {
 		l.inherit(old)
 	}
-	c.logs[of.Path], c.fixed, c.variables = l, c.fixed+fixedSize(l.schema), c.variables+int64(len(l.last))
+	c.logs[of.Path] = l
+	c.fixed += fixedSize(l.schema)
+	c.variables += int64(len(l.last))
 	return l, true
 }
 

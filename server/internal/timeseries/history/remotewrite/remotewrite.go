@@ -45,8 +45,10 @@ var ErrRejected = errors.New("the store rejected samples")
 
 // New validates a configuration. It opens no connection.
 func New(cfg Config) (*Client, error) {
-	switch address, err := url.Parse(cfg.URL); {
-	case err != nil || address.Scheme != "http" && address.Scheme != "https" || address.Hostname() == "":
+	address, err := url.Parse(cfg.URL)
+	isHTTP := err == nil && (address.Scheme == "http" || address.Scheme == "https")
+	switch {
+	case !isHTTP || address.Hostname() == "":
 		return nil, invalid.Input("write it like http://metrics.example:8428/api/v1/write", "url: expected an http or https address")
 	case address.User != nil:
 		return nil, invalid.Input("set username and password", "url: every user who may view this context could read its credentials")

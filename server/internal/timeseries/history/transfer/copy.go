@@ -74,7 +74,9 @@ func (c *copier) take(ctx context.Context, pages []page) error {
 	for _, p := range pages {
 		if points := p.joined(); len(points) > 0 && points[len(points)-1].Time > p.tail.Time {
 			last := points[len(points)-1]
-			p.tail.Time, p.tail.Open, p.from = last.Time, !last.IsGap(), max(p.from, last.Time+1)
+			p.tail.Time = last.Time
+			p.tail.Open = !last.IsGap()
+			p.from = max(p.from, last.Time+1)
 		}
 		p.tail.Through = p.through
 	}
@@ -164,7 +166,8 @@ func (c *copier) settle(ctx context.Context, src *source) error {
 	through := src.complete.UnixMilli()
 	for _, one := range src.contexts {
 		for _, s := range one.series {
-			if s.tail.Open && !s.ended && !s.pending && s.tail.Through < through {
+			stillHolds := s.tail.Open && !s.ended && !s.pending
+			if stillHolds && s.tail.Through < through {
 				unchanged = append(unchanged, s)
 			}
 		}

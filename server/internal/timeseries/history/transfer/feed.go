@@ -225,8 +225,10 @@ func (f *Feed) expired(ctx context.Context, p page) (int64, error) {
 	if fresh {
 		from = max(from, milliseconds(f.feed.Created))
 	}
+	newAndEmpty := len(p.points) == 0 && fresh
+	beginsInTime := len(p.points) > 0 && p.points[0].Time <= from
 	switch {
-	case p.previous.Time != 0 || len(p.points) == 0 && fresh || len(p.points) > 0 && p.points[0].Time <= from:
+	case p.previous.Time != 0 || newAndEmpty || beginsInTime:
 		return 0, nil
 	case p.samplesFrom >= 0 && !p.expired(from):
 		return 0, nil

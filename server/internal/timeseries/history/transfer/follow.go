@@ -398,7 +398,8 @@ func withoutLost(answer *Answer) (points []archive.Point, first archive.Point) {
 // the owner may lack the last samples that were sent, and its gap then begins before the cursor:
 // without a gap at the cursor, the last of them would seem to hold through the outage.
 func (p *page) outgoing() []archive.Point {
-	if !p.continued || !p.lost.IsGap() || len(p.points) == 0 || p.points[0].Time == p.from {
+	gapBeforeCursor := p.continued && p.lost.IsGap()
+	if !gapBeforeCursor || len(p.points) == 0 || p.points[0].Time == p.from {
 		return p.points
 	}
 	return slices.Insert(slices.Clone(p.points), 0, archive.Point{Time: p.from, Code: p.lost.Code})
@@ -407,5 +408,6 @@ func (p *page) outgoing() []archive.Point {
 // expired reports whether the owner says that it has deleted samples from a time on. Deletion goes
 // from the oldest on, so that is possible only if nothing precedes the page.
 func (p *page) expired(from int64) bool {
-	return p.samplesFrom > from && p.previous.Time == 0 && (len(p.points) == 0 || p.points[0].Time > from)
+	beginsLate := len(p.points) == 0 || p.points[0].Time > from
+	return p.samplesFrom > from && p.previous.Time == 0 && beginsLate
 }

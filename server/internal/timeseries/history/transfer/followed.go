@@ -106,7 +106,10 @@ func (f *Job) reselect(ctx context.Context) error {
 		f.notePlaces()
 	}
 	// Places that have just become free are filled next time.
-	f.head, f.rules, f.overflow, f.current = head, rules, overflow, f.current && (overflow == 0 || f.count == before)
+	f.head = head
+	f.rules = rules
+	f.overflow = overflow
+	f.current = f.current && (overflow == 0 || f.count == before)
 	return nil
 }
 
@@ -168,7 +171,8 @@ func (f *Job) choose(rules any, returning bool) (found []*followedContext, added
 			return true
 		}
 		old := f.contexts[c.Path]
-		if old != nil && old.Change == c.Change && old.whole && rules == f.rules {
+		unchanged := old != nil && old.Change == c.Change
+		if unchanged && old.whole && rules == f.rules {
 			found = append(found, old)
 			return true
 		}

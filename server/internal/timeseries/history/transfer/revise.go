@@ -47,7 +47,9 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 		all := !src.tells || changed.All || !c.removed.IsZero()
 		for _, s := range c.series {
 			// A pushed sample ceases to be valid without any change.
-			if s.pending = s.pending || all || c.Schema.Kind == archive.KindReceived && !s.ended; s.pending {
+			mayExpire := c.Schema.Kind == archive.KindReceived && !s.ended
+			s.pending = s.pending || all || mayExpire
+			if s.pending {
 				src.queue = append(src.queue, s)
 			}
 		}
@@ -156,9 +158,16 @@ func (f *Job) readLate(ctx context.Context, src *source, pace *pacer) (failure s
 	var part []*followed
 	var from []int64
 	var until int64
+	fits := func(r *lateRange) bool {
+		endsNearby := max(r.until-ranges[0].until, ranges[0].until-r.until) < nearby
+		return len(part) < src.widthWithin(pace) && endsNearby && !slices.Contains(part, r.followed)
+	}
 	for _, r := range src.ranges {
-		if len(part) == 0 || len(part) < src.widthWithin(pace) && max(r.until-ranges[0].until, ranges[0].until-r.until) < nearby && !slices.Contains(part, r.followed) {
-			ranges, part, from, until = append(ranges, r), append(part, r.followed), append(from, r.from), max(until, r.until)
+		if len(part) == 0 || fits(r) {
+			ranges = append(ranges, r)
+			part = append(part, r.followed)
+			from = append(from, r.from)
+			until = max(until, r.until)
 		}
 	}
 	answers := f.fetchPart(ctx, src, pace, part, from, until+nearby)
@@ -210,7 +219,9 @@ func (r *lateRange) pageOf(answer *Answer) page {
 			p.points = append(p.points, point)
 		}
 	}
-	if n := len(p.points); n > 0 && !p.points[n-1].IsGap() && next.IsGap() && next.Time >= r.until && next.Time < r.followed.from {
+	endsWithSample := len(p.points) > 0 && !p.points[len(p.points)-1].IsGap()
+	gapFollows := next.IsGap() && next.Time >= r.until && next.Time < r.followed.from
+	if endsWithSample && gapFollows {
 		if r.until = next.Time + 1; next.Time != answer.Next {
 			p.points = append(p.points, next)
 		}

@@ -67,7 +67,8 @@ func (p Pattern) labelled(labels map[string]string) Pattern {
 
 func (p Pattern) value(name string) (value string, known bool) {
 	value, listed := p.labels[name]
-	return value, name != labelName && value != unknown && (listed || p.complete)
+	determined := listed || p.complete
+	return value, name != labelName && value != unknown && determined
 }
 
 func (p Pattern) open() Pattern { return Pattern{p.labels, false} }

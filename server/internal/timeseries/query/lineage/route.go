@@ -115,8 +115,11 @@ func keepsDirection(operator parser.Expr, around bool) bool {
 	case *parser.Call:
 		return isAbsent(e)
 	case *parser.BinaryExpr:
-		filters := e.Op.IsComparisonOperator() && !e.ReturnBool && e.RHS.Type() == parser.ValueTypeScalar && len(parser.ExtractSelectors(e.RHS)) == 0
-		return around && e.Op == parser.LOR || !around && filters
+		if around {
+			return e.Op == parser.LOR
+		}
+		filters := e.Op.IsComparisonOperator() && !e.ReturnBool
+		return filters && e.RHS.Type() == parser.ValueTypeScalar && len(parser.ExtractSelectors(e.RHS)) == 0
 	}
 	return false
 }
@@ -130,7 +133,9 @@ func mixes(operator, operand parser.Expr) bool {
 		return e.Type() == parser.ValueTypeScalar
 	case *parser.BinaryExpr:
 		m := e.VectorMatching
-		return e.Op == parser.LUNLESS && operand == e.RHS || e.Op == parser.LOR && (m.On || len(m.MatchingLabels) > 0)
+		subtracted := e.Op == parser.LUNLESS && operand == e.RHS
+		orWithMatching := e.Op == parser.LOR && (m.On || len(m.MatchingLabels) > 0)
+		return subtracted || orWithMatching
 	}
 	return false
 }

@@ -74,7 +74,9 @@ func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, e
 			b.Series = append(b.Series, Series{Key: s.key, Naming: s.naming, Folded: s.folded, Samples: slices.Clip(more[len(samples):])})
 			b.Named = b.Named || s.naming != nil
 			b.HasFolded = b.HasFolded || s.folded != nil
-			b.samples, b.keyBytes, samples = b.samples+len(more)-len(samples), b.keyBytes+len(s.key), more
+			b.samples += len(more) - len(samples)
+			b.keyBytes += len(s.key)
+			samples = more
 			return !b.full()
 		}
 		before := len(b.Series)
@@ -111,10 +113,11 @@ func (b *Batch) timeSeries(message []byte, labels []Label) bool {
 			}
 			return true
 		})
+		completeLabel := l.Name != "" && l.Value != ""
 		switch {
 		case field == 1 && l.Name == "__name__":
 			name = l.Value
-		case field == 1 && l.Value != "" && l.Name != "" && len(labels) <= maxLabels:
+		case field == 1 && completeLabel && len(labels) <= maxLabels:
 			labels = append(labels, l)
 		case field == 2 && len(samples) <= maxSamples:
 			samples = append(samples, s)

@@ -151,7 +151,8 @@ func stretchAt(points []codec.Point) stretch {
 func (q *Question) beginsLate(first *stretch) bool {
 	logged := first.interval >= minute || q.Interval != Learn
 	lacks := first.reading.Time < q.Until && first.reading.Time-first.interval-first.jitter >= q.From
-	return q.Mode == Counted && !q.Transient && (logged && lacks)
+	isSum := q.Mode == Counted && !q.Transient
+	return isSum && logged && lacks
 }
 
 // holeIn returns the hole of a stretch, if a reading was due within the range.
@@ -176,7 +177,8 @@ func (q *Question) waitsOf(s *stretch, lacks bool) []codec.Point {
 	first, due := s.waits[0], s.reading.Time+s.interval
 	onTime := s.closed && !s.isLate(s.end-s.reading.Time)
 	extends := q.Interval != Learn || ExpiresByDefault(s.reading, first)
-	harmless := extends || isRestart(first) || isExpiry(first) && !onTime
+	lateExpiry := isExpiry(first) && !onTime
+	harmless := extends || isRestart(first) || lateExpiry
 
 	switch {
 	case extends && onTime:

@@ -192,7 +192,10 @@ func DecodeRollups(data []byte, limit int) ([]Bucket, error) {
 	flags := make([]uint16, len(buckets))
 	for i := range flags {
 		b, set := &buckets[i], uint16(in.Unsigned())
-		flags[i], b.Holds, b.Gap, b.Estimated = set, set&flagHolds != 0, set&flagGap != 0, set&flagEstimated != 0
+		flags[i] = set
+		b.Holds = set&flagHolds != 0
+		b.Gap = set&flagGap != 0
+		b.Estimated = set&flagEstimated != 0
 	}
 	var count, begin, span int64
 	for i := range buckets {

@@ -95,7 +95,9 @@ func appendFloats(to []byte, n int, value func(int) float64) []byte {
 	rests, scale := make([]byte, 0, n), math.Pow10(best)
 	for i := range n {
 		whole, rest := split(value(i), scale)
-		to, rests, before = binary.AppendVarint(to, whole-before), binary.AppendVarint(rests, rest), whole
+		to = binary.AppendVarint(to, whole-before)
+		rests = binary.AppendVarint(rests, rest)
+		before = whole
 	}
 	return append(to, rests...)
 }

@@ -58,7 +58,9 @@ func AppendContent(to []byte, t model.Type, p Point) []byte {
 // Loose reads what appendLoose has written.
 func (in *Input) Loose(t model.Type) Point {
 	// Nearly all points are good numbers, which are read here without updating the input for each part.
-	if at, n := uvarint(in.Data); n > 0 && n < len(in.Data) && in.Data[n] == 0 && t.IsScalar() {
+	at, n := uvarint(in.Data)
+	good := n > 0 && n < len(in.Data) && in.Data[n] == 0
+	if good && t.IsScalar() {
 		if bits, size := uvarint(in.Data[n+1:]); size > 0 {
 			in.Data = in.Data[n+1+size:]
 			return Point{Time: int64(at), Bits: bits}

@@ -34,7 +34,9 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 		complete = 0
 	}
 	err = tx.DB.EachPoint(ctx, &s, key.Type, from, until, func(p Point) {
-		if found = found || p.Code != codec.GapDeleted; !p.IsGap() && (p.Time >= complete || p.Time > s.rolled) {
+		found = found || p.Code != codec.GapDeleted
+		countedInRollup := p.Time < complete && p.Time <= s.rolled
+		if !p.IsGap() && !countedInRollup {
 			deleted++
 		}
 	})
@@ -42,7 +44,10 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 		l := parts[i]
 		err = l.replace(ctx, tx, &s, from-from%l.Step, min(until, l.Until)-1, func(rows []Bucket) []Bucket {
 			for _, b := range rows {
-				if first = min(first, b.Begin); b.Time < complete && (b.Count > 0 || b.Holds) && b.LastTime >= from && b.Begin < until {
+				first = min(first, b.Begin)
+				hasValue := b.Count > 0 || b.Holds
+				overlaps := b.LastTime >= from && b.Begin < until
+				if b.Time < complete && hasValue && overlaps {
 					deleted, found = deleted+int(b.Count), true
 				}
 			}

@@ -15,7 +15,8 @@ import (
 func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64) (samples int, err error) {
 	clear(tx.DB.cache)
 	s, err := tx.DB.FindSeries(ctx, tx, key)
-	if err != nil || len(points) == 0 && (s.ID == 0 || through == 0) {
+	nothingToStore := len(points) == 0 && (s.ID == 0 || through == 0)
+	if err != nil || nothingToStore {
 		return 0, err
 	}
 	if err := tx.name(ctx, &s, key); err != nil {
@@ -134,7 +135,9 @@ func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point
 		if p.Code == codec.GapLost && followsShared && otherGoesOn {
 			continue
 		}
-		if p.Code == codec.GapNoData && len(merged) > 0 && lastIsNew != isNew && (!verbatim || !isNew && p.Time != repeated) {
+		followsOtherList := len(merged) > 0 && lastIsNew != isNew
+		droppable := !verbatim || !isNew && p.Time != repeated
+		if p.Code == codec.GapNoData && followsOtherList && droppable {
 			continue
 		}
 		if merged, lastIsNew = append(merged, p), isNew; isNew {

@@ -249,7 +249,8 @@ func isOf(b *Bucket, list []Bucket) bool {
 		return false
 	}
 	other := &list[0]
-	return b.Count == other.Count && b.Begin == other.Begin && b.LastTime == other.LastTime && b.Held == other.Held && b.Gap == other.Gap
+	sameSpan := b.Begin == other.Begin && b.LastTime == other.LastTime && b.Held == other.Held
+	return sameSpan && b.Count == other.Count && b.Gap == other.Gap
 }
 
 // DecodeRollupBlock reads a stored block of either encoding.

@@ -27,8 +27,9 @@ func (tx *Tx) shorten(ctx context.Context, series int64, level int, through, nee
 			return err
 		}
 		key, err := ParseKey(s.key)
+		lastLevel := err == nil && (level == LevelDays || !hasCoarserLevel(key))
 		switch {
-		case err != nil || s.EndedBy(through) && (level == LevelDays || !codec.Numeric(key.Type) && !KeepsChanges(key)):
+		case err != nil || s.EndedBy(through) && lastLevel:
 			return tx.DropSeries(ctx, series)
 		case KeepsChanges(key):
 			err = tx.Thin(ctx, s, 0, through)
@@ -48,8 +49,12 @@ func (tx *Tx) shorten(ctx context.Context, series int64, level int, through, nee
 
 // EndedBy reports whether nothing is known of the series after a time.
 func (s *Series) EndedBy(at int64) bool {
-	return s.Last <= at && (!s.open || s.Through != 0 && s.Through <= at)
+	lastValueEnded := !s.open || s.Through != 0 && s.Through <= at
+	return s.Last <= at && lastValueEnded
 }
+
+// hasCoarserLevel reports whether anything of a series outlasts its samples: rollups, or its changes.
+func hasCoarserLevel(key Key) bool { return codec.Numeric(key.Type) || KeepsChanges(key) }
 
 // DropSeries deletes a series. Its blocks in segments go when those do.
 func (tx *Tx) DropSeries(ctx context.Context, series int64) error {

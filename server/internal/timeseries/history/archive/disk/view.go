@@ -124,13 +124,17 @@ func (v *View) scan(ctx context.Context, r *Range, visit func(Point) bool) (err 
 			}
 			return true
 		}
-		more = more && (previous.Time == 0 || visit(previous)) && visit(p)
+		if more && previous.Time != 0 {
+			more = visit(previous)
+		}
+		more = more && visit(p)
 		previous = Point{}
 		return more
 	}
 	buffered := v.Buffered[max(0, codec.FirstFrom(v.Buffered, from)-1):]
 	// The blocks have nothing to add if a later point than theirs is before the range already.
-	superseded := previous.Time >= v.Last || len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.Last
+	bufferSupersedes := len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.Last
+	superseded := previous.Time >= v.Last || bufferSupersedes
 	if v.ID != 0 && !superseded {
 		samples, block := v.samples(v.Typ), v.DB.takeDecoder()
 		defer v.DB.returnDecoder(block)

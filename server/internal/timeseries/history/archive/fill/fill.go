@@ -110,7 +110,9 @@ func (f *Filling) Fill(readings []Reading) (points []codec.Point, through int64)
 		}
 		emit(r.Point)
 		through = r.Until
-		if end, ends := f.endOf(&r, f.Stored[at:]); ends && !r.IsGap() && (i+1 == len(readings) || readings[i+1].Time > end) {
+		end, ends := f.endOf(&r, f.Stored[at:])
+		continued := i+1 < len(readings) && readings[i+1].Time <= end
+		if ends && !r.IsGap() && !continued {
 			emit(codec.Point{Time: end, Code: codec.GapNoData})
 			through = end
 		}
@@ -142,7 +144,10 @@ func HiddenBy(points []codec.Point, through int64, stored []codec.Point) (times 
 		if i < 0 || p.Time >= through || points[i].IsGap() {
 			continue
 		}
-		if holder := points[i]; p.IsGap() && holder.Time == p.Time || p.Silent() && !holder.Silent() {
+		holder := points[i]
+		replacesGap := p.IsGap() && holder.Time == p.Time
+		coversSilence := p.Silent() && !holder.Silent()
+		if replacesGap || coversSilence {
 			times = append(times, p.Time)
 		}
 	}

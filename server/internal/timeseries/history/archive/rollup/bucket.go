@@ -114,10 +114,11 @@ func Fold(buckets []Bucket, b Bucket, step int64) []Bucket {
 func (b *Bucket) Absorb(late []Bucket, replaced int64) {
 	early, extended := Bucket{Time: b.Time}, false
 	for _, one := range late {
+		isEndMark := one.Count == 0 && !one.Gap
 		switch {
 		case one.Time < b.Begin:
 			early.Add(&one)
-		case one.Count == 0 && !one.Gap && !extended && b.Holds: // the end of a reading that others follow
+		case isEndMark && !extended && b.Holds: // the end of a reading that others follow
 		case one.Time > b.LastTime || one.Time == b.LastTime && one.Time == replaced:
 			b.Add(&one)
 			extended = true

@@ -81,7 +81,9 @@ func (l List) Reach(reached, theirs List) (changed []Run) {
 	after := l.With(l.Learn(theirs)...)
 	for _, lack := range after.Lacks(reached) {
 		r := lack.Has
-		r.Have, r.End, r.Known = lack.Offered.Have, lack.Offered.End, max(r.Known, lack.Offered.Have)
+		r.Have = lack.Offered.Have
+		r.End = lack.Offered.End
+		r.Known = max(r.Known, lack.Offered.Have)
 		after = after.With(r)
 	}
 	before := l.byID()
@@ -141,7 +143,9 @@ func (l List) Holes(unheard bool) (holes []Hole) {
 		if before.ID == 0 {
 			hole.Lacking = earlier
 		}
-		if hole.Final = before.Closed && !hole.Lacking && !earlier; hole.From < hole.Until && (before.ID != 0 || earlier) {
+		hole.Final = before.Closed && !hole.Lacking && !earlier
+		followsHistory := before.ID != 0 || earlier
+		if hole.From < hole.Until && followsHistory {
 			holes = append(holes, hole)
 		}
 		if r.End >= before.End {

@@ -95,7 +95,9 @@ func (p *pending) add(part Part) {
 		return
 	}
 	p.points += max(1, len(part.Points))
-	if n := len(p.Parts) - 1; n >= 0 && !p.Parts[n].Inserted && !part.Inserted && p.Parts[n].Key == part.Key {
+	n := len(p.Parts) - 1
+	sameSeries := n >= 0 && p.Parts[n].Key == part.Key
+	if sameSeries && !p.Parts[n].Inserted && !part.Inserted {
 		p.Parts[n].Points = append(p.Parts[n].Points, part.Points...)
 		p.Parts[n].Through = max(p.Parts[n].Through, part.Through)
 	} else {
@@ -136,7 +138,10 @@ func (l *Log) Cut() (store func(context.Context, SQL) error, done func(error)) {
 	}
 	p := l.pending
 	run, _ := l.runs.Find(l.run)
-	run.Have, run.Known, run.End, l.pending = run.Have+1, run.Have+1, max(run.End, l.cfg.Now()), pending{}
+	run.Have++
+	run.Known = run.Have
+	run.End = max(run.End, l.cfg.Now())
+	l.pending = pending{}
 	frame := Frame{Run: run.ID, Number: run.Have, Cut: run.End, Stamp: l.nextStamp(run.End)}
 	store = func(ctx context.Context, tx SQL) (err error) {
 		if p.oldest != 0 { // the log lacks this number, so that the others sweep

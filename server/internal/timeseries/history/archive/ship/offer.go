@@ -51,7 +51,9 @@ func (l *Log) Offer(ctx context.Context, want *Want) (*Offer, error) {
 	}
 	for _, lack := range want.Runs.Lacks(offer.Runs) {
 		run, next := lack.Offered, lack.Has.Have+1
-		if !run.Own && !run.Closed && offer.Runs.IsNewest(run.ID) && !want.Leads && l.cfg.Role != Leader {
+		othersOpenRun := !run.Own && !run.Closed && offer.Runs.IsNewest(run.ID)
+		betweenFollowers := !want.Leads && l.cfg.Role != Leader
+		if othersOpenRun && betweenFollowers {
 			continue // its leader offers the same
 		}
 		if run.Earlier || want.Leads && run.End-lack.Has.End > leaderSweepsFrom {
@@ -93,7 +95,9 @@ func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 	news := !l.heard[member] || slices.ContainsFunc(l.runs.Learn(offer.Runs), func(run runs.Run) bool {
 		// While a run goes on, its length is noted with its frames.
 		before, known := l.runs.Find(run.ID)
-		return !known || before.Closed != run.Closed || !l.runs.IsNewest(run.ID) || before.Have == before.Known && len(offer.Beyond) > 0
+		stillRunning := known && before.Closed == run.Closed && l.runs.IsNewest(run.ID)
+		fellBehind := before.Have == before.Known && len(offer.Beyond) > 0
+		return !stillRunning || fellBehind
 	})
 	l.mu.Unlock()
 	if news {
@@ -144,7 +148,9 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 			return err
 		}
 		run.Have, run.End = f.Number, f.Cut
-		reached, frames, contents = reached.With(run), append(frames, f), append(contents, c)
+		reached = reached.With(run)
+		frames = append(frames, f)
+		contents = append(contents, c)
 		cursors = append(cursors, c.Cursors...)
 	}
 	if len(frames) == 0 {

@@ -20,7 +20,9 @@ func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Poin
 			}
 			own, incoming = own[1:], incoming[1:]
 		}
-		switch hides := p.Code == stopped && !isGap(previous) && side != 0 && from == -side; {
+		followsOtherSide := side != 0 && from == -side
+		hides := p.Code == stopped && !isGap(previous) && followsOtherSide
+		switch {
 		case side < 0 && (hides || isRemoved(p)):
 			void = append(void, p.Time)
 		case !hides:
