@@ -102,7 +102,9 @@ func (s *service) Check(_ context.Context, p *controller.Proposal) error {
 		return nil
 	}
 	// Whoever holds the credential must not widen it to what only its issuer may see.
-	if c := s.of(p.At.ID); c != nil && p.By.Scope == nil && p.By.Link == "" && c.Issuer == p.By.Chain.Person.Name {
+	c := s.of(p.At.ID)
+	unrestrictedUser := p.By.Scope == nil && p.By.Link == ""
+	if c != nil && unrestrictedUser && c.Issuer == p.By.Chain.Person.Name {
 		return nil
 	}
 	return p.Rights.CanGrant(p.By, scope.Rules())

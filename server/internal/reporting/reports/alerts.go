@@ -142,7 +142,9 @@ func (r *run) alerts(ctx context.Context) error {
 	for _, o := range all {
 		i := sort.Search(len(r.steps), func(i int) bool { return r.steps[i].Until.After(o.raised) })
 		node, source := [2]string{o.node}, [2]string{o.subject, o.definition}
-		perStep[i], perNode[node], perSource[source] = append(perStep[i], o), append(perNode[node], o), append(perSource[source], o)
+		perStep[i] = append(perStep[i], o)
+		perNode[node] = append(perNode[node], o)
+		perSource[source] = append(perSource[source], o)
 	}
 	completeFrom := r.explainRetention()
 	t := r.addTable("Alerts by period", append([]document.Column{words("period")}, alertColumns...)...)

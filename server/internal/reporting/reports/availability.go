@@ -23,7 +23,8 @@ func share(part, whole time.Duration) any {
 func (r *run) availability(ctx context.Context) error {
 	all, err := r.seriesOf(ctx, func(s *model.Schema) []string {
 		// Of a removed device, only the variables that have history are known.
-		if r.condition == nil && (isDevice(s) || r.cfg.IsDevice(s.Kind)) && s.VariableIndex(devices.VariableState) >= 0 {
+		usesDeviceState := r.condition == nil && (isDevice(s) || r.cfg.IsDevice(s.Kind))
+		if usesDeviceState && s.VariableIndex(devices.VariableState) >= 0 {
 			return []string{devices.VariableState}
 		}
 		return r.variablesOf(s, archive.Recordable)
@@ -62,7 +63,10 @@ func (r *run) availability(ctx context.Context) error {
 		observed, verdict := u.Spent(tally.Up)+u.Spent(tally.Down), u.Verdict(r.target)
 		cells := []any{name, s.owner.Name, nil, share(observed, observed+u.Spent(tally.Unknown)), nil, u.Spent(tally.Unknown), nil, nil, verdict}
 		if observed > 0 {
-			cells[2], cells[4], cells[6], cells[7] = share(u.Spent(tally.Up), observed+u.Spent(tally.Unknown)), u.Spent(tally.Down), u.Outages, u.Longest
+			cells[2] = share(u.Spent(tally.Up), observed+u.Spent(tally.Unknown))
+			cells[4] = u.Spent(tally.Down)
+			cells[6] = u.Outages
+			cells[7] = u.Longest
 		}
 		if len(r.maintenance) > 0 {
 			cells = append(cells, u.Excluded())
@@ -81,7 +85,9 @@ func (r *run) availability(ctx context.Context) error {
 		if u.Spent(tally.Unknown) > 0 {
 			gaps = append(gaps, name)
 		}
-		up, down, unknown = up+u.Spent(tally.Up).Seconds(), down+u.Spent(tally.Down).Seconds(), unknown+u.Spent(tally.Unknown).Seconds()
+		up += u.Spent(tally.Up).Seconds()
+		down += u.Spent(tally.Down).Seconds()
+		unknown += u.Spent(tally.Unknown).Seconds()
 		verdicts[verdict]++
 	}
 	slices.SortStableFunc(t.Rows, func(a, b document.Row) int { return compareCells(a.Cells[2], b.Cells[2], false) })

@@ -37,7 +37,9 @@ func pivot(t *document.Table, column string, nameOf func(document.Row) string) (
 		name := nameOf(row)
 		i, known := index[name]
 		if !known {
-			i, index[name], all = len(all), len(all), append(all, document.Series{Name: name})
+			i = len(all)
+			index[name] = i
+			all = append(all, document.Series{Name: name})
 		}
 		if all[i].Points = append(all[i].Points, document.PointOf(cell(t, row, column), row.Inexact)); i == 0 {
 			periods = append(periods, document.Text(cell(t, row, "period")))
@@ -156,7 +158,10 @@ func queryChart(t *document.Table) []document.Chart {
 // tableChart compares the rows of a table by its first column of values, if none is negative.
 func tableChart(t *document.Table) []document.Chart {
 	j := slices.IndexFunc(t.Columns, func(c document.Column) bool { return c.Numeric && c.Name != "count" })
-	if j < 0 || j > 2 || t.Columns[1].Name != "node" && t.Columns[1].Name != "count" { // with several keys, the first does not name a row
+	if j < 0 || j > 2 {
+		return nil
+	}
+	if second := t.Columns[1].Name; second != "node" && second != "count" { // with several keys, the first does not name a row
 		return nil
 	}
 	rows := slices.Clone(t.Rows)

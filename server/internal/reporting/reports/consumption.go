@@ -108,7 +108,9 @@ func (r *run) listUsage(all []*series, usage [][]tally.Usage) *document.Table {
 			each.Add(u.Status() != tally.Complete, cells...)
 			steps.Add(u)
 		}
-		flagged, who, what := total.Status() != tally.Complete, []any{name, s.owner.Name}, []any{amount(&total), s.Unit, total.Status()}
+		flagged := total.Status() != tally.Complete
+		who := []any{name, s.owner.Name}
+		what := []any{amount(&total), s.Unit, total.Status()}
 		perCounter.Add(flagged, slices.Concat(who, what)...)
 		readings.Add(flagged, slices.Concat(who, readingCells(&total), what)...)
 		for status := range strings.SplitSeq(steps.Status(), ", ") {

@@ -55,7 +55,9 @@ func (s *Service) makeEdition(ctx context.Context, who access.Principal, c *tree
 		e.sources, e.whereabouts = packed, s.whereaboutsOf(all)
 	}
 	e.content, e.Bytes, e.mail = content, len(content), mailOf(r.doc)
-	e.Period, e.File, e.Problems = r.doc.Subtitle, fileName(c.Path.Base(), r.doc, e.Format), len(r.doc.Problems())
+	e.Period = r.doc.Subtitle
+	e.File = fileName(c.Path.Base(), r.doc, e.Format)
+	e.Problems = len(r.doc.Problems())
 	return e, nil
 }
 

@@ -65,7 +65,8 @@ func (meterChanges) Check(_ context.Context, p *controller.Proposal) error {
 	}
 	if p.At == nil || !p.At.SettingNamed(settingMeter).Equal(p.After(settingMeter)) { // the meter may have been removed since
 		c, there := p.Tree.Lookup(meter.Path)
-		if !there || !mayConfigure(p, meter) || !slices.ContainsFunc(c.Schema.Variables, func(v model.Variable) bool { return v.Name == meter.Name && isCounter(v.Type) }) {
+		isMeter := func(v model.Variable) bool { return v.Name == meter.Name && isCounter(v.Type) }
+		if !there || !mayConfigure(p, meter) || !slices.ContainsFunc(c.Schema.Variables, isMeter) {
 			return invalid.Setting(settingMeter, "name a number that you may configure, by its address at this node", "there is no such counter")
 		}
 	}
@@ -104,7 +105,10 @@ func (r *run) meterChanges(all []*series) map[*series][]tally.Change {
 		change := tally.Change{
 			At: c.SettingNamed(settingTime).Time().Std(), Old: c.SettingNamed(settingOldReading).Float64(), New: c.SettingNamed(settingNewReading).Float64(),
 		}
-		if s := meterOf(c, byAddress); s != nil && change.At.Unix() > 0 && !change.At.After(r.cfg.Now()) && finite(change.Old) && finite(change.New) {
+		s := meterOf(c, byAddress)
+		happened := change.At.Unix() > 0 && !change.At.After(r.cfg.Now())
+		validReadings := finite(change.Old) && finite(change.New)
+		if s != nil && happened && validReadings {
 			found[s] = append(found[s], change)
 		}
 		return true

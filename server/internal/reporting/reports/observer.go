@@ -55,10 +55,15 @@ func (r *run) observe(ctx context.Context, o *observer) error {
 	return err
 }
 
+// lacksHistory reports whether earlier history of the series is known to be missing.
+func (s *series) lacksHistory() bool { return s.keptFrom != 0 || s.unrecorded || s.silent }
+
 // begin takes the first point. A series that begins during the period did not exist before, unless
 // something says that history is missing.
 func (o *observer) begin(at int64, isGap bool) {
-	if s := o.of; !o.begun && at > o.Period.From.UnixMilli() && !isGap && s.keptFrom == 0 && !s.unrecorded && !s.silent {
+	s := o.of
+	beginsInPeriod := !o.begun && at > o.Period.From.UnixMilli() && !isGap
+	if beginsInPeriod && !s.lacksHistory() {
 		o.added, o.starting = at, true
 		o.Observe(o.Period.From, tally.Absent)
 	}
@@ -139,7 +144,8 @@ func (o *observer) rollups(part rollups) error {
 				}
 				o.note(at, state)
 				at = at + millis
-				o.estimated = o.estimated || low != high || b.Estimated || b.Held < part.step
+				inexact := low != high || b.Estimated || b.Held < part.step
+				o.estimated = o.estimated || inexact
 			}
 		}
 		o.note(min(at, b.Time+part.step), tally.Unknown)

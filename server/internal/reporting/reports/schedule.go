@@ -285,7 +285,8 @@ func (s *Service) publish(c *tree.Context, j *job) {
 	}
 	// Mailing takes time, and the slots of a report that was removed meanwhile are another's.
 	now, there := s.cfg.Tree.Lookup(c.Path)
-	if !there || now.ID != c.ID || int(now.Slots.Count) < len(values) || slices.EqualFunc(j.published, values, model.Value.Equal) {
+	stillExists := there && now.ID == c.ID && int(now.Slots.Count) >= len(values)
+	if !stillExists || slices.EqualFunc(j.published, values, model.Value.Equal) {
 		return
 	}
 	var batch tree.Batch

@@ -215,7 +215,12 @@ func surplus(holdings map[string]holding) map[string]int {
 		for _, r := range h.runs {
 			count(report, r.Cost)
 		}
-		for i := 0; i < len(h.runs) && (!h.runs[i].Made.After(h.from) || len(h.runs)-i > maxReportRuns || ofReport[report] > maxReportBytes); i++ {
+		for i := range h.runs {
+			expired := !h.runs[i].Made.After(h.from)
+			overLimit := len(h.runs)-i > maxReportRuns || ofReport[report] > maxReportBytes
+			if !expired && !overLimit {
+				break
+			}
 			drop(report)
 		}
 	}

@@ -41,7 +41,8 @@ func firstSkipOf(points []archive.Point) skip {
 
 // skips takes a point that lies within the series' first skip, and reports whether it does.
 func (o *observer) skips(p archive.Point, since int64) (bool, error) {
-	if p.IsGap() && (p.Code == archive.GapClock || !o.begun) && o.findSkip != nil {
+	mayBeSkip := p.IsGap() && (p.Code == archive.GapClock || !o.begun)
+	if mayBeSkip && o.findSkip != nil {
 		var err error
 		if o.skip, err = o.findSkip(); err != nil {
 			return false, err

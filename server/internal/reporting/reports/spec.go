@@ -53,7 +53,9 @@ type spec struct {
 
 // spelledOut moves the name of the setting into the text, for an error that no form shows.
 func spelledOut(err error) error {
-	if known := (*model.Error)(nil); errors.As(err, &known) && known.Kind == model.KindInvalid && known.Name != "" && known.Path.IsRoot() {
+	var known *model.Error
+	isInvalid := errors.As(err, &known) && known.Kind == model.KindInvalid
+	if isInvalid && known.Name != "" && known.Path.IsRoot() {
 		return &model.Error{Kind: known.Kind, Detail: known.Name + ": " + known.Detail, Remedy: known.Remedy}
 	}
 	return err
@@ -155,14 +157,16 @@ func (s *spec) check() error {
 			return invalid.Setting(settingGroupBy, "use all, node, kind, parent, tags.KEY or one of variables", "%.60q is not a column", key)
 		}
 	}
-	switch c := s.condition; {
+	c := s.condition
+	needsMoreThanValue := c != nil && (len(c.Vars)+len(c.Settings) > 0 || c.Clock)
+	switch {
 	case len(s.paths) == 0 && s.kind != kindQuery:
 		return invalid.Setting(settingPaths, "write it like /devices/**", "it selects nothing")
 	case len(s.variables) == 0 && (s.kind == kindTable || s.kind == kindConsumption):
 		return invalid.Setting(settingVariables, "name one, like cpu_percent or energy", "at least one is needed")
 	case s.kind == kindAvailability && (c == nil) != (len(s.variables) == 0):
 		return invalid.Setting(settingUp, "set both, like variables=temperature 'up=value < 8', or neither", "variables and up belong together")
-	case s.kind == kindAvailability && c != nil && (len(c.Vars)+len(c.Settings) > 0 || c.Clock):
+	case s.kind == kindAvailability && needsMoreThanValue:
 		return invalid.Setting(settingUp, "use only value", "other variables, settings and now are not known for the past")
 	case c != nil && c.Previous:
 		return invalid.Setting(map[string]string{kindTable: settingWhere, kindAvailability: settingUp}[s.kind], "use value", "previous is only for alerts")

@@ -100,7 +100,10 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 	other := model.Argument{Name: "next", Value: model.String("")}
 	var withheld []string
 	for _, r := range slices.Backward(all[c.ID.String()]) {
-		if before := given.Text("before", ""); before != "" && r.ID >= before || function == functionDownload && r.ID != given.Text("id", "") {
+		before := given.Text("before", "")
+		onEarlierPage := before != "" && r.ID >= before
+		notRequested := function == functionDownload && r.ID != given.Text("id", "")
+		if onEarlierPage || notRequested {
 			continue
 		}
 		packed, err := s.storedFile(ctx, c, r.ID, resultSources)
@@ -149,7 +152,10 @@ func (s *Service) filter(who access.Principal, report model.Path, function strin
 	above, found := strings.CutSuffix(report.String(), g[resultOrigin].Text())
 	root, err := model.ParsePath("/" + strings.TrimPrefix(above, "/"))
 	runs, proof := g[resultRuns].Table(), g[resultSources].Table()
-	if !found || err != nil || g[resultOrigin].Text() == "" || runs == nil || proof == nil || !slices.Equal(runs.Columns, runColumns) || len(proof.Columns) != 2 {
+	validOrigin := found && err == nil && g[resultOrigin].Text() != ""
+	validRuns := runs != nil && slices.Equal(runs.Columns, runColumns)
+	validProof := proof != nil && len(proof.Columns) == 2
+	if !validOrigin || !validRuns || !validProof {
 		return nil, model.Errorf(model.KindCorrupt, "the answer does not say what the stored reports were made from")
 	}
 	allowed := map[string]bool{}

@@ -45,7 +45,9 @@ func (r *run) table(ctx context.Context) error {
 		return err
 	}
 
-	r.doc.Title, r.doc.Until, r.doc.Subtitle = "Table", r.at, "Values at "+r.at.Format("2006-01-02 15:04:05, ")+zoneName(r.at)
+	r.doc.Title = "Table"
+	r.doc.Until = r.at
+	r.doc.Subtitle = "Values at " + r.at.Format("2006-01-02 15:04:05, ") + zoneName(r.at)
 	subjects, err := r.subjects(func(s *model.Schema) []string {
 		names := r.variablesOf(s, fitsCell)
 		for _, name := range r.variables {

@@ -83,7 +83,8 @@ func viewOf(f *facts) *view {
 // hasActive reports whether a notice of a type concerns a service now, or any if the name is empty.
 func (f *facts) hasActive(kind, service string) bool {
 	return slices.ContainsFunc(f.notices, func(n notice) bool {
-		return n.kind == kind && n.isActive(f.now) && (service == "" || n.concerns(service))
+		applies := service == "" || n.concerns(service)
+		return n.kind == kind && n.isActive(f.now) && applies
 	})
 }
 

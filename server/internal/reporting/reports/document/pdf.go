@@ -34,8 +34,11 @@ const (
 type colour [3]int
 
 var (
-	ink, muted, rule = colour{27, 31, 36}, colour{90, 100, 112}, colour{222, 226, 230}
-	amber, blue      = colour{255, 245, 224}, colour{120, 145, 175}
+	ink   = colour{27, 31, 36}
+	muted = colour{90, 100, 112}
+	rule  = colour{222, 226, 230}
+	amber = colour{255, 245, 224}
+	blue  = colour{120, 145, 175}
 )
 
 // printer draws from the top of a page to its bottom. The embedded fonts cover Latin, Greek and

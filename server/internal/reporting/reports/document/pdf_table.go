@@ -59,7 +59,9 @@ func (p *printer) bands(t *Table) []*band {
 	for next := 1; len(all) == 0 || next < len(widths); {
 		b, used := &band{t, []int{0}, []float64{widths[0]}, bars}, widths[0]
 		for ; next < len(widths) && used+widths[next] <= pageWidth+0.01; next++ {
-			b.columns, b.widths, used = append(b.columns, next), append(b.widths, widths[next]), used+widths[next]
+			b.columns = append(b.columns, next)
+			b.widths = append(b.widths, widths[next])
+			used += widths[next]
 		}
 		for i := range b.widths {
 			b.widths[i] += (pageWidth - used) / float64(len(b.widths))
@@ -136,7 +138,8 @@ func (p *printer) row(b *band, index int) {
 					p.font(style, tableSize, c)
 				}
 			}
-			if bars := b.bars[column]; bars != nil && index >= 0 && line == 0 && bars[index] > 0 {
+			beginsDataRow := index >= 0 && line == 0
+			if bars := b.bars[column]; bars != nil && beginsDataRow && bars[index] > 0 {
 				fill := blue
 				if b.table.Rows[index].Inexact && b.table.Columns[column].Main {
 					fill = palette[1]

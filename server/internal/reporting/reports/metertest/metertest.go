@@ -98,7 +98,9 @@ func (m *Meter) Check(from, until time.Time, amount float64, status string, must
 	}
 
 	marked := status != "complete"
-	if marked && !mustBeExact || !marked && math.Abs(amount-want) < 1e-6 {
+	excused := marked && !mustBeExact
+	exact := !marked && math.Abs(amount-want) < 1e-6
+	if excused || exact {
 		return nil
 	}
 	return fmt.Errorf("%s meter (holes: %t) from %v until %v: got %v (%s), want %v", m.Type, m.HasHoles, from, until, amount, status, want)

@@ -90,7 +90,8 @@ func (c *cleaner) setBack(top reading, rest []reading) bool {
 			rises++
 		}
 	}
-	return c.known && !top.rough && rises >= 2 && top.value-rest[0].value > c.rise
+	largeFall := c.known && top.value-rest[0].value > c.rise
+	return largeFall && !top.rough && rises >= 2
 }
 
 // split returns the readings of each meter, with the recorded ones at its ends.
@@ -120,14 +121,19 @@ func split(all []reading, changes []Change) (meters [][]reading) {
 func place(all []reading, change Change) (index int, at time.Duration) {
 	at = since1970(change.At)
 	index = sort.Search(len(all), func(i int) bool { return all[i].at >= at })
-	if index < len(all) && all[index].at == at && (index == 0 || math.Abs(all[index].value-change.Old) < math.Abs(all[index].value-change.New)) {
-		index++
+	if index < len(all) && all[index].at == at {
+		nearerToOld := math.Abs(all[index].value-change.Old) < math.Abs(all[index].value-change.New)
+		if index == 0 || nearerToOld {
+			index++
+		}
 	}
 	noted, best := at, math.Abs(change.Old-change.New)/2
 	for i := 1; i < len(all); i++ {
 		a, b := all[i-1], all[i]
 		unread := change.Old - a.value + b.value - change.New
-		if a.at <= noted+changeSlack && b.at >= noted-changeSlack && a.value <= change.Old && b.value >= change.New && unread < best {
+		nearNotedTime := a.at <= noted+changeSlack && b.at >= noted-changeSlack
+		fitsReadings := a.value <= change.Old && b.value >= change.New
+		if nearNotedTime && fitsReadings && unread < best {
 			index, at, best = i, min(max(noted, a.at), b.at), unread
 		}
 	}

@@ -187,7 +187,8 @@ func (c *curve) usage(step Period) Usage {
 	}
 	start, end := c.position(since1970(step.From)), c.position(since1970(step.Until))
 	u.Covered = max(0, min(end.known, since1970(step.Until))-max(start.known, since1970(step.From)))
-	if u.Covered == 0 || u.Covered < u.Length && start.before == end.after && end.known <= end.at+c.near {
+	singleReading := u.Covered < u.Length && start.before == end.after && end.known <= end.at+c.near
+	if u.Covered == 0 || singleReading {
 		return Usage{Length: u.Length, Doubts: Partial} // it takes two readings to tell an amount
 	}
 	if u.Covered == u.Length {

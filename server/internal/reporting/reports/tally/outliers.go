@@ -51,14 +51,19 @@ type cleaner struct {
 // wrapped returns what the counter counted from a to a lower b if it wrapped around, and whether it can have.
 func (c *cleaner) wrapped(a, b reading) (amount float64, ok bool) {
 	amount = b.value - a.value + c.rollover
-	return amount, c.rollover > 0 && a.value <= c.rollover && amount >= 0 && amount < c.rollover &&
-		(a.value > c.rollover/2 || b.value < 0) && !c.implausible(amount, b.at-a.at)
+	canWrap := c.rollover > 0 && a.value <= c.rollover
+	nearLimit := a.value > c.rollover/2 || b.value < 0
+	plausible := amount >= 0 && amount < c.rollover && !c.implausible(amount, b.at-a.at)
+	return amount, canWrap && nearLimit && plausible
 }
 
 // continuesWrapped reports whether the counter wrapped after top, and went on counting from there.
 func (c *cleaner) continuesWrapped(top reading, rest []reading) bool {
 	_, ok := c.wrapped(top, rest[0])
-	return ok && c.known && (len(rest) == 1 || !c.implausible(rest[1].value-rest[0].value, rest[1].at-rest[0].at))
+	if !ok || !c.known {
+		return false
+	}
+	return len(rest) == 1 || !c.implausible(rest[1].value-rest[0].value, rest[1].at-rest[0].at)
 }
 
 // dropExcursions removes, in place, the readings after which the counter continued where it had
@@ -91,21 +96,26 @@ func brief(wrong []reading) bool {
 func (c *cleaner) excursion(before, after []reading, long bool) (high, low int) {
 	top, bottom := before[len(before)-1], after[0]
 	fall, steepest := top.value-bottom.value, 0.0
-	for n := 1; n < len(before) && c.budget > 0 && (long || brief(before[len(before)-n:])); n++ {
+	mayTry := func(suspects []reading) bool { return c.budget > 0 && (long || brief(suspects)) }
+	for n := 1; n < len(before) && mayTry(before[len(before)-n:]); n++ {
 		c.budget--
 		if base := len(before) - n - 1; before[base].value <= bottom.value {
 			// A first reading, or 0, is more likely to be wrong than all that follow it for long.
 			weak := !brief(before[base+1:]) && (before[base].value == 0 || base < briefReadings)
-			if steep, ok := c.wrong(before[base:], before[base+1:], fall); ok && !weak && c.continues(before[base], bottom, fall) && c.settled(before[:base+1], n) {
+			steep, ok := c.wrong(before[base:], before[base+1:], fall)
+			returns := ok && !weak && c.continues(before[base], bottom, fall)
+			if returns && c.settled(before[:base+1], n) {
 				high, steepest = n, steep
 			}
 			break
 		}
 	}
-	for n := 1; n < len(after) && c.budget > 0 && (long || brief(after[:n])); n++ {
+	for n := 1; n < len(after) && mayTry(after[:n]); n++ {
 		c.budget--
 		if after[n].value >= top.value {
-			if steep, ok := c.wrong(after[:n+1], after[:n], fall); ok && c.continues(top, after[n], fall) && steep >= steepest && c.settled(before, n) {
+			steep, ok := c.wrong(after[:n+1], after[:n], fall)
+			returns := ok && c.continues(top, after[n], fall)
+			if returns && steep >= steepest && c.settled(before, n) {
 				return 0, n
 			}
 			break
@@ -134,5 +144,7 @@ func (c *cleaner) wrong(climb, suspects []reading, fall float64) (steepness floa
 	if c.restarts && !implausible {
 		return 0, false
 	}
-	return rate(a, b), sharp && (implausible || !c.known) || brief(suspects) && (sharp || implausible)
+	sharpAndSuspicious := sharp && (implausible || !c.known)
+	briefAndSuspicious := (sharp || implausible) && brief(suspects)
+	return rate(a, b), sharpAndSuspicious || briefAndSuspicious
 }

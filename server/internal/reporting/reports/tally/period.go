@@ -113,7 +113,11 @@ func dated(text string, zone *time.Location) Period {
 
 // IsStep reports whether a period can be split by a unit.
 func IsStep(unit string) bool {
-	return unit == "hour" || unit == "day" || unit == "week" || unit == "month"
+	switch unit {
+	case "hour", "day", "week", "month":
+		return true
+	}
+	return false
 }
 
 // Split cuts the period at the start of each hour, day, week (Monday) or month. The empty unit

@@ -29,8 +29,9 @@ func (c *cleaner) inexplicable(a, b reading) bool {
 // Unlike an excursion they may have any shape, and may lie across a wrap-around or a meter change.
 func (c *cleaner) dropStrays(all []reading) []reading {
 	kept := all[:0]
+	breaksOff := func(a, b reading) bool { return b.value < a.value || !c.follows(a, b) }
 	for i := 0; i < len(all); i++ {
-		if n := len(kept); n > 0 && c.known && (all[i].value < kept[n-1].value || !c.follows(kept[n-1], all[i])) {
+		if n := len(kept); n > 0 && c.known && breaksOff(kept[n-1], all[i]) {
 			count := c.strays(kept[n-1], all[i:])
 			if all[i].value >= kept[n-1].value && slices.IsSortedFunc(all[i:i+count+1], byValue) {
 				count = 0 // bursts, since nothing fell
@@ -55,7 +56,8 @@ func (c *cleaner) dropStrays(all []reading) []reading {
 // back and stays, or else until the last leap nearby, if the counter fell inexplicably on the way.
 func (c *cleaner) strays(trusted reading, rest []reading) (count int) {
 	fell := c.inexplicable(trusted, rest[0])
-	for n := 1; n < len(rest) && c.budget > 0 && (n <= strayReadings || brief(rest[:n])); n++ {
+	nearby := func(n int) bool { return n <= strayReadings || brief(rest[:n]) }
+	for n := 1; n < len(rest) && c.budget > 0 && nearby(n); n++ {
 		c.budget--
 		a, b := rest[n-1], rest[n]
 		if c.follows(a, b) || b.value < a.value && !c.implausible(a.value-b.value, b.at-a.at) {
