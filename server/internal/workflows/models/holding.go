@@ -47,7 +47,10 @@ func (m *Models) lacking(who access.Principal, s query.Selectors, reader *series
 		r.mu.Lock()
 		lacks := r.lacks[rule]
 		r.mu.Unlock()
-		if !lacks.Empty() && visible(r.records.receiver) && (reader == nil || !m.reads(rule, reader)) {
+		if lacks.Empty() || !visible(r.records.receiver) {
+			return
+		}
+		if reader == nil || !m.reads(rule, reader) {
 			found = append(found, lineage.Recorded{Name: rule.Name, Lacks: lacks, Visible: visible})
 		}
 	})

@@ -185,7 +185,9 @@ func (r *recorder) store(ctx context.Context, receiver *tree.Context, i int, at 
 	var values []float64
 	var qualities []model.Quality
 	add := func(s result) {
-		all, values, qualities = append(all, s.labels), append(values, s.value), append(qualities, s.quality)
+		all = append(all, s.labels)
+		values = append(values, s.value)
+		qualities = append(qualities, s.quality)
 	}
 
 	now := make(map[string]map[string]string, len(results))

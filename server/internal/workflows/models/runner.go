@@ -110,7 +110,8 @@ func (r *runner) declare(ctx context.Context) error {
 	own.Variables = append(own.Variables, schema.Variables...)
 	encoded, err := proto.NewSchema(own)
 	c, there := r.m.Tree.Lookup(r.path)
-	if err != nil || !there || c.ID != r.id || c.Schema.Hash == encoded.Hash {
+	gone := !there || c.ID != r.id
+	if err != nil || gone || c.Schema.Hash == encoded.Hash {
 		return err
 	}
 	r.withdraw(&c)

@@ -28,7 +28,9 @@ func inputsOf(given controller.Arguments) ([]fifo.Input, error) {
 	}
 	for _, c := range table.Columns {
 		text := c.Name == "body" || c.Name == "dedup_id" || c.Name == "delay"
-		if !(text && c.Type == model.TypeString || c.Name == "delay" && c.Type == model.TypeDuration) {
+		validText := text && c.Type == model.TypeString
+		validDelay := c.Name == "delay" && c.Type == model.TypeDuration
+		if !validText && !validDelay {
 			return nil, invalid.Input("the columns are body (string), dedup_id (string) and delay (duration)", "messages cannot have a column %s of type %s", c.Name, c.Type)
 		}
 	}

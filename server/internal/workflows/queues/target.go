@@ -38,9 +38,11 @@ type target struct {
 // newTarget validates push settings. It opens no connection.
 func newTarget(get func(name string) model.Value) (*target, error) {
 	t := &target{url: get(settingPushURL).Text(), key: []byte(get(settingPushSigningKey).Text()), timeout: get(settingPushTimeout).Duration()}
-	switch address, err := url.Parse(t.url); {
+	address, err := url.Parse(t.url)
+	isHTTP := err == nil && (address.Scheme == "http" || address.Scheme == "https")
+	switch {
 	case t.url == "":
-	case err != nil || address.Scheme != "http" && address.Scheme != "https" || address.Hostname() == "" || strings.Contains(t.url, " "):
+	case !isHTTP || address.Hostname() == "" || strings.Contains(t.url, " "):
 		return nil, invalid.Input("write it like https://app.example.com/jobs", "%s is not an http:// or https:// address", settingPushURL)
 	case address.User != nil:
 		return nil, invalid.Input("put an Authorization header into "+settingPushHeaders, "%s contains credentials, which every viewer of the queue could read", settingPushURL)

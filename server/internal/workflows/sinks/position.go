@@ -35,7 +35,9 @@ type position struct {
 
 // drop counts what will never be sent.
 func (p *position) drop(now model.Time, count int64, format string, arguments ...any) {
-	p.Dropped, p.LastDrop, p.LastDropTime = p.Dropped+count, fmt.Sprintf(format, arguments...), now
+	p.Dropped += count
+	p.LastDrop = fmt.Sprintf(format, arguments...)
+	p.LastDropTime = now
 }
 
 // load returns the stored position, or stores the first one.

@@ -79,7 +79,8 @@ func (r *runner) show(ctx context.Context, change func(*status)) {
 		setAside = model.Int64(r.aside.addTo(&p, now))
 	}
 	c, there := r.Tree.Lookup(r.context.Path)
-	if !there || c.ID != r.context.ID || int(c.Slots.Count) != len(variables) || s.state == "" || ctx.Err() != nil {
+	stillExists := there && c.ID == r.context.ID && int(c.Slots.Count) == len(variables)
+	if !stillExists || s.state == "" || ctx.Err() != nil {
 		return
 	}
 	var batch tree.Batch

@@ -84,11 +84,14 @@ func convert(v model.Value, to model.Type) (model.Value, error) {
 		return validtext.Parse(to, v.Text())
 	case from == model.TypeInt64 && to == model.TypeFloat64:
 		return model.Float64(float64(v.Int64())), nil
-	case from == model.TypeFloat64 && to == model.TypeInt64 && v.Float64() == math.Trunc(v.Float64()) && math.Abs(v.Float64()) < 1<<63:
+	case from == model.TypeFloat64 && to == model.TypeInt64 && fitsInt64(v.Float64()):
 		return model.Int64(int64(v.Float64())), nil
 	}
 	return v, fmt.Errorf("it takes a value of type %s, not the %s %s", to, v.Type(), controller.Clip(v.String(), 60))
 }
+
+// fitsInt64 reports whether a number converts to an int64 without rounding or overflow.
+func fitsInt64(f float64) bool { return f == math.Trunc(f) && math.Abs(f) < 1<<63 }
 
 // execute sends a request through the router. In a dry run it only checks the right.
 func (h *host) execute(ctx context.Context, c *tree.Context, entity access.Entity, need model.Right, q router.Request) (script.Answer, error) {

@@ -157,7 +157,8 @@ func (t *task) finish(ctx context.Context, r *run, o script.Outcome, took time.D
 	r.stop = nil
 
 	failed := o.Status != script.OK && o.Status != script.Canceled
-	if failed && err == nil && o.Status != statusSkipped && r.Trigger != triggerQueue && r.Attempts <= d.number(settingRetries) {
+	retryable := failed && o.Status != statusSkipped && r.Trigger != triggerQueue
+	if retryable && err == nil && r.Attempts <= d.number(settingRetries) {
 		r.Status, r.NotBefore = statusWaiting, now.Add(d.backoff(r.Attempts))
 	} else {
 		stored.Input, p.LastEnded = []byte(controller.Clip(string(stored.Input), keptInput)), now

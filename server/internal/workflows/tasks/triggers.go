@@ -241,7 +241,9 @@ func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.
 		return true
 	}
 	var c *cause
-	if active && raises || !a.Active && clears && visible {
+	firesOnRaise := active && raises
+	firesOnClear := !a.Active && clears && visible
+	if firesOnRaise || firesOnClear {
 		c = &cause{trigger: triggerAlert, input: encode(map[string]any{
 			"id": a.ID, "active": active, "definition": a.Definition.String(), "path": a.Path.String(), "variable": a.Variable, "node": a.Node,
 			"severity": a.Severity.String(), "message": a.Message, "value": a.Value, "labels": a.Labels, "since": a.Since.String(),

@@ -183,7 +183,9 @@ func (v *view) alertMessage(m member) *apiv1.IncidentAlert {
 		shown.State, shown.EndedAt = m.End.Value, m.End.Written.String()
 	case a == nil || a.Unknown:
 	case a.Active:
-		shown.State, shown.Severity, shown.Message = "active", a.Severity.String(), a.Message
+		shown.State = "active"
+		shown.Severity = a.Severity.String()
+		shown.Message = a.Message
 	default:
 		shown.State, shown.EndedAt = lifecycle.Cleared, a.ClearedAt.String()
 	}

@@ -33,7 +33,9 @@ type sender struct {
 
 // stamped fills in when an entry is written, and what its writer knows.
 func (s sender) stamped(in *index.Stored, e timeline.Entry) timeline.Entry {
-	e.Written, e.Seen, e.Round = model.TimeOf(s.Now()), in.Updated, s.Outbox.Projected(in).RoundOf(&e)
+	e.Round = s.Outbox.Projected(in).RoundOf(&e)
+	e.Written = model.TimeOf(s.Now())
+	e.Seen = in.Updated
 	return e
 }
 

@@ -71,7 +71,9 @@ func (k *Keeper) prepare(r *running) error {
 	if err != nil || !author.Present(k.Tree, decider, r.context.Path, policy.Kind) {
 		return errors.New(runas.Gone)
 	}
-	r.Policy, r.author, r.tags = settings, author.Principal, tags.NewReader(k.Tree, decider, author.Principal)
+	r.Policy = settings
+	r.author = author.Principal
+	r.tags = tags.NewReader(k.Tree, decider, author.Principal)
 
 	if r.owner, err = OwnerNamed(&k.Env, k.Router, r.author, r.Owner); err != nil || r.Procedure == "" {
 		return err

@@ -126,7 +126,8 @@ func termOfCall(call ast.CallExpr, parts []*term) *term {
 func (f *Formula) Reconcile(values []any, given [][]string) (unit string, err error) {
 	unit = f.Unit
 	for _, t := range f.terms {
-		if t != f.result && !t.added && !t.compared && !t.scaled {
+		unitMatters := t.added || t.compared || t.scaled
+		if t != f.result && !unitMatters {
 			continue // it is only counted
 		}
 		common, err := f.unitOf(t, given)
@@ -165,10 +166,11 @@ func (f *Formula) unitOf(t *term, given [][]string) (string, error) {
 			other = name
 		}
 	}
+	onlyCompared := t != f.result && t.compared && !t.scaled
 	switch {
 	case other != "" && t == f.result && units.Compatible(other, f.Unit):
 		return f.Unit, nil
-	case other == "" || t != f.result && t.compared && !t.scaled:
+	case other == "" || onlyCompared:
 		return names[0], nil
 	}
 	return "", fmt.Errorf("it combines %s with %s: do that on a line of its own that names a unit, like total [%[2]s] = sum(...)", names[0], other)

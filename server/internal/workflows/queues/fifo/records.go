@@ -91,14 +91,18 @@ func (q *Queue) decode(key string, record []byte) bool {
 	}
 	prefix, digits, _ := strings.Cut(key, "/")
 	id, err := strconv.ParseUint(digits, 16, 48)
+	validState := len(record) >= stateHeader && State(record[0]) <= Dead
 	switch m := q.messages[id]; {
 	case err != nil || id == 0:
 		return false
 	case prefix+"/" == bodyPrefix && m == nil && len(record) >= bodyHeader:
 		q.add(newMessage(id, model.Time(order.Uint64(record)), model.Time(order.Uint64(record[8:])), len(record)-bodyHeader))
 		q.Resume(id)
-	case prefix+"/" == statePrefix && m != nil && len(record) >= stateHeader && State(record[0]) <= Dead:
-		m.tracked, m.Attempts, m.nonce, m.Reason = true, order.Uint32(record[1:]), order.Uint32(record[5:]), string(record[stateHeader:])
+	case prefix+"/" == statePrefix && m != nil && validState:
+		m.tracked = true
+		m.Attempts = order.Uint32(record[1:])
+		m.nonce = order.Uint32(record[5:])
+		m.Reason = string(record[stateHeader:])
 		q.move(m, State(record[0]), model.Time(order.Uint64(record[9:])))
 	default:
 		return false

@@ -124,7 +124,9 @@ func insertStatement(table string, layout Layout) string {
 		if c.Type == Bytes {
 			value, as = "decode("+name+", 'base64')", "text"
 		}
-		names, values, given = append(names, name), append(values, value), append(given, name+" "+as)
+		names = append(names, name)
+		values = append(values, value)
+		given = append(given, name+" "+as)
 	}
 	return fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM ROWS FROM (json_to_recordset($1::json) AS (%s)) WITH ORDINALITY ORDER BY ordinality",
 		table, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(given, ", "))

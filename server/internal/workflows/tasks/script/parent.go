@@ -30,7 +30,9 @@ func Run(ctx context.Context, job Job, host Host) Outcome {
 	defer kill(nil)
 	// This path still leads to the running version after an upgrade has replaced the file.
 	cmd := exec.CommandContext(alive, "/proc/self/exe", Command, job.Name)
-	cmd.Args[0], cmd.Dir, cmd.SysProcAttr = "banyan", "/", &syscall.SysProcAttr{Setpgid: true}
+	cmd.Args[0] = "banyan"
+	cmd.Dir = "/"
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Env = []string{"GOMAXPROCS=2", "GOTRACEBACK=none", "MALLOC_ARENA_MAX=1", "GORACE=atexit_sleep_ms=0"}
 	if zone, set := os.LookupEnv("TZ"); set {
 		cmd.Env = append(cmd.Env, "TZ="+zone)
