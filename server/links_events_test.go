@@ -380,7 +380,7 @@ func TestRemovedExportsAreForgotten(t *testing.T) {
 		}
 		berlin.must(router.Request{Op: controller.OpRemove, Path: path})
 	}
-	if x.Count() > 2 {
-		t.Errorf("%d exports are known, where one is left and one was the last to go", x.Count())
+	if x.Cached() > 2 {
+		t.Errorf("%d exports are known, where one is left and one was the last to go", x.Cached())
 	}
 }

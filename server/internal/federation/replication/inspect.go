@@ -26,8 +26,8 @@ func (l *CopiedLog) SetBehindSince(since time.Time) {
 	l.Behind = since
 }
 
-// Count returns how many exports are cached.
-func (x *eventExports) Count() int {
+// Cached returns how many exports are cached.
+func (x *eventExports) Cached() int {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return len(x.Known)
