@@ -103,7 +103,8 @@ func (t *Topology) run(ctx context.Context) error {
 func (t *Topology) publish() {
 	attachment := t.latest.Load().attachment(model.Root)
 	c, there := t.Tree.Lookup(controller.SystemPath)
-	if !there || c.Schema.VariableIndex(variableAttachment) < 0 || t.published != nil && *t.published == attachment {
+	unchanged := t.published != nil && *t.published == attachment
+	if !there || c.Schema.VariableIndex(variableAttachment) < 0 || unchanged {
 		return
 	}
 	var batch tree.Batch

@@ -211,8 +211,12 @@ func (t *Topology) unavailable(v *viewer, listed []*site, below model.Path) (row
 		points[o.Path] = points[o.Path] || o.Before == 0
 	}
 	for _, point := range slices.SortedFunc(maps.Keys(points), model.Path.Compare) {
-		if !points[point] || !point.Contains(below) && !below.Contains(point) || !v.decider.MayMatchBelow(v.who, point) ||
-			!v.may(point, controller.KindFolder, "") || slices.ContainsFunc(listed, func(s *site) bool { return point.Contains(s.root) }) {
+		overlaps := point.Contains(below) || below.Contains(point)
+		if !points[point] || !overlaps {
+			continue
+		}
+		visible := v.decider.MayMatchBelow(v.who, point) && v.may(point, controller.KindFolder, "")
+		if !visible || slices.ContainsFunc(listed, func(s *site) bool { return point.Contains(s.root) }) {
 			continue
 		}
 		s := &site{name: point.Base(), root: point}

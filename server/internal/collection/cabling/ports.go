@@ -139,7 +139,8 @@ func (r reader) cableTraffic(a, b model.Path) traffic {
 	}
 	if cmp.Or(cmp.Compare(far.quality, t.quality), gaps(far)-gaps(t)) < 0 {
 		t = far
-		t.in, t.out, t.inPercent, t.outPercent = far.out, far.in, far.outPercent, far.inPercent
+		t.in, t.out = far.out, far.in
+		t.inPercent, t.outPercent = far.outPercent, far.inPercent
 	}
 	if t.link = cmp.Or(ends[0].link, far.link); t.link == "up" {
 		t.link = cmp.Or(far.link, t.link)

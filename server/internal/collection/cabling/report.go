@@ -80,7 +80,10 @@ func (t *Topology) visit(ctx context.Context, v *viewer, asked selection, each f
 			sites.Rows = append(sites.Rows, row)
 		}
 	}
-	if c, there := t.Tree.Lookup(below); len(sites.Rows) == 0 && !below.IsRoot() && (!there || !controller.Sees(v.decider, v.who, &c)) {
+	if len(sites.Rows) > 0 || below.IsRoot() {
+		return sites, nil
+	}
+	if c, there := t.Tree.Lookup(below); !there || !controller.Sees(v.decider, v.who, &c) {
 		return nil, access.NotFound("list", model.Address{Path: below})
 	}
 	return sites, nil

@@ -260,7 +260,9 @@ func (t *Topology) save(ctx context.Context) error {
 	after, size := maps.Clone(t.stored), 0
 	for key, record := range wanted {
 		if record != t.stored[key] && size < maxCommitBytes {
-			changes, after[key], size = append(changes, store.PutRecord{Space: recordSpace, Key: key, Value: []byte(record)}), record, size+len(record)+1024
+			changes = append(changes, store.PutRecord{Space: recordSpace, Key: key, Value: []byte(record)})
+			after[key] = record
+			size += len(record) + 1024
 		}
 	}
 	for key := range t.stored {

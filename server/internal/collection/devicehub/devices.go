@@ -239,7 +239,11 @@ func (h *Hub) Reconcile(ctx context.Context) {
 		} else {
 			delete(h.specs, id)
 		}
-		differs = differs || there != ran || there && (left[id] || spec.Path != before.Path || !maps.EqualFunc(spec.Settings, before.Settings, model.Value.Equal))
+		if there != ran {
+			differs = true
+		} else if there && !differs {
+			differs = left[id] || spec.Path != before.Path || !maps.EqualFunc(spec.Settings, before.Settings, model.Value.Equal)
+		}
 	}
 	if !differs {
 		return
@@ -270,7 +274,9 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 // Device returns the context of one of this node's devices.
 func (h *Hub) Device(id model.ContextID) (tree.Context, bool) {
 	for _, path := range h.tree.ByID(id) {
-		if c, there := h.tree.Lookup(path); there && controller.Own(&c) && c.ID == id && h.kinds[c.Schema.Kind] && folderOf(h.tree, path).Contains(path) {
+		c, there := h.tree.Lookup(path)
+		own := there && controller.Own(&c) && c.ID == id
+		if own && h.kinds[c.Schema.Kind] && folderOf(h.tree, path).Contains(path) {
 			return c, true
 		}
 	}

@@ -28,7 +28,8 @@ func (p *contextSink) publishForecast(used model.Address) {
 	defer p.order.Unlock()
 	s := p.slots.Load()
 	reading, there := p.hub.tree.Read(used)
-	if !there || s == nil || s.disk == nil || s.path != used.Path {
+	isDisk := s != nil && s.disk != nil && s.path == used.Path
+	if !there || !isDisk {
 		return
 	}
 

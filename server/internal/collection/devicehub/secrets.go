@@ -24,7 +24,7 @@ func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settin
 	for i := range p.Schema.Settings {
 		s := &p.Schema.Settings[i]
 		given := slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return a.Name == s.Name })
-		if value := before[s.Name]; s.Secret && !given && !value.IsNone() && value.Text() != "" {
+		if s.Secret && !given && before[s.Name].Text() != "" {
 			kept = append(kept, s.Name)
 		}
 	}

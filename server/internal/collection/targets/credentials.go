@@ -52,7 +52,8 @@ func trusts(s devices.Settings, target string) bool {
 		if prefix, err := netip.ParsePrefix(entry); err == nil {
 			return prefix.Contains(address)
 		}
-		return entry == "*" || entry == host || notAddress != nil && strings.HasPrefix(entry, "*.") && strings.HasSuffix(host, entry[1:])
+		wildcardMatches := notAddress != nil && strings.HasPrefix(entry, "*.") && strings.HasSuffix(host, entry[1:])
+		return entry == "*" || entry == host || wildcardMatches
 	})
 }
 

@@ -147,7 +147,10 @@ func (n *Correlation) finding(ctx context.Context, in model.Log, of model.Contex
 func (n *Correlation) whole(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
 	page, err := n.Logs.All[in].Kept.Read(ctx, store.EventQuery{
 		After: finding.Key, Least: finding.Severity, Newest: true, Limit: 1, Wanted: func(e *model.KeptEvent) bool {
-			return e.Name == rules.EventEnded && e.Context == finding.Context && (rules.Corrects(&e.Event, finding.Position) || e.First == finding.First && sameGroup(&e.Event, &finding.Event))
+			if e.Name != rules.EventEnded || e.Context != finding.Context {
+				return false
+			}
+			return rules.Corrects(&e.Event, finding.Position) || e.First == finding.First && sameGroup(&e.Event, &finding.Event)
 		},
 	})
 	if err != nil || len(page.Events) == 0 {

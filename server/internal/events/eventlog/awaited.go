@@ -27,7 +27,8 @@ const LookAgain = 200 * time.Millisecond
 
 // Holds reports whether the reader must pause before an event.
 func (a *Awaited) Holds(e *model.KeptEvent) bool {
-	if e.Origin == a.self || e.Context.IsZero() || a.missing[e.Context] || len(a.tree.ByID(e.Context)) > 0 {
+	needsNoContext := e.Origin == a.self || e.Context.IsZero()
+	if needsNoContext || a.missing[e.Context] || len(a.tree.ByID(e.Context)) > 0 {
 		return false
 	}
 	if a.Now().Sub(e.Key.Time().Std()).Abs() < ContextWithin { // Abs, so that a clock set back does not extend the wait

@@ -90,10 +90,10 @@ type eventLogs struct {
 
 // Check refuses retention limits that are too small to enforce.
 func (eventLogs) Check(_ context.Context, p *controller.Proposal) error {
-	if v, given := p.Given(SettingKeepFor); given && !v.IsNone() && v.Duration() != 0 && v.Duration() < time.Minute {
+	if v, given := p.Given(SettingKeepFor); given && v.Duration() != 0 && v.Duration() < time.Minute {
 		return model.Errorf(model.KindInvalid, "%s must be at least 1m, or 0 for no age limit", SettingKeepFor)
 	}
-	if v, given := p.Given(settingMaxBytes); given && !v.IsNone() && v.Int64() != 0 && v.Int64() < 8<<20 {
+	if v, given := p.Given(settingMaxBytes); given && v.Int64() != 0 && v.Int64() < 8<<20 {
 		return model.Errorf(model.KindInvalid, "%s must be at least 8388608 (8 MiB), or 0 for a quarter of the disk", settingMaxBytes)
 	}
 	return nil

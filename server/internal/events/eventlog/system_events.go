@@ -209,7 +209,8 @@ func (w *systemEvents) resolve() {
 	for _, root := range []model.Path{controller.DevicesPath, controller.LinksPath, isolation.Root} {
 		w.tree.Walk(root, isOwn, func(c *tree.Context) bool {
 			i := c.Schema.VariableIndex(controller.VariableStateName)
-			if i < 0 || c.Path == root || !controller.Own(c) || c.Schema.Variables[i].Type != model.TypeString {
+			hasState := i >= 0 && c.Schema.Variables[i].Type == model.TypeString
+			if !hasState || c.Path == root || !controller.Own(c) {
 				return true
 			}
 			slot := c.Slots.First + tree.Slot(i)
@@ -231,7 +232,9 @@ func (w *systemEvents) resolve() {
 	same := len(states) == len(w.states) && w.watched != nil
 	for slot, s := range states {
 		before := w.states[slot]
-		same = same && before != nil && before.context == s.context && before.detail == s.detail
+		if before == nil || before.context != s.context || before.detail != s.detail {
+			same = false
+		}
 	}
 	w.states = states
 	if same {
@@ -262,8 +265,10 @@ func (w *systemEvents) appendStateChanges(seen []seenEvent) []seenEvent {
 		if part, is := w.partName(s.path); is {
 			name, severityOf = part, severityOfPart
 		}
-		if before == "" && severityOf(state) <= model.SeverityWarning || severityOf(state) == model.SeverityInfo && severityOf(before) == model.SeverityInfo {
-			continue // an initial state that is no error, or a change between healthy states
+		harmlessStart := before == "" && severityOf(state) <= model.SeverityWarning
+		staysHealthy := severityOf(state) == model.SeverityInfo && severityOf(before) == model.SeverityInfo
+		if harmlessStart || staysHealthy {
+			continue
 		}
 		detail := w.detail(s)
 		e := model.Event{

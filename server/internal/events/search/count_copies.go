@@ -140,7 +140,11 @@ func (l *leftover) isLeft(e *model.KeptEvent) bool {
 		if l.NamesPath && !l.mounts[i].sight.Holds(e) {
 			return false // the peer does not know the event's other paths
 		}
-		return told && e.Severity >= l.parts[i].least && (rule == byContext || e.Position.Number >= from) && l.mounts[i].ownerOf(e.Context) == e.Origin
+		if !told || e.Severity < l.parts[i].least {
+			return false
+		}
+		inRange := rule == byContext || e.Position.Number >= from
+		return inRange && l.mounts[i].ownerOf(e.Context) == e.Origin
 	}
 	if best, there := l.best[e.Context]; there {
 		return !counted(best)
@@ -162,7 +166,11 @@ func (l *leftover) Sources(own, copies bool) map[model.EventSource]uint64 {
 		}
 	}
 	for of, first := range l.have {
-		if isOwn := of.Origin == l.Node.ID; isOwn && own || !isOwn && copies {
+		wanted := copies
+		if of.Origin == l.Node.ID {
+			wanted = own
+		}
+		if wanted {
 			add(of, first)
 		}
 	}

@@ -44,6 +44,8 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 			p.Sources[model.EventSource{Origin: node, Epoch: proto.ToEpoch(s.GetSource().GetEpoch())}] = s.GetFrom()
 		}
 	}
-	m.Outcome, m.Nodes, m.More = SearchAnswered, toSearchedNodes(answer.GetNodes()), answer.GetMoreMissing()
+	m.Outcome = SearchAnswered
+	m.Nodes = toSearchedNodes(answer.GetNodes())
+	m.More = answer.GetMoreMissing()
 	return p
 }

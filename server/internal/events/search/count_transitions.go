@@ -40,7 +40,9 @@ func (c *Census) partlySeen(sight EventSight) func(model.ContextID, string) bool
 // maySeeAlerts reports whether a context is a definition of a node of which the caller sees something.
 func (c *Census) maySeeAlerts(id model.ContextID) bool {
 	for _, path := range c.Node.Tree.ByID(id) {
-		if s := c.Node.Subjects.Of(path); s != nil && s.Kind == access.KindAlert && c.Below.Contains(path) && c.Reaches(s.Root) {
+		s := c.Node.Subjects.Of(path)
+		isDefinition := s != nil && s.Kind == access.KindAlert
+		if isDefinition && c.Below.Contains(path) && c.Reaches(s.Root) {
 			return true
 		}
 	}
@@ -79,7 +81,8 @@ func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, 
 func (m *Mount) visibleCounts(ctx context.Context, c *Census, counts map[model.EventClass]uint64) (map[model.EventClass]uint64, error) {
 	partly, names := c.partlySeen(m.sight), map[string]bool{}
 	maps.DeleteFunc(counts, func(class model.EventClass, _ uint64) bool {
-		if m.ownerOf(class.Context).IsZero() || class.Severity < c.Least || c.Name != "" && c.Name != class.Name {
+		otherName := c.Name != "" && c.Name != class.Name
+		if m.ownerOf(class.Context).IsZero() || class.Severity < c.Least || otherName {
 			return true
 		}
 		if partly(class.Context, class.Name) {

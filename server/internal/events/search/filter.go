@@ -68,7 +68,8 @@ func (f *Filter) Wanted(e *model.KeptEvent) bool { return f.Names(e) && f.PathOf
 
 // Names reports whether an event has the requested source and name.
 func (f *Filter) Names(e *model.KeptEvent) bool {
-	return (f.Source == "" || f.Source == e.Source) && (f.Name == "" || f.Name == e.Name)
+	sourceMatches := f.Source == "" || f.Source == e.Source
+	return sourceMatches && (f.Name == "" || f.Name == e.Name)
 }
 
 // Holds evaluates the condition on a wanted event, using only what the caller may see. If the
@@ -107,7 +108,8 @@ func (f *Filter) PathOf(e *model.KeptEvent) string {
 func (f *Filter) pathsOf(e *model.KeptEvent) (found []string) {
 	places := f.placesOf(e.Context)
 	overLink := f.Who.Link != "" // an export can leave out single events
-	byEvent := overLink || subjects.MayHaveSubject(e.Name) || f.Who.Scope.HidesAddresses() && access.HoldsAddresses(places.kind)
+	hidesAddresses := f.Who.Scope.HidesAddresses() && access.HoldsAddresses(places.kind)
+	byEvent := overLink || subjects.MayHaveSubject(e.Name) || hidesAddresses
 	if len(places.all) == 0 || !byEvent {
 		return places.visible
 	}

@@ -49,7 +49,9 @@ type Mount struct {
 func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a branchAnswer) {
 	request := m.Request()
 	deadline, _ := ctx.Deadline()
-	request.After, request.Limit, request.TimeoutNanoseconds = proto.FromEventPlace(after), uint32(limit), int64(time.Until(deadline)*4/5)
+	request.After = proto.FromEventPlace(after)
+	request.Limit = uint32(limit)
+	request.TimeoutNanoseconds = int64(time.Until(deadline) * 4 / 5)
 	answer, err := withBreaker(ctx, m, request, m.Hub.AskSearch)
 	if err != nil {
 		return branchAnswer{Err: err}
@@ -70,7 +72,10 @@ func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a b
 	}
 	for i := range found {
 		e := &found[i]
-		if at := e.Place(); !after.IsZero() && !m.search.Before(after, at) || !a.through.IsZero() && m.search.Before(a.through, at) {
+		at := e.Place()
+		beforeStart := !after.IsZero() && !m.search.Before(after, at)
+		pastEnd := !a.through.IsZero() && m.search.Before(a.through, at)
+		if beforeStart || pastEnd {
 			return branchAnswer{Err: model.Errorf(model.KindInvalid, "the node behind %s returned an event outside the requested range", m.Point.Path)}
 		}
 		if m.counts(e) && !m.repeats(e) {
@@ -140,7 +145,9 @@ func (m *Mount) ownerOf(of model.ContextID) model.NodeID {
 	owner, known := m.owned[of]
 	if !known {
 		for _, path := range m.search.Node.Tree.ByID(of) {
-			if c, there := m.search.Node.Tree.Lookup(path); there && m.Point.Path.Contains(path) && len(c.Route) > 0 && m.search.mayShowEvents(&c) {
+			c, there := m.search.Node.Tree.Lookup(path)
+			mountedHere := there && m.Point.Path.Contains(path) && len(c.Route) > 0
+			if mountedHere && m.search.mayShowEvents(&c) {
 				owner = c.Route[len(c.Route)-1].Node
 			}
 		}

@@ -37,7 +37,9 @@ func (o *Owners) Now() (all map[model.NodeID]bool, set uint64) {
 	o.head = head
 	found := map[model.NodeID]bool{o.Self: true}
 	o.Tree.Walk(o.Below, nil, func(c *tree.Context) bool {
-		if n := len(c.Route); n > 0 && !found[c.Route[n-1].Node] && (o.Counts == nil || o.Counts(c)) {
+		n := len(c.Route)
+		newOwner := n > 0 && !found[c.Route[n-1].Node]
+		if newOwner && (o.Counts == nil || o.Counts(c)) {
 			found[c.Route[n-1].Node] = true
 		}
 		return true

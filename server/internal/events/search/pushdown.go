@@ -16,7 +16,10 @@ func pushdown(source, name string, where *condition.Condition, blind bool) store
 	if where == nil || where.NamesPath() { // paths differ from caller to caller, so such a condition is not pushed down
 		return p
 	}
-	p.Message, p.Fields, p.Count, p.Time = where.Reads("message"), where.Reads("fields"), where.Reads("count"), where.Reads("time")
+	p.Message = where.Reads("message")
+	p.Fields = where.Reads("fields")
+	p.Count = where.Reads("count")
+	p.Time = where.Reads("time")
 	p.AnyDigits, p.Exact = where.IgnoresDigits(), blind || !p.Fields
 	p.Test = func(e *model.KeptEvent) bool {
 		// References also depend on the caller, so events that have them are left to EventSight.

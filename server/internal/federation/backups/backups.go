@@ -178,7 +178,8 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 	m, size, err := b.produce(ctx, file, why)
 	err = sandbox.Explain(filepath.Dir(file), err)
 	why &^= withHistory
-	counts := why == forDirectory || (why == ForDownload || why == ForDownloadWithEvents) && b.Config.SystemSetting(SettingBackupDir).Text() == ""
+	download := why == ForDownload || why == ForDownloadWithEvents
+	counts := why == forDirectory || download && b.Config.SystemSetting(SettingBackupDir).Text() == ""
 	b.updateState(func() {
 		b.doing = ""
 		switch {
@@ -186,7 +187,10 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 		case err != nil:
 			b.state, b.detail = backupFailed, err.Error()
 		default:
-			b.state, b.detail, b.last, b.size = backupOK, problemsOf(&m), m.Made.Std(), size
+			b.state = backupOK
+			b.detail = problemsOf(&m)
+			b.last = m.Made.Std()
+			b.size = size
 		}
 	})
 	if err != nil {
@@ -301,13 +305,15 @@ func (b *Backups) CheckSettings(p *controller.Proposal) error {
 			}
 		}
 	}
-	if v, given := p.Given(SettingBackupEvery); given && !v.IsNone() && v.Duration() != 0 && v.Duration() < time.Minute {
+	if v, given := p.Given(SettingBackupEvery); given && v.Duration() != 0 && v.Duration() < time.Minute {
 		return model.Errorf(model.KindInvalid, "%s must be at least 1m, or 0 for never", SettingBackupEvery)
 	}
 	if v, given := p.Given(SettingSendEvery); given && !v.IsNone() && v.Duration() < time.Second {
 		return model.Errorf(model.KindInvalid, "%s must be at least 1s", SettingSendEvery)
 	}
-	if v, given := p.Given(SettingBackupKeep); given && !v.IsNone() && (v.Int64() < 1 || v.Int64() > 1000) {
+	keep, given := p.Given(SettingBackupKeep)
+	outOfRange := keep.Int64() < 1 || keep.Int64() > 1000
+	if given && !keep.IsNone() && outOfRange {
 		return model.Errorf(model.KindInvalid, "%s must be 1 to 1000", SettingBackupKeep)
 	}
 	return nil

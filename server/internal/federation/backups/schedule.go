@@ -87,7 +87,8 @@ func (b *Backups) Due(failed time.Time) (time.Time, bool) {
 func (b *Backups) RootSince(made model.Time) bool {
 	root := b.Config.Authority
 	succeeded := model.TimeOf(root.Born().Add(time.Second)) // certificates have whole seconds
-	return root.Successions() > 0 && !root.IsProvisional() && made < succeeded && succeeded <= model.TimeOf(b.Config.Now())
+	rotated := root.Successions() > 0 && !root.IsProvisional()
+	return rotated && made < succeeded && succeeded <= model.TimeOf(b.Config.Now())
 }
 
 func later(a, b time.Time) time.Time {

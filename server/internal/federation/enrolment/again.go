@@ -160,7 +160,8 @@ func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller
 // linkWith returns the unrevoked link with a node on which this node has the given role.
 func (l *Enrolment) linkWith(peer model.NodeID, role pki.Role) (tree.Context, bool) {
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
-		if c.Schema.Kind == controller.KindLink && c.SettingNamed(links.SettingPeer).Text() == peer.String() && links.RoleOf(&c) == role && !c.SettingNamed(links.SettingRevoked).Bool() {
+		toPeer := c.Schema.Kind == controller.KindLink && c.SettingNamed(links.SettingPeer).Text() == peer.String()
+		if toPeer && links.RoleOf(&c) == role && !c.SettingNamed(links.SettingRevoked).Bool() {
 			return c, true
 		}
 	}

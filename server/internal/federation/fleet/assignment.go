@@ -185,7 +185,8 @@ func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []s
 	for _, name := range names {
 		path, err := storedprofiles.Folder.Child(name)
 		c, there := t.Lookup(path)
-		if err != nil || !there || c.Schema.Kind != kind.Name || !seesProfile(d, a.author.Principal, path) {
+		isProfile := err == nil && there && c.Schema.Kind == kind.Name
+		if !isProfile || !seesProfile(d, a.author.Principal, path) {
 			return invalid.Setting(settingProfiles, "store it with banyan fleet assign --device-profile FILE", "there is no profile %.80q below %s", name, storedprofiles.Folder)
 		}
 		values := map[string]model.Value{storedprofiles.SettingSource: c.SettingNamed(storedprofiles.SettingSource)}
@@ -205,6 +206,7 @@ type assignments struct {
 // Check refuses what could not be applied anywhere, and records the author.
 func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 	_, renewed := p.Given(settingRenewed)
+	onlySetsEnabled := p.At != nil && len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled
 	switch {
 	case p.Op == controller.OpRemove:
 		return nil
@@ -214,7 +216,7 @@ func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 		return model.Errorf(model.KindExhausted, "a node has at most %d assignments", maxAssignments)
 	case renewed:
 		return invalid.Setting(settingRenewed, "leave it out", "this setting is written by the node")
-	case p.At != nil && len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled && !p.After(settingEnabled).Bool():
+	case onlySetsEnabled && !p.After(settingEnabled).Bool():
 		return nil // anybody who may configure it can stop it
 	}
 	if err := runas.RefuseGiven(p); err != nil {

@@ -102,7 +102,9 @@ func (f *Fleet) checkFile(t controller.View, a *assignment) error {
 		if !there || !controller.Own(&c) {
 			continue
 		}
-		if k := f.cfg.Kinds[c.Schema.Kind]; path.Parent().IsRoot() && state.Kinds[c.Schema.Kind] != nil || k.Implied != nil && k.Implied(&c, "") {
+		k := f.cfg.Kinds[c.Schema.Kind]
+		topLevel := path.Parent().IsRoot() && state.Kinds[c.Schema.Kind] != nil
+		if topLevel || k.Implied != nil && k.Implied(&c, "") {
 			state.Contexts[path] = &settings.Context{Path: path, Kind: state.Kinds[c.Schema.Kind]}
 		}
 	}

@@ -118,7 +118,8 @@ func (f *Fleet) reasonToKeep(s *site, c *tree.Context, leaving map[model.Path]bo
 
 	staying := func(below model.Path, matters func(*tree.Context) bool) (found string) {
 		f.cfg.Tree.Walk(below, nil, func(other *tree.Context) bool {
-			if other.Path != c.Path && !leaving[other.Path] && matters(other) && controller.Sees(f.cfg.Router.Decider(), who, other) {
+			stays := other.Path != c.Path && !leaving[other.Path]
+			if stays && matters(other) && controller.Sees(f.cfg.Router.Decider(), who, other) {
 				found = other.Path.String()
 			}
 			return found == ""

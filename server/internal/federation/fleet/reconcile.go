@@ -243,6 +243,7 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 		p.retryNow()
 	}
 	paused := held || !a.enabled
+	mayCorrectDrift := a.enforce && !paused && !offline
 	switch {
 	case p.running != nil:
 		return say(statePending, "it is being applied")
@@ -251,7 +252,7 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 	case len(p.plan.batches) == 0:
 		p.tries, p.refused, records[t.key()] = 0, nil, a.version
 		return say(stateInSync, "")
-	case !fresh && !p.plan.onlyTakeovers && (!a.enforce || paused || offline):
+	case !fresh && !p.plan.onlyTakeovers && !mayCorrectDrift:
 		return say(stateDrifted, "it was changed after it was applied")
 	case paused:
 		return say(statePending, "the assignment is paused")

@@ -126,10 +126,11 @@ func (r *reconciler) stepMember(
 ) *outcome {
 	m, p := st.Rollout.Members[t.ID], t.progress
 	usable := t.managed && t.unfit == nil
+	due := m.Due() && t.CanTry
 	switch {
-	case m.Verdict.Watching() || m.Due() && t.CanTry && held:
+	case m.Verdict.Watching() || due && held:
 		r.askForReport(ctx, a, m, t)
-	case m.Due() && t.CanTry && usable:
+	case due && usable:
 		r.startTrial(ctx, a, st, t)
 	case m.Verdict.TookBack() || m.Verdict == trial.Missing:
 	default:

@@ -83,7 +83,8 @@ func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging,
 // askForReport asks a site about its trial, if that is due.
 func (r *reconciler) askForReport(ctx context.Context, a *assignment, m *rollout.Member, t *turn) {
 	p := t.progress
-	if p.running != nil || p.asking != nil || !t.Online || r.cfg.Now().Sub(p.asked) < askEvery {
+	busy := p.running != nil || p.asking != nil
+	if busy || !t.Online || r.cfg.Now().Sub(p.asked) < askEvery {
 		return
 	}
 

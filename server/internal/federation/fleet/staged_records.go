@@ -129,7 +129,8 @@ func (r *reconciler) stagingOf(ctx context.Context, a *assignment) *staging {
 
 // saveStaging stores an assignment's state if it has changed, and a version that has become the last good one.
 func (r *reconciler) saveStaging(ctx context.Context, a *assignment, st *staging) error {
-	kept := st.good != nil && st.good.Name == a.version && (st.good.secrets != nil || len(a.secrets) == 0)
+	isGood := st.good != nil && st.good.Name == a.version
+	kept := isGood && (st.good.secrets != nil || len(a.secrets) == 0)
 	if st.Rollout.Proven && !kept {
 		r.keepAsGood(ctx, a, st)
 	}

@@ -155,7 +155,8 @@ func (l *Links) Permission(c *tree.Context, path model.Path, above []consumerPer
 	own, until := l.ownPermit(c)
 	told := &linkv1.Permit{Nodes: uint32(own.Nodes), Hops: uint32(own.Hops), Until: int64(until)}
 	by := map[string]bool{}
-	if own.Nodes < peering.Unlimited || own.Hops < peering.Unlimited || until != 0 || len(own.Patterns) > 0 {
+	limited := own.Nodes < peering.Unlimited || own.Hops < peering.Unlimited
+	if limited || until != 0 || len(own.Patterns) > 0 {
 		by[l.Self.Name] = true
 	}
 	for _, p := range own.Patterns {
@@ -270,7 +271,10 @@ func permitsAt(path model.Path, told []consumerPermit) (found []permitAbove) {
 func (l *Links) PermitsTold(rows []tree.Context) (found []consumerPermit) {
 	for i := range rows {
 		link := &rows[i]
-		if link.Schema.Kind != controller.KindLink || RoleOf(link) != pki.RoleProvider || link.SettingNamed(SettingRevoked).Bool() || link.SettingNamed(SettingPeer).Text() == "" {
+		if link.Schema.Kind != controller.KindLink || RoleOf(link) != pki.RoleProvider {
+			continue
+		}
+		if link.SettingNamed(SettingRevoked).Bool() || link.SettingNamed(SettingPeer).Text() == "" {
 			continue
 		}
 		for _, e := range ExportsOf(l.Tree, link.Path.Base()) {

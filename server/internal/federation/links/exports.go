@@ -87,8 +87,8 @@ func (l *Links) Grants() map[string]*access.Grant {
 	grants := make(map[string]*access.Grant)
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
 		peer, err := model.ParseNodeID(c.SettingNamed(SettingPeer).Text())
-		if c.Schema.Kind != controller.KindLink || err != nil || RoleOf(&c) != pki.RoleProvider ||
-			c.SettingNamed(SettingRevoked).Bool() || !c.SettingNamed(auth.SettingEnabled).Bool() {
+		toConsumer := c.Schema.Kind == controller.KindLink && err == nil && RoleOf(&c) == pki.RoleProvider
+		if !toConsumer || c.SettingNamed(SettingRevoked).Bool() || !c.SettingNamed(auth.SettingEnabled).Bool() {
 			continue
 		}
 		grant := &access.Grant{Node: c.SettingNamed(SettingPeerName).Text(), ID: peer}

@@ -20,7 +20,9 @@ func (l *Links) AnswerLook(ctx context.Context, link string, request *linkv1.Exe
 // clock using the skew from heartbeats.
 func (l *Links) forwardDurable(ctx context.Context, p router.MountPoint, q *router.Request, request *linkv1.ExecuteRequest) (router.Response, error) {
 	status, _ := l.Hub.Status(p.Link)
-	request.Until, request.Owner, request.Attempt = int64(q.Until)+int64(status.Skew), proto.FromPosition(q.Owner), q.Attempt
+	request.Until = int64(q.Until) + int64(status.Skew)
+	request.Owner = proto.FromPosition(q.Owner)
+	request.Attempt = q.Attempt
 	ask := l.Hub.Ask
 	if q.Look {
 		ask = l.Hub.AskFate
@@ -34,6 +36,9 @@ func (l *Links) forwardDurable(ctx context.Context, p router.MountPoint, q *rout
 		return router.Response{Handed: sent, Broken: sent}, err
 	}
 	response, err := l.answered(&p, answer)
-	response.Fate, response.Owner, response.Via, response.Handed = model.Fate(answer.GetFate()), proto.ToPosition(answer.GetOwner()), l.viaOf(&p, answer), true
+	response.Fate = model.Fate(answer.GetFate())
+	response.Owner = proto.ToPosition(answer.GetOwner())
+	response.Via = l.viaOf(&p, answer)
+	response.Handed = true
 	return response, err
 }

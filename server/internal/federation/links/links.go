@@ -170,10 +170,14 @@ func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.N
 	cfg.Known, cfg.ServerName = knownEpoch(c), c.SettingNamed(SettingServerName).Bool()
 	cfg.Grace = l.graceAtStart(cfg.Name)
 	cfg.FollowMembers, cfg.Members = c.SettingNamed(SettingFollowMembers).Bool(), controller.SplitList(c.SettingNamed(SettingPeerMembers).Text())
-	cfg.Peer, cfg.Role, cfg.Proxy, cfg.Beat = peer, RoleOf(c), l.ProxyOf(ctx, c), c.SettingNamed(SettingBeat).Duration()
+	cfg.Peer = peer
+	cfg.Role = RoleOf(c)
+	cfg.Proxy = l.ProxyOf(ctx, c)
+	cfg.Beat = c.SettingNamed(SettingBeat).Duration()
 	switch {
 	case c.SettingNamed(SettingRevoked).Bool():
-		cfg.Refused, cfg.Refusal, cfg.Purged = true, pki.Revoked, l.Config.PurgedAll(ctx, c.ID)
+		cfg.Refused, cfg.Refusal = true, pki.Revoked
+		cfg.Purged = l.Config.PurgedAll(ctx, c.ID)
 	case ApprovalOf(c) == ApprovalWaiting:
 		cfg.Refused, cfg.Refusal = true, pki.Unapproved
 	case !c.SettingNamed(auth.SettingEnabled).Bool():

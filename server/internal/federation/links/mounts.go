@@ -137,7 +137,8 @@ func (l *Links) mountsFor(ctx context.Context, cfg *peering.LinkConfig, set []tr
 // is reports whether a mount still matches its settings. The empty export name is compared
 // literally, since it may stand for a different export.
 func (m *Mount) is(path model.Path, link, export string, peer model.NodeID) bool {
-	return m.Path == path && m.Link == link && m.Export == export && m.peer == peer
+	sameSource := m.Link == link && m.Export == export && m.peer == peer
+	return m.Path == path && sameSource
 }
 
 func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.MountPoint, peer model.NodeID, peerName string) (*Mount, error) {
@@ -252,8 +253,13 @@ func (l *Links) trim(ctx context.Context) {
 // stays, marked stale.
 func (l *Links) suspended(id model.ContextID, m *Mount) bool {
 	c := l.contextOf(id)
-	return c != nil && c.SettingNamed(controller.SettingLink).Text() == m.Link && c.SettingNamed(SettingExport).Text() == m.Export &&
-		c.SettingNamed(controller.SettingPath).Text() == m.Path.String() && l.hasLink(m.Link)
+	if c == nil {
+		return false
+	}
+	unchanged := c.SettingNamed(controller.SettingLink).Text() == m.Link &&
+		c.SettingNamed(SettingExport).Text() == m.Export &&
+		c.SettingNamed(controller.SettingPath).Text() == m.Path.String()
+	return unchanged && l.hasLink(m.Link)
 }
 
 func (l *Links) contextOf(id model.ContextID) *tree.Context {
@@ -319,7 +325,8 @@ func CheckMount(in controller.View, text string, except model.Path) error {
 	}
 	for _, other := range controller.DirectlyBelow(in, controller.MountsPath) {
 		taken, err := model.ParsePath(other.SettingNamed(controller.SettingPath).Text())
-		if err == nil && other.Path != except && (taken.Contains(path) || path.Contains(taken)) {
+		overlaps := taken.Contains(path) || path.Contains(taken)
+		if err == nil && other.Path != except && overlaps {
 			return model.Errorf(model.KindExists, "%s overlaps with %s, the mount point of %s", path, taken, other.Path.Base())
 		}
 	}

@@ -82,7 +82,10 @@ func New(cfg Config) (*Links, error) {
 // diagnosis; the rest is set here.
 func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	cfg := &l.Config
-	hub.Self, hub.Epoch, hub.Chain, hub.Tree = l.Self, cfg.Store.Epoch(), cfg.Store.ChangeChain(), cfg.Tree
+	hub.Self = l.Self
+	hub.Epoch = cfg.Store.Epoch()
+	hub.Chain = cfg.Store.ChangeChain()
+	hub.Tree = cfg.Tree
 	hub.Certificate = l.Leaf.Current
 	hub.CertificateFor = l.Leaf.For
 	hub.Pins = l
@@ -93,7 +96,10 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	if from, at := cfg.Releases.History().UpgradeAfter(cfg.Started.Add(-releases.NewFor)); from != 0 {
 		hub.Upgraded = peering.Upgraded{From: uint32(from), At: model.TimeOf(at)}
 	}
-	hub.Beat, hub.Reconnect, hub.Dial, hub.Lines = cfg.Options.Beat, cfg.Options.Reconnect, l.dialer(), &l.Rehearsed.lines
+	hub.Beat = cfg.Options.Beat
+	hub.Reconnect = cfg.Options.Reconnect
+	hub.Dial = l.dialer()
+	hub.Lines = &l.Rehearsed.lines
 	hub.Execute = l.Serve
 	hub.Look = l.AnswerLook
 	hub.Explain = l.ExplainTo

@@ -98,7 +98,9 @@ func nodeNamed(text string, among []tree.Hop) (tree.Hop, error) {
 	whole, err := model.ParseNodeID(text)
 	found := map[model.NodeID]tree.Hop{}
 	for _, hop := range among {
-		if err == nil && hop.Node == whole || hop.Name == text || len(text) >= 6 && strings.HasPrefix(hop.Node.String(), text) {
+		byID := err == nil && hop.Node == whole
+		byPrefix := len(text) >= 6 && strings.HasPrefix(hop.Node.String(), text)
+		if byID || byPrefix || hop.Name == text {
 			found[hop.Node] = hop
 		}
 	}

@@ -187,7 +187,8 @@ func (l *Links) PublishValues(c *tree.Context, values map[string]model.Value) {
 			continue
 		}
 		r, there := l.Tree.Read(model.Address{Path: c.Path, Name: name})
-		if there && r.Sample.Value.Equal(value) && r.Sample.Quality == model.QualityGood && name != VariableLag {
+		unchanged := there && r.Sample.Value.Equal(value) && r.Sample.Quality == model.QualityGood
+		if unchanged && name != VariableLag {
 			continue
 		}
 		batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: now})
@@ -202,7 +203,10 @@ func (l *Links) PublishChanged(rows []tree.Context, mounts map[string][]tree.Con
 	for i := range rows {
 		c := &rows[i]
 		name := c.Path.Base()
-		if c.Schema.Kind != controller.KindLink || l.published > 0 && !changed(*c) && !slices.ContainsFunc(mounts[name], changed) {
+		if c.Schema.Kind != controller.KindLink {
+			continue
+		}
+		if l.published > 0 && !changed(*c) && !slices.ContainsFunc(mounts[name], changed) {
 			continue
 		}
 		if status, there := l.Hub.Status(name); there {

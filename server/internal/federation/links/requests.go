@@ -131,7 +131,10 @@ func (l *Links) served(ctx context.Context, link string, request *linkv1.Execute
 	if err != nil {
 		return nil, err
 	}
-	q.Until, q.Owner, q.Attempt, q.Look = model.Time(request.GetUntil()), proto.ToPosition(request.GetOwner()), request.GetAttempt(), look
+	q.Until = model.Time(request.GetUntil())
+	q.Owner = proto.ToPosition(request.GetOwner())
+	q.Attempt = request.GetAttempt()
+	q.Look = look
 	if look && q.Until == 0 {
 		return nil, model.Errorf(model.KindInvalid, "only queued requests, which have a deadline, can be looked up")
 	}
@@ -147,7 +150,9 @@ func (l *Links) served(ctx context.Context, link string, request *linkv1.Execute
 		Command: response.Command,
 	}
 	if q.Until != 0 {
-		answer.Error, answer.Fate, answer.Owner = proto.FromError(err), linkv1.Fate(response.Fate), proto.FromPosition(response.Owner)
+		answer.Error = proto.FromError(err)
+		answer.Fate = linkv1.Fate(response.Fate)
+		answer.Owner = proto.FromPosition(response.Owner)
 	}
 	answer.ProtoReflect().SetUnknown(response.Extra)
 	return answer, nil

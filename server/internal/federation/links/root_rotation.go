@@ -111,7 +111,9 @@ func (l *Links) ClocksAgree() (linked, agree bool) {
 		}
 		linked = true
 		status, there := l.Hub.Status(c.Path.Base())
-		agree = agree || there && status.State == peering.StateUp && status.Skew.Abs() < ClockTolerance
+		if there && status.State == peering.StateUp && status.Skew.Abs() < ClockTolerance {
+			agree = true
+		}
 	}
 	return linked, agree
 }

@@ -153,7 +153,7 @@ func (s *KeptShelf) Values(c *tree.Context) map[string]model.Value {
 
 // CheckKeep validates a link's backup settings.
 func CheckKeep(p *controller.Proposal) error {
-	if v, given := p.Given(SettingKeepBackups); given && !v.IsNone() && (v.Int64() < 0 || v.Int64() > maxKeepBackups) {
+	if v, given := p.Given(SettingKeepBackups); given && (v.Int64() < 0 || v.Int64() > maxKeepBackups) {
 		return model.Errorf(model.KindInvalid, "%s is 0 to %d bytes", SettingKeepBackups, int64(maxKeepBackups))
 	}
 	return nil

@@ -17,7 +17,10 @@ func (l *Replication) Absent() []string {
 		cut := false
 		for i := range overlays {
 			o := &overlays[i]
-			cut = cut || o.Before == 0 && (r.Point.Path.Contains(o.Path) || o.Path.Contains(r.Point.Path))
+			overlaps := r.Point.Path.Contains(o.Path) || o.Path.Contains(r.Point.Path)
+			if o.Before == 0 && overlaps {
+				cut = true
+			}
 		}
 		if cut || r.Logs[model.LogEvent].Lag() > rules.Slack {
 			names = append(names, r.Point.Link)

@@ -195,7 +195,8 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 		case waiting:
 			waitOrLinked(ctx, ownerPollInterval, nil)
 		}
-		if (err == nil && !waiting || ctx.Err() != nil) && l.settled(ctx) {
+		caughtUp := err == nil && !waiting
+		if (caughtUp || ctx.Err() != nil) && l.settled(ctx) {
 			return
 		}
 	}
@@ -223,7 +224,8 @@ func (l *CopiedLog) Missing(ctx context.Context, besides []store.Piece) (wanted 
 		case m.Lost:
 			gone = append(gone, m)
 		default:
-			older = older || newest[m.EventSource].Last > 0 || m.Last-m.First >= CopiesAtOnce || l.owes(&m.EventRange)
+			exceedsOneFetch := newest[m.EventSource].Last > 0 || m.Last-m.First >= CopiesAtOnce
+			older = older || exceedsOneFetch || l.owes(&m.EventRange)
 			if m.Last <= newest[m.EventSource].Last {
 				continue
 			}

@@ -36,7 +36,8 @@ func (p *skipped) current() []store.Piece {
 // so the caller backs off as for any error.
 func (p *skipped) By(wanted []model.EventRange, err error) bool {
 	gone := errors.Is(err, errOfferGone)
-	if len(wanted) == 0 || len(p.Ranges) >= maxPieces || !gone && model.KindOf(err) != model.KindCorrupt {
+	aboutRanges := gone || model.KindOf(err) == model.KindCorrupt
+	if len(wanted) == 0 || len(p.Ranges) >= maxPieces || !aboutRanges {
 		return false
 	}
 	p.since, p.failed = time.Now(), true

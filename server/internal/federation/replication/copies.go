@@ -101,7 +101,8 @@ func (c *copies) Settle(ctx context.Context) {
 		wish := store.Wish{Least: least, Where: at.SettingNamed(SettingCopyWhere).Text()}
 		path, bad := model.ParsePath(at.SettingNamed(controller.SettingPath).Text())
 		link, there := c.links.LinkNamed(at.SettingNamed(controller.SettingLink).Text())
-		if !on || err != nil || bad != nil || !there || at.Schema.Kind != controller.KindMount {
+		validMount := at.Schema.Kind == controller.KindMount && err == nil && bad == nil
+		if !validMount || !on || !there {
 			continue
 		}
 		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())

@@ -31,7 +31,9 @@ func (x *eventExports) Count(ctx context.Context, link string, q *linkv1.CountRe
 	}
 	counted := c.Run(ctx, timeoutOf(q.GetSearch()))
 	answer := proto.FromCounts(counted.Counts)
-	answer.Least, answer.Cut, answer.Nodes = uint32(e.selected.LeastEvent()), counted.Cut, e.searchedNodes(s.Node.ID, &counted.Responses, counted.Missing)
+	answer.Least = uint32(e.selected.LeastEvent())
+	answer.Cut = counted.Cut
+	answer.Nodes = e.searchedNodes(s.Node.ID, &counted.Responses, counted.Missing)
 	answer.MoreMissing, answer.ExactTerms = counted.More, true
 	shown, _ := e.Owners.Now()
 	for of, from := range counted.Sources {

@@ -100,7 +100,8 @@ func (l *CopiedLog) Nowhere(gone []model.CountedRange) []model.CountedRange {
 			continue
 		}
 		for _, m := range log.Offered() {
-			if about[m.EventSource] && !m.Lost && m.Choice == 0 && m.Least <= max(l.Wish.Least, model.SeverityDebug) {
+			unfiltered := m.Choice == 0 && m.Least <= max(l.Wish.Least, model.SeverityDebug)
+			if about[m.EventSource] && !m.Lost && unfiltered {
 				elsewhere = append(elsewhere, store.Piece{CountedRange: m})
 			}
 		}

@@ -24,7 +24,9 @@ type listed struct {
 func (l *listed) Hear(mount model.ContextID, feed *peering.FeedStatus) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	whole := feed != nil && (feed.State == peering.StateWithdrawn || feed.State == peering.StateUp && !feed.Stale) // nothing more comes from a withdrawn export
+	withdrawn := feed != nil && feed.State == peering.StateWithdrawn // nothing more comes from a withdrawn export
+	current := feed != nil && feed.State == peering.StateUp && !feed.Stale
+	whole := withdrawn || current
 	if !whole {
 		delete(l.All, mount)
 	} else if _, known := l.All[mount]; !known {

@@ -36,7 +36,8 @@ func New(l *links.Links, logs *eventlog.Logs, searcher *search.Searcher) *Replic
 func (l *Replication) Search(s *search.Query) (mounts []*search.Mount) {
 	for _, p := range l.AllMounts() {
 		link, there := l.LinkNamed(p.Link)
-		if !there || !s.Below.Contains(p.Path) && !p.Path.Contains(s.Below) || !s.Reaches(p.Path) {
+		overlaps := s.Below.Contains(p.Path) || p.Path.Contains(s.Below)
+		if !there || !overlaps || !s.Reaches(p.Path) {
 			continue
 		}
 		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())

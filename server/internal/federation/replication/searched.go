@@ -107,7 +107,9 @@ type consumerSight struct {
 func (c *consumerSight) Knows(e *model.KeptEvent) bool { return c.filter.allows(e) }
 
 func (c *consumerSight) Wanted(e *model.KeptEvent) bool {
-	return (c.Source == "" || c.Source == e.Source) && (c.Name == "" || c.Name == e.Name) && c.filter.allows(e)
+	sourceMatches := c.Source == "" || c.Source == e.Source
+	nameMatches := c.Name == "" || c.Name == e.Name
+	return sourceMatches && nameMatches && c.filter.allows(e)
 }
 
 // Holds passes all events that contain references, since only the caller's own node can decide

@@ -256,7 +256,10 @@ func (s *Service) isEventOfMirrored(e *Entry) bool {
 // isMirrored reports whether the tree has an entry at its path.
 func isMirrored(t *tree.Tree, e *Entry) bool {
 	c, there := t.Lookup(e.Path)
-	return there && (e.Kind == "" || e.Kind == c.Schema.Kind) && hasName(c.Schema, e)
+	if !there {
+		return false
+	}
+	return (e.Kind == "" || e.Kind == c.Schema.Kind) && hasName(c.Schema, e)
 }
 
 func hasName(s *model.Schema, e *Entry) bool {

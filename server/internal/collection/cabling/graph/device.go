@@ -55,7 +55,9 @@ type Sighting struct {
 
 // same reports whether two sightings of one device are of the same cable.
 func (s *Sighting) same(o *Sighting) bool {
-	return s.Protocol == o.Protocol && s.Port == o.Port && s.Chassis == o.Chassis && s.RemotePort == o.RemotePort && (s.Chassis != "" || s.Name == o.Name)
+	samePorts := s.Port == o.Port && s.RemotePort == o.RemotePort
+	sameDevice := s.Chassis == o.Chassis && (s.Chassis != "" || s.Name == o.Name)
+	return s.Protocol == o.Protocol && samePorts && sameDevice
 }
 
 // byIndex reports whether the local port is known only by its ifIndex, which is all that CDP tells.
@@ -174,12 +176,18 @@ func abbreviates(short, long string) bool {
 		return false
 	}
 	short, long = strings.TrimSpace(short[:i]), long[:j]
-	return len(short) >= 2 && len(short) <= len(long) && strings.EqualFold(short, long[:len(short)]) ||
-		len(short) >= 2 && short == strings.Join(strings.FieldsFunc(long, unicode.IsLower), "")
+	if len(short) < 2 {
+		return false
+	}
+	isPrefix := len(short) <= len(long) && strings.EqualFold(short, long[:len(short)])
+	return isPrefix || short == strings.Join(strings.FieldsFunc(long, unicode.IsLower), "")
 }
 
 // samePort reports whether two names are forms of one.
-func samePort(a, b string) bool { return a != "" && a == b || abbreviates(a, b) || abbreviates(b, a) }
+func samePort(a, b string) bool {
+	equal := a != "" && a == b
+	return equal || abbreviates(a, b) || abbreviates(b, a)
+}
 
 // LocalPort returns the name of the port that an LLDP port number stands for, and its interface if
 // that is known. The number is that of the bridge port where the device has one, and the ifIndex
@@ -187,7 +195,9 @@ func samePort(a, b string) bool { return a != "" && a == b || abbreviates(a, b) 
 func LocalPort(ports []Port, bridge map[int64]int64, number int64, id, description string) (string, model.Path) {
 	p := named(ports, id, description)
 	// A name that no port has is that of an interface which the device's settings leave out.
-	if _, err := strconv.Atoi(id); p == nil && (err == nil || id == "" || hexMAC(id) != "") {
+	_, err := strconv.Atoi(id)
+	isName := err != nil && id != "" && hexMAC(id) == ""
+	if p == nil && !isName {
 		index, bridged := bridge[number]
 		if !bridged {
 			index = number

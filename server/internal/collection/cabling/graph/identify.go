@@ -74,14 +74,19 @@ func (g *Graph) sameOnPort(near int, s *Sighting) (int, bool) {
 	name := firstLabel(hostName(s.Name))
 	for i, far := range g.Far[near] {
 		o := &g.Devices[near].Sightings[i]
-		if far == unidentified || o.Chassis != "" && s.Chassis != "" || !g.mayAnnounce(far, s.Chassis) {
+		bothHaveChassis := o.Chassis != "" && s.Chassis != ""
+		if far == unidentified || bothHaveChassis || !g.mayAnnounce(far, s.Chassis) {
 			continue
 		}
-		if !samePort(o.Port, s.Port) && (!o.byIndex() && !s.byIndex() || !samePort(o.RemotePort, s.RemotePort)) {
+		eitherByIndex := o.byIndex() || s.byIndex()
+		sameCable := samePort(o.Port, s.Port) || eitherByIndex && samePort(o.RemotePort, s.RemotePort)
+		if !sameCable {
 			continue
 		}
-		if name != "" && name == firstLabel(hostName(o.Name)) || o.Chassis != "" && hexMAC(s.Name) == canonical(o.Chassis) ||
-			slices.ContainsFunc(s.Addresses, func(a string) bool { return address(a) != "" && slices.Contains(o.Addresses, a) }) {
+		sameName := name != "" && name == firstLabel(hostName(o.Name))
+		namedByChassis := o.Chassis != "" && hexMAC(s.Name) == canonical(o.Chassis)
+		shared := func(a string) bool { return address(a) != "" && slices.Contains(o.Addresses, a) }
+		if sameName || namedByChassis || slices.ContainsFunc(s.Addresses, shared) {
 			return far, true
 		}
 	}
@@ -90,7 +95,11 @@ func (g *Graph) sameOnPort(near int, s *Sighting) (int, bool) {
 
 // mayAnnounce reports whether a chassis ID, which may be empty, can be that of a node.
 func (g *Graph) mayAnnounce(node int, chassis string) bool {
-	return chassis == "" || node >= len(g.Devices) || g.Devices[node].Chassis == "" || canonical(g.Devices[node].Chassis) == canonical(chassis)
+	if chassis == "" || node >= len(g.Devices) {
+		return true
+	}
+	own := g.Devices[node].Chassis
+	return own == "" || canonical(own) == canonical(chassis)
 }
 
 // seenBack returns a search for the device that reports a sighting's cable from its other end, and
@@ -113,7 +122,8 @@ func (g *Graph) seenBack() func(near int, s *Sighting) (int, bool) {
 		called := func(own string) bool { return name != "" && name == firstLabel(hostName(own)) }
 		for _, r := range reports[near] {
 			d := g.Devices[r.by]
-			if (called(d.Host) || slices.ContainsFunc(d.Names, called)) && g.mayAnnounce(r.by, s.Chassis) && samePort(g.farEnd(near, r.Sighting).Port, s.Port) {
+			hasName := called(d.Host) || slices.ContainsFunc(d.Names, called)
+			if hasName && g.mayAnnounce(r.by, s.Chassis) && samePort(g.farEnd(near, r.Sighting).Port, s.Port) {
 				return r.by, true
 			}
 		}

@@ -81,7 +81,9 @@ func (g *Graph) ByAddress(text string) (int, bool) {
 // farEnd names the port of a neighbour as the neighbour itself does.
 func (g *Graph) farEnd(far int, s *Sighting) End {
 	end := End{Node: far, Port: readable(s.RemotePort)}
-	if _, err := strconv.Atoi(s.RemotePort); (err == nil && far < len(g.Devices) || hexMAC(s.RemotePort) != "") && s.RemoteDescription != "" {
+	_, err := strconv.Atoi(s.RemotePort)
+	numberOrMAC := err == nil && far < len(g.Devices) || hexMAC(s.RemotePort) != ""
+	if numberOrMAC && s.RemoteDescription != "" {
 		end.Port = s.RemoteDescription
 	}
 	if far >= len(g.Devices) {
@@ -151,7 +153,12 @@ func (g *Graph) merge(views []Cable) {
 			v.A, v.B = v.B, v.A
 		}
 		pair := [2]int{v.A.Node, v.B.Node}
-		at := slices.IndexFunc(between[pair], func(c Cable) bool { return c.A.is(v.A) && !c.B.isNot(v.B) || c.B.is(v.B) && !c.A.isNot(v.A) })
+		at := slices.IndexFunc(between[pair], func(c Cable) bool {
+			if c.A.is(v.A) && !c.B.isNot(v.B) {
+				return true
+			}
+			return c.B.is(v.B) && !c.A.isNot(v.A)
+		})
 		if at < 0 {
 			between[pair] = append(between[pair], v)
 		} else {
@@ -175,11 +182,18 @@ func (e End) is(o End) bool {
 	return samePort(e.Port, o.Port)
 }
 
-func (e End) isNot(o End) bool { return e.certain && o.certain && e.byIndex == o.byIndex && !e.is(o) }
+// isNot reports whether two ends are certainly different ports.
+func (e End) isNot(o End) bool {
+	canCompare := e.certain && o.certain && e.byIndex == o.byIndex
+	return canCompare && !e.is(o)
+}
 
 // better reports whether e names a port better than o does.
 func (e End) better(o End) bool {
-	return e.certain && (!o.certain || o.byIndex && !e.byIndex || o.Interface.IsRoot() && !e.Interface.IsRoot())
+	addsName := o.byIndex && !e.byIndex
+	addsInterface := o.Interface.IsRoot() && !e.Interface.IsRoot()
+	improves := !o.certain || addsName || addsInterface
+	return e.certain && improves
 }
 
 func (c *Cable) absorb(v Cable) {

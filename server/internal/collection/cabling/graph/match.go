@@ -37,7 +37,12 @@ type directory struct {
 // address returns a text as an IP address that can identify a device, or else the empty text.
 func address(text string) string {
 	a, err := netip.ParseAddr(text)
-	if a = a.Unmap(); err != nil || a.IsUnspecified() || a.IsLinkLocalUnicast() || a == netip.IPv6Loopback() || a.String() == "127.0.0.1" {
+	if err != nil {
+		return ""
+	}
+	a = a.Unmap()
+	localhost := a == netip.IPv6Loopback() || a.String() == "127.0.0.1"
+	if a.IsUnspecified() || a.IsLinkLocalUnicast() || localhost {
 		return ""
 	}
 	return a.String()
@@ -137,13 +142,18 @@ func (d *directory) match(devices []*Device, near int, s *Sighting) (int, bool) 
 	}
 	// A device that announces another chassis ID is not the one that was seen.
 	fits := func(n int) bool {
-		return n != near && (chassis == "" || devices[n].Chassis == "" || canonical(devices[n].Chassis) == chassis)
+		if n == near {
+			return false
+		}
+		return chassis == "" || devices[n].Chassis == "" || canonical(devices[n].Chassis) == chassis
 	}
 	if n, found := d.macs.find(chassis); found && n != near {
 		return n, true
 	}
 	for _, a := range s.Addresses {
-		if n, sure, found := d.byAddress(a); found && (sure && n != near || fits(n)) {
+		n, sure, found := d.byAddress(a)
+		certain := sure && n != near
+		if found && (certain || fits(n)) {
 			return n, true
 		}
 	}

@@ -32,7 +32,9 @@ const Settle = model.Time(10 * time.Second)
 // began at since and was last observed by a poll that began at polled. It must have answered after
 // the fault began, and the fault must have outlasted any outage of its own.
 func (s Status) Vouches(since, polled model.Time) bool {
-	return s.State == Alive && s.Polled > since && (s.Since <= since || polled > s.Since+Settle)
+	answeredSince := s.State == Alive && s.Polled > since
+	faultOutlasted := s.Since <= since || polled > s.Since+Settle
+	return answeredSince && faultOutlasted
 }
 
 // Verdict says why a node is dead. The zero value means that nothing else explains it.

@@ -42,7 +42,9 @@ func (t *Trials) noteBefore(ctx context.Context, who access.Principal, r *record
 			hidden.Before = t.digest(c.Label, []byte(c.Extra), all)
 			hidden.Connection = t.connectionIn(&c, all)
 		}
-		r.Places, r.Subjects, r.secrets[p.Path] = append(r.Places, p), append(r.Subjects, subject), hidden
+		r.Places = append(r.Places, p)
+		r.Subjects = append(r.Subjects, subject)
+		r.secrets[p.Path] = hidden
 	}
 	return nil
 }

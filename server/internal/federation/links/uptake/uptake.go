@@ -158,7 +158,8 @@ func (l *Tracker) List(ctx context.Context, check bool) []model.Argument {
 func (l *Tracker) mayConnect(c *tree.Context) bool {
 	joined := c.SettingNamed(links.SettingPeer).Text() != ""
 	invited := c.SettingNamed(links.SettingInvitedTill).Time() > model.TimeOf(l.Config.Reached())
-	return c.Schema.Kind == controller.KindLink && !c.SettingNamed(links.SettingRevoked).Bool() && (joined || invited)
+	usable := c.Schema.Kind == controller.KindLink && !c.SettingNamed(links.SettingRevoked).Bool()
+	return usable && (joined || invited)
 }
 
 func (l *Tracker) peerFacts(ctx, asking context.Context, c *tree.Context, check bool) *peerFacts {
