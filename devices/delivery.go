@@ -74,15 +74,20 @@ type Delivery struct{ commits []Commit }
 // Publish publishes live, and adds readings to the delivery. See Historian.Deliver.
 func (d *Delivery) Publish(to Publisher, live []Update, readings []Reading) error {
 	h, ok := to.(Historian)
-	if !ok || d == nil && !slices.ContainsFunc(readings, func(r Reading) bool { return r.Timed || r.Retained }) {
+	needsHistorian := func(r Reading) bool { return r.Timed || r.Retained }
+	liveOnly := !ok || d == nil && !slices.ContainsFunc(readings, needsHistorian)
+	if liveOnly {
 		if len(live) > 0 {
 			to.Publish(live)
 		}
 		return nil
 	}
 	commit, err := h.Deliver(live, readings)
-	if d != nil && commit != nil && (len(d.commits) == 0 || d.commits[len(d.commits)-1] != commit) {
-		d.commits = append(d.commits, commit)
+	if d != nil && commit != nil {
+		alreadyListed := len(d.commits) > 0 && d.commits[len(d.commits)-1] == commit
+		if !alreadyListed {
+			d.commits = append(d.commits, commit)
+		}
 	}
 	return err
 }

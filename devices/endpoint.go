@@ -51,7 +51,10 @@ func CheckHost(name, host string) error {
 		named = at.Zone() // an interface name, which netip does not validate
 	}
 	foreign := func(r rune) bool {
-		return r != '-' && r != '_' && r != '.' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
+		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+		digit := r >= '0' && r <= '9'
+		punctuation := r == '-' || r == '_' || r == '.'
+		return !letter && !digit && !punctuation
 	}
 	if len(named) > 253 || strings.ContainsFunc(named, foreign) || strings.HasPrefix(host, "-") {
 		return BadSetting(name, "%q is neither the name nor the address of a host", host)

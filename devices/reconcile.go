@@ -140,7 +140,8 @@ func (m *Manager) end(l *instance) {
 func (l *instance) same(spec Spec) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.spec.Path == spec.Path && l.spec.Generation == spec.Generation && l.spec.Kind == spec.Kind && equalSettings(l.spec.Settings, spec.Settings)
+	sameDevice := l.spec.Kind == spec.Kind && l.spec.Generation == spec.Generation
+	return sameDevice && l.spec.Path == spec.Path && equalSettings(l.spec.Settings, spec.Settings)
 }
 
 // takes reports whether the instance can adopt spec without a restart: at most the path and timing
@@ -154,6 +155,6 @@ func (l *instance) takes(spec Spec) bool {
 		delete(s, SettingTimeout)
 		return s
 	}
-	return l.refused == nil && l.spec.Kind == spec.Kind && l.spec.Generation == spec.Generation &&
-		equalSettings(without(l.spec.Settings), without(spec.Settings))
+	sameDevice := l.spec.Kind == spec.Kind && l.spec.Generation == spec.Generation
+	return l.refused == nil && sameDevice && equalSettings(without(l.spec.Settings), without(spec.Settings))
 }

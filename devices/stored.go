@@ -35,7 +35,8 @@ func (g *gate) StoredChildren() []StoredChild { return StoredChildren(g.to) }
 func (n *Namer) Restore(p Publisher) {
 	for _, child := range StoredChildren(p) {
 		suffix, derived := strings.CutPrefix(child.Segment, sanitise(child.Label))
-		if _, known := n.segments[child.Label]; known || n.taken[child.Segment] || !derived || suffix != "" && len(suffix) != hashSuffixBytes {
+		madeFromLabel := derived && (suffix == "" || len(suffix) == hashSuffixBytes)
+		if _, known := n.segments[child.Label]; known || n.taken[child.Segment] || !madeFromLabel {
 			continue
 		}
 		n.assign(child.Label, child.Segment)

@@ -49,7 +49,9 @@ func span(part string) (first, last netip.Addr, err error) {
 		first, last = prefixSpan(prefix.Masked())
 	case isRange:
 		first, err = netip.ParseAddr(strings.TrimSpace(from))
-		if last, prefixErr = netip.ParseAddr(strings.TrimSpace(to)); err != nil || prefixErr != nil || first.BitLen() != last.BitLen() || last.Less(first) {
+		last, prefixErr = netip.ParseAddr(strings.TrimSpace(to))
+		parsed := err == nil && prefixErr == nil
+		if !parsed || first.BitLen() != last.BitLen() || last.Less(first) {
 			return first, last, wrong
 		}
 	default:
@@ -59,7 +61,8 @@ func span(part string) (first, last netip.Addr, err error) {
 		last = first
 	}
 	for _, at := range []netip.Addr{first, last} {
-		if at.IsMulticast() || at.IsUnspecified() || at.Zone() != "" || at.Is4In6() || at == netip.AddrFrom4([4]byte{255, 255, 255, 255}) {
+		manyOrNone := at.IsMulticast() || at.IsUnspecified() || at == netip.AddrFrom4([4]byte{255, 255, 255, 255})
+		if manyOrNone || at.Zone() != "" || at.Is4In6() {
 			return first, last, model.Errorf(model.KindInvalid, "%s is not the address of a single machine", at)
 		}
 	}

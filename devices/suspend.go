@@ -19,7 +19,11 @@ func (l *instance) updateSuspension() (suspended bool) {
 		l.log.Debug("device is polled again", "path", l.where())
 		// Results from before the suspension are out of date, so treat the device as not yet
 		// polled.
-		r.held, r.poll, r.began, r.answering, r.halfway = fault{}, fault{}, false, false, false
+		r.held = fault{}
+		r.poll = fault{}
+		r.began = false
+		r.answering = false
+		r.halfway = false
 		close(l.resumed)
 		l.resumed = nil
 		l.publishReport(false)

@@ -165,7 +165,9 @@ func (*sweeping) await(ctx context.Context, work func()) (returned bool) {
 
 // add records a sighting with its texts cleaned. The caller holds mu.
 func (r *sweeping) add(d Driver, s Sighting) {
-	s.Kind, s.Name, s.Description = d.Kind(), oneLine(s.Name), oneLine(s.Description)
+	s.Kind = d.Kind()
+	s.Name = oneLine(s.Name)
+	s.Description = oneLine(s.Description)
 	r.swept.Found = append(r.swept.Found, s)
 }
 

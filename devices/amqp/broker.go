@@ -30,7 +30,8 @@ type broker struct {
 func brokerOf(s devices.Settings) (*broker, error) {
 	u, err := url.Parse(s["url"].Text())
 	ports := map[string]uint16{"amqp": 5672, "amqps": 5671}
-	if err != nil || ports[u.Scheme] == 0 || u.User != nil || u.RawQuery != "" {
+	knownScheme := err == nil && ports[u.Scheme] != 0
+	if !knownScheme || u.User != nil || u.RawQuery != "" {
 		return nil, devices.BadSetting("url", "write amqp://HOST:PORT/VHOST or amqps://HOST:PORT/VHOST, and give credentials in user and password")
 	}
 	b := &broker{

@@ -75,6 +75,7 @@ func withFields(e model.Event, fields []model.Argument, body []byte) model.Event
 		text := f.Value.Text()
 		level := severity.OfField(f.Value, fields)
 		at, noTime := time.Parse(time.RFC3339, text)
+		namesTime := f.Name == "time" || f.Name == "timestamp"
 		switch {
 		case f.Value.IsNone():
 		case (f.Name == "message" || f.Name == "msg") && text != "":
@@ -83,7 +84,7 @@ func withFields(e model.Event, fields []model.Argument, body []byte) model.Event
 			e.Severity = level
 		case f.Name == "source" && text != "":
 			e.Source = text
-		case (f.Name == "time" || f.Name == "timestamp") && noTime == nil && timeOf(at) != 0:
+		case namesTime && noTime == nil && timeOf(at) != 0:
 			e.Time = timeOf(at)
 		default:
 			e.Fields = append(e.Fields, f)

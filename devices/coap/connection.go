@@ -32,7 +32,9 @@ type target struct {
 func targetOf(s devices.Settings) (to target, err error) {
 	u, err := url.Parse(s["url"].Text())
 	ports := map[string]uint16{"coap": 5683, "coaps": 5684}
-	if err != nil || ports[u.Scheme] == 0 || u.User != nil || len(u.Path) > 1 || u.RawQuery != "" {
+	knownScheme := err == nil && ports[u.Scheme] != 0
+	hostOnly := knownScheme && len(u.Path) <= 1 && u.RawQuery == ""
+	if !hostOnly || u.User != nil {
 		return to, devices.BadSetting("url", "write coap://HOST:PORT or coaps://HOST:PORT, and give paths in resources")
 	}
 	if to.endpoint, err = devices.ParseEndpoint("url", u.Host, ports[u.Scheme]); err != nil {

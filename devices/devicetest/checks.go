@@ -73,7 +73,10 @@ func (k *Checker) level(t testing.TB, c *profiles.DeviceCheck, label string, row
 	}
 	e := evaluation{t, c.Name + " of " + label, all, u.Value}
 	key := fmt.Sprint(c.Name, c.Table, c.Variable, label)
-	if c.Where != "" && !e.holds(c.Where) || c.Unless != "" && e.holds(c.Unless) {
+	if c.Where != "" && !e.holds(c.Where) {
+		return ""
+	}
+	if c.Unless != "" && e.holds(c.Unless) {
 		return ""
 	}
 	if k.learned[key] = k.learned[key] || c.Learn == "" || e.holds(c.Learn); !k.learned[key] {
@@ -85,7 +88,11 @@ func (k *Checker) level(t testing.TB, c *profiles.DeviceCheck, label string, row
 		if math.IsNaN(threshold) && l.Threshold != nil {
 			threshold = *l.Threshold
 		}
-		if l.When != "" && e.holds(l.When) || !c.Below && measure >= threshold || c.Below && measure <= threshold {
+		crossed := measure >= threshold
+		if c.Below {
+			crossed = measure <= threshold
+		}
+		if l.When != "" && e.holds(l.When) || crossed {
 			return []string{"critical", "warning"}[i]
 		}
 	}

@@ -325,7 +325,8 @@ func (s *suite) passes(t *testing.T, folder string, given devices.Settings) {
 		name, text, _ := strings.Cut(strings.TrimSpace(string(refused)), "\n")
 		err = s.manager(t, nil).Check(s.driver.Kind(), given)
 		var e *model.Error
-		if !errors.As(err, &e) || e.Kind != model.KindInvalid || e.Name != name || !strings.Contains(e.Error(), text) {
+		refusesSetting := errors.As(err, &e) && e.Kind == model.KindInvalid && e.Name == name
+		if !refusesSetting || !strings.Contains(e.Error(), text) {
 			t.Errorf("got %v, expected that %s is refused with %q", err, name, text)
 		}
 		return

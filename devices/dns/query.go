@@ -115,16 +115,19 @@ func read(packet []byte, question *dns.Msg) (*dns.Msg, error) {
 	if err := answer.Unpack(packet); err != nil {
 		return nil, fmt.Errorf("the answer cannot be read: %w", err)
 	}
-	switch asked := question.Question[0]; {
+	switch {
 	case !answer.Response || answer.Opcode != dns.OpcodeQuery:
 		return nil, nil
 	case len(answer.Question) == 0 && answer.Rcode != dns.RcodeSuccess: // some servers omit the question in errors
 		return answer, nil
-	case len(answer.Question) != 1 || answer.Question[0].Qtype != asked.Qtype || answer.Question[0].Qclass != asked.Qclass ||
-		!strings.EqualFold(answer.Question[0].Name, asked.Name):
+	case len(answer.Question) != 1 || !sameQuestion(answer.Question[0], question.Question[0]):
 		return nil, nil
 	}
 	return answer, nil
+}
+
+func sameQuestion(a, b dns.Question) bool {
+	return a.Qtype == b.Qtype && a.Qclass == b.Qclass && strings.EqualFold(a.Name, b.Name)
 }
 
 func (q *query) overStream(ctx context.Context) error {

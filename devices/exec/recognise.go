@@ -39,8 +39,14 @@ func (d *device) asPlugin(r result) (values map[string]model.Value, summary stri
 	first, _, _ := bytes.Cut(bytes.TrimSpace(r.output), []byte("\n"))
 	name, _, _ := bytes.Cut(first, []byte("="))
 	points := d.options.points
-	if !r.ended || r.flooded || r.code < stateOK || r.code > stateUnknown || d.outputAt < 0 || bytes.HasPrefix(first, []byte("{")) ||
-		slices.ContainsFunc(points, func(p point) bool { return p.name == string(bytes.TrimSpace(name)) }) {
+	completed := r.ended && !r.flooded
+	pluginCode := r.code >= stateOK && r.code <= stateUnknown
+	if !completed || !pluginCode || d.outputAt < 0 {
+		return nil, "", false
+	}
+	isJSON := bytes.HasPrefix(first, []byte("{"))
+	namesPoint := slices.ContainsFunc(points, func(p point) bool { return p.name == string(bytes.TrimSpace(name)) })
+	if isJSON || namesPoint {
 		return nil, "", false
 	}
 	out := perfdata.Parse(r.output)

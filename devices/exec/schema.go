@@ -83,7 +83,9 @@ func parse(s devices.Settings, dir string) (options, error) {
 	if !filepath.IsAbs(o.program) || filepath.Clean(o.program) != o.program || strings.ContainsRune(o.program, 0) {
 		return o, devices.BadSetting("program", "it is not an absolute path without detours")
 	}
-	if inside, err := filepath.Rel(dir, o.program); dir != "" && (err != nil || inside == "." || !filepath.IsLocal(inside)) {
+	relative, relErr := filepath.Rel(dir, o.program)
+	insideDir := relErr == nil && relative != "." && filepath.IsLocal(relative)
+	if dir != "" && !insideDir {
 		return o, devices.BadSetting("program", "it is not in the folder exec of the node's directory; put it there, owned by root or by the node's user")
 	}
 	err := o.parseCommand(s)

@@ -79,8 +79,9 @@ func (k *key) text() string {
 		}
 		text += what
 	}
+	icmp := k.protocol == protocolICMP || k.protocol == protocolICMPv6
 	switch {
-	case k.has&partSource != 0 && k.has&partSourcePort != 0 && k.protocol != protocolICMP && k.protocol != protocolICMPv6:
+	case k.has&partSource != 0 && k.has&partSourcePort != 0 && !icmp:
 		say("", net.JoinHostPort(address(k.source), strconv.Itoa(int(k.sourcePort))))
 	case k.has&partSource != 0:
 		say("", address(k.source))

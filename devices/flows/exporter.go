@@ -62,6 +62,15 @@ func (c *collector) exporterOf(from netip.Addr, now model.Time) *exporter {
 	return e
 }
 
+// evictsBefore orders exporters for eviction: first those that never sent a flow record, then by
+// the time of their last datagram.
+func (e *exporter) evictsBefore(other *exporter) bool {
+	if unused := e.records == 0; unused != (other.records == 0) {
+		return unused
+	}
+	return e.heard < other.heard
+}
+
 // makeRoom evicts the exporter that has been idle for longest: at once if it never sent a flow
 // record, otherwise after silentFor. A flood from spoofed addresses therefore cannot displace
 // active exporters.
@@ -71,7 +80,7 @@ func (c *collector) makeRoom(now model.Time) bool {
 	}
 	var oldest *exporter
 	for _, e := range c.exporters {
-		if oldest == nil || (e.records == 0) != (oldest.records == 0) && e.records == 0 || (e.records == 0) == (oldest.records == 0) && e.heard < oldest.heard {
+		if oldest == nil || e.evictsBefore(oldest) {
 			oldest = e
 		}
 	}

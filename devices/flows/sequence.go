@@ -21,7 +21,9 @@ type sequence struct {
 // number of missing items, which is negative for a late datagram. An earlier number that was not
 // missing means that the exporter restarted.
 func (s *sequence) take(number, count uint32) int64 {
-	if before, after := s.last+s.count, s.last+count; s.known && before != after && (number == before || number == after) {
+	before, after := s.last+s.count, s.last+count
+	inOrder := number == before || number == after
+	if s.known && before != after && inOrder {
 		s.after = number == after
 	}
 	at, next := number, s.last+s.count

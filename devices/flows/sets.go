@@ -37,11 +37,13 @@ func (c *collector) takeSets(e *exporter, f format, datagram []byte, now model.T
 		}
 		body := sets[4:length]
 		sets = sets[length:]
+		netFlowTemplates := f == formatNetFlow9 && (set == templates9 || set == options9)
+		ipfixTemplates := f == formatIPFIX && (set == templatesIPFIX || set == optionsIPFIX)
 		switch {
 		case set >= firstDataSet:
 			n, known := c.takeRecords(e, d, f, set, body, at)
 			records, sure = records+n, sure && known
-		case f == formatNetFlow9 && (set == templates9 || set == options9), f == formatIPFIX && (set == templatesIPFIX || set == optionsIPFIX):
+		case netFlowTemplates, ipfixTemplates:
 			c.takeTemplates(e, d, f, body, set == options9 || set == optionsIPFIX, now)
 		}
 	}

@@ -59,7 +59,9 @@ func compile(fields []netflow.Field, scopes int) (*template, error) {
 			t.smallest -= variable - 1
 		}
 		last := len(t.fields) - 1
-		if e == notRead && last >= 0 && t.means[last] == notRead && f.Length != variable && t.fields[last].Length != variable && int(f.Length)+int(t.fields[last].Length) < variable {
+		skipped := e == notRead && f.Length != variable
+		followsSkipped := last >= 0 && t.means[last] == notRead && t.fields[last].Length != variable
+		if skipped && followsSkipped && int(f.Length)+int(t.fields[last].Length) < variable {
 			t.fields[last].Length += f.Length
 			continue
 		}

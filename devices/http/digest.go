@@ -18,7 +18,9 @@ import (
 func (x *exchange) askAuthenticated(ctx context.Context, to *url.URL, method, body string) (*http.Response, func(), error) {
 	o := &x.device.options
 	answer, done, err := x.ask(ctx, to, method, body)
-	if err != nil || answer.StatusCode != http.StatusUnauthorized || o.username == "" || !sameOrigin(to, o.url) || o.isExpected(answer.StatusCode) {
+	challenged := err == nil && answer.StatusCode == http.StatusUnauthorized
+	mayAuthenticate := challenged && o.username != "" && sameOrigin(to, o.url)
+	if !mayAuthenticate || o.isExpected(answer.StatusCode) {
 		return answer, done, err
 	}
 	for _, challenge := range answer.Header.Values("WWW-Authenticate") {
@@ -49,7 +51,9 @@ func digest(challenge, user, password, method, uri, clientNonce string) string {
 	}
 	algorithm := strings.ToUpper(p["algorithm"])
 	offersAuth := slices.Contains(strings.Split(strings.ReplaceAll(p["qop"], " ", ""), ","), "auth")
-	if !strings.EqualFold(scheme, "Digest") || !slices.Contains([]string{"", "MD5", "SHA-256"}, algorithm) || p["qop"] != "" && !offersAuth {
+	knownAlgorithm := slices.Contains([]string{"", "MD5", "SHA-256"}, algorithm)
+	knownQOP := p["qop"] == "" || offersAuth
+	if !strings.EqualFold(scheme, "Digest") || !knownAlgorithm || !knownQOP {
 		return ""
 	}
 	hash := func(parts ...string) string {

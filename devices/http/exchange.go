@@ -126,7 +126,10 @@ func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (a
 		done()
 		return nil, nil, err
 	}
-	x.answered, x.status, x.protocol, x.final = true, answer.StatusCode, answer.Proto, shown(to)
+	x.answered = true
+	x.status = answer.StatusCode
+	x.protocol = answer.Proto
+	x.final = shown(to)
 	x.secured = answer.TLS != nil
 	x.cookies.SetCookies(to, answer.Cookies())
 	if o.keepAlive && sameOrigin(to, o.url) {
@@ -150,7 +153,8 @@ func (x *exchange) redirected(answer *http.Response, from *url.URL) (*url.URL, e
 		return nil, nil
 	}
 	next, err := from.Parse(location)
-	if err != nil || len(location) > maxURL || next.Scheme != "http" && next.Scheme != "https" || next.Hostname() == "" {
+	isHTTP := err == nil && (next.Scheme == "http" || next.Scheme == "https")
+	if !isHTTP || len(location) > maxURL || next.Hostname() == "" {
 		return nil, fmt.Errorf("%s redirects to something that is not an HTTP URL", shown(from))
 	}
 	next.User, next.Fragment = nil, ""
@@ -160,8 +164,9 @@ func (x *exchange) redirected(answer *http.Response, from *url.URL) (*url.URL, e
 // again returns the method and body after a redirect: RFC 9110, 15.4. As in browsers, POST becomes
 // GET except for 307 and 308.
 func again(status int, method, body string) (string, string) {
+	preservesMethod := status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
 	switch {
-	case status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect || method == "GET" || method == "HEAD":
+	case preservesMethod || method == "GET" || method == "HEAD":
 		return method, body
 	case status == http.StatusSeeOther || method == "POST":
 		return "GET", ""
@@ -196,7 +201,8 @@ func (x *exchange) finish(answer *http.Response) error {
 	size, err := io.Copy(to, io.LimitReader(answer.Body, o.maxBody))
 	x.size = size
 	// Do not wait to see whether anything follows max_body.
-	x.complete = err == nil && (size < o.maxBody || answer.ContentLength == size || answer.Request.Method == "HEAD")
+	reachedEnd := size < o.maxBody || answer.ContentLength == size
+	x.complete = err == nil && (reachedEnd || answer.Request.Method == "HEAD")
 	x.phases.read()
 	if err != nil {
 		return x.problem(err)

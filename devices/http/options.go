@@ -140,7 +140,8 @@ func readHeaders(setting, text string) (http.Header, error) {
 		}
 		name, value, found := strings.Cut(line, ":")
 		value = strings.TrimSpace(value)
-		if !found || name == "" || strings.ContainsFunc(name, notInName) || strings.ContainsFunc(value, isControl) {
+		validName := name != "" && !strings.ContainsFunc(name, notInName)
+		if !found || !validName || strings.ContainsFunc(value, isControl) {
 			return nil, devices.BadSetting(setting, "line %d is not \"Name: value\"", number)
 		}
 		switch name = http.CanonicalHeaderKey(name); name {
@@ -167,7 +168,9 @@ func (o *options) parseExpected(s devices.Settings) error {
 		}
 		from, err := strconv.Atoi(low)
 		to, err2 := strconv.Atoi(high)
-		if err != nil || err2 != nil || from < 100 || to > 599 || from > to || len(o.expected) == 100 {
+		numeric := err == nil && err2 == nil
+		validRange := 100 <= from && from <= to && to <= 599
+		if !numeric || !validRange || len(o.expected) == 100 {
 			return devices.BadSetting("expected_status", "%q is not a list of statuses from 100 to 599, like 200,204,300-399", s["expected_status"].Text())
 		}
 		o.expected = append(o.expected, statusRange{from, to})
@@ -197,8 +200,9 @@ func (o *options) parseProxy(s devices.Settings) error {
 		return nil
 	}
 	u, err := url.Parse(text)
+	hasHost := err == nil && u.Hostname() != ""
 	switch {
-	case err != nil || u.Hostname() == "" || u.Path != "" && u.Path != "/":
+	case !hasHost || u.Path != "" && u.Path != "/":
 		return devices.BadSetting("proxy", "it is neither a proxy URL, like http://proxy.example.org:3128, nor the word environment")
 	case u.Scheme != "http" && u.Scheme != "socks5":
 		return devices.BadSetting("proxy", "it has to begin with http:// or socks5://; what goes through it to an https URL is encrypted all the same")

@@ -163,7 +163,9 @@ func lookupIn(node any, now model.Time) mapping.Lookup {
 	return func(p *profiles.Point) (string, model.Time, error) {
 		point, _ := p.Driver.(*pointPlan)
 		text, err := selectOne(point.Path, node)
-		if err == nil && point.IsMarker(text) || err != nil && point.optional && len(point.Path.Select(node)) == 0 {
+		isMarker := err == nil && point.IsMarker(text)
+		optionalAndAbsent := err != nil && point.optional && len(point.Path.Select(node)) == 0
+		if isMarker || optionalAndAbsent {
 			err = mapping.ErrNull
 		}
 		return text, now, err

@@ -106,7 +106,10 @@ func addNumber(name, text string, add *fields) bool {
 
 // apacheTime reads "Sun Dec 04 04:47:44 2005", with or without a fraction of the second.
 func (c *clock) apacheTime(text string) (model.Time, bool) {
-	if len(text) < 24 || text[3] != ' ' || text[7] != ' ' || text[10] != ' ' {
+	if len(text) < 24 {
+		return 0, false
+	}
+	if separated := text[3] == ' ' && text[7] == ' ' && text[10] == ' '; !separated {
 		return 0, false
 	}
 	hour, min, second, ok := timeOfDay(text[11:19])
@@ -120,7 +123,8 @@ func (c *clock) apacheTime(text string) (model.Time, bool) {
 // apacheAccess reads the common and the combined log format, also with the virtual host before it. The message is the whole line.
 func (c *clock) apacheAccess(line string, e *model.Event, add *fields) bool {
 	at := strings.Index(line, " [")
-	if at < 0 || len(line) < at+30 || line[at+28] != ']' || line[at+29] != ' ' {
+	hasTime := at >= 0 && len(line) >= at+30 && line[at+28:at+30] == "] "
+	if !hasTime {
 		return false
 	}
 	var ok bool
@@ -167,7 +171,8 @@ func (c *clock) apacheAccess(line string, e *model.Event, add *fields) bool {
 func virtualHost(text string) (host, rest string, ok bool) {
 	first, rest, ok := strings.Cut(text, " ")
 	at := strings.LastIndexByte(first, ':')
-	if !ok || at < 1 || at+1 == len(first) || number(first[at+1:]) < 0 {
+	hasPort := at >= 1 && at+1 < len(first) && number(first[at+1:]) >= 0
+	if !ok || !hasPort {
 		return "", "", false
 	}
 	if _, err := netip.ParseAddr(first); err == nil {
@@ -178,7 +183,9 @@ func virtualHost(text string) (host, rest string, ok bool) {
 
 // accessTime reads "10/Oct/2000:13:55:36 -0700".
 func (c *clock) accessTime(text string) (model.Time, bool) {
-	if text[2] != '/' || text[6] != '/' || text[11] != ':' || text[20] != ' ' {
+	dateSeparated := text[2] == '/' && text[6] == '/'
+	timeSeparated := text[11] == ':' && text[20] == ' '
+	if !dateSeparated || !timeSeparated {
 		return 0, false
 	}
 	hour, min, second, ok := timeOfDay(text[12:20])

@@ -36,12 +36,21 @@ func (c *clock) syslogAlone(line string, e *model.Event, add *fields) bool {
 	if !c.syslog(line, e, add) {
 		return false
 	}
-	level := len(e.Source) > 2 && e.Source == strings.ToUpper(e.Source) && severity.OfWord(strings.Trim(e.Source, "[]:")) != 0
-	if line[0] <= '9' && (len(add.all()) == 0 || e.Source[0] == '[') || level || dialect.IsZone(e.Source) && line[0] <= '9' {
+	hostIsLevel := len(e.Source) > 2 && e.Source == strings.ToUpper(e.Source) && severity.OfWord(strings.Trim(e.Source, "[]:")) != 0
+	if hostIsLevel {
 		return false
 	}
-	if line[0] > '9' && (dialect.IsZone(e.Source) && len(add.all()) == 0 || len(e.Source) == 4 && number(e.Source) >= 1970) {
-		return false // what looked like a host is part of the time
+	noProgram := len(add.all()) == 0
+	if numericTime := line[0] <= '9'; numericTime {
+		if noProgram || e.Source[0] == '[' || dialect.IsZone(e.Source) {
+			return false
+		}
+	} else {
+		hostIsZone := noProgram && dialect.IsZone(e.Source)
+		hostIsYear := len(e.Source) == 4 && number(e.Source) >= 1970
+		if hostIsZone || hostIsYear {
+			return false // what looked like a host is part of the time
+		}
 	}
 	if s := cmp.Or(markedSeverity(e.Message), leadingSeverity(e.Message)); s != 0 {
 		e.Severity = s

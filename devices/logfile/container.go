@@ -50,7 +50,9 @@ func criHeader[T string | []byte](line T) (stream int, partial bool, header int)
 		at++
 	}
 	rest := line[at:]
-	if len(rest) < 9 || rest[8] != 'P' && rest[8] != 'F' || len(rest) > 9 && rest[9] != ' ' && rest[9] != '\n' {
+	hasTag := len(rest) >= 9 && (rest[8] == 'P' || rest[8] == 'F')
+	tagContinues := len(rest) > 9 && rest[9] != ' ' && rest[9] != '\n'
+	if !hasTag || tagContinues {
 		return 0, false, 0
 	}
 	switch string(rest[:8]) {
@@ -67,7 +69,8 @@ func dockerWrapping(line string) (w wrapped, is bool) {
 	r := jsonReader{text: line, at: len(dockerStart) - 1}
 	content, ok := r.string()
 	rest, found := strings.CutPrefix(line[r.at:], `,"stream":"`)
-	if !ok || !found || len(rest) < 7 || rest[:7] != `stdout"` && rest[:7] != `stderr"` {
+	knownStream := strings.HasPrefix(rest, `stdout"`) || strings.HasPrefix(rest, `stderr"`)
+	if !ok || !found || !knownStream {
 		return w, false
 	}
 	w.stream, w.header = rest[:6], len(dockerStart)

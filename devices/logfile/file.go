@@ -47,7 +47,8 @@ func (v fingerprint) holds(file io.ReaderAt) bool {
 		return false
 	}
 	got, err := file.ReadAt(buffer[:n], v.offset-n)
-	return (err == nil || errors.Is(err, io.EOF)) && int64(got) == n && sum(buffer[:n]) == v.tail
+	readOK := err == nil || errors.Is(err, io.EOF)
+	return readOK && int64(got) == n && sum(buffer[:n]) == v.tail
 }
 
 // fingerprintAt computes a file's fingerprint for a read position.
@@ -99,7 +100,10 @@ func openFile(path string) (*file, error) {
 		_ = handle.Close() // the file was only read, so a close error loses nothing
 		return nil, err
 	}
-	f.id, f.written, f.size, f.links = identityOf(info), info.ModTime().UnixNano(), info.Size(), linksOf(info)
+	f.id = identityOf(info)
+	f.written = info.ModTime().UnixNano()
+	f.size = info.Size()
+	f.links = linksOf(info)
 	return f, nil
 }
 

@@ -24,7 +24,9 @@ func matches(pattern, name string) bool {
 		return pattern == name
 	}
 	first, last := parts[0], parts[len(parts)-1]
-	if len(name) < len(first)+len(last) || !strings.HasPrefix(name, first) || !strings.HasSuffix(name, last) || first == "" && strings.HasPrefix(name, ".") {
+	endsMatch := len(name) >= len(first)+len(last) && strings.HasPrefix(name, first) && strings.HasSuffix(name, last)
+	hidden := first == "" && strings.HasPrefix(name, ".")
+	if !endsMatch || hidden {
 		return false
 	}
 	name = name[len(first) : len(name)-len(last)]
@@ -47,7 +49,8 @@ func compressed(name string) bool {
 // app-20260102.log, app.log.old.
 func rotated(base, name string) bool {
 	if added, ok := strings.CutPrefix(name, base); ok {
-		return added == ".old" || added == ".bak" || added == "~" || isNumbering(added)
+		isBackup := added == ".old" || added == ".bak" || added == "~"
+		return isBackup || isNumbering(added)
 	}
 	extension := filepath.Ext(base)
 	added, ok := strings.CutPrefix(name, strings.TrimSuffix(base, extension))
@@ -67,7 +70,12 @@ func isNumbering(text string) bool {
 			digits++
 		}
 	}
-	return len(text) > 1 && (text[0] == '.' && digits > 0 || (text[0] == '-' || text[0] == '_') && digits >= 6) && strings.Trim(text, "0123456789.-_:T") == ""
+	if len(text) < 2 || strings.Trim(text, "0123456789.-_:T") != "" {
+		return false
+	}
+	numbered := text[0] == '.' && digits > 0
+	dated := (text[0] == '-' || text[0] == '_') && digits >= 6
+	return numbered || dated
 }
 
 // entries lists the regular files in a folder whose names are wanted. It follows symlinks.

@@ -107,7 +107,8 @@ func (f *follower) look(now time.Time) {
 		f.prune(t)
 	}
 	f.trails = slices.DeleteFunc(f.trails, func(t *trail) bool {
-		return t.now == nil && len(t.past) == 0 && t.here == (identity{}) && f.options.several()
+		noFiles := t.now == nil && len(t.past) == 0 && t.here == (identity{})
+		return noFiles && f.options.several()
 	})
 	f.dirty = f.dirty || f.first
 	f.first, f.scanned = false, scanned

@@ -192,7 +192,9 @@ func (f *fields) set(name string, value model.Value) {
 			return
 		}
 	}
-	if len(all) == maxFormatFields || name == "" || len(name) > model.MaxEventSource || name == "part" || name == "log.file.path" {
+	validName := name != "" && len(name) <= model.MaxEventSource
+	reserved := name == "part" || name == "log.file.path"
+	if len(all) == maxFormatFields || !validName || reserved {
 		return
 	}
 	f.add(name, value)

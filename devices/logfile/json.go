@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"slices"
 	"strings"
 
 	"banyan/internal/severity"
@@ -99,7 +100,8 @@ func (c *clock) assign(r *jsonReader, e *model.Event, object string) {
 		if what == roleNone {
 			continue
 		}
-		timed, compact = timed || what == roleTime && len(f.Name) > 1, compact || f.Name == "@t"
+		timed = timed || what == roleTime && len(f.Name) > 1
+		compact = compact || f.Name == "@t"
 		value := f.Value
 		if what == roleSeverity && value.Type() == model.TypeInt64 {
 			if rank >= folded {
@@ -124,8 +126,9 @@ func (c *clock) assign(r *jsonReader, e *model.Event, object string) {
 		e.Severity = model.SeverityInfo // Serilog's compact format leaves that level out
 	}
 	kept := all[:0]
+	consumed := [...]int{best[roleTime].field, best[roleSeverity].field, best[roleSource].field, best[roleMessage].field}
 	for i := range all {
-		if at := i + 1; at != best[roleTime].field && at != best[roleSeverity].field && at != best[roleSource].field && at != best[roleMessage].field {
+		if !slices.Contains(consumed[:], i+1) {
 			kept = append(kept, all[i])
 		}
 	}

@@ -53,7 +53,10 @@ func (c *clock) preamble(line string, e *model.Event, add *fields) bool {
 
 // kubernetes reads how lines of klog and glog begin, "E0110 12:00:00.123456    1234 pods.go:12] message": a letter for the severity, and a day without a year.
 func (p *preamble) kubernetes() {
-	if len(p.text) < 14 || strings.IndexByte("IWEF", p.text[0]) < 0 || number(p.text[1:5]) < 0 || p.text[5] != ' ' {
+	if len(p.text) < 14 || strings.IndexByte("IWEF", p.text[0]) < 0 {
+		return
+	}
+	if hasDate := number(p.text[1:5]) >= 0 && p.text[5] == ' '; !hasDate {
 		return
 	}
 	if f := p.clock.find(p.text[1:3] + "-" + p.text[3:]); f.length > 0 && p.judge(p.text[:1]) {
@@ -62,11 +65,14 @@ func (p *preamble) kubernetes() {
 	}
 }
 
+func isProcessID(text string) bool { return len(text) < 10 && number(text) > 0 }
+
 // next parses the next item, and returns false at the start of the message.
 func (p *preamble) next() bool {
 	rest := strings.TrimLeft(p.text[p.at:], " \t-|,")
 	p.at = len(p.text) - len(rest)
-	if rest == "" || len(p.waiting) == maxWaiting || p.time && p.severity && (p.logger || p.closed) {
+	complete := p.time && p.severity && (p.logger || p.closed)
+	if rest == "" || len(p.waiting) == maxWaiting || complete {
 		return false
 	}
 	if f := p.clock.find(rest); f.length > 0 && !p.time {
@@ -114,7 +120,11 @@ func (p *preamble) maybe(name string, value model.Value, length int) bool {
 // judge accepts a word as the severity, if it is one.
 func (p *preamble) judge(word string) bool {
 	level := severity.OfWord(word)
-	if level == 0 || p.severity && (level != p.event.Severity || word != strings.ToUpper(word)) { // some loggers repeat the level
+	if level == 0 {
+		return false
+	}
+	// Some loggers repeat the level.
+	if p.severity && (level != p.event.Severity || word != strings.ToUpper(word)) {
 		return false
 	}
 	p.event.Severity, p.severity = level, true
@@ -155,10 +165,11 @@ func (p *preamble) brackets(rest string, opening, closing byte) bool {
 	}
 	behind, chained := rest[end:], p.at > 0 && p.text[p.at-1] == ']'
 	sure := chained || strings.HasPrefix(behind, ":") || strings.HasPrefix(behind, " - ")
+	loggerExpected := !p.logger && (sure || p.severity)
 	switch n := number(inner); {
 	case n >= 0 && len(inner) < 10:
 		p.maybe("pid", model.Int64(int64(n)), end)
-	case isName(inner) && !p.logger && (sure || p.severity):
+	case loggerExpected && isName(inner):
 		p.logger, sure = true, true
 		p.maybe("logger", model.String(inner), end)
 	default:
@@ -202,14 +213,20 @@ func (p *preamble) word(rest string) bool {
 	if strings.HasSuffix(said, "]") && strings.IndexByte(said, '[') < 0 { // klog ends its header with an unmatched "]"
 		word = said[:len(said)-1]
 	}
-	named := strings.HasSuffix(said, ":") || len(word) < len(said) && said[len(word)] == ']' || strings.HasPrefix(strings.TrimLeft(behind, " "), ": ") || strings.HasPrefix(behind, "|")
-	apart := named || len(word) < len(said) || strings.HasPrefix(behind, " - ") || strings.HasPrefix(behind, "  ") || strings.HasPrefix(behind, "\t")
+	punctuated := len(word) < len(said)
+	closesHeader := punctuated && said[len(word)] == ']'
+	colonFollows := strings.HasSuffix(said, ":") || strings.HasPrefix(strings.TrimLeft(behind, " "), ": ")
+	named := colonFollows || closesHeader || strings.HasPrefix(behind, "|")
+	gapFollows := strings.HasPrefix(behind, " - ") || strings.HasPrefix(behind, "  ") || strings.HasPrefix(behind, "\t")
+	apart := named || punctuated || gapFollows
 	waited := len(p.waiting)
-	if name, process, found := strings.Cut(strings.TrimSuffix(word, "]"), "["); found && named && number(process) > 0 && len(process) < 10 {
+	if name, process, found := strings.Cut(strings.TrimSuffix(word, "]"), "["); found && named && isProcessID(process) {
 		p.waiting = append(p.waiting, model.Argument{Name: "pid", Value: model.Int64(int64(number(process)))})
 		word = name
 	}
-	if level, name := shoutedSeverity(strings.TrimSuffix(said, ":")); !p.severity && len(p.waiting) == waited && (named || strings.HasSuffix(said, "]")) && p.judge(level) {
+	delimited := named || strings.HasSuffix(said, "]")
+	mayBeLevel := !p.severity && len(p.waiting) == waited && delimited
+	if level, name := shoutedSeverity(strings.TrimSuffix(said, ":")); mayBeLevel && p.judge(level) {
 		if said[len(level)] != '[' {
 			p.logger = true
 			p.add.set("logger", model.String(name))
@@ -217,18 +234,21 @@ func (p *preamble) word(rest string) bool {
 		return p.certain(len(said))
 	}
 	first, _, _ := strings.Cut(word, ":") // Python's format is WARNING:root:text
-	switch shouted := first == strings.ToUpper(first); {
+	shouted := first == strings.ToUpper(first)
+	pythonStyle := shouted && len(first) > 2 && first != word
+	switch {
 	case word == "":
 		return false
 	case len(word) == 1 && !nameFollows(behind):
-	case shouted && len(first) > 2 && first != word && p.judge(first):
+	case pythonStyle && p.judge(first):
 		return p.certain(len(first))
 	case word == "V" && waited == 2 && p.judge("verbose"): // logcat, after process and thread; elsewhere V is a unit
 		return p.certain(len(word))
 	case (apart || shouted) && p.judge(word):
 		return p.certain(len(word))
 	}
-	if process, _, _ := strings.Cut(word, "#"); (p.time || p.severity) && len(process) < 10 && number(process) >= 0 { // nginx appends the thread
+	inHeader := p.time || p.severity
+	if process, _, _ := strings.Cut(word, "#"); inHeader && len(process) < 10 && number(process) >= 0 { // nginx appends the thread
 		p.maybe(p.numbered(), model.Int64(int64(number(process))), len(word))
 		return !named || p.certain(0)
 	}

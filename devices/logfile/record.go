@@ -154,10 +154,11 @@ func (f *follower) restore(marked markedTrail) error {
 	f.trails = append(f.trails, t)
 	folder, _ := home(f.options.folder, t.name)
 	all, err := stableEntries(folder, func(string) bool { return true })
+	danglingLink := func() bool { return !f.options.several() && dangles(filepath.Join(f.options.folder, t.name)) }
 	switch {
 	case errors.Is(err, fs.ErrPermission) && f.options.several():
 		err = nil // one unreadable file must not block the others
-	case err == nil && (len(all) == 0 || !f.options.several() && dangles(filepath.Join(f.options.folder, t.name))):
+	case err == nil && (len(all) == 0 || danglingLink()):
 		err = errEmpty
 	}
 	if err != nil && slices.ContainsFunc(marked.files, func(m markedFile) bool { return m.offset > 0 }) {

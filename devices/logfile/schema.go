@@ -131,10 +131,12 @@ func parseOptions(s devices.Settings) (options, error) {
 	o := options{format: s["format"].Text(), layout: s["time_layout"].Text(), fromBeginning: s["from_beginning"].Bool(), source: s["source"].Text(), pace: normalPace}
 	o.shipperFormats = s[shipper.SettingName].Bool()
 	o.folder, o.name = filepath.Split(path)
+	wellFormed := len(path) <= maxPath && !strings.ContainsRune(path, 0)
+	canonical := filepath.IsAbs(path) && filepath.Clean(path) == path
 	switch {
 	case path == "":
 		return o, devices.BadSetting("path", "it is missing: give the absolute path of a file")
-	case len(path) > maxPath || strings.ContainsRune(path, 0) || !filepath.IsAbs(path) || filepath.Clean(path) != path || o.name == "":
+	case !wellFormed || !canonical || o.name == "":
 		return o, devices.BadSetting("path", "it is not the absolute path of a file without detours")
 	case strings.Contains(o.folder, "*"):
 		return o, devices.BadSetting("path", "* is allowed in the last element only")

@@ -43,10 +43,10 @@ func markedSeverity(message string) model.Severity {
 	if len(word) < 4 {
 		return 0
 	}
-	switch first, last := word[0], word[len(word)-1]; {
-	case first == '[' && last == ']', first == '<' && last == '>', first == '*' && last == '*':
+	switch ends := [2]byte{word[0], word[len(word)-1]}; {
+	case ends == [2]byte{'[', ']'}, ends == [2]byte{'<', '>'}, ends == [2]byte{'*', '*'}:
 		return severity.OfWord(word[1 : len(word)-1])
-	case last == ':':
+	case ends[1] == ':':
 		return severity.OfWord(word[:len(word)-1])
 	}
 	return 0
@@ -84,10 +84,12 @@ func leadingSeverity(text string) model.Severity {
 	}
 	for word := range strings.FieldsSeq(text) {
 		level := strings.Trim(word, "[]:")
-		if s := severity.OfWord(level); s != 0 && len(level) > 2 && level != "LOG" && level == strings.ToUpper(level) {
+		eligible := len(level) > 2 && level != "LOG"
+		if s := severity.OfWord(level); s != 0 && eligible && level == strings.ToUpper(level) {
 			return s
 		}
-		if word[0] != '[' && word != "-" && word != "AM" && word != "PM" && !strings.ContainsAny(word, "0123456789") {
+		partOfTime := word == "AM" || word == "PM" || strings.ContainsAny(word, "0123456789")
+		if word[0] != '[' && word != "-" && !partOfTime {
 			break
 		}
 	}

@@ -156,7 +156,8 @@ func (r *stampReader) date(c *clock) (ok bool) {
 		r.day.month, is[0] = r.digits(1, 2)
 		again := r.sign("-/.")
 		r.day.day, is[1] = r.digits(1, 2)
-		return between != 0 && again == between && is[0] && is[1]
+		sameSeparator := between != 0 && again == between
+		return sameSeparator && is[0] && is[1]
 	}
 	return r.shortDate(c)
 }
@@ -215,7 +216,10 @@ func (r *stampReader) order(c *clock, first, second, third int, between byte) bo
 	default:
 		date, _ = dialect.Choose(c.now, dmy, mdy, ymd)
 	}
-	r.day.year, r.day.month, r.day.day, r.ambiguous = date.Year, date.Month, date.Day, !date.Valid()
+	r.day.year = date.Year
+	r.day.month = date.Month
+	r.day.day = date.Day
+	r.ambiguous = !date.Valid()
 	return dmy.Valid() || mdy.Valid() || ymd.Valid()
 }
 
@@ -265,7 +269,8 @@ func (r *stampReader) clock() (ok bool) {
 	r.day.minute, is[1] = r.digits(2, 2)
 	second := r.sign(":")
 	r.second, is[2] = r.digits(2, 2)
-	if !is[0] || !is[1] || !is[2] || first == 0 || second == 0 {
+	allNumbers := is[0] && is[1] && is[2]
+	if !allNumbers || first == 0 || second == 0 {
 		return false
 	}
 	start := r.at
@@ -276,7 +281,9 @@ func (r *stampReader) clock() (ok bool) {
 			r.at = start
 		}
 	}
-	if half := r.text[r.at:min(len(r.text), r.at+3)]; r.day.hour <= 12 && (strings.EqualFold(half, " AM") || strings.EqualFold(half, " PM")) && r.wordEnds(r.at+3) {
+	half := r.text[r.at:min(len(r.text), r.at+3)]
+	twelveHour := strings.EqualFold(half, " AM") || strings.EqualFold(half, " PM")
+	if twelveHour && r.day.hour <= 12 && r.wordEnds(r.at+3) {
 		if r.day.hour %= 12; half[1]|0x20 == 'p' {
 			r.day.hour += 12
 		}
@@ -288,7 +295,9 @@ func (r *stampReader) clock() (ok bool) {
 func (r *stampReader) yearBehind() {
 	start := r.at
 	if r.sign(" ") != 0 {
-		if year, ok := r.digits(4, 4); ok && year >= 1970 && (r.at == len(r.text) || !isWordByte(r.text[r.at])) {
+		year, ok := r.digits(4, 4)
+		endsWord := r.at == len(r.text) || !isWordByte(r.text[r.at])
+		if ok && year >= 1970 && endsWord {
 			r.day.year = year
 			return
 		}

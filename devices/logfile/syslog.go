@@ -75,7 +75,9 @@ func cutLongTag(text string) (name, process, message string, ok bool) {
 		return "", "", "", false
 	}
 	process, message, ok = strings.Cut(text[start+1:], "]:")
-	if !ok || process == "" || strings.Trim(process, "0123456789") != "" || message != "" && message[0] != ' ' {
+	numeric := process != "" && strings.Trim(process, "0123456789") == ""
+	separated := message == "" || message[0] == ' '
+	if !ok || !numeric || !separated {
 		return "", "", "", false
 	}
 	return text[:start], process, strings.TrimPrefix(message, " "), true

@@ -46,7 +46,10 @@ func (c *clock) at(m minute, second int, nanoseconds int, utc bool) (t model.Tim
 		last, zone = &c.minutes[0], time.UTC
 	}
 	if m.unix = last.unix; m != *last {
-		if m.year < firstYear || m.year > lastYear || m.month < 1 || m.month > 12 || m.day < 1 || m.hour > 23 || m.minute > 59 {
+		validYear := m.year >= firstYear && m.year <= lastYear
+		validDay := m.month >= 1 && m.month <= 12 && m.day >= 1
+		validTime := m.hour <= 23 && m.minute <= 59
+		if !validYear || !validDay || !validTime {
 			return 0, false
 		}
 		std := time.Date(m.year, time.Month(m.month), m.day, m.hour, m.minute, 0, 0, zone)
@@ -62,6 +65,8 @@ func (c *clock) at(m minute, second int, nanoseconds int, utc bool) (t model.Tim
 	return model.Time((m.unix+int64(second))*1e9 + int64(nanoseconds)), true
 }
 
+func isLeapYear(year int) bool { return year%4 == 0 && (year%100 != 0 || year%400 == 0) }
+
 // yearOf infers the year of a date: the latest in which it is not in the future, allowing a day for
 // clock skew.
 func (c *clock) yearOf(month, day int) int {
@@ -73,7 +78,7 @@ func (c *clock) yearOf(month, day int) int {
 	if month > int(latest.Month()) || month == int(latest.Month()) && day > latest.Day() {
 		year--
 	}
-	for month == 2 && day == 29 && (year%4 != 0 || year%100 == 0 && year%400 != 0) {
+	for month == 2 && day == 29 && !isLeapYear(year) {
 		year--
 	}
 	c.day = minute{year: year, month: month, day: day}
@@ -122,7 +127,8 @@ func timeOfDay(text string) (hour, minute, second int, ok bool) {
 
 // fraction reads ".123456" or ",123" and returns what is behind it.
 func fraction(text string) (nanoseconds int, rest string) {
-	if len(text) < 2 || text[0] != '.' && text[0] != ',' || text[1]-'0' > 9 {
+	hasPoint := len(text) >= 2 && (text[0] == '.' || text[0] == ',')
+	if !hasPoint || text[1]-'0' > 9 {
 		return 0, text
 	}
 	unit, i := 100_000_000, 1
@@ -141,11 +147,13 @@ func offset(text string) (seconds int, ok bool) {
 	if len(text) == 6 && text[3] == ':' {
 		text = text[:3] + text[4:]
 	}
-	if len(text) != 3 && len(text) != 5 || text[0] != '+' && text[0] != '-' {
+	validLength := len(text) == 3 || len(text) == 5
+	if !validLength || text[0] != '+' && text[0] != '-' {
 		return 0, false
 	}
 	hours, minutes := number(text[1:3]), number(text[3:])
-	if hours < 0 || minutes < 0 || hours > 23 || minutes > 59 {
+	numeric := hours >= 0 && minutes >= 0
+	if !numeric || hours > 23 || minutes > 59 {
 		return 0, false
 	}
 	seconds = hours*3600 + minutes*60
@@ -170,14 +178,20 @@ func (c *clock) traditional(text string) (model.Time, bool) {
 
 // iso reads ISO 8601 as RFC 3339 has it and as it is written otherwise: with a space for the T, a comma before the fraction, slashes in the date, or no zone.
 func (c *clock) iso(text string) (model.Time, bool) {
-	if len(text) < 19 || text[4] != text[7] || text[4] != '-' && text[4] != '/' || text[10] != 'T' && text[10] != ' ' && text[10] != 't' {
+	if len(text) < 19 {
+		return 0, false
+	}
+	dateSeparated := text[4] == text[7] && (text[4] == '-' || text[4] == '/')
+	timeSeparated := text[10] == 'T' || text[10] == ' ' || text[10] == 't'
+	if !dateSeparated || !timeSeparated {
 		return 0, false
 	}
 	year := number(text[:4])
 	month := number(text[5:7])
 	day := number(text[8:10])
 	hour, min, second, ok := timeOfDay(text[11:19])
-	if !ok || year < 0 || month < 0 || day < 0 {
+	numericDate := year >= 0 && month >= 0 && day >= 0
+	if !ok || !numericDate {
 		return 0, false
 	}
 	nanoseconds, zone := fraction(text[19:])

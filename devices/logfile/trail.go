@@ -49,7 +49,12 @@ func (t *trail) left(f *file) bool { return f != t.now || t.here != f.id }
 // ended reports whether to move on to the next file. It waits for a multi-line event to complete.
 func (t *trail) ended(several bool) bool {
 	now := t.now
-	return now == nil || now.drained && t.here != now.id && (!several || now.offset == now.size || now.handled >= flushMultiline)
+	if now == nil {
+		return true
+	}
+	replaced := now.drained && t.here != now.id
+	flushed := now.offset == now.size || now.handled >= flushMultiline
+	return replaced && (!several || flushed)
 }
 
 // next opens the next file of a trail whose current file has ended, or returns nil if there is none
@@ -64,7 +69,11 @@ func (f *follower) next(t *trail) (*file, error) {
 		known := f.known()
 		folder, base := home(f.options.folder, t.name)
 		missed, err := stableEntries(folder, func(name string) bool {
-			return rotated(base, name) && !compressed(name) && !(folder == f.options.folder && matches(f.options.name, name))
+			if !rotated(base, name) || compressed(name) {
+				return false
+			}
+			matchesPath := folder == f.options.folder && matches(f.options.name, name)
+			return !matchesPath
 		})
 		if err != nil {
 			return nil, err
@@ -165,7 +174,8 @@ func (f *follower) copyOf(t *trail, read fingerprint, old *file) (*file, error) 
 	}
 	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(b.written, a.written) })
 	for _, e := range all {
-		if e.size == 0 || known[e.id] != nil || old != nil && e.id == old.id && e.size < read.offset {
+		truncatedOriginal := old != nil && e.id == old.id && e.size < read.offset
+		if e.size == 0 || known[e.id] != nil || truncatedOriginal {
 			continue
 		}
 		found, err := f.open(e)
@@ -199,7 +209,9 @@ func (f *follower) prune(t *trail) {
 		}
 	}
 	t.past = slices.DeleteFunc(t.past, func(p *file) bool {
-		if p.links > 0 && (p.listed || !crowded && unlisted <= maxPast) || !p.idle() {
+		withinLimits := !crowded && unlisted <= maxPast
+		wanted := p.links > 0 && (p.listed || withinLimits)
+		if wanted || !p.idle() {
 			return false
 		}
 		if !p.listed {
@@ -209,10 +221,14 @@ func (f *follower) prune(t *trail) {
 		f.dirty = true
 		return true
 	})
-	if now := t.now; now != nil && t.here == (identity{}) && now.idle() && (now.links == 0 || crowded && !now.listed) {
-		t.now, t.since = nil, now.written
-		now.close()
-		f.dirty = true
+	dispensable := func(p *file) bool { return p.links == 0 || crowded && !p.listed }
+	nameGone := t.here == (identity{})
+	if now := t.now; now != nil && nameGone {
+		if now.idle() && dispensable(now) {
+			t.now, t.since = nil, now.written
+			now.close()
+			f.dirty = true
+		}
 	}
 }
 
@@ -246,7 +262,9 @@ func (f *follower) isCopy(e entry, now time.Time) bool {
 		if original.offset == 0 {
 			continue
 		}
-		if other.size >= original.offset && original.holds(other.handle) || other.size < original.offset && grows && original.startsLike(other) {
+		fullCopy := other.size >= original.offset && original.holds(other.handle)
+		copyInProgress := other.size < original.offset && grows && original.startsLike(other)
+		if fullCopy || copyInProgress {
 			return true
 		}
 	}

@@ -63,7 +63,8 @@ func wideEncoding(start []byte, sniff bool) string {
 	for low, name := range [...]string{dialect.UTF16LE, dialect.UTF16BE} {
 		is := true
 		for i := 0; i < 8; i += 2 {
-			is = is && start[i+low] != 0 && start[i+low] < utf8.RuneSelf && start[i+1-low] == 0
+			ascii := start[i+low] != 0 && start[i+low] < utf8.RuneSelf
+			is = is && ascii && start[i+1-low] == 0
 		}
 		if is {
 			return name
@@ -82,7 +83,7 @@ func (f *framing) padding(data []byte, offset int64, between bool) (n int) {
 		return n
 	}
 	n = min(int(offset%2), len(data))
-	for between && n+1 < len(data) && data[n] == 0 && data[n+1] == 0 {
+	for between && bytes.HasPrefix(data[n:], []byte{0, 0}) {
 		n += 2
 	}
 	return n
@@ -129,7 +130,8 @@ func (f *framing) starts(line []byte) bool {
 	if f.containers {
 		if w, is := wrapping(text); is {
 			at := f.begins.FindStringIndex(text)
-			return at != nil && at[0] == 0 && at[1] > w.header || f.begins.MatchString(dialect.Plain(w.content))
+			matchesWithHeader := at != nil && at[0] == 0 && at[1] > w.header
+			return matchesWithHeader || f.begins.MatchString(dialect.Plain(w.content))
 		}
 	}
 	plain := dialect.Plain(text)
@@ -143,13 +145,15 @@ func (f *framing) next(data []byte, p flushMode) (size int, whole bool) {
 	limit := maxText + max(len(f.newline), 1)
 	for lines := 0; ; {
 		end := size + f.line(data[size:min(len(data), limit)])
+		flushesPartialLine := p == flushAll && len(data) > size
+		continues := func() bool { return size == 0 || open.any() || !f.starts(data[size:]) }
 		switch {
 		case end > size:
 		case len(data) >= limit && size > 0:
 			return size, !open.any() // adding the next line would make the event too long
 		case len(data) >= limit:
 			return f.cut(data), false
-		case p == flushAll && len(data) > size && (size == 0 || open.any() || !f.starts(data[size:])):
+		case flushesPartialLine && continues():
 			return len(data), true
 		case p == flushAll, p == flushMultiline && !open.any():
 			return size, size > 0

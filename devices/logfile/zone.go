@@ -44,8 +44,11 @@ func (r *stampReader) zone(local *time.Location) (z zone) {
 	}
 	ahead, n := dialect.CutOffset(r.text[r.at:])
 	rest := r.text[r.at+n:]
-	ok := n >= 3 && r.wordEnds(r.at+n) && (!strings.HasPrefix(rest, ":") || len(rest) == 1 || rest[1] == ' ')
-	if ok && spaced && n == 3 && rest != "" && rest[0] != ']' && !strings.HasPrefix(rest, " [") {
+	colonContinues := len(rest) > 1 && rest[0] == ':' && rest[1] != ' '
+	ok := n >= 3 && r.wordEnds(r.at+n) && !colonContinues
+	hoursOnly := spaced && n == 3
+	textFollows := rest != "" && rest[0] != ']' && !strings.HasPrefix(rest, " [")
+	if ok && hoursOnly && textFollows {
 		// PostgreSQL writes " +03", but a message may begin with "-12 degrees" as well.
 		_, own := time.Date(r.day.year, time.Month(r.day.month), r.day.day, r.day.hour, 0, 0, 0, local).Zone()
 		ok = own == ahead

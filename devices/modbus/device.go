@@ -248,10 +248,11 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	if devices.Argument(arguments, "count").IsNone() {
 		count = 1
 	}
+	validCount := count >= 1 && count <= maxReadRegisters
 	switch {
 	case !known:
 		return nil, model.Errorf(model.KindInvalid, "there is no area %.40q: write coil, discrete, holding or input", name)
-	case first < 0 || count < 1 || count > maxReadRegisters || first+count > 1<<16:
+	case !validCount || first < 0 || first+count > 1<<16:
 		return nil, model.Errorf(model.KindInvalid, "cannot read from register %d with count %d: registers are 0 to 65535, and count is 1 to 125", first, count)
 	}
 	data, err := d.read(ctx, a, int(first), int(count))

@@ -71,8 +71,11 @@ func (c *client) do(ctx context.Context, pdu []byte, check func(answer []byte) (
 		case !c.isSerial() || broken(err):
 			c.connection.drop()
 		}
-		if fresh || retried || !broken(err) || sent && write { // otherwise the device had closed an idle connection, so retry
-			return nil, c.explain(err, sent && write)
+		// Retry only if the device had closed an idle connection, and no write can have reached it.
+		closedWhileIdle := !fresh && broken(err)
+		mayHaveWritten := sent && write
+		if !closedWhileIdle || retried || mayHaveWritten {
+			return nil, c.explain(err, mayHaveWritten)
 		}
 	}
 }
@@ -109,10 +112,11 @@ func (c *client) exchange(ctx context.Context, pdu []byte) ([]byte, error) {
 		next = c.rtuReader(request)
 	}
 	answer, err := c.await(ctx, next)
+	rtuRead := c.rtu && !isWrite(pdu[0])
 	switch now := time.Now(); {
 	case errors.Is(err, errSilent):
 		c.silentAt.Store(&now)
-	case err == nil && c.silentAt.Swap(nil) != nil && c.rtu && !isWrite(pdu[0]):
+	case err == nil && c.silentAt.Swap(nil) != nil && rtuRead:
 		more, cancel := context.WithTimeout(ctx, lateFollower)
 		defer cancel()
 		if later, err := c.await(more, next); err == nil {
@@ -144,7 +148,9 @@ func (c *client) await(ctx context.Context, next func() ([]byte, error)) ([]byte
 		if answer, err := next(); answer != nil || err != nil {
 			return answer, err
 		}
-		if waited := time.Since(began); ctx.Err() != nil || waited > limit || waited > contended && c.connection.waiting.Load() > 0 {
+		waited := time.Since(began)
+		blocksOthers := waited > contended && c.connection.waiting.Load() > 0
+		if ctx.Err() != nil || waited > limit || blocksOthers {
 			if c.rtu && len(c.connection.received) > 0 {
 				return nil, fmt.Errorf("%w: %d bytes arrived but no valid frame from it; check the unit, baud rate, parity and wiring", errSilent, len(c.connection.received))
 			}

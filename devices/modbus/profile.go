@@ -116,7 +116,8 @@ func (l *layout) hintAtReferences(p *profiles.Profile, o *optionKeys) {
 	for _, point := range points {
 		number := point.first + int(o.Base)
 		area, looksLike := map[int]string{1: "discrete", 3: "input", 4: "holding"}[number/10000]
-		if !looksLike || number%10000 == 0 || number/10000 == 1 && !point.area.bits {
+		wrongArea := number/10000 == 1 && !point.area.bits
+		if !looksLike || number%10000 == 0 || wrongArea {
 			continue
 		}
 		remedy := fmt.Sprintf("if the manual uses reference numbers, write register: %d with area: %s", number%10000-1+int(o.Base), area)
@@ -199,7 +200,9 @@ func checkPoint(p *profiles.Point, o *optionKeys, reach int) *point {
 	if !slices.Contains(orders, k.Order) {
 		p.Source.Fault("order", yamlfile.DidYouMean(k.Order, orders), "there is no order %.40q", k.Order)
 	}
-	if p.Writable && (!a.writable || f.name == "string" || f.name == "bit" && !a.bits) {
+	bitOfRegister := f.name == "bit" && !a.bits
+	readOnly := !a.writable || f.name == "string" || bitOfRegister
+	if p.Writable && readOnly {
 		p.Source.Fault("writable", "leave it out", "this cannot be written: only coils and numbers in holding registers are writable")
 	}
 	if p.Rate {
@@ -225,10 +228,11 @@ func checkFormat(p *profiles.Point, k *pointKeys, a area) format {
 		p.Source.Fault("format", yamlfile.DidYouMean(k.Format, names), "there is no format %.40q", k.Format)
 		return f
 	}
+	bitOfRegister := f.name == "bit" && !a.bits
 	switch {
 	case a.bits && f.name != "bit":
 		p.Source.Fault("format", "leave it out", "a %s is a bit", a.name)
-	case f.name == "bit" && !a.bits && (k.Bit < 0 || k.Bit > 15):
+	case bitOfRegister && (k.Bit < 0 || k.Bit > 15):
 		p.Source.Fault("bit", "write 0 (the least significant) to 15", "a bit of a register needs its number")
 	case f.name == "string" && (k.Length < 1 || k.Length > maxReadRegisters):
 		p.Source.Fault("length", "write its length in registers, 1 to 125", "a string needs its length")
@@ -238,7 +242,9 @@ func checkFormat(p *profiles.Point, k *pointKeys, a area) format {
 	if p.Type == model.TypeNone {
 		p.Type = f.typ
 	}
-	if text := p.Type == model.TypeString && p.Values == nil; text != (f.name == "string") || f.name == "bit" && p.Values == nil && p.Type != model.TypeBool {
+	isText := p.Type == model.TypeString && p.Values == nil
+	bitButNotBool := f.name == "bit" && p.Values == nil && p.Type != model.TypeBool
+	if isText != (f.name == "string") || bitButNotBool {
 		p.Source.Fault("type", "leave type out", "a %s cannot be a %s", f.name, strings.ToLower(p.Type.String()))
 	}
 	return f

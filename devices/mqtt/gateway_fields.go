@@ -70,13 +70,15 @@ func (f *jsonField) as(t model.Type) (model.Value, model.Quality) {
 // flatFields is the fast path for the most common payload, a compact object of short decimal
 // numbers such as {"t":21.5,"rh":40}. It allocates nothing, and reports false for anything else.
 func flatFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
-	if len(payload) < 2 || len(payload) > 1024 || payload[0] != '{' || payload[len(payload)-1] != '}' {
+	isObject := len(payload) >= 2 && payload[0] == '{' && payload[len(payload)-1] == '}'
+	if !isObject || len(payload) > 1024 {
 		return nil, false
 	}
 	for member := range bytes.SplitSeq(payload[1:len(payload)-1], []byte(",")) {
 		key, digits, ok := bytes.Cut(bytes.TrimPrefix(member, []byte(" ")), []byte(`":`))
 		digits = bytes.TrimPrefix(digits, []byte(" "))
-		if !ok || len(key) < 2 || key[0] != '"' || !isPlainKey(key[1:]) || !isShortDecimal(digits) {
+		quoted := ok && len(key) >= 2 && key[0] == '"'
+		if !quoted || !isPlainKey(key[1:]) || !isShortDecimal(digits) {
 			return nil, false
 		}
 		number, err := strconv.ParseFloat(string(digits), 64)
@@ -89,13 +91,18 @@ func flatFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
 }
 
 func isPlainKey(key []byte) bool {
-	return !slices.ContainsFunc(key, func(c byte) bool { return c < ' ' || c >= '~' || c == '"' || c == '\\' || c == '/' })
+	return !slices.ContainsFunc(key, func(c byte) bool {
+		needsEscape := c == '"' || c == '\\' || c == '/'
+		return c < ' ' || c >= '~' || needsEscape
+	})
 }
 
 func isShortDecimal(text []byte) bool {
 	whole, fraction, pointed := bytes.Cut(bytes.TrimPrefix(text, []byte("-")), []byte("."))
 	digits := func(b []byte) bool {
-		return len(b) > 0 && len(b) <= 15 && !slices.ContainsFunc(b, func(c byte) bool { return c < '0' || c > '9' })
+		notDigit := func(c byte) bool { return c < '0' || c > '9' }
+		return len(b) > 0 && len(b) <= 15 && !slices.ContainsFunc(b, notDigit)
 	}
-	return digits(whole) && (whole[0] != '0' || len(whole) == 1) && (!pointed || digits(fraction))
+	validWhole := digits(whole) && (whole[0] != '0' || len(whole) == 1)
+	return validWhole && (!pointed || digits(fraction))
 }

@@ -42,7 +42,11 @@ func (u *unit) nameAll(metrics []*birthMetric) []string {
 		}
 	}
 	for i, b := range metrics {
-		if plain := plainName(b.name); names[i] == "" && !taken[plain] && (plain == b.name || claims[plain] == 1 && legible(b.name)) {
+		plain := plainName(b.name)
+		if names[i] != "" || taken[plain] {
+			continue
+		}
+		if plain == b.name || claims[plain] == 1 && legible(b.name) {
 			names[i], taken[plain] = plain, true
 		}
 	}

@@ -82,7 +82,9 @@ func (d *draft) add(b *birthMetric, name string) bool {
 	if len(d.variables)+1 >= model.MaxSchemaEntries || d.bytes+size > pageBytes {
 		return false
 	}
-	d.variables, d.metrics, d.bytes = append(d.variables, v), append(d.metrics, b), d.bytes+size
+	d.variables = append(d.variables, v)
+	d.metrics = append(d.metrics, b)
+	d.bytes += size
 	return true
 }
 
@@ -139,7 +141,9 @@ func (u *unit) place(above devices.Publisher) error {
 	for number, p := range u.pages {
 		segment, label := u.segment, u.name
 		if number > 0 {
-			above, segment, label = u.pages[0].to, pageSegment(number), "Metrics, part "+strconv.Itoa(number+1)
+			above = u.pages[0].to
+			segment = pageSegment(number)
+			label = "Metrics, part " + strconv.Itoa(number+1)
 			segments = append(segments, segment)
 		}
 		if p.to != nil && p.placed == p.schema {

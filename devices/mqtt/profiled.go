@@ -180,7 +180,8 @@ func (v *profiled) takeRow(t int, content *mapping.Content, m message) outcome {
 		var cell batch
 		result = max(result, p.read(&cell, r.to, content, c, &m, &r.last[c], &r.reports[c]))
 		u := r.last[c]
-		if p.Name == table.label && u.Value.Type() == model.TypeString && u.Value.Text() != "" && r.label != u.Value.Text() {
+		isLabel := p.Name == table.label && u.Value.Type() == model.TypeString
+		if isLabel && u.Value.Text() != "" && r.label != u.Value.Text() {
 			r.label, r.to = u.Value.Text(), nil
 		}
 		if v.place(r) != nil {

@@ -64,5 +64,6 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 }
 
 func (p *point) expires(u *devices.Update, now model.Time) bool {
-	return p.keys.Expire > 0 && u.Source != 0 && u.Quality.Level == model.Good && now.Std().Sub(u.Source.Std()) > p.keys.Expire
+	canExpire := p.keys.Expire > 0 && u.Source != 0 && u.Quality.Level == model.Good
+	return canExpire && now.Std().Sub(u.Source.Std()) > p.keys.Expire
 }

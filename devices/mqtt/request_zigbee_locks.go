@@ -96,7 +96,8 @@ func (z *zigbeeTargets) forget(top string) (found bool) {
 	inside := func(topic string) bool { return strings.HasPrefix(topic+"/", top+"/") }
 	var forgotten []*zigbeeTarget
 	for topic, t := range z.byTopic {
-		if (inside(topic) || inside(t.topic)) && (t.isLock || t.memberLocks() != nil) {
+		affected := inside(topic) || inside(t.topic)
+		if affected && (t.isLock || t.memberLocks() != nil) {
 			forgotten = append(forgotten, t)
 		}
 		for _, m := range t.members {

@@ -50,7 +50,9 @@ var hashSeed = maphash.MakeSeed()
 
 func newSparkplug(text, host string, most int) (*sparkplug, error) {
 	group, edge, both := strings.Cut(text, "/")
-	if !both || group == "" || edge == "" || strings.Contains(edge, "/") || checkTopic(text) != nil {
+	twoLevels := both && !strings.Contains(edge, "/")
+	bothNamed := group != "" && edge != ""
+	if !twoLevels || !bothNamed || checkTopic(text) != nil {
 		return nil, devices.BadSetting("sparkplug", "write GROUP/EDGE-NODE")
 	}
 	if host != "" && (checkTopic(host) != nil || strings.Contains(host, "/")) {
@@ -74,7 +76,10 @@ func (s *sparkplug) filters() []string {
 
 // begin publishes what is known as stale: messages may have been missed. A birth ends that.
 func (s *sparkplug) begin(publish devices.Publisher) {
-	s.to, s.synced, s.lastHash, s.rebirth = publish, false, 0, rebirth{wanted: true}
+	s.to = publish
+	s.synced = false
+	s.lastHash = 0
+	s.rebirth = rebirth{wanted: true}
 	s.each(func(u *unit) {
 		u.detach()
 		if u.metrics != nil && s.place(u) == nil {
@@ -153,7 +158,8 @@ func (s *sparkplug) take(_ devices.Publisher, m message, tell func(send)) outcom
 	}
 	// Sequence numbers run from 0 to 255, though some nodes keep counting. An absent one means 0,
 	// which proto3 omits.
-	if !s.synced || m.retained || p.seq != (s.seq+1)%256 && p.seq != s.seq+1 {
+	inSequence := p.seq == (s.seq+1)%256 || p.seq == s.seq+1
+	if !s.synced || m.retained || !inSequence {
 		s.loseSync()
 	}
 	s.seq, s.doubted = p.seq, time.Time{}

@@ -12,7 +12,8 @@ const maxTopicBytes = 1024
 
 // checkTopic validates a topic for publishing.
 func checkTopic(topic string) error {
-	if topic == "" || len(topic) > maxTopicBytes || strings.ContainsAny(topic, "+#\x00") || !utf8.ValidString(topic) {
+	validLength := topic != "" && len(topic) <= maxTopicBytes
+	if !validLength || strings.ContainsAny(topic, "+#\x00") || !utf8.ValidString(topic) {
 		return model.Errorf(model.KindInvalid, "%.80q is not a topic: use 1 to %d bytes without + and #", topic, maxTopicBytes)
 	}
 	return nil
@@ -20,7 +21,8 @@ func checkTopic(topic string) error {
 
 // checkFilter validates a topic filter: + must be a whole level, and # the whole last level.
 func checkFilter(filter string) error {
-	if filter == "" || len(filter) > maxTopicBytes || strings.ContainsRune(filter, 0) || !utf8.ValidString(filter) {
+	validLength := filter != "" && len(filter) <= maxTopicBytes
+	if !validLength || strings.ContainsRune(filter, 0) || !utf8.ValidString(filter) {
 		return model.Errorf(model.KindInvalid, "%.80q is not a filter", filter)
 	}
 	levels := strings.Split(filter, "/")

@@ -29,7 +29,8 @@ var schemes = map[string]scheme{
 // brokerOf parses the broker's address and connection options from the settings.
 func brokerOf(s devices.Settings) (*broker, error) {
 	u, err := url.Parse(s["url"].Text())
-	if err != nil || u.Hostname() == "" || schemes[u.Scheme].port == "" || !schemes[u.Scheme].webSocket && strings.Trim(u.Path, "/") != "" {
+	isBrokerURL := err == nil && u.Hostname() != "" && schemes[u.Scheme].port != ""
+	if !isBrokerURL || !schemes[u.Scheme].webSocket && strings.Trim(u.Path, "/") != "" {
 		return nil, devices.BadSetting("url", "write mqtt://HOST:PORT, mqtts://HOST:PORT, ws://HOST:PORT/PATH or wss://HOST:PORT/PATH")
 	}
 	if u.User != nil {

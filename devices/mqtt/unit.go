@@ -241,6 +241,7 @@ func (r *report) apply(b *birthMetric, m *metric, s stamp) {
 func (r *report) update(b *birthMetric, m *metric, s stamp) {
 	last := &b.page.last[b.variable]
 	next := devices.Update{Variable: b.variable, Quality: s.quality, Source: s.at}
+	qualityOnly := m.kind == kindNone && m.hasQuality
 	switch value, ok := b.value(m); {
 	case m.null:
 		next.Quality = s.quality.Worse(model.QualityNotRead)
@@ -248,7 +249,7 @@ func (r *report) update(b *birthMetric, m *metric, s stamp) {
 		next.Value = value
 	case m.kind == kindNone && m.hasProperties && !m.hasQuality:
 		return // only other properties have changed
-	case m.kind == kindNone && m.hasQuality && !s.historical && !last.Value.IsNone():
+	case qualityOnly && !s.historical && !last.Value.IsNone():
 		next.Value = last.Value
 	case m.kind == kindNone:
 		next.Quality = s.quality.Worse(model.QualityNotRead)

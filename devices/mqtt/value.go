@@ -81,6 +81,7 @@ func (b *birthMetric) value(m *metric) (model.Value, bool) {
 func valueAs(datatype uint32, m *metric) (model.Value, bool) {
 	whole := m.kind == kindInt || m.kind == kindLong
 	fraction := m.kind == kindFloat || m.kind == kindDouble
+	boolean := m.kind == kindBool || whole && m.bits <= 1
 	switch t := valueType(datatype); {
 	case t == model.TypeInt64 && whole:
 		return integer(datatype, m)
@@ -89,7 +90,7 @@ func valueAs(datatype uint32, m *metric) (model.Value, bool) {
 	case t == model.TypeFloat64 && (fraction || whole):
 		v := m.number()
 		return model.Float64(v), !math.IsNaN(v) && !math.IsInf(v, 0)
-	case t == model.TypeBool && (m.kind == kindBool || whole && m.bits <= 1):
+	case t == model.TypeBool && boolean:
 		return model.Bool(m.bits != 0), true
 	case t == model.TypeString && m.kind == kindString:
 		text := strings.ToValidUTF8(m.text, "\uFFFD")
@@ -110,7 +111,8 @@ func valueAs(datatype uint32, m *metric) (model.Value, bool) {
 // type is signed or not; a number that fits the type in neither way is out of range.
 func integer(datatype uint32, m *metric) (model.Value, bool) {
 	bits, width := m.bits, 8<<((datatype-typeInt8)%4)
-	if m.kind == kindInt && bits <= math.MaxUint32 && (width < 32 || datatype == typeInt64) {
+	sentAs32Bits := m.kind == kindInt && bits <= math.MaxUint32
+	if sentAs32Bits && (width < 32 || datatype == typeInt64) {
 		bits = uint64(int32(bits))
 	}
 	unused := 64 - width

@@ -50,8 +50,9 @@ func (s *server) configure(given devices.Settings, driver Driver) (err error) {
 	if s.authorities, err = capool.Parse(devices.SettingCA, given[devices.SettingCA].Text()); err != nil {
 		return err
 	}
+	needsVerification := s.user != "" || s.fingerprint != "" || s.authorities != nil
 	switch policy := given["security_policy"].Text(); {
-	case s.mode == ua.MessageSecurityModeNone && (s.user != "" || s.fingerprint != "" || s.authorities != nil):
+	case s.mode == ua.MessageSecurityModeNone && needsVerification:
 		return devices.BadSetting("security", "with none the server cannot be verified: use encrypt, or clear user, server_fingerprint and ca")
 	case s.mode == ua.MessageSecurityModeNone:
 		s.policies = []string{"None"}

@@ -23,7 +23,9 @@ func (m *monitor) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.
 		return min(model.TimeOf(source), model.TimeOf(now)), !source.After(now)
 	}
 	initial, age := it.last.Source == 0, sent.Sub(source)
-	it.agrees = near(age) || !initial && (near(v.ServerTimestamp.Sub(source).Abs()) || it.agrees && source.After(it.source))
+	nearServerTime := near(v.ServerTimestamp.Sub(source).Abs())
+	stillAdvancing := it.agrees && source.After(it.source)
+	it.agrees = near(age) || !initial && (nearServerTime || stillAdvancing)
 	it.source = source
 	switch {
 	case it.agrees && age >= 0 && source.Year() >= 2000:

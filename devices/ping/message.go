@@ -82,7 +82,11 @@ func decode(six bool, b []byte) (message, bool) {
 	if len(b) < echoHeader {
 		return message{}, false
 	}
-	if (!six && b[0] == echoReply4 || six && b[0] == echoReply6) && b[1] == 0 {
+	replyType := byte(echoReply4)
+	if six {
+		replyType = echoReply6
+	}
+	if b[0] == replyType && b[1] == 0 {
 		e := readEcho(b)
 		return message{echo: e, reply: true}, e.known
 	}
@@ -117,10 +121,14 @@ func readQuote(six bool, b []byte) (target netip.Addr, request []byte, ok bool) 
 		}
 		target, b = netip.AddrFrom16([16]byte(b[24:40])), b[header6:]
 	} else {
-		if len(b) < header4 || b[0]>>4 != 4 || b[9] != icmp4 || int(b[0]&15)*4 < header4 || len(b) < int(b[0]&15)*4 {
+		if len(b) < header4 || b[0]>>4 != 4 || b[9] != icmp4 {
 			return netip.Addr{}, nil, false
 		}
-		target, b = netip.AddrFrom4([4]byte(b[16:20])), b[int(b[0]&15)*4:]
+		headerLength := int(b[0]&15) * 4
+		if headerLength < header4 || len(b) < headerLength {
+			return netip.Addr{}, nil, false
+		}
+		target, b = netip.AddrFrom4([4]byte(b[16:20])), b[headerLength:]
 	}
 	if len(b) < echoHeader || b[0] != want || b[1] != 0 {
 		return netip.Addr{}, nil, false

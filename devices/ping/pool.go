@@ -224,7 +224,8 @@ func (p *pool) take(six bool, id uint16, in packet) {
 		target = in.from
 	}
 	one := p.probes[key{target.WithZone(""), m.echo.seq}]
-	if one == nil || m.echo.id != id || m.echo.known && m.echo.token != one.echo.token {
+	expected := one != nil && m.echo.id == id
+	if !expected || m.echo.known && m.echo.token != one.echo.token {
 		p.foreign++
 		return
 	}

@@ -225,13 +225,16 @@ func (p *packet) read(extra []byte, six bool) {
 	}
 	for _, m := range all {
 		level, kind := int(m.Header.Level), int(m.Header.Type)
+		ipOption := func(v4, v6 int) bool {
+			return level == unix.IPPROTO_IP && kind == v4 || level == unix.IPPROTO_IPV6 && kind == v6
+		}
 		switch {
 		case level == unix.SOL_SOCKET && kind == unix.SO_TIMESTAMPNS && len(m.Data) >= 16:
 			stamp := time.Unix(int64(binary.NativeEndian.Uint64(m.Data)), int64(binary.NativeEndian.Uint64(m.Data[8:])))
 			p.at = earlier(stamp, p.at)
-		case (level == unix.IPPROTO_IP && kind == unix.IP_TTL || level == unix.IPPROTO_IPV6 && kind == unix.IPV6_HOPLIMIT) && len(m.Data) >= 4:
+		case ipOption(unix.IP_TTL, unix.IPV6_HOPLIMIT) && len(m.Data) >= 4:
 			p.hops = int(binary.NativeEndian.Uint32(m.Data))
-		case (level == unix.IPPROTO_IP && kind == unix.IP_RECVERR || level == unix.IPPROTO_IPV6 && kind == unix.IPV6_RECVERR) && len(m.Data) >= 16:
+		case ipOption(unix.IP_RECVERR, unix.IPV6_RECVERR) && len(m.Data) >= 16:
 			// linux/errqueue.h: errno, origin, type, code, ..., then the reporter's address
 			p.report = reasonOf(six, m.Data[5], m.Data[6])
 			if six && len(m.Data) >= 16+24 {

@@ -100,7 +100,8 @@ var schema = &model.Schema{
 // Open makes a device.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	target, err := url.Parse(s["url"].Text())
-	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
+	isHTTP := err == nil && (target.Scheme == "http" || target.Scheme == "https")
+	if !isHTTP || target.Host == "" {
 		return nil, devices.BadSetting("url", "write http://HOST:PORT/PATH or https://HOST:PORT/PATH")
 	}
 	if target.User != nil {
@@ -143,7 +144,9 @@ func (d Driver) profiled(made *device, name string) error {
 	if !ok {
 		return devices.BadSetting("profile", "the profile %s was not made for this driver", name)
 	}
-	made.shape, made.points, made.FixedChecks = p.Schema(schema), newProfiled(plan), p.Checks
+	made.shape = p.Schema(schema)
+	made.points = newProfiled(plan)
+	made.FixedChecks = p.Checks
 	if plan.utf8 {
 		made.accept = acceptUTF8
 	}

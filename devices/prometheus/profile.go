@@ -207,7 +207,8 @@ func (r *round) reading(p *point, found []match, variable int, name string, earl
 	if len(found) == 0 && (p.keys.Optional || r.optional) {
 		u.Quality = devices.QualityAbsent
 	}
-	if len(found) == 0 || len(found) > 1 && !p.keys.Sum && !p.keys.Highest {
+	ambiguous := len(found) > 1 && !p.keys.Sum && !p.keys.Highest
+	if len(found) == 0 || ambiguous {
 		return u
 	}
 	number, at := 0.0, found[0].time(r.now)

@@ -37,7 +37,8 @@ func (c charset) decode(p *point, r reading) reading {
 
 // encode is the reverse, for writing.
 func (c charset) encode(p *point, v model.Value) (model.Value, error) {
-	if c.encoding == nil || v.Type() != model.TypeString || p.as != asText || p.set == "hex" {
+	writesText := v.Type() == model.TypeString && p.as == asText && p.set != "hex"
+	if c.encoding == nil || !writesText {
 		return v, nil
 	}
 	raw, err := c.encoding.NewEncoder().String(v.Text())

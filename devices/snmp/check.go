@@ -194,7 +194,9 @@ func checkPoint(all []profiles.Point, position int, t *profiles.Table, kept *tab
 	p.Driver, o.position = o, position
 	checkComputed(p, o, &keys, all)
 	checkStatic(p, o, keys.Static, kept)
-	if t == nil && keys.Index+keys.By+keys.Suffix+keys.Times+keys.PercentOf+keys.Decimals+keys.SIScale != "" || t == nil && len(keys.Where)+len(keys.Unless) > 0 {
+	hasColumnKeys := keys.Index+keys.By+keys.Suffix+keys.Times+keys.PercentOf+keys.Decimals+keys.SIScale != "" ||
+		len(keys.Where)+len(keys.Unless) > 0
+	if t == nil && hasColumnKeys {
 		p.Source.Fault("", "leave index, by, suffix, times, percent_of, decimals, si_scale, where and unless out", "only a column of a table can have one of these")
 		return
 	}
@@ -215,8 +217,9 @@ func checkPoint(all []profiles.Point, position int, t *profiles.Table, kept *tab
 			p.Source.Fault("by", "name a part of the table's index, or a column", "there is no %.80q by which to look it up", keys.By)
 		}
 	}
+	derived := o.compares() || keys.Compute != ""
 	switch {
-	case len(keys.OIDs) == 0 && keys.Index == "" && !o.compares() && keys.Compute == "":
+	case len(keys.OIDs) == 0 && keys.Index == "" && !derived:
 		p.Source.Fault("", "add oid", "it has no oid")
 	case len(keys.OIDs) > 0 && keys.Index != "":
 		p.Source.Fault("index", "leave one of them out", "it has an oid and an index")
@@ -234,8 +237,10 @@ func checkScaling(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Tab
 	if scaled && p.Type == model.TypeNone {
 		p.Type = model.TypeFloat64
 	}
+	plainFloat := p.Type == model.TypeFloat64 && !p.Rate && !p.Writable
+	otherRelation := keys.Times+keys.PercentOf+keys.Index != "" || keys.By != "" && keys.Limit == ""
 	switch {
-	case scaled && (p.Type != model.TypeFloat64 || p.Rate || p.Writable || keys.Times+keys.PercentOf+keys.Index != "" || keys.By != "" && keys.Limit == ""):
+	case scaled && (!plainFloat || otherRelation):
 		p.Source.Fault("", "make it a read-only float64 with an oid and no other relation", "decimals and si_scale do not fit its other keys")
 	case p.Rate && !o.guard.empty():
 		p.Source.Fault("rate", "put where and unless on the table", "a rate has no conditions of its own")
@@ -275,10 +280,12 @@ func checkForm(p *profiles.Point, o *object) {
 			p.Type = model.TypeTime
 		}
 	}
-	if o.as != asAuto && p.Type != model.TypeString && p.Type != model.TypeTime && p.Type != model.TypeBytes {
+	formattable := p.Type == model.TypeString || p.Type == model.TypeTime || p.Type == model.TypeBytes
+	if o.as != asAuto && !formattable {
 		p.Source.Fault("as", "leave it out, or make the type string", "a %s is not shown as %s", p.Type, o.as)
 	}
-	if p.Type == model.TypeBool && p.Writable && o.on != 0 && o.on != 1 {
+	writableSwitch := p.Type == model.TypeBool && p.Writable
+	if writableSwitch && o.on != 0 && o.on != 1 {
 		p.Source.Fault("on", "use values instead", "a switch that can be written is on with 1, and off with 2 or 0")
 	}
 }

@@ -58,7 +58,8 @@ func (pl *plan) gatherChecks() {
 			// The state of a temperature sensor does not replace thresholds on its reading.
 			c.separate = c.Name == partChecks[healthTemperature] && declared != nil && declared.Values != nil
 			c.summary = c.table == nil && slices.ContainsFunc(part.Derived, func(v model.Variable) bool { return v.Name == check.Variable })
-			if c.summary || c.table == nil && shown(declared) || slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared == c.table }) {
+			onShownPoint := c.summary || c.table == nil && shown(declared)
+			if onShownPoint || slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared == c.table }) {
 				pl.candidates = append(pl.candidates, c)
 			}
 		}
@@ -131,7 +132,11 @@ func (w *watch) begin(p *plan) {
 func (w *watch) see(t *tableState, row []devices.Update, get getter) {
 	for i := range w.states {
 		c, s := &w.plan.candidates[i], &w.states[i]
-		if !s.valued && c.source < 0 && !c.summary && (t == nil && c.table == nil || row != nil && c.table == t.declared) {
+		if s.valued || c.source >= 0 || c.summary {
+			continue
+		}
+		onPoints := t == nil && c.table == nil
+		if onPoints || row != nil && c.table == t.declared {
 			_, q := get(c.value)
 			s.valued = q.Level != model.Bad
 		}
@@ -189,7 +194,9 @@ func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.D
 	var list []profiles.DeviceCheck
 	displaced := map[string]bool{} // released fallbacks with values: what applies in their place must notify as they did
 	for i, c := range p.candidates {
-		displaced[c.Name] = displaced[c.Name] || !applies[i] && !c.Added && d.watch.states[i].valued
+		if !applies[i] && !c.Added && d.watch.states[i].valued {
+			displaced[c.Name] = true
+		}
 	}
 	for i, c := range p.candidates {
 		switch c.Added = c.Added && !displaced[c.Name]; {

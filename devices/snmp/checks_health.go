@@ -24,7 +24,8 @@ func (src *source) derive(p *profiles.Profile, s *profiles.Source, keys *sourceK
 		return
 	}
 	_, declared := scope{src.table, p}.resolve(&profiles.Source{}, "", keys.Value)
-	if !checked || declared == nil || src.table != nil && src.value.point != nil {
+	pointInTable := src.table != nil && src.value != nil && src.value.point != nil
+	if !checked || declared == nil || pointInTable {
 		return
 	}
 	c := profiles.Standard(name, keys.Table, keys.Value)

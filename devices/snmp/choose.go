@@ -142,8 +142,15 @@ const redetectPolls = 3
 // have been replaced; once more when it has started fully; after a failed detection; and when
 // profile files have changed.
 func (d *device) dueToDetect() bool {
-	return !d.fixed && (d.restarted || d.early && tickDuration(d.clock.ticks) >= settledAfter ||
-		d.unsure && d.polls%redetectPolls == 0 || !slices.Equal(d.catalog, d.driver.catalog()))
+	if d.fixed {
+		return false
+	}
+	finishedStarting := d.early && tickDuration(d.clock.ticks) >= settledAfter
+	retryDue := d.unsure && d.polls%redetectPolls == 0
+	if d.restarted || finishedStarting || retryDue {
+		return true
+	}
+	return !slices.Equal(d.catalog, d.driver.catalog())
 }
 
 // detectProfiles detects which profiles fit the device, and returns ErrReshaped if they have changed.

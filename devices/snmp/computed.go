@@ -26,10 +26,13 @@ func checkComputed(p *profiles.Point, o *object, keys *pointKeys, all []profiles
 		o.suffix = "." + keys.Suffix
 	}
 	_, notArcs := parseOID("1.3" + o.suffix)
+	suffixAlone := keys.Suffix != "" && keys.By == ""
+	plainRead := len(keys.OIDs) == 1 && !p.Rate && !p.Writable
+	usesOtherColumns := keys.Times+keys.PercentOf+keys.Decimals+keys.SIScale+keys.Limit != ""
 	switch {
 	case notArcs != nil:
 		p.Source.Fault("suffix", "write numbers with dots between them", "suffix is %.40q", keys.Suffix)
-	case keys.Suffix != "" && keys.By == "" && (len(keys.OIDs) != 1 || p.Rate || p.Writable || keys.Times+keys.PercentOf+keys.Decimals+keys.SIScale+keys.Limit != ""):
+	case suffixAlone && (!plainRead || usesOtherColumns):
 		p.Source.Fault("suffix", "give one oid, and no rate, writable or other column", "suffix alone reads one object as it is")
 	case keys.Compute != "" && (len(keys.OIDs)+len(keys.Preprocess)+len(keys.Where)+len(keys.Unless)+len(keys.ListedIn)+len(keys.SameAs) > 0 ||
 		keys.Index+keys.By+keys.Times+keys.PercentOf+keys.Decimals+keys.SIScale != "" || keys.Static):
@@ -45,7 +48,8 @@ func (p *point) prepared(r reading) reading {
 	if r.numeric() && slices.Contains(p.noValue, int64(r.number)) {
 		return reading{form: absent}
 	}
-	if len(p.steps) == 0 && (!p.declared.Rate || r.numeric()) || !r.there() {
+	usableAsIs := len(p.steps) == 0 && (!p.declared.Rate || r.numeric())
+	if usableAsIs || !r.there() {
 		return r
 	}
 	text := r.plain()

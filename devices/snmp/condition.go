@@ -111,7 +111,8 @@ func (g *guard) admits(get getter) (admits, known bool) {
 	}
 	wanted, wantedKnown := g.where.holds(get)
 	excluded, excludedKnown := g.unless.holds(get)
-	if len(g.where) > 0 && wantedKnown && !wanted || excluded {
+	unwanted := len(g.where) > 0 && wantedKnown && !wanted
+	if unwanted || excluded {
 		return false, true
 	}
 	known = wantedKnown && excludedKnown

@@ -29,7 +29,9 @@ func (p *point) first(answers []reading) (r reading, which int) {
 
 // blank reports whether a reading is a placeholder: an empty string or a zero counter.
 func (r reading) blank() bool {
-	return r.form == octets && r.text == "" || (r.form == counter64 || r.form == counter32) && r.number == 0
+	emptyString := r.form == octets && r.text == ""
+	zeroCounter := (r.form == counter64 || r.form == counter32) && r.number == 0
+	return emptyString || zeroCounter
 }
 
 // convert turns a reading into the variable's value.

@@ -111,15 +111,20 @@ func decodable(tag byte, content []byte) bool {
 	case tagInteger, tagUinteger:
 		return n > 0 && n <= 8
 	case tagCounter32, tagGauge32, tagTicks, tagCounter64:
-		return n > 0 && n <= 8 || n == 9 && content[0] == 0
+		zeroPadded := n == 9 && content[0] == 0
+		return n > 0 && n <= 8 || zeroPadded
 	case tagAddress:
 		return n == 4 || n == 16
 	case tagOID:
 		return validOID(content)
 	case tagOpaque:
-		float := bytes.HasPrefix(content, []byte{0x9f, 0x78})
-		double := bytes.HasPrefix(content, []byte{0x9f, 0x79})
-		return n > 0 && (!float || n == 7 && content[2] == 4) && (!double || n == 11 && content[2] == 8)
+		switch {
+		case bytes.HasPrefix(content, []byte{0x9f, 0x78}): // a float
+			return n == 7 && content[2] == 4
+		case bytes.HasPrefix(content, []byte{0x9f, 0x79}): // a double
+			return n == 11 && content[2] == 8
+		}
+		return n > 0
 	}
 	return true
 }

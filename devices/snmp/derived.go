@@ -43,8 +43,10 @@ func checkDerived(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Tab
 	if o.compares() && p.Type == model.TypeNone {
 		p.Type = model.TypeBool
 	}
+	readOnlyBool := p.Type == model.TypeBool && !p.Writable
+	hasSource := len(keys.OIDs) > 0 || keys.Index+keys.By != ""
 	switch {
-	case o.compares() && (p.Type != model.TypeBool || p.Writable || len(keys.OIDs) > 0 || keys.Index+keys.By != ""):
+	case o.compares() && (!readOnlyBool || hasSource):
 		p.Source.Fault("", "make it a read-only bool without oid, index and by", "listed_in and same_as do not fit its other keys")
 	case keys.Limit != "" && o.limit == 0:
 		p.Source.Fault("limit", "write one of "+strings.Join(limitNames, ", "), "%.40q is not a limit", keys.Limit)
@@ -124,10 +126,13 @@ func sensorLimit(entries map[string]reading, sensor string, limit int) reading {
 		if number, _ := value.signed(); !value.numeric() || number == thresholdNotInUse || !inUse[entries["2"+index].number] {
 			continue
 		}
-		switch severity, relation := entries["2"+index].number, entries["3"+index].number; {
+		severity, relation := entries["2"+index].number, entries["3"+index].number
+		sameDirection := relation >= 1 && relation <= relationAbove && (relation > relationBelow) == high
+		sameLevel := (severity == severityMinor) == warning
+		switch {
 		case severity == severityOther:
 			unranked = append(unranked, value)
-		case relation >= 1 && relation <= relationAbove && relation > relationBelow == high && severity == severityMinor == warning:
+		case sameDirection && sameLevel:
 			fitting = append(fitting, value)
 		}
 	}

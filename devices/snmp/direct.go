@@ -49,8 +49,12 @@ func (s *session) direct(ctx context.Context, kind gosnmp.PDUType, list []oid, n
 		}
 		b.out = s.target.appendRequest(b.out[:0], kind, id, list, nonRepeaters, repetitions)
 		for _, err = s.wire.Write(b.out); err == nil; {
-			// Some agents answer with the ID 0.
-			if answer, err = s.receive(b); err == nil && (answer.RequestID == 0 || answer.RequestID >= first && answer.RequestID <= id) {
+			answer, err = s.receive(b)
+			if err != nil {
+				break
+			}
+			ours := answer.RequestID >= first && answer.RequestID <= id
+			if ours || answer.RequestID == 0 { // some agents answer with the ID 0
 				return answer, nil
 			}
 		}
@@ -146,8 +150,12 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 	status := take(&pdu, tagInteger)
 	index := take(&pdu, tagInteger)
 	varbinds := take(&pdu, tagSequence)
-	if !ok || len(datagram)+len(message)+len(pdu) > 0 || len(version) != 1 || version[0] > 1 || len(id) != 4 || id[0] >= 0x80 ||
-		string(status) != "\x00" || string(index) != "\x00" {
+	wellFormed := ok && len(datagram)+len(message)+len(pdu) == 0
+	communityBased := len(version) == 1 && version[0] <= 1
+	usualID := len(id) == 4 && id[0] < 0x80
+	noError := string(status) == "\x00" && string(index) == "\x00"
+	usualHeader := communityBased && usualID && noError
+	if !wellFormed || !usualHeader {
 		return false
 	}
 	r.readings = r.readings[:0]
@@ -159,7 +167,9 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 		tag, content, extra, whole := element(varbind)
 		value := plainValue(tag, content)
 		var named bool
-		if b.names, named = appendOID(b.names, name); !ok || !named || !whole || len(extra) > 0 || value.form == nothing {
+		b.names, named = appendOID(b.names, name)
+		usualValue := whole && len(extra) == 0 && value.form != nothing
+		if !ok || !named || !usualValue {
 			return false
 		}
 		r.readings, b.ends = append(r.readings, value), append(b.ends, len(b.names))
@@ -176,7 +186,9 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 // plainValue decodes a value of a usual type and length, and returns the zero reading for others.
 func plainValue(tag byte, content []byte) reading {
 	number := func(f form, size int) reading {
-		if n := len(content); n == 0 || n > size && (n > size+1 || content[0] != 0 || f == integer) {
+		n := len(content)
+		zeroPadded := n == size+1 && content[0] == 0 && f != integer
+		if n == 0 || n > size && !zeroPadded {
 			return reading{}
 		}
 		r := reading{form: f}

@@ -53,9 +53,11 @@ func (s *session) failure(ctx context.Context, err error) error {
 
 // silent reports whether an error of gosnmp means that no answer came in time.
 func silent(err error) bool {
+	if errors.Is(err, gosnmp.ErrMaxRetriesExceeded) || errors.Is(err, context.DeadlineExceeded) {
+		return true
+	}
 	var late net.Error
-	return errors.Is(err, gosnmp.ErrMaxRetriesExceeded) || errors.Is(err, context.DeadlineExceeded) || errors.As(err, &late) && late.Timeout() ||
-		strings.Contains(err.Error(), "timeout")
+	return errors.As(err, &late) && late.Timeout() || strings.Contains(err.Error(), "timeout")
 }
 
 // reported are the errors that usmStats counters stand for. gosnmp discards unauthenticated reports

@@ -45,5 +45,8 @@ func (f *flaps) add(batch []devices.Update, now *moment) []devices.Update {
 // changedBetween reports whether ifLastChange lies between two readings. It leaves out the last
 // second, because some agents answer with their present uptime.
 func changedBetween(last time.Duration, before, now *moment) bool {
-	return before.timed && now.timed && last > tickDuration(before.ticks%tickWrap) && last < tickDuration(now.ticks%tickWrap)-time.Second
+	if !before.timed || !now.timed {
+		return false
+	}
+	return last > tickDuration(before.ticks%tickWrap) && last < tickDuration(now.ticks%tickWrap)-time.Second
 }

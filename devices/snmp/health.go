@@ -236,10 +236,13 @@ func (d *device) tallyRow(t *tableState, row []devices.Update) {
 	}
 	d.watch.see(t, row, get)
 	for i := range d.tallies {
-		switch one := &d.tallies[i]; {
-		case t == nil && one.table == nil, t != nil && one.table == t.declared && row != nil:
+		one := &d.tallies[i]
+		readsPoints := t == nil && one.table == nil
+		readsTable := t != nil && one.table == t.declared
+		switch {
+		case readsPoints, readsTable && row != nil:
 			one.add(get)
-		case t != nil && one.table == t.declared:
+		case readsTable:
 			one.incomplete = true
 		}
 	}

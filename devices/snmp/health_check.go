@@ -108,7 +108,9 @@ func checkSource(p *profiles.Profile, variable int, s *profiles.Source) *source 
 		}
 		return &r
 	}
-	made.value, made.used, made.total = operand("value", keys.Value), operand("used", keys.Used), operand("total", keys.Total)
+	made.value = operand("value", keys.Value)
+	made.used = operand("used", keys.Used)
+	made.total = operand("total", keys.Total)
 	for _, name := range keys.Free {
 		if r := operand("free", name); r != nil {
 			made.free = append(made.free, *r)
@@ -140,10 +142,12 @@ func (src *source) checkOperands(s *profiles.Source) {
 			amounts++
 		}
 	}
+	valueOnly := src.value != nil && amounts == 0
+	twoAmounts := src.value == nil && amounts == 2
 	switch {
-	case src.variable != healthMemory && (src.value == nil || amounts > 0):
+	case src.variable != healthMemory && !valueOnly:
 		s.Fault("", "give value, and leave used, total and free out", "it does not name one value")
-	case (src.value == nil || amounts > 0) && (src.value != nil || amounts != 2):
+	case !valueOnly && !twoAmounts:
 		s.Fault("", "give value, or two of used, total and free", "the share of memory in use does not follow from it")
 	case len(src.reclaimable) > 0 && (src.used == nil || src.total == nil):
 		s.Fault("reclaimable", "give used and total", "there is nothing to subtract the reclaimable rows from")

@@ -22,9 +22,15 @@ var usage struct {
 func withUsage(p *profiles.Profile) *profiles.Profile {
 	t := &p.Tables[0]
 	at := func(name string) int { return t.Schema(Kind).VariableIndex(name) }
-	usage.name, usage.inRate, usage.outRate = at("name"), at("in_rate"), at("out_rate")
-	usage.ifSpeed, usage.highSpeed, usage.discontinuity = at("if_speed"), at("if_high_speed"), at("discontinuity")
-	usage.admin, usage.oper, usage.lastChange = at("admin_status"), at("oper_status"), at("last_change")
+	usage.name = at("name")
+	usage.inRate = at("in_rate")
+	usage.outRate = at("out_rate")
+	usage.ifSpeed = at("if_speed")
+	usage.highSpeed = at("if_high_speed")
+	usage.discontinuity = at("discontinuity")
+	usage.admin = at("admin_status")
+	usage.oper = at("oper_status")
+	usage.lastChange = at("last_change")
 	kept := t.Driver.(*table)
 	usage.speed = len(kept.schema.Variables)
 	usage.in = usage.speed + 1

@@ -116,7 +116,10 @@ func expired(p part, now time.Time) bool { return !p.lost.IsZero() && now.Sub(p.
 func (t *tableState) keepMissing(d *device, m *matching, taken map[string]bool) {
 	now := d.session.now()
 	stays := func(p part) bool {
-		return len(t.missing.states) > 0 && (!t.usage || slotAndPort.MatchString(p.name) && d.filter.shows(p.name))
+		if len(t.missing.states) == 0 {
+			return false
+		}
+		return !t.usage || slotAndPort.MatchString(p.name) && d.filter.shows(p.name)
 	}
 	added := 0
 	for i, was := range m.was {
@@ -126,8 +129,9 @@ func (t *tableState) keepMissing(d *device, m *matching, taken map[string]bool) 
 	}
 	var missing []part
 	for i, p := range m.before {
+		present := m.used[&m.before[i]] || taken[p.label]
 		switch {
-		case m.used[&m.before[i]] || !stays(p) || taken[p.label] || expired(p, now):
+		case present || !stays(p) || expired(p, now):
 		case added > 0 && (p.lost.IsZero() || !t.usage):
 			added--
 		case len(missing) < t.maxRows:
@@ -145,7 +149,8 @@ func (t *tableState) keepMissing(d *device, m *matching, taken map[string]bool) 
 // missingBatch returns the updates for a missing part. Until its loss is certain, nothing is known.
 func (t *tableState) missingBatch(p part, now time.Time) []devices.Update {
 	batch := t.failedBatch()
-	if t.partial || now.Sub(p.lost) < missingAfter || t.clock.ticks > 0 && tickDuration(t.clock.ticks) < startingFor {
+	deviceStarting := t.clock.ticks > 0 && tickDuration(t.clock.ticks) < startingFor
+	if t.partial || now.Sub(p.lost) < missingAfter || deviceStarting {
 		return batch
 	}
 	for i := range batch {

@@ -36,13 +36,19 @@ func showOctets(raw string) string {
 	return hex.EncodeToString([]byte(raw))
 }
 
+// isUnprintable reports whether r is a control character other than a line end or a tab.
+func isUnprintable(r rune) bool {
+	whitespace := r == '\n' || r == '\r' || r == '\t'
+	return !whitespace && unicode.IsControl(r)
+}
+
 // isText reports whether octets are UTF-8 without control characters other than whitespace.
 func isText(s string) bool {
 	if !utf8.ValidString(s) {
 		return false
 	}
 	for _, r := range s {
-		if unicode.IsControl(r) && r != '\n' && r != '\r' && r != '\t' {
+		if isUnprintable(r) {
 			return false
 		}
 	}
@@ -80,7 +86,7 @@ func latin(raw string) string {
 		raw = string(runes)
 	}
 	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) && r != '\n' && r != '\r' && r != '\t' {
+		if isUnprintable(r) {
 			return ' '
 		}
 		return r
@@ -171,13 +177,17 @@ func dateAndTime(raw string) (model.Time, bool) {
 	minute := int(raw[5])
 	second := int(raw[6])
 	tenth := int(raw[7])
-	if year == 0 || month < 1 || month > 12 || day < 1 || day > 31 || hour > 23 || minute > 59 || second > 60 || tenth > 9 {
+	validMonth := year != 0 && month >= 1 && month <= 12
+	validDate := validMonth && day >= 1 && day <= 31
+	validTime := hour <= 23 && minute <= 59 && second <= 60
+	if !validDate || !validTime || tenth > 9 {
 		return 0, false
 	}
 	zone := time.UTC
 	if len(raw) == 11 {
 		east := 3600*int(raw[9]) + 60*int(raw[10])
-		if raw[8] != '+' && raw[8] != '-' || raw[9] > 14 || raw[10] > 59 {
+		signed := raw[8] == '+' || raw[8] == '-'
+		if !signed || raw[9] > 14 || raw[10] > 59 {
 			return 0, false
 		}
 		if raw[8] == '-' {

@@ -24,7 +24,10 @@ func parseOID(text string) (oid, error) {
 	}
 	for i, arc := range arcs {
 		n, err := strconv.ParseUint(arc, 10, 32)
-		if err != nil || len(arc) > 1 && arc[0] == '0' || i == 0 && n > 2 || i == 1 && arcs[0] != "2" && n > 39 {
+		canonical := err == nil && (len(arc) == 1 || arc[0] != '0')
+		badFirstArc := i == 0 && n > 2
+		badSecondArc := i == 1 && arcs[0] != "2" && n > 39
+		if !canonical || badFirstArc || badSecondArc {
 			return "", notOID(text)
 		}
 	}

@@ -33,7 +33,9 @@ func (d *device) pollProcesses(ctx context.Context, publish devices.Publisher, k
 		return nil, err
 	}
 	quality := model.QualityGood
-	if errs != nil || len(found.values) == 0 || len(found.values) >= found.most || slices.ContainsFunc(slices.Collect(maps.Values(found.values)), func(r reading) bool { return r.form == broken }) {
+	incomplete := errs != nil || len(found.values) == 0 || len(found.values) >= found.most
+	isBroken := func(r reading) bool { return r.form == broken }
+	if incomplete || slices.ContainsFunc(slices.Collect(maps.Values(found.values)), isBroken) {
 		quality = qualityFailed // an agent that lists no process, not even itself, does not tell
 	}
 	running := make([]string, 0, len(found.values))

@@ -53,7 +53,9 @@ func (c *counter) next(r reading, at *moment, most float64) (rate float64, quali
 	}
 	risen, ok := rise(r, before.value)
 	rate = float64(risen) / passed
-	if wrapped := r.number < before.value; !ok || wrapped && most > 0 && rate > 1.25*most {
+	wrapped := r.number < before.value
+	implausible := most > 0 && rate > 1.25*most
+	if !ok || wrapped && implausible {
 		return c.last()
 	}
 	c.rate, c.quality, c.rated = rate, model.QualityGood, true

@@ -94,7 +94,8 @@ func read(v *gosnmp.SnmpPDU) reading {
 // opaque unwraps the 64-bit integers that net-snmp hides in an Opaque; anything else stays octets.
 func opaque(b []byte) reading {
 	forms := map[byte]form{0x76: counter64, 0x7a: integer, 0x7b: unsigned}
-	if len(b) < 4 || b[0] != 0x9f || forms[b[1]] == nothing || int(b[2]) != len(b)-3 || !decodable(tagCounter64, b[3:]) {
+	wrapsInteger := len(b) >= 4 && b[0] == 0x9f && forms[b[1]] != nothing
+	if !wrapsInteger || int(b[2]) != len(b)-3 || !decodable(tagCounter64, b[3:]) {
 		return reading{form: octets, text: string(b)}
 	}
 	r := reading{form: forms[b[1]]}

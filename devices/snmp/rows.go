@@ -137,8 +137,11 @@ func (t *tableState) nameOf(d *device, w *row, column int) string {
 	if column >= 0 {
 		p := &t.points[column]
 		v, quality := t.value(d, w, p)
-		if w.name != "" && (quality == qualityFailed || len(p.from) > 0 && t.cells(w)[p.from[0]].form == broken) {
-			return w.name
+		if w.name != "" {
+			unreadable := quality == qualityFailed || len(p.from) > 0 && t.cells(w)[p.from[0]].form == broken
+			if unreadable {
+				return w.name
+			}
 		}
 		label = strings.TrimSpace(latin(v.String()))
 		if v.IsNone() {

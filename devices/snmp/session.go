@@ -92,7 +92,8 @@ func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, 
 		usual := s.latency.usual() // known from earlier polls too; a steady device needs less margin
 		needed = max(3*usual, 4*(s.slowest-usual), least)
 	}
-	brief := !s.patient && left/3 > needed && (len(list) > 1 || kind == gosnmp.GetBulkRequest)
+	couldBeSmaller := len(list) > 1 || kind == gosnmp.GetBulkRequest
+	brief := !s.patient && left/3 > needed && couldBeSmaller
 	answer, err := s.send(ctx, func() (*gosnmp.SnmpPacket, error) {
 		if brief {
 			s.client.Retries = min(s.target.retries, 1)
@@ -145,7 +146,9 @@ func (s *session) send(ctx context.Context, exchange func() (*gosnmp.SnmpPacket,
 	if err := s.borrow(); err != nil {
 		return nil, s.failure(ctx, err)
 	}
-	s.client.Conn, s.client.Context, s.client.Timeout = s.wire, ctx, s.attemptTimeout(ctx)
+	s.client.Conn = s.wire
+	s.client.Context = ctx
+	s.client.Timeout = s.attemptTimeout(ctx)
 	s.client.Retries = s.target.retries
 	s.wire.begin()
 	unwatch := context.AfterFunc(ctx, s.wire.cancel)

@@ -77,8 +77,9 @@ func (z *sizing) tooBig(n int, bulk bool) bool {
 // unanswered shrinks requests after silence to one for n values. Each attempt costs a timeout, so
 // the steps are large, and GETBULK is given up early if the device has never answered one.
 func (z *sizing) unanswered(n int, bulk bool) {
+	smallEnough := n <= 4 || n <= 16 && !z.bulkSeen
 	switch {
-	case bulk && (n <= 4 || n <= 16 && !z.bulkSeen):
+	case bulk && smallEnough:
 		z.bulk = false
 	case z.good < n:
 		z.values = max(n/4, z.good, 1)

@@ -116,7 +116,9 @@ func (t *tableState) retain(d *device) {
 	}
 	maps.DeleteFunc(t.roster.seen, func(_ string, at time.Time) bool { return now.Sub(at) > vanishedFor })
 
-	t.only, t.origin, t.now = false, t.points[t.vanishing.column].from[:1], t.clock.at(reading{}, now)
+	t.only = false
+	t.origin = t.points[t.vanishing.column].from[:1]
+	t.now = t.clock.at(reading{}, now)
 	for _, label := range slices.Concat(slices.Sorted(maps.Keys(t.roster.seen)), t.roster.named) {
 		if index, valid := t.indexOfGone(label); valid && !there[strings.ToLower(label)] {
 			there[strings.ToLower(label)] = true

@@ -165,12 +165,13 @@ func (s *session) accept(w *walk, q *query, answers []gosnmp.SnmpPDU) {
 // the next request.
 func (s *session) handleErrorStatus(w *walk, q *query, answer *gosnmp.SnmpPacket) (ended bool) {
 	at := int(answer.ErrorIndex) - 1 - q.fixed
+	namesColumn := at >= 0 && at < len(q.columns)
 	switch {
 	case answer.Error == gosnmp.TooBig:
 		if at = 0; s.size.tooBig(q.values(), q.rows > 0) {
 			return false
 		}
-	case at < 0 || at >= len(q.columns) || q.rows > 0 && !s.size.bulkSeen:
+	case !namesColumn || q.rows > 0 && !s.size.bulkSeen:
 		if at = 0; w.narrow(q) {
 			return false
 		}

@@ -80,7 +80,9 @@ func (w *wire) SetDeadline(t time.Time) error {
 // Write sends a request to the device.
 func (w *wire) Write(request []byte) (int, error) {
 	e := openEnvelope(request)
-	w.community, w.pending, w.answers = append(w.community[:0], e.community...), append(w.pending, string(e.id)), 0
+	w.community = append(w.community[:0], e.community...)
+	w.pending = append(w.pending, string(e.id))
+	w.answers = 0
 	return w.socket.WriteToUDPAddrPort(request, w.peer)
 }
 

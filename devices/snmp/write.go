@@ -131,8 +131,10 @@ func (s *session) set(ctx context.Context, v gosnmp.SnmpPDU) error {
 		s.client.Retries = 0
 		return s.client.Set([]gosnmp.SnmpPDU{v})
 	})
-	switch kind := model.KindOf(err); {
-	case err != nil && sent && (kind == model.KindTimeout || kind == model.KindCanceled || kind == model.KindCorrupt):
+	kind := model.KindOf(err)
+	noUsableAnswer := kind == model.KindTimeout || kind == model.KindCanceled || kind == model.KindCorrupt
+	switch {
+	case err != nil && sent && noUsableAnswer:
 		return model.Errorf(model.KindUnknownFate, "the write may or may not have taken effect: %w", err)
 	case err != nil:
 		return err

@@ -60,7 +60,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	id, err := hex.DecodeString(strings.TrimPrefix(s["engine_id"].Text(), "0x"))
-	if err != nil || len(id) != 0 && (len(id) < 5 || len(id) > 32) {
+	validLength := len(id) == 0 || len(id) >= 5 && len(id) <= 32
+	if err != nil || !validLength {
 		return nil, devices.BadSetting("engine_id", "it is not 5 to 32 octets as hexadecimal digits")
 	}
 	if len(id) == 0 {

@@ -89,7 +89,8 @@ func (e *engine) open(datagram []byte, s *secured) (o opened, problem int) {
 	problem = wrongDigest
 	for _, known := range [...]bool{true, false} {
 		for _, u := range users {
-			if len(users) > 1 && (e.peers[peerKey{u, string(s.engine)}] != nil) != known || len(users) == 1 && !known {
+			firstRound := len(users) == 1 || e.peers[peerKey{u, string(s.engine)}] != nil
+			if firstRound != known {
 				continue
 			}
 			switch tried, why := e.openAs(u, datagram, s); why {
@@ -113,7 +114,13 @@ func (e *engine) openAs(u *user, datagram []byte, s *secured) (o opened, problem
 			return o, wrongDigest
 		}
 		e.keep(o.peer, s.engine)
-		if ours && !e.inWindow(s) || !ours && !o.peer.timely(s.boots, s.time, e.now()) {
+		var timely bool
+		if ours {
+			timely = e.inWindow(s)
+		} else {
+			timely = o.peer.timely(s.boots, s.time, e.now())
+		}
+		if !timely {
 			return o, notInWindow
 		}
 	}

@@ -63,7 +63,11 @@ func appendHinted(to []byte, hint string, octets []byte) (text []byte, ok bool) 
 		if p.length == 0 && p.rest == "" {
 			return to[:from], false // it would loop forever
 		}
-		for i := 0; i < times && (len(octets) > 0 || p.length == 0 && i == 0); i++ {
+		for i := range times {
+			literalOnly := p.length == 0 && i == 0 // such a part applies once even without octets
+			if len(octets) == 0 && !literalOnly {
+				break
+			}
 			n := min(p.length, len(octets))
 			if to, ok = appendPart(to, p.form, octets[:n]); !ok {
 				return to[:from], false

@@ -51,7 +51,10 @@ func (b *inbox) take() []datagram {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	n, size := 0, 0
-	for n < len(b.waiting) && n < batchEvents && (n == 0 || size+len(b.waiting[n].bytes) <= batchBytes) {
+	for n < min(len(b.waiting), batchEvents) {
+		if n > 0 && size+len(b.waiting[n].bytes) > batchBytes {
+			break
+		}
 		size += len(b.waiting[n].bytes)
 		n++
 	}

@@ -92,7 +92,10 @@ func (s *secured) readSecured(b []byte) error {
 	flags, global, ok3 := nextOf(tagOctets, global)
 	model, _, ok4 := nextInteger(global)
 	parameters, scoped, ok5 := nextOf(tagOctets, b)
-	if !ok1 || !ok2 || !ok3 || !ok4 || !ok5 || len(flags) != 1 || id < 0 || id > 1<<31-1 || model != securityModelUser {
+	globalOK := ok1 && ok2 && ok3
+	supported := ok4 && ok5 && model == securityModelUser
+	valid := len(flags) == 1 && id >= 0 && id <= 1<<31-1
+	if !globalOK || !supported || !valid {
 		return errNoMessage
 	}
 	s.id, s.flags, s.scoped = uint32(id), flags[0], scoped
@@ -105,7 +108,9 @@ func (s *secured) readSecured(b []byte) error {
 	s.user, parameters, ok4 = nextOf(tagOctets, parameters)
 	s.mac, parameters, ok5 = nextOf(tagOctets, parameters)
 	s.salt, _, ok = nextOf(tagOctets, parameters)
-	if !ok || !ok1 || !ok2 || !ok3 || !ok4 || !ok5 {
+	engineOK := ok1 && ok2 && ok3
+	credentialsOK := ok4 && ok5 && ok
+	if !engineOK || !credentialsOK {
 		return errNoMessage
 	}
 	return nil

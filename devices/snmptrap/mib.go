@@ -69,7 +69,7 @@ func (s *scanner) skip() {
 			}
 			s.at += end
 			continue
-		case c != ' ' && c != '\t' && c != '\r' && c != '\f' && c != '\v' && c != 0x1a:
+		case !isBlank(c):
 			return
 		}
 		s.at++
@@ -79,7 +79,9 @@ func (s *scanner) skip() {
 func (s *scanner) word() {
 	for ; s.at < len(s.text); s.at++ {
 		c := s.text[s.at]
-		if !isLetter(c) && !isDigit(c) && c != '_' && (c != '-' || bytes.HasPrefix(s.text[s.at:], []byte("--"))) {
+		hyphen := c == '-' && !bytes.HasPrefix(s.text[s.at:], []byte("--"))
+		alphanumeric := isLetter(c) || isDigit(c)
+		if !alphanumeric && c != '_' && !hyphen {
 			return
 		}
 	}
@@ -102,6 +104,15 @@ const maxHint = 64
 
 func isLetter(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' }
 func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
+
+// isBlank reports whether c is whitespace within a line, or the end-of-file mark of DOS.
+func isBlank(c byte) bool {
+	switch c {
+	case ' ', '\t', '\r', '\f', '\v', 0x1a:
+		return true
+	}
+	return false
+}
 
 func isNumber(word string) bool {
 	for i := range len(word) {

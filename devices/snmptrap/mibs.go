@@ -73,8 +73,9 @@ func (m *MIBs) OID(text string) (string, error) {
 	}
 	found := l.identifiers[bare]
 	if qualified {
+		coveredByBuiltin := module == "IF-MIB" || module == "SNMPv2-MIB"
 		found = slices.DeleteFunc(slices.Clone(found), func(i identifier) bool {
-			return i.module != module && (i.module != builtin().name || module != "IF-MIB" && module != "SNMPv2-MIB")
+			return i.module != module && (!coveredByBuiltin || i.module != builtin().name)
 		})
 	}
 	if len(found) == 0 {

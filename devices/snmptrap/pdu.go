@@ -74,7 +74,10 @@ func (n *notification) readV1(pdu []byte) error {
 	generic, pdu, ok3 := nextInteger(pdu)
 	specific, pdu, ok4 := nextInteger(pdu)
 	ticks, pdu, ok5 := nextOf(tagTicks, pdu)
-	if !ok1 || !ok2 || !ok3 || !ok4 || !ok5 || generic < 0 || generic > 6 || specific < 0 || specific > 1<<31-1 {
+	validOrigin := ok1 && ok2 && ok5
+	validGeneric := ok3 && generic >= 0 && generic <= 6
+	validSpecific := ok4 && specific >= 0 && specific <= 1<<31-1
+	if !validOrigin || !validGeneric || !validSpecific {
 		return errPDU
 	}
 	if err := n.readVarbinds(pdu); err != nil {

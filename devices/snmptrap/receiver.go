@@ -94,7 +94,8 @@ func (r *receiver) takePDU(element []byte, from origin, respond func(pdu []byte)
 	if !ok {
 		return taken{outcome: outcomeUndecoded, event: undecoded(from.sender, errPDU)}
 	}
-	if tag != tagInform && tag != tagTrapV2 && (tag != tagTrapV1 || from.version != version1) {
+	isTrap := tag == tagTrapV2 || tag == tagTrapV1 && from.version == version1
+	if tag != tagInform && !isTrap {
 		return taken{outcome: outcomeRefused, refusal: "it is neither a trap nor an inform"}
 	}
 	n, t := &r.notification, taken{outcome: outcomeEvent}

@@ -71,7 +71,7 @@ func (r *resolver) add(m *module, objects map[string]*object) (missing string) {
 	for i := range m.definitions {
 		d := &m.definitions[i]
 		arcs := r.place(m, d, 0)
-		if len(arcs) < 2 || arcs[0] > 2 || arcs[0] < 2 && arcs[1] > 39 || arcs[1] > math.MaxUint32-80 {
+		if !encodable(arcs) {
 			if len(arcs) == 0 {
 				missing = cmp.Or(d.parent, d.name)
 			}
@@ -86,11 +86,28 @@ func (r *resolver) add(m *module, objects map[string]*object) (missing string) {
 	return missing
 }
 
+// encodable reports whether the first two arcs of an OID fit the one subidentifier that BER gives
+// them.
+func encodable(arcs []uint32) bool {
+	if len(arcs) < 2 || arcs[0] > 2 {
+		return false
+	}
+	if arcs[0] < 2 {
+		return arcs[1] <= 39
+	}
+	return arcs[1] <= math.MaxUint32-80
+}
+
 // replaces reports whether an object replaces another module's definition of the same OID. The first
 // definition wins, so that a vendor's copy of a standard module changes nothing, unless it is a
 // mere node, or the new one has the same name and adds enumeration labels.
 func (o *object) replaces(before *object) bool {
-	return before == nil || before.sort == sortNode && o.sort != sortNode || before.name == o.name && before.values == nil && o.values != nil
+	if before == nil {
+		return true
+	}
+	definesNode := before.sort == sortNode && o.sort != sortNode
+	addsLabels := before.name == o.name && before.values == nil && o.values != nil
+	return definesNode || addsLabels
 }
 
 // home returns the module that defines a name used in m.

@@ -30,7 +30,8 @@ func (r *moduleReader) typeOf(m *module, name string) {
 func (r *moduleReader) syntax() syntax {
 	s := syntax{of: r.token.text}
 	r.advance()
-	if !r.is("{") || s.of == "SEQUENCE" || s.of == "CHOICE" || s.of == "BITS" {
+	structured := s.of == "SEQUENCE" || s.of == "CHOICE" || s.of == "BITS"
+	if !r.is("{") || structured {
 		return s
 	}
 	s.values = map[int64]string{}

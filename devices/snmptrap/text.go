@@ -32,15 +32,18 @@ func asText(octets []byte, o *object, charset encoding.Encoding) []byte {
 	}
 	declared := o.hint != ""
 	text := bytes.TrimRight(octets, "\x00")
-	if !declared && len(text) < len(octets) && len(text) < 4 && (len(text) < 2 || len(octets) != len(text)+1 || len(octets) == 4) {
+	shortAndPadded := len(text) < len(octets) && len(text) < 4
+	shortCString := len(text) >= 2 && len(octets) == len(text)+1 && len(octets) != 4
+	if !declared && shortAndPadded && !shortCString {
 		return octets
 	}
 	addressSized := len(octets) == 4 || len(octets) == 6 || len(octets) == 16
+	likelyText := func() bool { return declared || !addressSized && mostlyASCII(text) }
 	switch {
 	case charset != nil && (declared || !addressSized):
 	case utf8.Valid(text):
 		charset = encoding.Nop
-	case charset == nil && (declared || !addressSized && mostlyASCII(text)):
+	case charset == nil && likelyText():
 		charset = charmap.Windows1252 // Latin-1, with letters in place of its control characters
 	default:
 		return octets

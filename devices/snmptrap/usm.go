@@ -90,7 +90,8 @@ func (p *peer) authentic(datagram, mac []byte) bool {
 // window, and updates our copy of its clock: RFC 3414, section 3.2, 7b. This rejects messages that
 // are replayed later.
 func (p *peer) timely(boots, seconds int64, now time.Time) bool {
-	if boots > p.boots || boots == p.boots && seconds > p.time || p.at.IsZero() {
+	newer := boots > p.boots || boots == p.boots && seconds > p.time
+	if newer || p.at.IsZero() {
 		p.boots, p.time, p.at = boots, seconds, now
 	}
 	there := p.time + int64(now.Sub(p.at)/time.Second)

@@ -64,19 +64,21 @@ func (v *varbind) value(o *object) model.Value {
 // two-octet tag.
 func float(b []byte) (float64, bool) {
 	switch {
-	case len(b) == 7 && b[0] == 0x9f && b[1] == 0x78 && b[2] == 4:
+	case len(b) == 7 && [3]byte(b) == [3]byte{0x9f, 0x78, 4}:
 		return float64(math.Float32frombits(binary.BigEndian.Uint32(b[3:]))), true
-	case len(b) == 11 && b[0] == 0x9f && b[1] == 0x79 && b[2] == 8:
+	case len(b) == 11 && [3]byte(b) == [3]byte{0x9f, 0x79, 8}:
 		return math.Float64frombits(binary.BigEndian.Uint64(b[3:])), true
 	}
 	return 0, false
 }
 
+func isTabOrLineEnd(r rune) bool { return r == '\t' || r == '\r' || r == '\n' }
+
 // printable reports whether octets are displayable text.
 func printable(b []byte) bool {
 	ascii := true
 	for _, c := range b {
-		if c < ' ' && c != '\t' && c != '\r' && c != '\n' || c == 0x7f {
+		if c < ' ' && !isTabOrLineEnd(rune(c)) || c == 0x7f {
 			return false
 		}
 		ascii = ascii && c < utf8.RuneSelf
@@ -86,7 +88,8 @@ func printable(b []byte) bool {
 	}
 	for len(b) > 0 {
 		r, size := utf8.DecodeRune(b)
-		if r == utf8.RuneError && size <= 1 || unicode.IsControl(r) && r != '\t' && r != '\r' && r != '\n' {
+		invalid := r == utf8.RuneError && size <= 1
+		if invalid || unicode.IsControl(r) && !isTabOrLineEnd(r) {
 			return false
 		}
 		b = b[size:]
@@ -138,7 +141,8 @@ func appendText(to, text []byte) []byte {
 		}
 	}
 	for _, c := range text {
-		if c <= ' ' || c == '"' || c == '=' || c == '\\' {
+		special := c == '"' || c == '=' || c == '\\'
+		if c <= ' ' || special {
 			return strconv.AppendQuote(to, string(text))
 		}
 	}

@@ -60,7 +60,9 @@ func connectPostgres(ctx context.Context, t *target) (session, error) {
 	config.Port = t.endpoint.Port
 	config.TLSConfig = t.tls
 	config.Fallbacks = nil
-	config.User, config.Password, config.Database = t.user, t.password, cmp.Or(t.database, "postgres")
+	config.User = t.user
+	config.Password = t.password
+	config.Database = cmp.Or(t.database, "postgres")
 	config.RuntimeParams = map[string]string{"application_name": "banyan", "client_encoding": "UTF8", "DateStyle": "ISO"}
 	config.MaxProtocolMessageBodyLen = maxReply
 	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil } // Dial resolves

@@ -57,7 +57,8 @@ func (p *connections) idlest(source string, ofSource bool) *session {
 	var idlest *session
 	since := time.Now().Add(-idleAfter).UnixNano()
 	for s := range p.open {
-		if quiet := s.quiet.Load(); quiet > 0 && quiet < since && (!ofSource || s.source == source) {
+		eligible := !ofSource || s.source == source
+		if quiet := s.quiet.Load(); eligible && quiet > 0 && quiet < since {
 			idlest, since = s, quiet
 		}
 	}

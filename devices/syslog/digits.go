@@ -23,16 +23,23 @@ func clock(text string) (hour, minute, second int, ok bool) {
 	hour, a := digits(text[:2])
 	minute, b := digits(text[3:5])
 	second, c := digits(text[6:8])
-	return hour, minute, second, a && b && c && hour < 24 && minute < 60 && second <= 60
+	numeric := a && b && c
+	inRange := hour < 24 && minute < 60 && second <= 60
+	return hour, minute, second, numeric && inRange
 }
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+func isAlphanumeric(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' || isDigit(c) }
 
 // fraction parses .123 or ,123, and ignores digits beyond nanoseconds.
 func fraction(text string) (nanosecond, n int) {
-	if len(text) < 2 || text[0] != '.' && text[0] != ',' || text[1] < '0' || text[1] > '9' {
+	hasPoint := len(text) >= 2 && (text[0] == '.' || text[0] == ',')
+	if !hasPoint || !isDigit(text[1]) {
 		return 0, 0
 	}
 	unit := 100_000_000
-	for n = 1; n < len(text) && text[n] >= '0' && text[n] <= '9'; n++ {
+	for n = 1; n < len(text) && isDigit(text[n]); n++ {
 		nanosecond += unit * int(text[n]-'0')
 		unit /= 10
 	}

@@ -114,14 +114,15 @@ func (f *framing) piece(text []byte, more bool) message {
 // counted parses an octet count. n is its length including the space, or 0 if there is none. wait
 // means that more data is needed to decide.
 func counted(data []byte) (length, n int, wait bool) {
-	for n < len(data) && n <= maxDigits && data[n] >= '0' && data[n] <= '9' {
+	for n < len(data) && n <= maxDigits && isDigit(data[n]) {
 		length = 10*length + int(data[n]-'0')
 		n++
 	}
+	validCount := n > 0 && n <= maxDigits
 	switch {
 	case n == len(data):
-		return 0, 0, n > 0 && n <= maxDigits
-	case n == 0 || n > maxDigits || length == 0 || data[n] != ' ':
+		return 0, 0, validCount
+	case !validCount || length == 0 || data[n] != ' ':
 		return 0, 0, false
 	case n+1 == len(data):
 		return 0, 0, true

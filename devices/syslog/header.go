@@ -147,14 +147,17 @@ func (h *header) origin(text string) string {
 // isHost reports whether a word can be a host: a name, an address, or a chain of names added by
 // relays.
 func isHost(word string) bool {
-	if word == "" || len(word) > maxWord || word[0] == '%' || word[len(word)-1] == ':' {
+	validLength := word != "" && len(word) <= maxWord
+	if !validLength || word[0] == '%' || word[len(word)-1] == ':' {
 		return false
 	}
 	for i := range len(word) {
-		switch c := word[i]; {
-		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c == '-', c == '.', c == '_', c == ':', c == '/', c == '@', c == '%', c >= utf8.RuneSelf:
+		switch c := word[i]; c {
+		case '-', '.', '_', ':', '/', '@', '%':
 		default:
-			return false
+			if !isAlphanumeric(c) && c < utf8.RuneSelf {
+				return false
+			}
 		}
 	}
 	return utf8.ValidString(word)
@@ -202,9 +205,14 @@ func (h *header) cisco(text string, zone *time.Location, now time.Time, relayed 
 // isCard reports whether a word is a card's location in a router, like RP/0/RSP0/CPU0.
 func isCard(word string) bool { return strings.Count(word, "/") >= 2 }
 
+// isNumberOrUptime reports whether a word, which must not be empty, looks like 46, 1w2d or 00:00:46.
+func isNumberOrUptime(word string) bool {
+	return word[0] <= '9' && strings.Trim(word, "0123456789:.ywdhms") == ""
+}
+
 // isOrigin distinguishes a host from numbers, and from uptimes like 1w2d and 00:00:46.
 func isOrigin(word string) bool {
-	if isHost(word) && !isCard(word) && (word[0] > '9' || strings.Trim(word, "0123456789:.ywdhms") != "") {
+	if isHost(word) && !isCard(word) && !isNumberOrUptime(word) {
 		return true
 	}
 	if !strings.ContainsAny(word, ".:") || strings.Contains(word, "=") {
@@ -235,7 +243,7 @@ func (h *header) tag(text string) string {
 func cutTag(text string) (name, process, rest string) {
 	for i := 0; i < len(text) && i < maxWord; i++ {
 		switch c := text[i]; {
-		case c == ':' && i > 0 && (i+1 == len(text) || text[i+1] == ' ' || text[i+1] == '\t' || text[i+1] == '['):
+		case c == ':' && i > 0 && mayFollowTag(text[i+1:]):
 			if text[0] == '%' {
 				return "", "", text
 			}
@@ -259,6 +267,11 @@ func cutTag(text string) (name, process, rest string) {
 	return "", "", text
 }
 
+// mayFollowTag reports whether rest can be the text after the colon of a tag.
+func mayFollowTag(rest string) bool {
+	return rest == "" || strings.IndexByte(" \t[", rest[0]) >= 0
+}
+
 // cutLongTag is cutTag for a name with spaces, as on macOS and Windows. It is recognised only by
 // its process ID.
 func cutLongTag(text string) (name, process, rest string) {
@@ -268,7 +281,9 @@ func cutLongTag(text string) (name, process, rest string) {
 		return "", "", text
 	}
 	process, rest, found := strings.Cut(text[start+1:], "]:")
-	if _, number := digits(process); !found || !number || rest != "" && rest[0] != ' ' {
+	_, numeric := digits(process)
+	separated := rest == "" || rest[0] == ' '
+	if !found || !numeric || !separated {
 		return "", "", text
 	}
 	return text[:start], process, strings.TrimPrefix(rest, " ")
@@ -287,8 +302,11 @@ func codeOf(text string) string {
 	for i := range len(code) {
 		switch c := code[i]; {
 		case c == '-':
-			found = found || i > 0 && i+2 < len(code) && code[i+1] >= '0' && code[i+1] <= '7' && code[i+2] == '-'
-		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c == '_':
+			if i > 0 && i+2 < len(code) {
+				severityFollows := code[i+1] >= '0' && code[i+1] <= '7' && code[i+2] == '-'
+				found = found || severityFollows
+			}
+		case isAlphanumeric(c), c == '_':
 		default:
 			return ""
 		}
@@ -306,7 +324,10 @@ func huaweiCodeOf(text string) string {
 		return ""
 	}
 	end := strings.IndexAny(text, "([: ")
-	if _, versioned := digits(text[2:4]); !versioned || end < 4 || end > maxWord || strings.Count(text[:end], "/") != 2 || !isHost(text[4:end]) {
+	if _, versioned := digits(text[2:4]); !versioned || end < 4 || end > maxWord {
+		return ""
+	}
+	if strings.Count(text[:end], "/") != 2 || !isHost(text[4:end]) {
 		return ""
 	}
 	return text[4:end]

@@ -101,7 +101,8 @@ func pairedTime(day, clock, named string, zone *time.Location, now time.Time) re
 
 // epochOfAnyUnit reads 10, 13, 16 or 19 digits: seconds to nanoseconds since 1970. Else it is 0.
 func epochOfAnyUnit(text string) model.Time {
-	if len(text) < 10 || len(text) > 19 || len(text)%3 != 1 || text[0] < '1' || text[0] > '8' {
+	validLength := len(text) >= 10 && len(text) <= 19 && len(text)%3 == 1
+	if !validLength || text[0] < '1' || text[0] > '8' {
 		return 0
 	}
 	n, err := strconv.ParseInt(text, 10, 64)

@@ -122,7 +122,10 @@ func (p Parser) continuation(first *model.Event, piece []byte) model.Event {
 
 // trimEnd removes trailing line ends and NULs.
 func trimEnd(text string) string {
-	for len(text) > 0 && (text[len(text)-1] == '\n' || text[len(text)-1] == '\r' || text[len(text)-1] == 0) {
+	for len(text) > 0 {
+		if last := text[len(text)-1]; last != '\n' && last != '\r' && last != 0 {
+			break
+		}
 		text = text[:len(text)-1]
 	}
 	return text

@@ -38,7 +38,7 @@ func stamp(text string, zone *time.Location, now time.Time, cisco bool) (r readi
 	case numeric:
 		r.at, r.n = epochTime(text)
 	}
-	if r.n < len(text) && text[r.n] != ' ' && text[r.n] != ':' && text[r.n] != '\t' {
+	if r.n < len(text) && strings.IndexByte(" :\t", text[r.n]) < 0 {
 		return reading{}
 	}
 	return r
@@ -70,7 +70,8 @@ func (d *date) takeNumeric(now time.Time) bool {
 	second, a := d.number(2)
 	b := d.skip(between)
 	third, c := d.number(4)
-	if !a || !b || !c || !d.skip("Tt :-") || !d.takeClock() {
+	hasDate := a && b && c
+	if !hasDate || !d.skip("Tt :-") || !d.takeClock() {
 		return false
 	}
 	if d.year, d.month, d.day = first, second, third; !yearFirst {
@@ -80,10 +81,16 @@ func (d *date) takeNumeric(now time.Time) bool {
 		if !mdy.Valid() || dmy.Valid() && isRecent(dmy, now) {
 			mdy, dmy = dmy, mdy
 		}
-		d.year, d.month, d.day, d.ambiguous = mdy.Year, mdy.Month, mdy.Day, dmy.Valid() && dmy != mdy && !isRecent(mdy, now)
+		d.year = mdy.Year
+		d.month = mdy.Month
+		d.day = mdy.Day
+		d.ambiguous = dmy.Valid() && dmy != mdy && !isRecent(mdy, now)
 	}
 	d.takeZone()
-	return d.year >= 1970 && d.year <= 2200 && d.month >= 1 && d.month <= 12 && d.day >= 1 && d.day <= 31
+	validYear := d.year >= 1970 && d.year <= 2200
+	validMonth := d.month >= 1 && d.month <= 12
+	validDay := d.day >= 1 && d.day <= 31
+	return validYear && validMonth && validDay
 }
 
 func isRecent(d dialect.Date, now time.Time) bool {
@@ -118,7 +125,9 @@ func (d *date) takeWorded() bool {
 		return false
 	}
 	var ok bool
-	if d.day, ok = d.number(2); !ok || d.day < 1 || d.day > 31 || d.blanks() == 0 {
+	d.day, ok = d.number(2)
+	validDay := ok && d.day >= 1 && d.day <= 31
+	if !validDay || d.blanks() == 0 {
 		return false
 	}
 	d.takeYear(0)
@@ -144,7 +153,10 @@ func (d *date) takeWorded() bool {
 // space, or it is part of an address like 2001:db8::7.
 func (d *date) takeYear(before int) {
 	rest := d.text[d.n:]
-	if d.year != 0 || len(rest) < before+5 || before == 1 && rest[0] != ' ' {
+	if d.year != 0 || len(rest) < before+5 {
+		return
+	}
+	if before == 1 && rest[0] != ' ' {
 		return
 	}
 	if after := rest[before+4:]; after[0] != ' ' && (before == 0 || !strings.HasPrefix(after, ": ")) {
@@ -175,7 +187,10 @@ func (d *date) takeClock() bool {
 }
 
 func yearFollows(text string) bool {
-	if len(text) < 6 || text[0] != ' ' || text[5] != ' ' && !strings.HasPrefix(text[5:], ": ") {
+	if len(text) < 6 || text[0] != ' ' {
+		return false
+	}
+	if text[5] != ' ' && !strings.HasPrefix(text[5:], ": ") {
 		return false
 	}
 	_, ok := digits(text[1:5])

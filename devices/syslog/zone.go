@@ -33,7 +33,7 @@ func (d *date) takeZone() {
 			return
 		}
 	}
-	for d.cisco && end < len(rest) && rest[end] != ' ' && rest[end] != ':' { // EST5EDT, Europe/Berlin
+	for d.cisco && !endsZone(rest[end:]) { // EST5EDT, Europe/Berlin
 		end++
 	}
 	if name = rest[1:end]; d.isZone(name, rest[end:]) {
@@ -49,7 +49,8 @@ func (d *date) takeOffset() {
 	rest := strings.TrimPrefix(d.text[d.n:], " ")
 	spaced := len(d.text) - d.n - len(rest)
 	ahead, n := dialect.CutOffset(rest)
-	if n == 0 || spaced > 0 && (n < 5 || n < len(rest) && rest[n] != ' ' && rest[n] != ':') {
+	standsAlone := n >= 5 && endsZone(rest[n:])
+	if n == 0 || spaced > 0 && !standsAlone {
 		return
 	}
 	d.n, d.ahead, d.numeric = d.n+spaced+n, ahead, true
@@ -79,7 +80,8 @@ func (d *date) isZone(name, behind string) bool {
 		return false
 	}
 	host, rest, _ := strings.Cut(behind[1:], " ")
-	if known && strings.HasPrefix(behind, " : ") && (name == "UTC" || d.year != 0) {
+	unlikelyHost := name == "UTC" || d.year != 0
+	if known && strings.HasPrefix(behind, " : ") && unlikelyHost {
 		return true // a firewall without a device ID
 	}
 	if !isHost(host) {
@@ -92,8 +94,11 @@ func (d *date) isZone(name, behind string) bool {
 		return false
 	}
 	tag, _, _ := cutTag(rest)
-	return tag != "" || name == "UTC" || d.year != 0 || strings.HasPrefix(rest, "%")
+	return tag != "" || unlikelyHost || strings.HasPrefix(rest, "%")
 }
+
+// endsZone reports whether rest can be the text after a time zone.
+func endsZone(rest string) bool { return rest == "" || rest[0] == ' ' || rest[0] == ':' }
 
 func isCapitals(name string) bool {
 	return !strings.ContainsFunc(name, func(r rune) bool { return r < 'A' || r > 'Z' })

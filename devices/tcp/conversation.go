@@ -145,7 +145,8 @@ func (c *conversation) listen(ctx context.Context, conn net.Conn) error {
 			arrived = time.Now()
 		}
 		paused := fresh && isTimeout(err) && ctx.Err() == nil
-		if paused || err != nil || len(c.text) == maxText || len(c.text) > looked+looked/8+512 {
+		grown := len(c.text) == maxText || len(c.text) > looked+looked/8+512
+		if paused || err != nil || grown {
 			looked, fresh = len(c.text), false
 			if c.look(arrived) {
 				return nil
@@ -212,7 +213,8 @@ func isTimeout(err error) bool {
 func (c *conversation) banner() string {
 	text := strings.TrimRight(strings.ToValidUTF8(string(c.text[:min(len(c.text), maxBanner)]), "."), "\r\n")
 	return strings.Map(func(r rune) rune {
-		if r < ' ' && r != '\n' && r != '\t' || r == 0x7f {
+		control := r < ' ' || r == 0x7f
+		if control && r != '\n' && r != '\t' {
 			if r == '\r' {
 				return -1
 			}

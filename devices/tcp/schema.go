@@ -100,6 +100,7 @@ func parse(s devices.Settings) (options, error) {
 		}
 	}
 	o.listen = o.listen || o.expects()
+	converses := o.listen || o.tls || o.send != ""
 	switch {
 	case o.wanted != wantedOpen && o.wanted != wantedClosed:
 		return o, devices.BadSetting("wanted", "%q is neither open nor closed", o.wanted)
@@ -113,7 +114,7 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("send", "it has %d bytes, at most %d are allowed", len(o.send), maxText)
 	case len(o.expect) > maxText:
 		return o, devices.BadSetting("expect", "it has %d bytes, at most %d are read", len(o.expect), maxText)
-	case o.wanted == wantedClosed && (o.listen || o.tls || o.send != ""):
+	case o.wanted == wantedClosed && converses:
 		return o, devices.BadSetting("wanted", "a port that has to be closed takes no send, expect or tls")
 	}
 	return o, nil

@@ -140,7 +140,9 @@ func decodeHeader(r io.Reader) (size, plain uint64, compressed bool, err error) 
 	if err == nil && flags&flagLarge != 0 {
 		var more int
 		more, err = io.ReadFull(r, head[13:])
-		n, size, plain = n+more, binary.LittleEndian.Uint64(head[5:]), binary.LittleEndian.Uint64(head[13:])
+		n += more
+		size = binary.LittleEndian.Uint64(head[5:])
+		plain = binary.LittleEndian.Uint64(head[13:])
 	}
 	if err != nil {
 		return 0, 0, false, fmt.Errorf("the reply ends after %d bytes of its header", n)

@@ -53,7 +53,8 @@ func (d *documents) decode(f format, reply string) (any, error) {
 	if f.cut != nil {
 		cut = f.cut.String()
 	}
-	if d.value != nil && d.reply == reply && d.cut == cut && d.csv == f.csv && d.xml == f.xml {
+	sameFormat := d.cut == cut && d.csv == f.csv && d.xml == f.xml
+	if d.value != nil && d.reply == reply && sameFormat {
 		return d.value, nil
 	}
 	value, err := f.decode(reply)

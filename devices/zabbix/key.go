@@ -93,10 +93,12 @@ func skipSpaces(text string, at int) int { return len(text) - len(strings.TrimLe
 func parameterEnd(text string, from int) int {
 	quoted := strings.HasPrefix(text[from:], `"`)
 	for i := from; i < len(text); i++ {
-		switch c := text[i]; {
+		c := text[i]
+		closingQuote := i > from && c == '"' && text[i-1] != '\\'
+		switch {
 		case !quoted && (c == ',' || c == ']'):
 			return i
-		case quoted && i > from && c == '"' && text[i-1] != '\\':
+		case quoted && closingQuote:
 			return i + 1
 		}
 	}

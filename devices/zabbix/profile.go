@@ -112,8 +112,9 @@ func (it *item) checkSelector(s *profiles.Source, k *pointKeys) {
 	it.format = format{cut: checkGroup(s, "cut", k.Cut), csv: k.CSV, xml: k.XPath != ""}
 	it.selector = k.JSON + k.XPath
 	it.optional = k.Optional
+	mixesFormats := k.XPath != "" && (k.JSON != "" || k.CSV)
 	switch {
-	case k.XPath != "" && (k.JSON != "" || k.CSV), k.CSV && k.JSON == "":
+	case mixesFormats, k.CSV && k.JSON == "":
 		s.Fault("", "give xpath, json, or csv with json", "it must select its value in one way")
 	case k.JSON != "":
 		it.path = checkPath(s, "json", k.JSON)
@@ -153,7 +154,8 @@ func checkTable(t *profiles.Table, declared declarations) {
 		t.Source.Fault("index", "name the macro that tells rows apart", "it names no macro")
 	}
 	made.format, made.each = format{cut: checkGroup(&t.Source, "cut", k.Cut), csv: k.CSV}, checkGroup(&t.Source, "each", k.Each)
-	if k.Each != "" && (len(k.Index) > 1 || k.CSV || len(k.Macros) > 0) {
+	severalMacros := len(k.Index) > 1 || k.CSV || len(k.Macros) > 0
+	if k.Each != "" && severalMacros {
 		t.Source.Fault("each", "leave csv and macros out, and name one macro in index", "it gives only one macro")
 	}
 	for _, name := range k.Index {

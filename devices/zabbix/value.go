@@ -134,7 +134,8 @@ func parseValue(p *profiles.Point, text string) (model.Value, model.Quality, err
 	if err != nil {
 		return model.Value{}, model.QualityGood, err
 	}
-	if p.Type == model.TypeInt64 && (p.Scale == 0 || p.Scale == 1) && p.Offset == 0 {
+	unscaled := (p.Scale == 0 || p.Scale == 1) && p.Offset == 0
+	if p.Type == model.TypeInt64 && unscaled {
 		number = math.Trunc(number) // as Zabbix does
 	}
 	return p.Convert(number)
@@ -142,7 +143,8 @@ func parseValue(p *profiles.Point, text string) (model.Value, model.Quality, err
 
 func parseNumber(text string) (float64, error) {
 	number, err := strconv.ParseFloat(text, 64)
-	if err != nil || math.IsNaN(number) || math.IsInf(number, 0) || strings.ContainsAny(text, "xX_") { // Go also reads 0x1p4 and 1_000
+	finite := !math.IsNaN(number) && !math.IsInf(number, 0)
+	if err != nil || !finite || strings.ContainsAny(text, "xX_") { // Go also reads 0x1p4 and 1_000
 		return 0, notNumber(text)
 	}
 	return number, nil

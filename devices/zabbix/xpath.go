@@ -105,7 +105,11 @@ func (x xpath) texts(from *element, macros map[string]string) (all []string) {
 	wanted, known := withMacros(first.equals, macros)
 	position := 0
 	for _, child := range from.children {
-		if child.name != first.name || first.test != nil && (!known || !slices.Contains(first.test.texts(child, nil), wanted)) {
+		if child.name != first.name {
+			continue
+		}
+		passesTest := first.test == nil || known && slices.Contains(first.test.texts(child, nil), wanted)
+		if !passesTest {
 			continue
 		}
 		position++

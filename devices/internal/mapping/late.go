@@ -87,7 +87,8 @@ func (w When) Advance(to devices.Publisher, last *devices.Update, u devices.Upda
 		newest = devices.Newest(to, u.Variable)
 	}
 	// newest is in the future if the device's clock is ahead, or the node's was set back.
-	if w.At < newest && (newest <= now || w.Timed && time.Duration(newest-now) <= MaxSkew) {
+	plausible := newest <= now || w.Timed && time.Duration(newest-now) <= MaxSkew
+	if w.At < newest && plausible {
 		r.Standing = devices.Superseded
 		return r
 	}

@@ -175,7 +175,8 @@ func (p *Point) IsMarker(text string) bool {
 	return slices.ContainsFunc(p.NoValue, func(marker string) bool {
 		a, errA := strconv.ParseFloat(PlainNumber(marker), 64)
 		b, errB := strconv.ParseFloat(p.number(text), 64)
-		return marker == unquoted(text) || errA == nil && errB == nil && a == b
+		sameNumber := errA == nil && errB == nil && a == b
+		return marker == unquoted(text) || sameNumber
 	})
 }
 

@@ -25,7 +25,10 @@ func (m Metric) In(unit string) Metric {
 		return m
 	}
 	convert := func(v float64) float64 { return v * from / to }
-	m.Unit, m.Value, m.Min, m.Max = unit, convert(m.Value), convert(m.Min), convert(m.Max)
+	m.Unit = unit
+	m.Value = convert(m.Value)
+	m.Min = convert(m.Min)
+	m.Max = convert(m.Max)
 	m.Warning, m.Critical = m.Warning.converted(convert), m.Critical.converted(convert)
 	return m
 }
