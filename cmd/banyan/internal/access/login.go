@@ -52,7 +52,8 @@ signed by a CA that this machine trusts.`,
 				return cli.Usagef(cmd, "--net needs no login: it uses the network's stored passwords")
 			}
 			p := &cli.Profile{URL: url, User: cmp.Or(name, c.User), SSO: sso || provider != "", Provider: provider}
-			if p.SSO && (asToken || name != "" || code != "") {
+			otherCredentials := asToken || name != "" || code != ""
+			if p.SSO && otherCredentials {
 				return cli.Usagef(cmd, "--sso takes none of --token, --name and --code")
 			}
 			if p.User == "" && !asToken {

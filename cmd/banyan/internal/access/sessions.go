@@ -90,7 +90,9 @@ Ending another user's sessions requires the administer right on the node.`,
 		Example: "  banyan sessions end 1f0c23aa9b1d\n  banyan sessions end --all\n  banyan sessions end --user alice",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 == (all || user != "") || all && user != "" {
+			byID := len(args) == 1
+			byUser := all || user != ""
+			if byID == byUser || all && user != "" {
 				return cli.Usagef(cmd, "give the ID of a session, or --all, or --user")
 			}
 			ctx, at, stop, err := c.Connect(cmd.Context())

@@ -166,7 +166,8 @@ func confirmTotp(c *cli.Invocation, cmd *cobra.Command, d *dialogue) (recovery [
 			return nil, err
 		}
 		done, err := askTotp(c, cmd, apiv1connect.TotpServiceClient.ConfirmTotp, &apiv1.ConfirmTotpRequest{Code: code})
-		if err == nil || model.KindOf(err) != model.KindInvalid || c.Typist() == nil || code == "" {
+		wrongCode := err != nil && model.KindOf(err) == model.KindInvalid
+		if !wrongCode || c.Typist() == nil || code == "" {
 			return done.GetRecoveryCodes(), err
 		}
 		c.Note("%s", cli.Clean(err.Error()))

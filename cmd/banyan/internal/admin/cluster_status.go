@@ -75,8 +75,11 @@ func fetchCluster(ctx context.Context, c *cli.Invocation) (*cli.ClusterStatus, e
 	defer stop()
 	status, err := at.ClusterStatus(ctx)
 	var e *model.Error
-	if errors.As(err, &e) && (e.Kind == model.KindTimeout || e.Kind == model.KindUnavailable && e.Remedy == at.Target.Hint) {
-		e.Remedy = "on a member's server, `banyan cluster status --dir DIR` works without the API"
+	if errors.As(err, &e) {
+		unreachable := e.Kind == model.KindUnavailable && e.Remedy == at.Target.Hint
+		if e.Kind == model.KindTimeout || unreachable {
+			e.Remedy = "on a member's server, `banyan cluster status --dir DIR` works without the API"
+		}
 	}
 	if err != nil {
 		return nil, err

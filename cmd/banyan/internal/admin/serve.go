@@ -143,7 +143,9 @@ func runNode(ctx context.Context, l *launch.Launcher, cfg server.Config, started
 		log.Warn("the disk is full: a part of the ballast file was freed so that the node can start", "hint", "free some disk space")
 	}
 	serving := make(chan struct{})
-	cfg.Version, cfg.Logger, cfg.Console = l.Version, log, help.Beside(console.Handler())
+	cfg.Version = l.Version
+	cfg.Logger = log
+	cfg.Console = help.Beside(console.Handler())
 	cfg.Serving = func() {
 		started()
 		tell("READY=1", "STATUS=serving")

@@ -166,7 +166,8 @@ func checkNodes(ctx context.Context, c *cli.Invocation, at *cli.Client, path mod
 		}
 	}
 	below, _ := owner.checks.Parent().Below(path)
-	if owner.path != "" && (len(nodes) == 0 || model.MustPath("/devices").Contains(below)) && !has[path] {
+	ownerApplies := len(nodes) == 0 || model.MustPath("/devices").Contains(below)
+	if owner.path != "" && ownerApplies && !has[path] {
 		nodes = append(nodes, owner)
 	}
 	if len(nodes) == 0 {

@@ -233,7 +233,8 @@ func (at *Client) Failure(ctx context.Context, op string, address model.Address,
 		e = &model.Error{
 			Kind: model.KindTimeout, Detail: fmt.Sprintf("no answer from %s within %s", at.Target.What, at.Limit), Remedy: "it may still have been done",
 		}
-		if op == "get" || op == "ls" || op == "watch" || op == "login" {
+		switch op {
+		case "get", "ls", "watch", "login": // these change nothing
 			e.Remedy = at.Target.Hint
 		}
 	case ctx.Err() != nil:
@@ -321,13 +322,17 @@ func (at *Client) trusted() string {
 	return at.Target.CAFrom
 }
 
+// hasExtras reports whether a URL has credentials, a query or a fragment.
+func hasExtras(u *url.URL) bool { return u.User != nil || u.RawQuery != "" || u.Fragment != "" }
+
 // APIURL normalises https://HOST:PORT or HOST:PORT to the URL of an API.
 func APIURL(text string) (string, error) {
 	if !strings.Contains(text, "://") {
 		text = "https://" + text
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+	hasHost := err == nil && u.Host != ""
+	if !hasHost || hasExtras(u) {
 		return "", fmt.Errorf("%q is not the address of a node: write https://HOST:PORT", text)
 	}
 	if u.Scheme != "https" {

@@ -137,7 +137,8 @@ func ErrorText(err error) string {
 	}
 	told := *e
 	told.Detail = e.Code.Plain(e.Detail)
-	if e.Kind == model.KindDenied && e.Remedy == "" && !e.Path.IsRoot() && lacksRight(e) {
+	deniedWithoutHint := e.Kind == model.KindDenied && e.Remedy == ""
+	if deniedWithoutHint && !e.Path.IsRoot() && lacksRight(e) {
 		told.Remedy = "an administrator can run `banyan explain right USER " + model.Address{Path: e.Path, Name: e.Name}.String() + "` to see what would allow it"
 	}
 	if e.Node != "" && !namesWord(e.Detail, e.Node) {
@@ -166,7 +167,9 @@ func namesWord(text, word string) bool {
 			return false
 		}
 		before, after := rest[:at], rest[at+len(word):]
-		if (before == "" || !isNameByte(before[len(before)-1])) && (after == "" || !isNameByte(after[0]) || after[0] == '.') {
+		startsWord := before == "" || !isNameByte(before[len(before)-1])
+		endsWord := after == "" || !isNameByte(after[0]) || after[0] == '.'
+		if startsWord && endsWord {
 			return true
 		}
 		rest = rest[at+1:]

@@ -17,7 +17,9 @@ func (at *Client) Find(ctx context.Context, path model.Path, request *apiv1.Find
 		if err != nil {
 			return nil, err
 		}
-		all.Entries, all.Next, all.Total = append(all.Entries, page.GetEntries()...), page.GetNext(), page.GetTotal()
+		all.Entries = append(all.Entries, page.GetEntries()...)
+		all.Next = page.GetNext()
+		all.Total = page.GetTotal()
 		if page.GetNext() == "" || len(all.GetEntries()) >= limit {
 			return all, nil
 		}

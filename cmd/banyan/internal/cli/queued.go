@@ -71,7 +71,9 @@ func (c *Invocation) Await(ctx context.Context, at *Client, info *apiv1.RequestI
 			info = answer.GetRequests()[0]
 			continue
 		}
-		if kind := model.KindOf(err); ctx.Err() == nil && (kind != model.KindUnavailable && kind != model.KindTimeout || over(info)) {
+		kind := model.KindOf(err)
+		transient := kind == model.KindUnavailable || kind == model.KindTimeout
+		if ctx.Err() == nil && (!transient || over(info)) {
 			return nil, err
 		}
 		select {

@@ -140,7 +140,11 @@ func causeText(err error) string {
 		return err.Error()
 	}
 	bare := *known
-	bare.Op, bare.Path, bare.Name, bare.Edit, bare.Also = "", model.Root, "", 0, nil
+	bare.Op = ""
+	bare.Path = model.Root
+	bare.Name = ""
+	bare.Edit = 0
+	bare.Also = nil
 	return cli.ErrorText(&bare)
 }
 

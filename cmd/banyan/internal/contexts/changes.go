@@ -130,7 +130,9 @@ func fetchChanges(ctx context.Context, at *cli.Client, query url.Values, limit i
 		if err := askRoute(ctx, at, "changes", http.MethodGet, "/changes?"+query.Encode(), nil, &page); err != nil {
 			return nil, err
 		}
-		all.Changes, all.Gaps, all.Next = append(all.Changes, page.Changes...), append(all.Gaps, page.Gaps...), page.Next
+		all.Changes = append(all.Changes, page.Changes...)
+		all.Gaps = append(all.Gaps, page.Gaps...)
+		all.Next = page.Next
 		if page.Next == "" || len(all.Changes) >= limit {
 			return all, nil
 		}

@@ -64,7 +64,8 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 			if many.selects(args) {
 				return setSelection(c, cmd, args, &many, &several, &keep)
 			}
-			if several != (cli.NamedFlags{}) || len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=") {
+			hasAssignments := len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=")
+			if several != (cli.NamedFlags{}) || hasAssignments {
 				return setSeveral(c, cmd, args, &several, &keep, expected)
 			}
 			address, err := cli.ParseAddress(cmd, args[0])

@@ -48,7 +48,9 @@ type outcome struct {
 var ownersTarget = regexp.MustCompile(`^set /\S+: `)
 
 func (o *outcome) fail(err error) {
-	o.Outcome, o.Detail, o.code = outcomeFailed, ownersTarget.ReplaceAllString(causeText(err), ""), cli.ExitCode(err)
+	o.Outcome = outcomeFailed
+	o.Detail = ownersTarget.ReplaceAllString(causeText(err), "")
+	o.code = cli.ExitCode(err)
 	switch model.KindOf(err) {
 	case model.KindDenied, model.KindUnauthenticated:
 		o.Outcome = outcomeDenied
@@ -229,7 +231,9 @@ func failRefused(batch []*outcome, err error) (found bool) {
 
 // queue takes the state of a queued request that is not done.
 func (o *outcome) queue(info *apiv1.RequestInfo) {
-	o.Outcome, o.Detail, o.code = outcomeFailed, info.GetFate()+": "+info.GetProblem(), cli.OutcomeCode(info)
+	o.Outcome = outcomeFailed
+	o.Detail = info.GetFate() + ": " + info.GetProblem()
+	o.code = cli.OutcomeCode(info)
 	switch {
 	case o.code == cli.ExitQueued:
 		o.Outcome, o.Detail = outcomeQueued, "until "+cli.WholeSeconds(info.GetUntil())+", request "+info.GetId()

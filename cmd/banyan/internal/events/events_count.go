@@ -46,7 +46,13 @@ events are counted.`,
 			if f.limit > maxGroups {
 				return cli.Usagef(cmd, "--limit is %d at most", maxGroups)
 			}
-			q.Filter, q.From, q.Until, q.Log, q.Limit, q.Timeout, q.Saved = chosen.GetFilter(), chosen.GetFrom(), chosen.GetUntil(), chosen.GetLog(), uint32(f.limit), f.timeout.String(), f.saved
+			q.Filter = chosen.GetFilter()
+			q.From = chosen.GetFrom()
+			q.Until = chosen.GetUntil()
+			q.Log = chosen.GetLog()
+			q.Limit = uint32(f.limit)
+			q.Timeout = f.timeout.String()
+			q.Saved = f.saved
 			if every != 0 {
 				q.Every = every.String()
 			}

@@ -26,7 +26,8 @@ func newEventsTail(c *cli.Invocation) *cobra.Command {
 			if err != nil {
 				return cli.Usagef(cmd, "%v", err)
 			}
-			if last < 0 || last > 1000 || count < 0 || period < 0 {
+			validLast := last >= 0 && last <= 1000
+			if !validLast || count < 0 || period < 0 {
 				return cli.Usagef(cmd, "--last is 0 to 1000, --count and --for must not be negative")
 			}
 			return tailEvents(cmd.Context(), c, &apiv1.TailRequest{Filter: filter, Last: uint32(last), Log: f.log}, count, period)

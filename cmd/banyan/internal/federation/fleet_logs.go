@@ -89,8 +89,12 @@ func (l *fleetLogs) run(cmd *cobra.Command, s *site, _ []string) error {
 const noteAway = "The site, or a node on the way to it, does not answer. Waiting for it to come back."
 
 func isAway(err error) bool {
-	kind := model.KindOf(err)
-	return kind == model.KindUnavailable || kind == model.KindTimeout || kind == model.KindUnknownFate || kind == model.KindCanceled
+	switch model.KindOf(err) {
+	case model.KindUnavailable, model.KindTimeout, model.KindUnknownFate, model.KindCanceled:
+		return true
+	default:
+		return false
+	}
 }
 
 func (l *fleetLogs) note(problem string) {

@@ -62,7 +62,9 @@ func readTunnelRecords(c *cli.Invocation, cmd *cobra.Command, given map[string]s
 	for {
 		answer, err := at.System(ctx, "tunnel_records", given)
 		page := cli.TableOf(answer, "tunnels")
-		all.Names, all.Types, all.Rows = page.Names, page.Types, append(all.Rows, page.Rows...)
+		all.Names = page.Names
+		all.Types = page.Types
+		all.Rows = append(all.Rows, page.Rows...)
 		if given["after"] = cli.Result(answer, "next"); given["after"] == "" {
 			return all, forAdministrators(err)
 		}

@@ -146,7 +146,9 @@ func some(texts []string) string {
 // chosen finds the column that a flag names.
 func (r *reader) chosen(flag, name string) (int, error) {
 	found := r.table.Find(name)
-	if n, err := strconv.Atoi(name); found == nil && err == nil && n >= 1 && n <= len(r.table.Header) {
+	n, err := strconv.Atoi(name)
+	isColumnNumber := err == nil && n >= 1 && n <= len(r.table.Header)
+	if found == nil && isColumnNumber {
 		return n - 1, nil
 	} else if found == nil && fold(name) != "" {
 		found = r.named([]string{fold(name)})
@@ -187,8 +189,10 @@ func (r *reader) findTimes() (err error) {
 	named := r.named(timeNames)
 	clocks := r.where(func(i int) bool {
 		text := r.first(i)
-		return onlyClock.MatchString(text) && (strings.Contains(text, ":") || slices.Contains(named, i)) ||
-			slices.Contains(named, i) && len(named) > 1 && dayFraction.MatchString(text)
+		namedAsTime := slices.Contains(named, i)
+		isClock := onlyClock.MatchString(text) && (strings.Contains(text, ":") || namedAsTime)
+		isDayFraction := namedAsTime && len(named) > 1 && dayFraction.MatchString(text)
+		return isClock || isDayFraction
 	})
 	dates := slices.DeleteFunc(slices.Clone(named), func(i int) bool { return slices.Contains(clocks, i) })
 	if plain := slices.Concat(r.table.Find("time"), r.table.Find("timestamp")); len(plain) == 1 && slices.Contains(dates, plain[0]) && hasClock(r.first(plain[0])) {
@@ -299,15 +303,25 @@ func (r *reader) isWide() bool {
 // tagColumns returns the columns that may say which variable a row is of: by their name, or beside
 // a column called value, because their few texts recur.
 func (r *reader) tagColumns() []int {
-	if named := r.where(func(i int) bool {
-		return slices.Contains(tagNames, fold(r.table.Header[i].Text)) && (!r.isWide() || !isNumber(r.first(i)) || r.recurs(i))
-	}); r.isWide() || r.Tag != "" && named != nil {
+	named := r.where(func(i int) bool {
+		if !slices.Contains(tagNames, fold(r.table.Header[i].Text)) {
+			return false
+		}
+		return !r.isWide() || !isNumber(r.first(i)) || r.recurs(i)
+	})
+	if r.isWide() || r.Tag != "" && named != nil {
 		return named
 	}
 	return r.where(func(i int) bool {
 		name := fold(r.table.Header[i].Text)
-		return slices.Contains(tagNames, name) || !slices.Contains(slices.Concat(timeNames, statusNames), name) && !isTime(r.first(i)) &&
-			(!isNumber(r.first(i)) || strings.HasSuffix(name, "id")) && r.recurs(i)
+		if slices.Contains(tagNames, name) {
+			return true
+		}
+		if slices.Contains(slices.Concat(timeNames, statusNames), name) || isTime(r.first(i)) {
+			return false
+		}
+		mayIdentify := !isNumber(r.first(i)) || strings.HasSuffix(name, "id")
+		return mayIdentify && r.recurs(i)
 	})
 }
 
@@ -368,7 +382,11 @@ func (r *reader) leaveOutEmpty() error {
 	filled := slices.DeleteFunc(slices.Clone(r.rows), isEmpty)
 	if r.Empty == "skip" {
 		r.rows = filled
-	} else if r.Empty == "" && r.isWide() && len(r.where(func(int) bool { return true })) > 0 && 2*len(filled) <= len(r.rows) {
+		return nil
+	}
+	undecidedWide := r.Empty == "" && r.isWide()
+	mostlyEmpty := 2*len(filled) <= len(r.rows)
+	if undecidedWide && mostlyEmpty && len(r.where(func(int) bool { return true })) > 0 {
 		return refuseRow(r.rows[slices.IndexFunc(r.rows, isEmpty)], "%d of %d cells of %s are empty: give --empty gap if the value is unknown there, or --empty skip if it is unchanged",
 			len(r.rows)-len(filled), len(r.rows), r.name(r.value))
 	}

@@ -24,7 +24,8 @@ var qualityWords = map[string]string{
 // qualityWord reads words such as Good, Bad_NotConnected, UncertainLastUsableValue or "192 (Good)".
 func qualityWord(text string) string {
 	text = strings.ToLower(text)
-	if m := bracketed.FindStringSubmatch(text); m != nil && text != "" && text[0] >= '0' && text[0] <= '9' {
+	startsWithDigit := text != "" && text[0] >= '0' && text[0] <= '9'
+	if m := bracketed.FindStringSubmatch(text); m != nil && startsWithDigit {
 		text = m[1]
 	}
 	text, _, _ = strings.Cut(text, "/")
@@ -51,10 +52,13 @@ func qualityCode(text string) (code uint32, ok bool) {
 
 // standardOf returns the only standard that a code can be of. 0 is bad in OPC DA and good in OPC UA.
 func standardOf(text string) string {
-	switch code, ok := qualityCode(text); {
+	code, ok := qualityCode(text)
+	// OPC UA reserves the bit 0x40. The code 100 is left out, because it may be a percentage.
+	onlyClassic := code&0x40 != 0 && (code&0x80 != 0 || code <= 0x5b)
+	switch {
 	case ok && code > math.MaxUint16:
 		return unified
-	case ok && code&0x40 != 0 && (code&0x80 != 0 || code <= 0x5b): // UA reserves this bit; 100 is somebody's percentage
+	case ok && onlyClassic:
 		return classic
 	}
 	return ""
@@ -119,6 +123,7 @@ func (r *reader) readQuality(row []model.Cell) (level, reason string, err error)
 	}
 	text := row[r.quality].Text
 	code, isCode := qualityCode(text)
+	validStatusCode := code&0x60 == 0 && (code&0x400 != 0 || code&0x3ff == 0) // OPC 10000-4: info bits need their type
 	switch {
 	case !isCode:
 		level = qualityWord(text)
@@ -129,7 +134,7 @@ func (r *reader) readQuality(row []model.Cell) (level, reason string, err error)
 		r.note("Quality codes are those of OPC DA.")
 		level = [4]string{bad, uncertain, "", good}[code>>6&3]
 		reason = map[uint32]string{0x04: "not-configured", 0x08: "no-response", 0x0c: "device-error", 0x10: "device-error", 0x18: "no-response", 0x1c: "disabled", 0x44: "stale", 0x54: "out-of-range"}[code&0xfc]
-	case r.QualityCodes == unified && code&0x60 == 0 && (code&0x400 != 0 || code&0x3ff == 0): // OPC 10000-4, StatusCode: info bits need their type
+	case r.QualityCodes == unified && validStatusCode:
 		r.note("Quality codes are those of OPC UA.")
 		if level = [4]string{good, uncertain, bad, bad}[code>>30]; code>>16 == 0xa5 { // Good_NoData
 			level = gap

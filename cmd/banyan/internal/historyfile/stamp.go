@@ -55,7 +55,8 @@ func isTime(text string) bool {
 // hasClock reports whether a text has a time of day other than a midnight without a zone.
 func hasClock(text string) bool {
 	s, ok := parseStamp(text)
-	return ok && (s.clock != 0 || !s.instant.IsZero() || s.zone != "")
+	zoned := !s.instant.IsZero() || s.zone != ""
+	return ok && (s.clock != 0 || zoned)
 }
 
 func atoi(digits string) int {
@@ -154,7 +155,8 @@ func parseClock(text string) (clock time.Duration, zone string, ok bool) {
 	hour := atoi(m[1])
 	minute := atoi(m[2])
 	second := atoi(m[3])
-	if m[5] != "" && (hour > 12 || hour == 0 && m[5] == "p") {
+	invalidTwelveHour := hour > 12 || hour == 0 && m[5] == "p"
+	if m[5] != "" && invalidTwelveHour {
 		return 0, "", false
 	} else if m[5] == "p" {
 		hour = hour%12 + 12

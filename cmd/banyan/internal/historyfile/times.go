@@ -30,7 +30,10 @@ func (r *reader) stampOf(row []model.Cell) (stamp, error) {
 	s, ok := parseStamp(row[r.time].Text)
 	if ok && r.clock >= 0 {
 		text := row[r.clock].Text
-		if ok = s.clock == 0 && s.instant.IsZero() && text != ""; ok && (r.fractions || s.serial) && dayFraction.MatchString(text) {
+		dateOnly := s.clock == 0 && s.instant.IsZero()
+		ok = dateOnly && text != ""
+		expectsFraction := r.fractions || s.serial
+		if ok && expectsFraction && dayFraction.MatchString(text) {
 			fraction, _ := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64) // it matched
 			s.clock = partOfDay(fraction, text)
 		} else if ok {
@@ -220,7 +223,8 @@ func (r *reader) settleRepeated(times, later []time.Time) error {
 		}
 		seen := map[int64]bool{}
 		for _, i := range rows {
-			if at := times[i].UnixNano(); !settled && (r.RepeatedHour == "second" || r.RepeatedHour == "both" && seen[at]) {
+			chosenAsSecond := r.RepeatedHour == "second" || r.RepeatedHour == "both" && seen[times[i].UnixNano()]
+			if !settled && chosenAsSecond {
 				second = append(second, i)
 			}
 			seen[times[i].UnixNano()] = true
@@ -242,7 +246,9 @@ func secondPass(times []time.Time, rows []int) (second []int, settled bool) {
 	}
 	fits := 0
 	for _, direction := range []int{1, -1} {
-		if from > 0 && times[from].Compare(times[from-1]) != direction || to+1 < len(times) && times[to+1].Compare(times[to]) != direction {
+		orderedBefore := from == 0 || times[from].Compare(times[from-1]) == direction
+		orderedAfter := to+1 == len(times) || times[to+1].Compare(times[to]) == direction
+		if !orderedBefore || !orderedAfter {
 			continue
 		}
 		var jumps []int

@@ -72,7 +72,8 @@ func (r *reader) convert(row []model.Cell, value model.Value) (model.Value, erro
 			return value, refuseRow(row, "the column %s may be in %s, and the variable is in %s: give the unit of the numbers with --unit", r.name(r.value), unit, r.VariableUnit)
 		}
 	}
-	if unit == "" || unit == "-" || r.VariableUnit == "" || unit == r.VariableUnit {
+	unitless := unit == "" || unit == "-" || r.VariableUnit == ""
+	if unitless || unit == r.VariableUnit {
 		return value, nil
 	}
 	n, ok := units.Convert(value.Float64()+float64(value.Int64()), unit, r.VariableUnit)

@@ -141,7 +141,9 @@ func roleNamed(name string) role {
 func (c *converter) hinted(name string) (found []int) {
 	for i, cell := range c.table.Header {
 		usual := slices.ContainsFunc(roles, func(r role) bool { return r.candidates([]model.Cell{cell}) != nil })
-		if hint := hints[name]; hint != nil && hint.MatchString(cell.Text) && !usual && !c.used(i) {
+		hint := hints[name]
+		suggestsRole := hint != nil && hint.MatchString(cell.Text)
+		if suggestsRole && !usual && !c.used(i) {
 			found = append(found, i)
 		}
 	}
@@ -152,7 +154,10 @@ func (c *converter) choose(r role) {
 	found := slices.DeleteFunc(r.candidates(c.table.Header), c.used)
 	if r.name == "type" || r.name == "area" { // "Type" is either, so its cells decide
 		found = slices.DeleteFunc(slices.Concat(roleNamed("type").candidates(c.table.Header), roleNamed("area").candidates(c.table.Header)), func(i int) bool {
-			return c.used(i) || c.namesAreas(i) != (r.name == "area") || r.name == "type" && !slices.Contains(found, i)
+			if c.used(i) || c.namesAreas(i) != (r.name == "area") {
+				return true
+			}
+			return r.name == "type" && !slices.Contains(found, i)
 		})
 	}
 	q := Question{Flag: "--column " + r.name + "=", Text: "Which column has the " + r.name + "?"}
@@ -171,7 +176,9 @@ func (c *converter) choose(r role) {
 		none = "it is only for display"
 	}
 	open := none != ""
-	if len(found) == 1 && !open || len(found) > 1 && (r.name == "description" || r.name == "name") {
+	unambiguous := len(found) == 1 && !open
+	firstWillDo := len(found) > 1 && (r.name == "description" || r.name == "name")
+	if unambiguous || firstWillDo {
 		c.columns[r.name] = found[0]
 		return
 	}

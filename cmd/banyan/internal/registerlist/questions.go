@@ -26,7 +26,9 @@ func (c *converter) numbering(points []*point) string {
 	lowest := slices.MinFunc(points, func(a, b *point) int { return a.number - b.number }).number
 	sample, references := points[0].number, false
 	for _, p := range points {
-		if area, _ := reference(p.number); !references && area != "" && area != "coil" && !c.hex {
+		area, _ := reference(p.number)
+		looksLikeReference := area != "" && area != "coil" && !c.hex
+		if !references && looksLikeReference {
 			sample, references = p.number, true
 		}
 	}
@@ -79,8 +81,9 @@ func (c *converter) locateOne(p *point, numbering string) error {
 			{"holding", "read with function 3"}, {"input", "function 4"}, {"coil", "function 1"}, {"discrete", "function 2"},
 		}})
 	}
+	needsRegister := p.registers > 1 || p.bit >= 0 || p.format == "string"
 	switch bits := p.area == "coil" || p.area == "discrete"; {
-	case bits && (p.registers > 1 || p.bit >= 0 || p.format == "string"):
+	case bits && needsRegister:
 		return fmt.Errorf("a %s is one bit", p.area)
 	case bits:
 		p.format, p.registers, p.values = "bit", 1, ""
@@ -98,10 +101,11 @@ func (c *converter) locateOne(p *point, numbering string) error {
 	if err := c.applyScale(p); err != nil {
 		return err
 	}
+	scaled := p.scale != 1 || p.offset != 0
 	switch {
 	case p.address < 0 || p.address+p.registers > 1<<16:
 		return fmt.Errorf("its address %d is outside of 0 to 65535", p.address)
-	case (p.format == "bit" || p.format == "string") && (p.scale != 1 || p.offset != 0):
+	case scaled && (p.format == "bit" || p.format == "string"):
 		return errors.New("a " + p.format + " cannot be scaled")
 	}
 	return nil
@@ -113,11 +117,15 @@ func (c *converter) operation() string {
 	q := Question{Flag: "--scale ", Text: "What does the scale do to a raw value?", Choices: []Choice{
 		{"multiply", "230 with the scale 10 is 2300"}, {"divide", "230 with the scale 10 is 23"},
 	}}
-	switch header := c.header("scale"); {
+	header := c.header("scale")
+	suggestsExponents := func() bool {
+		return slices.Min(c.scales) <= 0 || header == "sf" || strings.Contains(header, "exponent")
+	}
+	switch {
 	case c.Scale != "":
 	case strings.HasPrefix(header, "divi"):
 		c.Scale = "divide"
-	case (slices.Min(c.scales) <= 0 || header == "sf" || strings.Contains(header, "exponent")) && !slices.ContainsFunc(c.scales, func(s float64) bool { return !isExponent(s) }):
+	case suggestsExponents() && !slices.ContainsFunc(c.scales, func(s float64) bool { return !isExponent(s) }):
 		q.Choices = slices.Insert(q.Choices, 0, Choice{"exponent", "230 with the scale -1 is 23"})
 	case header == "multiplier", header == "resolution", !slices.ContainsFunc(c.scales, func(s float64) bool { return math.Abs(s) > 1 }):
 		c.Scale = "multiply"
@@ -156,7 +164,8 @@ func (c *converter) settle(points []*point) {
 				{"high-first", "0x12345678 is 0x1234, 0x5678 (abcd)"}, {"low-first", "0x12345678 is 0x5678, 0x1234 (cdab)"},
 			}}))
 		}
-		can := p.area == "coil" || p.area == "holding" && p.format != "bit" && p.format != "string"
+		numeric := p.format != "bit" && p.format != "string"
+		can := p.area == "coil" || p.area == "holding" && numeric
 		switch {
 		case p.writable && !can:
 			c.note(p.line, "%.60q is read-only: only coils and numbers in holding registers can be written", p.title)
@@ -176,5 +185,6 @@ func (c *converter) settle(points []*point) {
 }
 
 func (p *point) overlaps(other *point) bool {
-	return p.area == other.area && p.bit == other.bit && p.address < other.address+other.registers && other.address < p.address+p.registers
+	sharesRegisters := p.address < other.address+other.registers && other.address < p.address+p.registers
+	return p.area == other.area && p.bit == other.bit && sharesRegisters
 }

@@ -50,7 +50,9 @@ func (c *converter) points(selected func(int) bool) (points []*point) {
 			c.note(p.line, "%.60q is left out: %v", cmp.Or(p.title, row[0].Text), err)
 		default:
 			// A spreadsheet takes 100.10 for a number, and drops its zero.
-			if n := len(points); n > 0 && p.bit == 1 && points[n-1].number == p.number && points[n-1].bit > 8 && c.cell(row, "bit") == "" {
+			n := len(points)
+			followsHighBit := n > 0 && points[n-1].number == p.number && points[n-1].bit > 8
+			if p.bit == 1 && followsHighBit && c.cell(row, "bit") == "" {
 				p.bit = 10
 				c.note(p.line, "%.60q is read as bit 10, because it follows bit %d", p.title, points[n-1].bit)
 			}
@@ -113,7 +115,10 @@ func (c *converter) survey() {
 	for _, row := range c.table.Rows {
 		address := c.cell(row, "address")
 		c.whole = c.whole || c.table.Fit(row) && wholeNumber.MatchString(address)
-		c.hex = c.hex || c.table.Fit(row) && bareHex.MatchString(address) && strings.ContainsAny(address, "abcdefABCDEF") && strings.ContainsAny(address, "0123456789")
+		lettersAndDigits := strings.ContainsAny(address, "abcdefABCDEF") && strings.ContainsAny(address, "0123456789")
+		if !c.hex {
+			c.hex = c.table.Fit(row) && bareHex.MatchString(address) && lettersAndDigits
+		}
 		size, _ := strconv.Atoi(c.cell(row, "size"))
 		if format, registers := formatOf(c.cell(row, "type")); registers > 0 && format != "bit" && size%registers == 0 {
 			votes[size/registers]++
@@ -174,7 +179,9 @@ func (c *converter) fill(p *point, row []model.Cell) error {
 	}
 	if c.cell(row, role) != "" {
 		text := row[c.columns[role]].Text
-		if p.values = namedValues(text); p.values == "" || p.scale != 1 && p.scale != 0 || p.offset != 0 || !strings.Contains(p.format, "int") {
+		p.values = namedValues(text)
+		scaled := p.scale != 1 && p.scale != 0 || p.offset != 0
+		if p.values == "" || scaled || !strings.Contains(p.format, "int") {
 			p.values = ""
 			c.note(p.line, "%.60q keeps its numbers: the values %.60q are not converted", p.title, text)
 		}
@@ -305,7 +312,8 @@ func (c *converter) scale(p *point, row []model.Cell) (err error) {
 	if unit, number, isFactor, found := splitUnit(p.unit); found && number == 1 {
 		p.unit = unit
 	} else if found {
-		if p.scale != 1 && p.scale != number && p.scale != 1/number || number == 0 {
+		agrees := p.scale == 1 || p.scale == number || p.scale == 1/number
+		if !agrees || number == 0 {
 			return fmt.Errorf("its unit %.40q and its scale disagree", p.unit)
 		}
 		p.scale = number
@@ -321,7 +329,9 @@ func (c *converter) decimal(role, text string) (float64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("its %s: %w", role, err)
 	}
-	if v.IsNone() || math.IsNaN(v.Float64()) || math.Abs(v.Float64()) > 1e30 || v.Float64() != 0 && math.Abs(v.Float64()) < 1e-30 {
+	size := math.Abs(v.Float64())
+	outOfRange := size > 1e30 || size != 0 && size < 1e-30
+	if v.IsNone() || math.IsNaN(size) || outOfRange {
 		return 0, fmt.Errorf("its %s %.40q is not a usable number", role, text)
 	}
 	return v.Float64(), nil

@@ -131,7 +131,10 @@ func picturesOutside(ctx context.Context, at *cli.Client, dashboard string) (pat
 	}
 	for _, w := range widgets {
 		path, err := model.ParsePath(root + w.Path)
-		if err != nil || w.Type != "plan" || own.Contains(path) || slices.Contains(paths, path.String()) {
+		if err != nil || w.Type != "plan" {
+			continue
+		}
+		if covered := own.Contains(path) || slices.Contains(paths, path.String()); covered {
 			continue
 		}
 		if found, err := at.Describe(ctx, path); err == nil && found.GetKind() == "site-plan" {

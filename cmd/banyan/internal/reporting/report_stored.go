@@ -40,7 +40,8 @@ func withStored(c *cli.Invocation, cmd *cobra.Command) *cobra.Command {
 			return makeReport(cmd, args)
 		}
 		path, err := model.ParsePath(args[0])
-		if err != nil || len(args) > 1 || list && id != "" || cmd.Flags().Changed("format") {
+		conflictingFlags := list && id != "" || cmd.Flags().Changed("format")
+		if err != nil || len(args) > 1 || conflictingFlags {
 			return cli.Usagef(cmd, "--list and --stored take the path of a saved report, and neither settings, --format nor each other")
 		}
 		runs, err := storedReports(cmd.Context(), c, path)

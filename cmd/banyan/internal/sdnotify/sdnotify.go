@@ -25,7 +25,8 @@ func FromEnvironment() Manager {
 	m := Manager{Socket: os.Getenv("NOTIFY_SOCKET")}
 	usec, err := strconv.ParseInt(os.Getenv("WATCHDOG_USEC"), 10, 64)
 	pid := os.Getenv("WATCHDOG_PID")
-	if err == nil && usec > 0 && (pid == "" || pid == strconv.Itoa(os.Getpid())) {
+	forThisProcess := pid == "" || pid == strconv.Itoa(os.Getpid())
+	if err == nil && usec > 0 && forThisProcess {
 		m.Timeout = time.Duration(usec) * time.Microsecond
 	}
 	for _, name := range []string{"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"} {

@@ -48,7 +48,10 @@ func LoginAddress(content []byte, hosts []string) string {
 // API's listen address.
 func DefaultHosts(api string, hosts []string) []string {
 	host, _, err := net.SplitHostPort(api)
-	if err != nil || len(hosts) > 0 || AllInterfaces(host) || pki.CheckHost(host) != nil {
+	if err != nil || len(hosts) > 0 {
+		return hosts
+	}
+	if AllInterfaces(host) || pki.CheckHost(host) != nil {
 		return hosts
 	}
 	if slices.Contains(thisMachine, host) {

@@ -146,7 +146,9 @@ func batchLines(from io.Reader, send func(lines []string) error) error {
 			}
 		}
 		waiting, _ := in.Peek(in.Buffered()) // cannot fail
-		if len(batch) > 0 && (err != nil || bytes.IndexByte(waiting, '\n') < 0 || len(batch) == queueBatch || size >= batchBytes) {
+		inputPauses := err != nil || bytes.IndexByte(waiting, '\n') < 0
+		full := len(batch) == queueBatch || size >= batchBytes
+		if len(batch) > 0 && (inputPauses || full) {
 			if err := send(batch); err != nil {
 				return err
 			}

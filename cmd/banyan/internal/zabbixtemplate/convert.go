@@ -69,12 +69,13 @@ func Convert(file string, source []byte, o Options) (*Result, error) {
 		return nil, err
 	}
 	templates := export.list("templates")
+	validName := model.CheckName(o.Name) == nil && len(o.Name) <= maxName
 	switch {
 	case len(templates) > maxTemplates:
 		r := yamlfile.Reader{File: file}
 		r.Add(yamlfile.Mark{Line: templates[maxTemplates].line, Column: 1}, "export fewer at a time", "the file has more than %d templates", maxTemplates)
 		return nil, r.Err()
-	case o.Name != "" && (len(templates) > 1 || model.CheckName(o.Name) != nil || len(o.Name) > maxName):
+	case o.Name != "" && (len(templates) > 1 || !validName):
 		return nil, model.Errorf(model.KindInvalid, "a name is for a file with one template, and has up to %d letters, digits, _ and -", maxName)
 	}
 	if err := checkSecrets(o.Secrets); err != nil {
@@ -136,11 +137,12 @@ func (c *converter) noteRest() {
 	visit = func(n *node) {
 		for _, child := range n.children {
 			text := strings.TrimSpace(child.text)
+			hasContent := len(child.children) > 0 || text != "" && text != "0"
 			switch {
 			case child.reported:
 			case child.used:
 				visit(child)
-			case !slices.Contains([]string{"uuid", "version", "date"}, child.name) && (len(child.children) > 0 || text != "" && text != "0"):
+			case hasContent && !slices.Contains([]string{"uuid", "version", "date"}, child.name):
 				counts[child.name]++
 				first[child.name] = cmp.Or(first[child.name], child)
 			}

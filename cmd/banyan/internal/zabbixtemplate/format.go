@@ -20,10 +20,11 @@ func (t *template) addFormat(keys *fields, steps []step) ([]step, error) {
 	}
 	before, csv := slices.DeleteFunc(slices.Clone(steps[:at]), step.passive), steps[at]
 	usual := slices.Contains([]string{"", ","}, csv.parameter(0)) && slices.Contains([]string{"", `"`}, csv.parameter(1)) && csv.parameter(2) == "1"
+	afterOneRegex := len(before) == 1 && before[0].kind == "REGEX"
 	switch {
 	case !usual:
 		return nil, errors.New("only CSV with commas, double quotes and a header is converted")
-	case len(before) == 1 && before[0].kind == "REGEX" && before[0].parameter(1) == `\1` && !before[0].substitute:
+	case afterOneRegex && before[0].parameter(1) == `\1` && !before[0].substitute:
 		text, err := t.fixed(before[0].parameter(0))
 		if err != nil {
 			return nil, err
@@ -72,7 +73,8 @@ func rowPattern(steps []step) (pattern, macro string) {
 		return `([^\r\n]+)`, parts[2]
 	}
 	parts := matchScript.FindStringSubmatch(steps[0].compact())
-	if parts == nil || parts[1] != parts[3] || parts[1] != parts[5] || !strings.Contains(steps[0].parameter(0), "/"+parts[2]+"/") { // compact drops spaces
+	oneVariable := parts != nil && parts[1] == parts[3] && parts[1] == parts[5]
+	if !oneVariable || !strings.Contains(steps[0].parameter(0), "/"+parts[2]+"/") { // compact drops spaces
 		return "", ""
 	}
 	pattern = `\A(?s:.*?)(?:` + parts[2] + `)`

@@ -202,8 +202,11 @@ func (c *call) ago(samples int) value {
 func (c *call) last(nth, shift string) value {
 	n, err := strconv.Atoi(strings.TrimPrefix(cmp.Or(nth, "#1"), "#"))
 	d, plain := durationOf(cmp.Or(shift, "0"))
+	hasCountSign := nth == "" || nth[0] == '#'
+	validCount := err == nil && n >= 1 && hasCountSign
+	countAndShift := d > 0 && n > 1
 	switch {
-	case err != nil || n < 1 || nth != "" && nth[0] != '#' || !plain || d > 0 && n > 1:
+	case !validCount || !plain || countAndShift:
 		return c.fail("last has the parameters %.40q and %.40q", nth, shift)
 	case d > 0:
 		return c.typed(c.window("ago", shift, ""))
@@ -236,10 +239,12 @@ func (c *call) window(function, period, test string) string {
 	size := ""
 	count, err := strconv.Atoi(strings.TrimPrefix(period, "#"))
 	span, isSpan := durationOf(period)
+	isCount := strings.HasPrefix(period, "#")
+	validCount := err == nil && count > 0 && count < condition.MaxWindowSamples
 	switch {
 	case c.formula:
 		c.fail("its formula needs earlier values")
-	case strings.HasPrefix(period, "#") && err == nil && count > 0 && count < condition.MaxWindowSamples:
+	case isCount && validCount:
 		size = strconv.Itoa(count)
 	case isSpan && span > 0 && span <= condition.MaxWindowSpan:
 		size = strconv.Quote(durationText(span))
@@ -247,7 +252,8 @@ func (c *call) window(function, period, test string) string {
 		c.fail("its period is %.40q; a check looks back up to 24 hours", period)
 	}
 	// Whether a value differs from the sample before means the same at any interval.
-	if period != "#1" && (strings.HasPrefix(period, "#") || function == "sum_over" || function == "count_over") {
+	dependsOnInterval := isCount || function == "sum_over" || function == "count_over"
+	if period != "#1" && dependsOnInterval {
 		if c.counted = append(c.counted, c.point); c.point.discards {
 			c.fail("it counts the values of an item that discards unchanged ones")
 		}
@@ -265,7 +271,9 @@ func (c *call) test(operator, pattern string) (sign, operand string) {
 	if operator == "" {
 		operator = map[bool]string{false: "eq", true: "like"}[c.point.text]
 	}
-	switch sign = signs[operator]; {
+	sign = signs[operator]
+	equality := sign == "==" || sign == "!="
+	switch {
 	case operator == "like":
 		return "contains", strconv.Quote(pattern)
 	case operator == "regexp" || operator == "iregexp":
@@ -275,7 +283,7 @@ func (c *call) test(operator, pattern string) (sign, operand string) {
 			pattern = "(?i)" + pattern
 		}
 		return "matches", strconv.Quote(pattern)
-	case sign == "" || c.point.text && sign != "==" && sign != "!=":
+	case sign == "" || c.point.text && !equality:
 		c.fail("the operator %.40q does not fit its item", operator)
 	case c.point.text:
 		return sign, strconv.Quote(pattern)

@@ -142,19 +142,20 @@ func (t *template) convertItem(n *node, g *group) error {
 func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) error {
 	valueType := n.constant("value_type", "UNSIGNED", "FLOAT CHAR LOG UNSIGNED TEXT")
 	c, err := t.conversionOf(steps, s.kind == kindSNMP && s.name != "")
+	indirect := p.has("by") || p.has("suffix") || p.has("compute")
 	switch {
 	case err != nil:
 		return err
 	case !slices.Contains([]string{"FLOAT", "CHAR", "LOG", "UNSIGNED", "TEXT"}, valueType):
 		return fmt.Errorf("its type of information is %.40s", valueType)
-	case c.rate && (p.has("by") || p.has("suffix") || p.has("compute")):
+	case c.rate && indirect:
 		return errors.New("a rate needs a counter whose OID ends in {#SNMPINDEX}")
 	case len(c.steps) > 0 && (p.has("compute") || p.has("as")):
 		return errors.New("its preprocessing works on a text that Banyan does not have")
 	}
 	if c.times != "" {
 		factor, err := s.factor(c.times)
-		if p.has("by") || p.has("suffix") || p.has("compute") || c.rate || c.offset != 0 {
+		if indirect || c.rate || c.offset != 0 {
 			return fmt.Errorf("only a plain column can be multiplied by %s", c.times)
 		} else if err != nil {
 			return err
@@ -177,8 +178,10 @@ func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) 
 		return errors.New("it is a number that is read as a text")
 	}
 	if valueType == "UNSIGNED" {
-		p.whole = c.rate || p.has("compute") || c.scale != math.Trunc(c.scale) || c.offset != math.Trunc(c.offset)
-		if c.high >= 0 && (!c.rate || c.scale < 0 || c.offset < 0) {
+		fractionalScaling := c.scale != math.Trunc(c.scale) || c.offset != math.Trunc(c.offset)
+		p.whole = c.rate || p.has("compute") || fractionalScaling
+		mayBeNegative := !c.rate || c.scale < 0 || c.offset < 0
+		if c.high >= 0 && mayBeNegative {
 			c.low = max(c.low, 0) // Zabbix takes no negative value, which devices use for "unknown"
 		}
 	}
@@ -230,7 +233,8 @@ func (t *template) addOID(p *point, s *scope, o origin) (steps []step, err error
 	}
 	_, walks := arguments(text, "walk")
 	steps = o.steps
-	if at := slices.IndexFunc(steps, func(s step) bool { return !s.passive() }); at >= 0 && (walks && steps[at].kind == "SNMP_WALK_VALUE" || steps[at].kind == "SNMP_GET_VALUE") {
+	picksValue := func(s step) bool { return walks && s.kind == "SNMP_WALK_VALUE" || s.kind == "SNMP_GET_VALUE" }
+	if at := slices.IndexFunc(steps, func(s step) bool { return !s.passive() }); at >= 0 && picksValue(steps[at]) {
 		format := steps[at].parameter(0)
 		if walks {
 			format = steps[at].parameter(1)
@@ -322,13 +326,15 @@ func (t *template) addNames(n *node, p *point) error {
 		return nil
 	case len(mappings) == 0:
 		return fmt.Errorf("%.80q is not in this file", name)
-	case p.has("scale") || p.has("offset") || p.has("rate") || p.has("compute") || p.has("as") || p.has("times"):
+	case slices.ContainsFunc([]string{"scale", "offset", "rate", "compute", "as", "times"}, p.has):
 		return errors.New("only a number that is used as it is read can have names")
 	}
 	values, seen := fields{}, map[int64]bool{}
 	for _, m := range mappings {
 		number, err := strconv.ParseInt(m.get("value"), 10, 64)
-		if err == nil && m.constant("type", "EQUAL", "EQUAL") == "EQUAL" && !seen[number] && len(values) < maxMappings && m.get("newvalue") != "" {
+		mapsOneNumber := err == nil && m.constant("type", "EQUAL", "EQUAL") == "EQUAL"
+		fits := !seen[number] && len(values) < maxMappings
+		if mapsOneNumber && fits && m.get("newvalue") != "" {
 			values.text(strconv.FormatInt(number, 10), shorten(m.get("newvalue"), 200))
 			seen[number] = true
 		}

@@ -200,5 +200,6 @@ func numberOf(text string) (float64, bool) {
 
 func durationOf(text string) (time.Duration, bool) {
 	seconds, ok := numberOf(text)
-	return time.Duration(seconds) * time.Second, ok && seconds >= 0 && seconds < 1e9 && seconds == math.Trunc(seconds)
+	inRange := seconds >= 0 && seconds < 1e9
+	return time.Duration(seconds) * time.Second, ok && inRange && seconds == math.Trunc(seconds)
 }

@@ -152,15 +152,19 @@ func (s *scope) addMacro(p *point, macro string) error {
 	return s.add(p, slug(strings.Trim(macro, "{#}"), "_", "macro"), "")
 }
 
+// isDiscoveryMacro reports whether all of text is one discovery macro, such as {#IFNAME}.
+func isDiscoveryMacro(text string) bool { return text != "" && discoveryMacro.FindString(text) == text }
+
 // macro returns the column of a discovery macro, or nil. That of the index is made on demand, as are
 // those of an agent, which does not declare its macros.
 func (s *scope) macro(name string) *point {
-	if name == snmpIndex && s.kind == kindSNMP && s.macros != nil && s.macros[name] == nil {
+	undeclared := s.macros != nil && s.macros[name] == nil
+	if undeclared && s.kind == kindSNMP && name == snmpIndex {
 		p := &point{scope: s, name: s.names.take("snmpindex", "_"), text: true, keys: fields{"index: row", "type: string"}}
 		s.macros[name], s.points = p, append(s.points, p)
 		s.keys.value("index", `["row:rest"]`)
 	}
-	if s.kind == kindAgent && s.macros != nil && s.macros[name] == nil && name != "" && discoveryMacro.FindString(name) == name {
+	if undeclared && s.kind == kindAgent && isDiscoveryMacro(name) {
 		if p := (&point{text: true, keys: fields{"macro: " + quote(name)}}); s.add(p, slug(strings.Trim(name, "{#}"), "_", "macro"), "") == nil {
 			s.macros[name] = p
 		}

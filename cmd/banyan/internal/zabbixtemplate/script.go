@@ -55,7 +55,9 @@ func linearOf(e ast.Expr) (linear, bool) {
 	case *ast.ParenExpr:
 		return linearOf(e.X)
 	case *ast.CallExpr:
-		if name, named := e.Fun.(*ast.Ident); named && len(e.Args) == 1 && (name.Name == "Number" || name.Name == "parseFloat") {
+		name, named := e.Fun.(*ast.Ident)
+		convertsToNumber := named && (name.Name == "Number" || name.Name == "parseFloat")
+		if convertsToNumber && len(e.Args) == 1 {
 			a, ok := linearOf(e.Args[0])
 			return linear{factor: a.factor, offset: a.offset}, ok
 		}
@@ -63,7 +65,8 @@ func linearOf(e ast.Expr) (linear, bool) {
 		a, ok := linearOf(e.X)
 		a.text = false
 		result, known := linear{}.with(e.Op, a)
-		return result, ok && known && (e.Op == token.ADD || e.Op == token.SUB)
+		isSign := e.Op == token.ADD || e.Op == token.SUB
+		return result, ok && known && isSign
 	case *ast.BinaryExpr:
 		a, okA := linearOf(e.X)
 		b, okB := linearOf(e.Y)
@@ -106,7 +109,11 @@ var (
 // templates do that so as to discard unchanged lists.
 func (s step) projects() bool {
 	parts := projection.FindStringSubmatch(s.compact())
-	return replacer.MatchString(s.compact()) || parts != nil && parts[1] == parts[3] && parts[2] == parts[6] &&
+	if replacer.MatchString(s.compact()) {
+		return true
+	}
+	namesAgree := parts != nil && parts[1] == parts[3] && parts[2] == parts[6]
+	return namesAgree &&
 		!slices.ContainsFunc(strings.Split(strings.TrimSuffix(parts[5], ","), ","), func(text string) bool {
 			m := member.FindStringSubmatch(text)
 			return m == nil || m[1] != m[3] || m[2] != parts[4]
@@ -124,7 +131,9 @@ func withFields(steps []step) []step {
 	for i := 0; i+1 < len(steps); i++ {
 		split := splitter.FindStringSubmatch(steps[i].parameter(0))
 		pick := element.FindStringSubmatch(strings.TrimSpace(steps[i+1].parameter(0)))
-		if split != nil && steps[i].compact() == strings.ReplaceAll(split[0], " ", "") && steps[i+1].kind == "JSONPATH" && pick != nil {
+		onlySplits := split != nil && steps[i].compact() == strings.ReplaceAll(split[0], " ", "")
+		picksField := steps[i+1].kind == "JSONPATH" && pick != nil
+		if onlySplits && picksField {
 			field := steps[i+1]
 			field.kind, field.parameters = "REGEX", []string{fmt.Sprintf(`^\s*(?:[^%[1]s]+%[1]s+){%[2]s}(\S+)`, split[1], pick[1]), `\1`}
 			return slices.Concat(steps[:i], []step{field}, steps[i+2:])
@@ -190,7 +199,7 @@ var (
 // object, or nil if it does anything else.
 func (s step) renames() map[string]string {
 	from, to := s.parameter(0), s.parameter(1)
-	if s.kind == "STR_REPLACE" && from != "" && to != "" && discoveryMacro.FindString(from) == from && discoveryMacro.FindString(to) == to {
+	if s.kind == "STR_REPLACE" && isDiscoveryMacro(from) && isDiscoveryMacro(to) {
 		return map[string]string{to: "$['" + from + "']"}
 	}
 	parts := renaming.FindStringSubmatch(s.compact())

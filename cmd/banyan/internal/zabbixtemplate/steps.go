@@ -77,12 +77,16 @@ type conversion struct {
 	substitute              *string // for a value that the device lacks, before the linear function
 }
 
+// unbounded reports whether no step has limited the range of values.
+func (c *conversion) unbounded() bool { return math.IsInf(c.low, 0) && math.IsInf(c.high, 0) }
+
 // conversionOf combines the steps of an item. snmpColumn tells whether it is a column of an SNMP table.
 func (t *template) conversionOf(steps []step, snmpColumn bool) (*conversion, error) {
 	c := &conversion{scale: 1, low: math.Inf(-1), high: math.Inf(1)}
 	for _, s := range steps {
-		if factor := strings.TrimSpace(s.parameter(0)); snmpColumn && s.kind == "MULTIPLIER" && factor != "" &&
-			discoveryMacro.FindString(factor) == factor && c.times == "" && math.IsInf(c.low, 0) && math.IsInf(c.high, 0) {
+		factor := strings.TrimSpace(s.parameter(0))
+		multipliesByColumn := snmpColumn && s.kind == "MULTIPLIER" && isDiscoveryMacro(factor)
+		if multipliesByColumn && c.times == "" && c.unbounded() {
 			c.times, c.numeric = factor, true
 			continue
 		}
@@ -116,7 +120,9 @@ func (t *template) conversionOf(steps []step, snmpColumn bool) (*conversion, err
 			c.remarks = append(c.remarks, "if a preprocessing step fails, the variable is not good, where Zabbix substitutes a value")
 		}
 	}
-	if c.scale == 0 || math.IsNaN(c.scale*c.offset) || math.IsInf(c.scale+c.offset, 0) || !(c.low <= c.high) || math.IsInf(c.low, 1) || math.IsInf(c.high, -1) {
+	degenerate := c.scale == 0 || math.IsNaN(c.scale*c.offset) || math.IsInf(c.scale+c.offset, 0)
+	emptyRange := !(c.low <= c.high) || math.IsInf(c.low, 1) || math.IsInf(c.high, -1)
+	if degenerate || emptyRange {
 		return nil, errors.New("its preprocessing leaves no value")
 	}
 	return c, nil
@@ -130,7 +136,9 @@ func (c *conversion) substituteFor(p *point) *value {
 	v := literal(*c.substitute)
 	if !p.text {
 		n, numeric := numberOf(v.text)
-		if n = n*c.scale + c.offset; !numeric || !(n >= c.low && n <= c.high) || math.IsInf(n, 0) {
+		n = n*c.scale + c.offset
+		inRange := n >= c.low && n <= c.high
+		if !numeric || !inRange || math.IsInf(n, 0) {
 			return nil
 		}
 		v = constant(n)
@@ -150,7 +158,7 @@ func (c *conversion) add(s step) error {
 		}
 		c.linear(factor, 0)
 	case "CHANGE_PER_SECOND":
-		if c.rate || c.scale < 0 || !math.IsInf(c.low, 0) || !math.IsInf(c.high, 0) {
+		if c.rate || c.scale < 0 || !c.unbounded() {
 			return errors.New("it does not follow a plain counter")
 		}
 		c.rate, c.numeric, c.offset = true, true, 0

@@ -248,7 +248,8 @@ var sampleBefore = lazyregexp.New(`ago\([\w.]+, 1\)`)
 
 func (tr *translator) arithmetic(operator string, a, b value) value {
 	n := map[string]float64{"+": a.number + b.number, "-": a.number - b.number, "*": a.number * b.number, "/": a.number / b.number}[operator]
-	fixed := (a.constant || a.byRow) && (b.constant || b.byRow)
+	isFixed := func(v value) bool { return v.constant || v.byRow }
+	fixed := isFixed(a) && isFixed(b)
 	ofChange := sampleBefore.MatchString(a.cel + b.cel)
 	switch {
 	case fixed && (math.IsNaN(n) || math.IsInf(n, 0)):
@@ -278,7 +279,8 @@ func (tr *translator) compare(operator string, a, b value) value {
 	if equality {
 		a, b = a.present(), b.present()
 	}
-	if _, numeric := numberOf(b.text); equality && a.typ == isText && b.typ == isText && !numeric {
+	bothText := a.typ == isText && b.typ == isText
+	if _, numeric := numberOf(b.text); equality && bothText && !numeric {
 		if a.constant {
 			return truth(a.text == b.text == (operator == "="))
 		}
