@@ -84,7 +84,8 @@ func (c *configurer) agreed(ctx context.Context, l *Link) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if text(info, "peer") != id || text(info, "role") != end.role || truth(info, "dials") != end.dials || truth(info, "revoked") {
+		asPlanned := text(info, "peer") == id && text(info, "role") == end.role && truth(info, "dials") == end.dials
+		if !asPlanned || truth(info, "revoked") {
 			return false, nil
 		}
 	}

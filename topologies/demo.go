@@ -229,8 +229,11 @@ func (s *screen) draw(head string, tree *branch) error {
 	width, height := s.size()
 	heads := append(strings.Split(head, "\n"), "")
 	rows := fold(onPaper.prune(tree), 0, onPaper.variables, now)
-	for at := 0; s.terminal && (at == 0 || at < len(details) && len(rows)+len(heads) > height); at++ {
+	for at := 0; s.terminal && at < len(details); at++ {
 		rows = fold(details[at].prune(tree), 0, details[at].variables, now)
+		if len(rows)+len(heads) <= height {
+			break
+		}
 	}
 	lines := s.lines(rows)
 	if left := len(lines) + len(heads) - height; s.terminal && left > 0 {

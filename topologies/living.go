@@ -91,7 +91,8 @@ func (d detail) prune(b *branch) *branch {
 	for _, r := range b.variables {
 		device = device || b.kind != server.KindDevices && r.GetName() == devices.VariablePolls // the folder has a total of polls too
 	}
-	if !d.outside && (b.kind == server.KindDevices || b.kind == server.KindNode || b.kind == server.KindMount || b.kind == server.KindLink) {
+	structural := slices.Contains([]string{server.KindDevices, server.KindNode, server.KindMount, server.KindLink}, b.kind)
+	if !d.outside && structural {
 		pruned.variables = nil
 	}
 	for _, inside := range b.below {

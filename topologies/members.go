@@ -28,7 +28,8 @@ const maxMembers = failover.MaxVoters
 func (p *parser) members(n *yaml.Node) int {
 	text, ok := p.Text(n, "members")
 	count, err := strconv.Atoi(text)
-	if ok && (err != nil || count < 1 || count > maxMembers) {
+	valid := err == nil && count >= 1 && count <= maxMembers
+	if ok && !valid {
 		p.Add(yamlfile.MarkOf(n), "use 3 or 5 for automatic failover, or 2 for a server with a standby", "members is a number from 1 to %d, not %q", maxMembers, text)
 	}
 	if count < 2 {

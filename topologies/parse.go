@@ -85,7 +85,8 @@ func (p *parser) file(root *yaml.Node) {
 	if ok && !network {
 		p.Add(yamlfile.Start, "add a line like `network: three-tier`", "the network has no name")
 	}
-	if ok && (!nodes || len(p.topology.Nodes) == 0 && p.Good()) {
+	noNodes := !nodes || len(p.topology.Nodes) == 0 && p.Good()
+	if ok && noNodes {
 		p.Add(yamlfile.Start, "add `nodes:` with a line like `hq: {}` below it", "the network has no nodes")
 	}
 }
@@ -169,7 +170,8 @@ func (p *parser) address(n *yaml.Node) string {
 		return ""
 	}
 	host, port, err := net.SplitHostPort(text)
-	if err != nil || host == "" || port == "" || port == "0" {
+	fixedPort := port != "" && port != "0"
+	if err != nil || host == "" || !fixedPort {
 		p.Add(yamlfile.MarkOf(n), "write HOST:PORT, like 127.0.0.1:7443, or leave it out: then a port is drawn", "the listener is %.80q", text)
 	}
 	return text

@@ -74,7 +74,8 @@ func readState(dir string) (*state, error) {
 		return nil, model.Errorf(model.KindCorrupt, "%s: %w", filepath.Join(dir, stateFile), err)
 	}
 	for name, n := range s.Nodes {
-		if n == nil || slices.Contains(n.Members, nil) || model.CheckName(name) != nil || strings.Contains(name, ".") {
+		validName := model.CheckName(name) == nil && !strings.Contains(name, ".")
+		if n == nil || slices.Contains(n.Members, nil) || !validName {
 			return nil, model.Errorf(model.KindCorrupt, "%s: there is something wrong about the node %q", filepath.Join(dir, stateFile), name)
 		}
 	}

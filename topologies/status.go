@@ -144,7 +144,9 @@ func (r *Row) ask(ctx context.Context, client *Client, link string) {
 		r.silent(err)
 		return
 	}
-	r.State, r.Detail, r.Lag = variableOf(info, "state").Text(), variableOf(info, "detail").Text(), variableOf(info, "lag").Duration()
+	r.State = variableOf(info, "state").Text()
+	r.Detail = variableOf(info, "detail").Text()
+	r.Lag = variableOf(info, "lag").Duration()
 	if since := variableOf(info, "since"); !since.IsNone() {
 		r.Since = since.Time().Std()
 	}

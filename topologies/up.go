@@ -156,7 +156,12 @@ func (n *Network) stopMoved(s *state) error {
 		node := &n.topology.Nodes[i]
 		at := s.Nodes[node.Name]
 		l := node.Listeners
-		if at.alive() && (l.Links != "" && l.Links != at.Links || l.API != "" && l.API != at.API || httpMoved(l.HTTP, at.HTTP)) {
+		if !at.alive() {
+			continue
+		}
+		linksMoved := l.Links != "" && l.Links != at.Links
+		apiMoved := l.API != "" && l.API != at.API
+		if linksMoved || apiMoved || httpMoved(l.HTTP, at.HTTP) {
 			moved = append(moved, node.Name)
 		}
 	}

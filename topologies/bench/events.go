@@ -35,7 +35,9 @@ func runEventsProducer(o *options) error {
 		work.Go(func() {
 			for {
 				from := next.Add(eventsAtOnce) - eventsAtOnce
-				if o.events == 0 && time.Since(began) >= o.lasts || o.events > 0 && from >= uint64(o.events) {
+				timeIsUp := o.events == 0 && time.Since(began) >= o.lasts
+				allSent := o.events > 0 && from >= uint64(o.events)
+				if timeIsUp || allSent {
 					return
 				}
 				q := &apiv1.AppendRequest{Path: "/system"}

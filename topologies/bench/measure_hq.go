@@ -58,7 +58,9 @@ func (r *hqResult) run(ctx context.Context, o *options, steps ...func(context.Co
 	if r.window, err = windowOf(o); err != nil {
 		return err
 	}
-	r.sites, r.switches, r.every = o.sites, o.switchesOr(hqSwitches), cmp.Or(o.poll, time.Minute)
+	r.sites = o.sites
+	r.switches = o.switchesOr(hqSwitches)
+	r.every = cmp.Or(o.poll, time.Minute)
 	if min(r.sites, r.switches) < 1 || !r.holdsWhole(r.every) {
 		return errors.New("-sites and -switches must be at least 1, and -minutes a multiple of -poll")
 	}

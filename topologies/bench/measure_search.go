@@ -195,7 +195,9 @@ func (c *chain) count(ctx context.Context, r *searchResult) error {
 		if err != nil {
 			return fmt.Errorf("counting by source: %w", err)
 		}
-		r.counts, r.counted, r.missing = append(r.counts, time.Since(began)), answer.GetTotal(), r.missing+len(answer.GetMissing())
+		r.counts = append(r.counts, time.Since(began))
+		r.counted = answer.GetTotal()
+		r.missing += len(answer.GetMissing())
 	}
 	slices.Sort(r.counts)
 	return nil

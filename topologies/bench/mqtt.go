@@ -65,7 +65,8 @@ func (c *mqttConn) ask(kind byte, body []byte, answer byte) error {
 		return err
 	}
 	got, body, err := c.next(nil)
-	if err == nil && (got != answer || len(body) == 0 || body[len(body)-1] != 0) {
+	accepted := got == answer && len(body) > 0 && body[len(body)-1] == 0
+	if err == nil && !accepted {
 		err = fmt.Errorf("the broker answers %x %x", got, body)
 	}
 	return err

@@ -38,7 +38,9 @@ func runNATSServer(o *options) error {
 	remote := o.remote
 	options := &server.Options{NoSigs: true, NoLog: true, ServerName: filepath.Base(clientAddress), MaxPending: 256 << 20}
 	if o.name != "" {
-		options.JetStream, options.JetStreamDomain, options.StoreDir = true, o.name, filepath.Join(dir, o.name)
+		options.JetStream = true
+		options.JetStreamDomain = o.name
+		options.StoreDir = filepath.Join(dir, o.name)
 	}
 	if err := setAddress(clientAddress, &options.Host, &options.Port); err != nil {
 		return err

@@ -349,7 +349,9 @@ func requestBombs() []*Bomb {
 		{Name: "joins with a book", Sends: "an invitation of nobody with 100,000 roots, addresses and patterns, more than a stranger may send", Reason: "", Aims: []string{"RedeemRequest", "ExportTerms"}, Stranger: true, call: func(c *Calling) error {
 			q := &linkv1.RedeemRequest{Name: "evil", Secret: make([]byte, 1<<20), Attempt: make([]byte, 32), Mount: ring(1 << 16), Terms: &linkv1.ExportTerms{Root: "/../x", Right: math.MaxInt32}}
 			for range 60_000 {
-				q.Roots, q.Addresses, q.Terms.Patterns = append(q.Roots, []byte{1}), append(q.Addresses, "x"), append(q.Terms.Patterns, "/**")
+				q.Roots = append(q.Roots, []byte{1})
+				q.Addresses = append(q.Addresses, "x")
+				q.Terms.Patterns = append(q.Terms.Patterns, "/**")
 			}
 			c.note(q)
 			ctx, cancel := context.WithTimeout(c.ctx, Within)

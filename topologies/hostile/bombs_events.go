@@ -96,7 +96,9 @@ func eventBombs() []*Bomb {
 			for i := range 90_000 {
 				r := p.events(1, math.MaxUint64>>2-1)
 				r.Source.Node = make([]byte, 32)
-				r.Source.Node[0], r.Source.Node[1], r.Source.Node[2] = byte(i), byte(i>>8), byte(i>>16)
+				r.Source.Node[0] = byte(i)
+				r.Source.Node[1] = byte(i >> 8)
+				r.Source.Node[2] = byte(i >> 16)
 				a.Logs[0].Ranges = append(a.Logs[0].Ranges, r)
 			}
 		}),
@@ -117,7 +119,10 @@ func eventBombs() []*Bomb {
 			r := a.Pieces[0].GetRange()
 			for n := r.GetFirst(); n <= r.GetLast(); n++ {
 				e := event(n)
-				e.Context, e.Name, e.Severity, e.Fields = math.MaxUint32, math.MaxUint32, math.MaxUint32, []*linkv1.CopiedField{{Name: 9, Value: &modelv1.Value{}}}
+				e.Context = math.MaxUint32
+				e.Name = math.MaxUint32
+				e.Severity = math.MaxUint32
+				e.Fields = []*linkv1.CopiedField{{Name: 9, Value: &modelv1.Value{}}}
 				a.Pieces[0].Events = append(a.Pieces[0].Events, e)
 			}
 		}),

@@ -65,8 +65,13 @@ func searchBombs() []*Bomb {
 			count: func(p *Peer, a *linkv1.CountResponse) {
 				a.Contexts, a.Words = p.found(1, 1).GetContexts(), []string{"message"}
 				for i := range 300_000 {
-					a.Context, a.Name, a.Severity, a.Value = append(a.Context, 1), append(a.Name, 1), append(a.Severity, math.MaxUint32), append(a.Value, 1)
-					a.Period, a.Size, a.Count = append(a.Period, math.MinInt64+int64(i)), append(a.Size, math.MinInt32), append(a.Count, math.MaxUint64)
+					a.Context = append(a.Context, 1)
+					a.Name = append(a.Name, 1)
+					a.Severity = append(a.Severity, math.MaxUint32)
+					a.Value = append(a.Value, 1)
+					a.Period = append(a.Period, math.MinInt64+int64(i))
+					a.Size = append(a.Size, math.MinInt32)
+					a.Count = append(a.Count, math.MaxUint64)
 				}
 				a.Sources = []*linkv1.CountedSource{{Source: p.events(1, 1).GetSource()}, {}}
 			}},

@@ -274,7 +274,10 @@ func sampleBombs() []*Bomb {
 		bound("crooked handles", "handles whose columns differ in length", "out of sequence", func(b *linkv1.Bindings) { b.Defined = nil }),
 		bound("handles without end", "300,000 handles for contexts that never come", "handles in one message", func(b *linkv1.Bindings) {
 			for i := range 300_000 {
-				b.Origin, b.NumberSteps, b.Key, b.Defined = append(b.Origin, 0), append(b.NumberSteps, 0), append(b.Key, uint32(i)), append(b.Defined, math.MaxInt32)
+				b.Origin = append(b.Origin, 0)
+				b.NumberSteps = append(b.NumberSteps, 0)
+				b.Key = append(b.Key, uint32(i))
+				b.Defined = append(b.Defined, math.MaxInt32)
 			}
 		}),
 		{Name: "handle of a path", Sends: "a handle for a path that climbs", Reason: "path", Aims: []string{"BindingPath"}, follow: func(f *Following) error {
@@ -311,7 +314,9 @@ func sampleBombs() []*Bomb {
 		{Name: "too many samples", Sends: "400,000 samples in one message", Reason: "samples", Aims: []string{"LiveSamples", "Samples"}, follow: func(f *Following) error {
 			s := proto.Samples{}
 			for range 400_000 {
-				s.Keys, s.Bits, s.Source = append(s.Keys, 1), append(s.Bits, 1), append(s.Source, 1)
+				s.Keys = append(s.Keys, 1)
+				s.Bits = append(s.Bits, 1)
+				s.Source = append(s.Source, 1)
 			}
 			return f.Send(samplesFrame(s, 9))
 		}},
@@ -365,7 +370,9 @@ func sampleBombs() []*Bomb {
 			}
 			s := proto.Samples{}
 			for i := range proto.MaxSamples {
-				s.Keys, s.Bits, s.Source = append(s.Keys, uint32(1+3*(i%2))), append(s.Bits, uint64(i)), append(s.Source, now)
+				s.Keys = append(s.Keys, uint32(1+3*(i%2)))
+				s.Bits = append(s.Bits, uint64(i))
+				s.Source = append(s.Source, now)
 			}
 			frame := samplesFrame(s, 9)
 			return f.flood(1_000_000, func(uint64) *linkv1.ProviderFrame { return frame })

@@ -218,17 +218,20 @@ func (w *world) judgeCall(ctx context.Context, a *asked, times int) {
 	said := [...]string{unknown: "unknown", done: "done", refused: "refused", kept: "kept"}[a.answer]
 	if a.answer == kept {
 		said = a.from.fate(ctx, a.id)
-		if owner := a.owner.fate(ctx, a.id); said == "failed" && owner == "done" || said == "done" && owner == "failed" {
+		owner := a.owner.fate(ctx, a.id)
+		contradicts := func(one, other string) bool { return one == "failed" && other == "done" }
+		if contradicts(said, owner) || contradicts(owner, said) {
 			w.books.fail("a request has one fate", "%s says that %s is %s, its owner %s that it is %s", a.from.name, a.id, said, a.owner.name, owner)
 		}
 	}
 	w.books.mu.Lock()
 	w.books.judged[said]++
 	w.books.mu.Unlock()
+	saidNotDone := said == "refused" || said == "failed" || said == "expired"
 	switch {
 	case times > 1:
 		w.books.fail("nothing is done twice", "call %s at %s was done %d times; it was said to be %s", a.word, a.owner.name, times, said)
-	case said == "done" && times != 1, (said == "refused" || said == "failed" || said == "expired") && times != 0:
+	case said == "done" && times != 1, saidNotDone && times != 0:
 		w.books.fail("what is said of a request is true", "call %s (request %s) made at %s at %s was said to be %s, and %s has done it %d times: %v", a.word, a.id, a.from.name,
 			a.made.UTC().Format(time.RFC3339Nano), said, a.owner.name, times, a.problem)
 	case said == "pending" || said == "sent" || said == "started":

@@ -116,8 +116,12 @@ func metrics(text string) map[string]float64 {
 func occupied(dir string) float64 {
 	total := int64(0)
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || d.Name() == "node.log" || d.Name() == "counted" || strings.HasPrefix(d.Name(), "history.db") { // history grows with time, up to its budget
+		if err != nil || d.IsDir() {
 			return nil // files may vanish during the walk
+		}
+		isHistory := strings.HasPrefix(d.Name(), "history.db") // history grows with time, up to its budget
+		if d.Name() == "node.log" || d.Name() == "counted" || isHistory {
+			return nil
 		}
 		if info, err := d.Info(); err == nil {
 			if stat, is := info.Sys().(*syscall.Stat_t); is {

@@ -124,14 +124,17 @@ func parseRequest(datagram []byte) (q request, ok bool) {
 	e.rest = e.expect(tagSequence)
 	q.version, q.community = e.count(), e.expect(tagOctets)
 	q.kind, e.rest = e.next()
-	q.id, q.nonRepeaters, q.repetitions = e.expect(tagInteger), e.count(), e.count()
+	q.id = e.expect(tagInteger)
+	q.nonRepeaters = e.count()
+	q.repetitions = e.count()
 	q.bindings = e.expect(tagSequence)
 	for e.rest = q.bindings; len(e.rest) > 0 && !e.bad; {
 		binding := elements{rest: e.expect(tagSequence)}
 		q.names = append(q.names, string(binding.expect(tagOID)))
 		e.bad = e.bad || binding.bad
 	}
-	known := q.kind == tagGet || q.kind == tagGetNext || q.kind == tagSet || q.kind == tagGetBulk && q.version == 1
+	inEveryVersion := q.kind == tagGet || q.kind == tagGetNext || q.kind == tagSet
+	known := inEveryVersion || q.kind == tagGetBulk && q.version == 1
 	return q, !e.bad && q.version <= 1 && known
 }
 
@@ -212,7 +215,9 @@ func (r *response) fillBulk(q request, objects []Object, next []int, now time.Ti
 	for round, more := 0, true; more && round < max(q.repetitions, 1); round++ {
 		more = false
 		for i, at := range next {
-			if i < fixed && round > 0 || i >= fixed && q.repetitions == 0 {
+			answeredOnce := i < fixed && round > 0
+			neverRepeated := i >= fixed && q.repetitions == 0
+			if answeredOnce || neverRepeated {
 				continue
 			}
 			o := Object{q.names[i], endOfMIB}

@@ -95,7 +95,8 @@ func (s *Site) setFault(name string, f Fault, on bool) error {
 		return fmt.Errorf("%s cannot have the fault %.80q, only %v", name, f, all)
 	}
 	s.change(d, func(now time.Time) {
-		if f == Reboot && on || f == Dead && !on && d.has(Dead) {
+		revived := f == Dead && !on && d.has(Dead)
+		if f == Reboot && on || revived {
 			d.boot(now)
 		}
 		if !on {

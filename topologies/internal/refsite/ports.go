@@ -75,12 +75,16 @@ const (
 // update starts a new mode if the port's circumstances have changed.
 func (p *port) update(now time.Time) {
 	has := func(f Fault) bool { return p.device.has(f) && f.Part() == p.name }
-	m := mode{p.plugged() && (p.peer == nil || p.linked()) && !has(PortDown), has(PortFlapping), has(PortSaturated), has(PortErrors)}
+	connected := p.plugged() && (p.peer == nil || p.linked())
+	m := mode{connected && !has(PortDown), has(PortFlapping), has(PortSaturated), has(PortErrors)}
 	if m == p.mode {
 		return
 	}
 	up, changed := p.link(now)
-	p.before, p.since, p.changed, p.mode = p.totals(now), now, pick(up == m.up, changed, now), m
+	p.before = p.totals(now)
+	p.since = now
+	p.changed = pick(up == m.up, changed, now)
+	p.mode = m
 }
 
 // link returns whether the link is up, and since when it has been in that state.
