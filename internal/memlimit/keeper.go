@@ -48,7 +48,9 @@ func Keep(settings Settings) {
 	}
 
 	process.mu.Lock()
-	process.detector, process.settings, process.setSoft = newDetector(os.DirFS("/")), settings, setSoft
+	process.detector = newDetector(os.DirFS("/"))
+	process.settings = settings
+	process.setSoft = setSoft
 	process.mu.Unlock()
 	Update()
 }

@@ -127,12 +127,13 @@ func (im *Import) addGroup(r *reader, g *group, source string) {
 
 // check refuses what a node would refuse, so that one rule cannot fail the whole settings file.
 func check(g *group, u *rule) error {
+	hasAlertKeys := u.hold != 0 || u.keep != 0 || u.annotations != nil
 	switch {
 	case u.refusal != "":
 		return errors.New(u.refusal)
 	case (u.alert == "") == (u.record == ""):
 		return errors.New("a rule has either alert or record")
-	case u.record != "" && (u.hold != 0 || u.keep != 0 || u.annotations != nil):
+	case u.record != "" && hasAlertKeys:
 		return errors.New("a recording rule cannot have for, keep_firing_for or annotations")
 	case u.record != "" && !MetricName.MatchString(u.record):
 		return errors.New("the name of a metric has 1 to 200 letters, digits, underscores and colons")

@@ -91,7 +91,10 @@ func notHost(text string) error {
 // isHost reports whether a text is a host with an optional port, and nothing else.
 func isHost(text string) bool {
 	u, err := url.Parse("http://" + text)
-	if err != nil || u.Host != text || u.Hostname() == "" || strings.Contains(u.Hostname(), ":") && text[0] != '[' {
+	if err != nil || u.Host != text || u.Hostname() == "" {
+		return false
+	}
+	if unbracketedIPv6 := strings.Contains(u.Hostname(), ":") && text[0] != '['; unbracketedIPv6 {
 		return false
 	}
 	port, err := strconv.ParseUint(cmp.Or(u.Port(), "80"), 10, 16)

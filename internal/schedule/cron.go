@@ -39,7 +39,8 @@ func nextCron(schedule string, after time.Time) (time.Time, error) {
 		}
 	}
 	named := len(fields) == 1 && strings.Contains(" @hourly @daily @weekly @monthly @yearly ", " "+fields[0]+" ")
-	if len(schedule) <= 200 && (len(fields) == 5 || named) && gronx.IsValid(expression) {
+	wellFormed := len(schedule) <= 200 && (len(fields) == 5 || named)
+	if wellFormed && gronx.IsValid(expression) {
 		wall := time.Date(after.Year(), after.Month(), after.Day(), after.Hour(), after.Minute(), 0, 0, time.UTC)
 		for range 200 { // more than the minutes of a repeated hour
 			var err error

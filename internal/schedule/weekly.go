@@ -140,7 +140,9 @@ func (w Weekly) Covers(now time.Time) bool {
 		if p.From < p.Until {
 			return p.Days[today] && p.From <= minute && minute < p.Until
 		}
-		return p.Days[today] && minute >= p.From || p.Days[(today+6)%7] && minute < p.Until
+		beganToday := p.Days[today] && minute >= p.From
+		beganYesterday := p.Days[(today+6)%7] && minute < p.Until
+		return beganToday || beganYesterday
 	})
 }
 

@@ -48,7 +48,8 @@ func Find(root string) ([]Test, error) {
 
 func outsideModule(root, dir string) bool {
 	base := path.Base(dir)
-	ignored := base == "testdata" || base == "node_modules" || base[0] == '.' || base[0] == '_'
+	hidden := base[0] == '.' || base[0] == '_'
+	ignored := base == "testdata" || base == "node_modules" || hidden
 	_, err := os.Stat(filepath.Join(root, dir, "go.mod"))
 	return ignored || dir == "bin" || err == nil
 }

@@ -124,7 +124,9 @@ func Common(names ...string) map[string]string {
 	for name := range common {
 		for other := range common {
 			best := common[name]
-			if size, _ := Convert(1, other, best); Proportional(other, best) && (size > 1 || size == 1 && other < best) {
+			size, _ := Convert(1, other, best)
+			better := size > 1 || size == 1 && other < best
+			if Proportional(other, best) && better {
 				common[name] = other
 			}
 		}
