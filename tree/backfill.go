@@ -10,7 +10,7 @@ func (t *Tree) Backfill(c *Context, b *Batch) {
 	defer t.wakeReaders()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if i, there := t.contexts.at(c.Path); !there || t.contexts.records[i].change != c.Change {
+	if i, exists := t.contexts.lookup(c.Path); !exists || t.contexts.records[i].change != c.Change {
 		return
 	}
 

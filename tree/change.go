@@ -42,8 +42,8 @@ type Tombstone struct {
 	Version model.Version
 	Change  uint64
 
-	Withdrawn bool // see Removal.Withdrawn
-	at        model.Time
+	Withdrawn bool       // see Removal.Withdrawn
+	removedAt model.Time // when it was removed
 }
 
 type logEntry struct {
@@ -61,7 +61,7 @@ type changeLog struct {
 	entries       []logEntry
 	live          int
 	tombstones    int
-	buried        map[model.ContextID]*Tombstone // latest tombstone per ID
+	tombstoneByID map[model.ContextID]*Tombstone // latest tombstone per ID
 	withdrawn     int                            // number of withdrawn tombstones
 	maxTombstones int
 	horizon       uint64 // removals below this change number have been forgotten
@@ -125,9 +125,10 @@ func (t *Tree) Apply(puts []Put, removals []Removal) (first uint64) {
 	return first
 }
 
-func (t *Tree) number(kept uint64) uint64 {
-	if kept != 0 {
-		return kept
+// assignNumber returns the next change number, or restored if that is not 0.
+func (t *Tree) assignNumber(restored uint64) uint64 {
+	if restored != 0 {
+		return restored
 	}
 	n := t.changes.next
 	t.changes.next++
@@ -135,15 +136,15 @@ func (t *Tree) number(kept uint64) uint64 {
 }
 
 // put stores a context, and returns its old slots if they were replaced.
-func (t *Tree) put(p *Put) (had SlotRun) {
+func (t *Tree) put(p *Put) (oldSlots SlotRun) {
 	c := &t.contexts
-	i := c.place(p.Path)
+	i := c.ensure(p.Path)
 	r := &c.records[i]
-	key := idKey{c.origins.take(origin{p.ID.Node, p.ID.Epoch}), p.ID.Number}
+	key := idKey{c.origins.acquire(origin{p.ID.Node, p.ID.Epoch}), p.ID.Number}
 	if r.schema != nil && (idKey{r.origin, r.number}) != key {
 		t.replace(i, p)
 	}
-	epoch := c.epochs.take(p.Version.Epoch)
+	epoch := c.epochs.acquire(p.Version.Epoch)
 	if r.schema == nil {
 		c.count++
 		t.changes.live++
@@ -156,7 +157,7 @@ func (t *Tree) put(p *Put) (had SlotRun) {
 		if t.observes(r) && r.schema.Kind != p.Schema.Kind {
 			t.observer.Remove(r.path)
 		}
-		had = r.slots
+		oldSlots = r.slots
 		t.bind(r, p.Schema)
 	}
 	r.origin, r.number = key.origin, key.number
@@ -165,13 +166,13 @@ func (t *Tree) put(p *Put) (had SlotRun) {
 	route := c.internRoute(p.Route)
 	c.releaseRoute(r.route)
 	r.route = route
-	r.change = t.number(p.Number)
+	r.change = t.assignNumber(p.Number)
 	p.Number, p.Slots = r.change, r.slots
 	t.log(logEntry{number: r.change, index: i})
 	if t.observes(r) {
 		t.observer.Put(c.context(i))
 	}
-	return had
+	return oldSlots
 }
 
 func (t *Tree) observes(r *record) bool {
@@ -181,18 +182,19 @@ func (t *Tree) observes(r *record) bool {
 // replace evicts the context at a path to make room for one with another ID. Readers get a normal
 // tombstone, unless the new context keeps its number from before a restart: then the tombstone is
 // restored separately.
-func (t *Tree) replace(i Index, by *Put) {
+func (t *Tree) replace(i Index, successor *Put) {
 	r := &t.contexts.records[i]
-	if by.Number == 0 {
-		t.bury(&Tombstone{Index: i, ID: t.contexts.id(r), Path: r.path, Kind: r.schema.Kind, Version: by.Version, Change: t.number(0)})
+	if successor.Number == 0 {
+		t.addTombstone(&Tombstone{Index: i, ID: t.contexts.id(r), Path: r.path, Kind: r.schema.Kind, Version: successor.Version, Change: t.assignNumber(0)})
 	}
 	t.clear(i)
 	t.changes.live--
 }
 
-func (t *Tree) bury(stone *Tombstone) {
+// addTombstone appends a tombstone to the change log.
+func (t *Tree) addTombstone(stone *Tombstone) {
 	t.changes.tombstones++
-	t.changes.buried[stone.ID] = stone
+	t.changes.tombstoneByID[stone.ID] = stone
 	if stone.Withdrawn {
 		t.changes.withdrawn++
 	}
@@ -239,20 +241,20 @@ func (t *Tree) clear(i Index) {
 // remove removes a context and returns its slots.
 func (t *Tree) remove(m *Removal) SlotRun {
 	c := &t.contexts
-	i, there := c.at(m.Path)
-	if !there || c.records[i].schema == nil {
+	i, exists := c.lookup(m.Path)
+	if !exists || c.records[i].schema == nil {
 		return SlotRun{}
 	}
-	m.Number = t.number(m.Number)
+	m.Number = t.assignNumber(m.Number)
 	r := &c.records[i]
 	slots := r.slots
 	stone := &Tombstone{
-		Index: i, ID: c.id(r), Path: m.Path, Kind: r.schema.Kind, Version: m.Version, Change: m.Number, Withdrawn: m.Withdrawn, at: t.now(),
+		Index: i, ID: c.id(r), Path: m.Path, Kind: r.schema.Kind, Version: m.Version, Change: m.Number, Withdrawn: m.Withdrawn, removedAt: t.now(),
 	}
 	t.clear(i)
 	t.changes.live--
 	c.prune(i)
-	t.bury(stone)
+	t.addTombstone(stone)
 	return slots
 }
 
@@ -262,7 +264,7 @@ func (t *Tree) Bury(stones []Tombstone, horizon uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i := range stones {
-		t.bury(&stones[i])
+		t.addTombstone(&stones[i])
 	}
 
 	l := &t.changes
@@ -281,8 +283,8 @@ func (t *Tree) log(e logEntry) {
 	l.entries = slices.Insert(l.entries, at, e)
 }
 
-// current reports whether an entry is the latest change of its context.
-func (t *Tree) current(e *logEntry) bool {
+// isLatest reports whether an entry is the latest change of its context.
+func (t *Tree) isLatest(e *logEntry) bool {
 	if e.index == none {
 		return e.tombstone != nil
 	}
@@ -299,7 +301,7 @@ func (t *Tree) sweep() {
 		}
 	}
 	if len(l.entries) > 2*(l.live+l.tombstones)+1024 {
-		l.entries = slices.DeleteFunc(l.entries, func(e logEntry) bool { return !t.current(&e) })
+		l.entries = slices.DeleteFunc(l.entries, func(e logEntry) bool { return !t.isLatest(&e) })
 	}
 }
 
@@ -308,8 +310,8 @@ func (l *changeLog) dropTombstone(e *logEntry) {
 	if e.tombstone.Withdrawn {
 		l.withdrawn--
 	}
-	if l.buried[e.tombstone.ID] == e.tombstone {
-		delete(l.buried, e.tombstone.ID)
+	if l.tombstoneByID[e.tombstone.ID] == e.tombstone {
+		delete(l.tombstoneByID, e.tombstone.ID)
 	}
 	e.tombstone = nil
 	l.tombstones--
@@ -324,15 +326,15 @@ type Delta struct {
 	Horizon    uint64 // removals below this number may be missing
 }
 
-// ChangesSince returns up to most contexts and tombstones that changed after number, in change
+// ChangesSince returns up to limit contexts and tombstones that changed after number, in change
 // number order. keep, if not nil, filters the contexts.
-func (t *Tree) ChangesSince(number uint64, most int, keep func(*Context) bool) Delta {
-	return t.ChangesOf(number, most, keep, nil)
+func (t *Tree) ChangesSince(number uint64, limit int, keep func(*Context) bool) Delta {
+	return t.ChangesOf(number, limit, keep, nil)
 }
 
 // ChangesOf is ChangesSince with a filter for tombstones too. Filtered entries do not affect where
 // a range ends or whether another follows.
-func (t *Tree) ChangesOf(number uint64, most int, keep func(*Context) bool, gone func(*Tombstone) bool) Delta {
+func (t *Tree) ChangesOf(number uint64, limit int, keep func(*Context) bool, keepTombstone func(*Tombstone) bool) Delta {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	l := &t.changes
@@ -340,15 +342,15 @@ func (t *Tree) ChangesOf(number uint64, most int, keep func(*Context) bool, gone
 	d.Through = d.Head
 	at := sort.Search(len(l.entries), func(i int) bool { return l.entries[i].number > number })
 	if keep == nil {
-		d.Contexts = make([]Context, 0, min(most, len(l.entries)-at))
+		d.Contexts = make([]Context, 0, min(limit, len(l.entries)-at))
 	}
 	var c Context // outside the loop, since passing it to keep allocates it
 	for ; at < len(l.entries) && l.entries[at].number <= d.Head; at++ {
 		e := &l.entries[at]
-		if !t.current(e) {
+		if !t.isLatest(e) {
 			continue
 		}
-		if e.tombstone != nil && gone != nil && !gone(e.tombstone) {
+		if e.tombstone != nil && keepTombstone != nil && !keepTombstone(e.tombstone) {
 			continue
 		}
 		if e.tombstone == nil {
@@ -356,7 +358,7 @@ func (t *Tree) ChangesOf(number uint64, most int, keep func(*Context) bool, gone
 				continue
 			}
 		}
-		if len(d.Contexts)+len(d.Tombstones) >= most {
+		if len(d.Contexts)+len(d.Tombstones) >= limit {
 			d.Through = e.number - 1
 			break
 		}

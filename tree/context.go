@@ -58,23 +58,23 @@ type Route []Hop
 // record is a context in memory. A record without a schema is a placeholder for a path that only
 // has contexts below it.
 type record struct {
-	origin   uint32 // index in contextTable.origins
-	twin     Index  // the next record with its ID: one context can be mounted at several paths
-	number   uint64
-	path     model.Path
-	label    string
-	extra    string
-	schema   *model.Schema
-	settings []model.Value
-	epoch    uint32 // the version's epoch, as an index in contextTable.epochs
-	version  uint64
-	change   uint64
-	slots    SlotRun
-	route    uint32 // index in contextTable.routes
-	parent   Index
-	child    Index // first child
-	next     Index // next sibling
-	previous Index
+	origin     uint32 // index in contextTable.origins
+	nextSameID Index  // the next record with its ID: one context can be mounted at several paths
+	number     uint64
+	path       model.Path
+	label      string
+	extra      string
+	schema     *model.Schema
+	settings   []model.Value
+	epoch      uint32 // the version's epoch, as an index in contextTable.epochs
+	version    uint64
+	change     uint64
+	slots      SlotRun
+	route      uint32 // index in contextTable.routes
+	parent     Index
+	child      Index // first child
+	next       Index // next sibling
+	previous   Index
 }
 
 type origin struct {
@@ -93,7 +93,7 @@ type contextTable struct {
 	free    []Index
 	count   int // records that are not placeholders
 	byPath  hashIndex
-	byID    hashIndex // the first record with an ID; see record.twin
+	byID    hashIndex // the first record with an ID; see record.nextSameID
 
 	origins   interned[origin]
 	epochs    interned[model.Epoch]
@@ -177,12 +177,12 @@ func (c *contextTable) releaseSchema(s *model.Schema) {
 	}
 }
 
-// place returns the record at path, creating it and its ancestors as placeholders if needed.
-func (c *contextTable) place(path model.Path) Index {
-	if i, there := c.at(path); there {
+// ensure returns the record at path, creating it and its ancestors as placeholders if needed.
+func (c *contextTable) ensure(path model.Path) Index {
+	if i, exists := c.lookup(path); exists {
 		return i
 	}
-	parent := c.place(path.Parent())
+	parent := c.ensure(path.Parent())
 	var i Index
 	if n := len(c.free); n > 0 {
 		i, c.free = c.free[n-1], c.free[:n-1]
@@ -234,7 +234,7 @@ func (c *contextTable) countFrom(i Index) (count int) {
 	return count
 }
 
-// addID makes a record the last of those with an ID.
+// addID appends a record to the list of records that share an ID.
 func (c *contextTable) addID(key idKey, i Index) {
 	last := c.firstWith(key)
 	if last == none {
@@ -242,10 +242,10 @@ func (c *contextTable) addID(key idKey, i Index) {
 		return
 	}
 
-	for c.records[last].twin != none {
-		last = c.records[last].twin
+	for c.records[last].nextSameID != none {
+		last = c.records[last].nextSameID
 	}
-	c.records[last].twin = i
+	c.records[last].nextSameID = i
 }
 
 // removeID undoes addID.
@@ -253,16 +253,16 @@ func (c *contextTable) removeID(i Index) {
 	r := &c.records[i]
 	key := idKey{r.origin, r.number}
 	if before := c.firstWith(key); before != i {
-		for c.records[before].twin != i {
-			before = c.records[before].twin
+		for c.records[before].nextSameID != i {
+			before = c.records[before].nextSameID
 		}
-		c.records[before].twin = r.twin
+		c.records[before].nextSameID = r.nextSameID
 		return
 	}
 
 	c.byID.remove(hashOf(key), i)
-	if r.twin != none {
-		c.byID.add(hashOf(key), r.twin)
+	if r.nextSameID != none {
+		c.byID.add(hashOf(key), r.nextSameID)
 	}
 }
 

@@ -2,8 +2,8 @@ package tree
 
 import "math"
 
-// Cursor is a reader's position in the changes of a tree. The zero value is before the first change. A
-// reader that may fail reads from a copy, and keeps that once it has succeeded.
+// Cursor is a reader's position in the changes of a tree. The zero value is before the first
+// change. A reader that may fail should advance a copy, and store the copy once it has succeeded.
 type Cursor struct {
 	Seen uint64 // the change number up to which it has read
 }
@@ -12,8 +12,8 @@ type Cursor struct {
 //
 // missed means that the tree has forgotten some of those removals. The reader must then compare what
 // it remembers with the tree, or it keeps contexts that are gone.
-func (c *Cursor) Next(t *Tree, keep func(*Context) bool, gone func(*Tombstone) bool) (d Delta, missed bool) {
-	d = t.ChangesOf(c.Seen, math.MaxInt32, keep, gone)
+func (c *Cursor) Next(t *Tree, keep func(*Context) bool, keepTombstone func(*Tombstone) bool) (d Delta, missed bool) {
+	d = t.ChangesOf(c.Seen, math.MaxInt32, keep, keepTombstone)
 	missed = c.Seen+1 < d.Horizon
 	c.Seen = d.Through
 	return d, missed

@@ -67,7 +67,7 @@ func (x *hashIndex) remove(hash uint32, i Index) {
 		gap = (gap + 1) & mask
 	}
 
-	// A search ends at a free entry, so those whose search passes the gap move into it.
+	// Probing stops at a free entry, so later entries that would probe past the gap move into it.
 	for at := (gap + 1) & mask; x.entries[at].index != none; at = (at + 1) & mask {
 		if e := x.entries[at]; (at-e.hash)&mask >= (at-gap)&mask {
 			x.entries[gap], gap = e, at
@@ -77,8 +77,8 @@ func (x *hashIndex) remove(hash uint32, i Index) {
 	x.count--
 }
 
-// at returns the record at a path, which may be a placeholder.
-func (c *contextTable) at(path model.Path) (found Index, there bool) {
+// lookup returns the record at a path, which may be a placeholder.
+func (c *contextTable) lookup(path model.Path) (found Index, exists bool) {
 	found = c.byPath.find(hashOf(path), func(i Index) bool { return c.records[i].path == path })
 	return found, found != none
 }

@@ -6,10 +6,10 @@ import (
 	"banyan/model"
 )
 
-// LatestSince scans the contexts from index from, and returns up to most that have a sample at or
+// LatestSince scans the contexts from index from, and returns up to limit that have a sample at or
 // after position since, with their latest samples as in LatestIn. next is the index to continue
 // from, or 0 at the end. The results overwrite and reuse contexts and latest.
-func (t *Tree) LatestSince(from Index, since uint64, most int, contexts []Context, latest *Run) (found []Context, next Index) {
+func (t *Tree) LatestSince(from Index, since uint64, limit int, contexts []Context, latest *Run) (found []Context, next Index) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	t.samples.Lock()
@@ -17,7 +17,7 @@ func (t *Tree) LatestSince(from Index, since uint64, most int, contexts []Contex
 
 	// Counting first lets the columns be allocated once. Growing them would leave five times their size
 	// as garbage, which decides the memory of an idle central node.
-	chosen, samples, next := t.changedSince(from, since, most)
+	chosen, samples, next := t.changedSince(from, since, limit)
 	found = slices.Grow(contexts[:0], len(chosen))
 	*latest = Run{
 		Next: t.ring.head.Load(), Slots: latest.Slots[:0], Bits: latest.Bits[:0], Source: latest.Source[:0], Owner: latest.Owner[:0],
@@ -30,13 +30,13 @@ func (t *Tree) LatestSince(from Index, since uint64, most int, contexts []Contex
 	for _, i := range chosen {
 		r := &t.contexts.records[i]
 		found = append(found, t.contexts.context(i))
-		t.appendRun(latest, r.slots, t.overlays.before(r.path))
+		t.appendRun(latest, r.slots, t.overlays.staleBefore(r.path))
 	}
 	return found, next
 }
 
 // changedSince selects the contexts for LatestSince, and counts their slots.
-func (t *Tree) changedSince(from Index, since uint64, most int) (chosen []Index, slots int, next Index) {
+func (t *Tree) changedSince(from Index, since uint64, limit int) (chosen []Index, slots int, next Index) {
 	records := t.contexts.records
 	last := min(len(records), int(from)+maxScanned)
 	for i := max(int(from), int(root)); i < last; i++ {
@@ -44,7 +44,7 @@ func (t *Tree) changedSince(from Index, since uint64, most int) (chosen []Index,
 		if r.schema == nil || !t.publishedSince(r.slots, since) {
 			continue
 		}
-		if len(chosen) == most || slots >= maxScanned {
+		if len(chosen) == limit || slots >= maxScanned {
 			return chosen, slots, Index(i)
 		}
 		chosen = append(chosen, Index(i))

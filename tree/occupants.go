@@ -13,7 +13,7 @@ func (t *Tree) Occupants(paths []model.Path) map[model.Path]model.ContextID {
 	defer t.mu.RUnlock()
 	found := map[model.Path]model.ContextID{}
 	for _, path := range paths {
-		if i, there := t.contexts.at(path); there && t.contexts.records[i].schema != nil {
+		if i, exists := t.contexts.lookup(path); exists && t.contexts.records[i].schema != nil {
 			found[path] = t.contexts.id(&t.contexts.records[i])
 		}
 	}

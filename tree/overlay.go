@@ -47,27 +47,27 @@ func (o *Overlay) key() overlayKey { return overlayKey{o.Path, o.Before != 0} }
 
 // overlaySet is guarded by Tree.mu.
 type overlaySet struct {
-	laid       map[overlayKey]Overlay
+	byKey      map[overlayKey]Overlay
 	generation atomic.Uint64 // readable without the lock
-	// lengths has a bit for the length of each path that has had an overlay. Overlays are at mount
-	// points, so it spares a read the look-up at nearly every other level above its context.
+	// lengths is a filter with one bit for the length of each path that has had an overlay.
+	// Overlays are at mount points, so a read can skip the map lookup for nearly all other ancestors.
 	lengths uint64
 }
 
 func lengthBit(path model.Path) uint64 { return 1 << (len(path.String()) % 64) }
 
 func (s *overlaySet) put(o Overlay) {
-	if s.laid == nil {
-		s.laid = make(map[overlayKey]Overlay)
+	if s.byKey == nil {
+		s.byKey = make(map[overlayKey]Overlay)
 	}
-	s.laid[o.key()] = o
+	s.byKey[o.key()] = o
 	s.lengths |= lengthBit(o.Path)
 }
 
-// above yields the paths at and above a path that may have an overlay, the nearest first.
-func (s *overlaySet) above(path model.Path) iter.Seq[model.Path] {
+// candidates yields the paths at and above a path that may have an overlay, the nearest first.
+func (s *overlaySet) candidates(path model.Path) iter.Seq[model.Path] {
 	return func(yield func(model.Path) bool) {
-		for at := path; len(s.laid) > 0; at = at.Parent() {
+		for at := path; len(s.byKey) > 0; at = at.Parent() {
 			stopped := s.lengths&lengthBit(at) != 0 && !yield(at)
 			if stopped || at.IsRoot() {
 				return
@@ -79,7 +79,7 @@ func (s *overlaySet) above(path model.Path) iter.Seq[model.Path] {
 // SetOverlay adds an overlay, replacing one of the same type on the same path.
 func (t *Tree) SetOverlay(o Overlay) {
 	t.mu.Lock()
-	changed := t.overlays.laid[o.key()] != o
+	changed := t.overlays.byKey[o.key()] != o
 	if changed {
 		t.overlays.put(o)
 		t.overlays.generation.Add(1)
@@ -96,21 +96,21 @@ func (t *Tree) ClearOverlay(path model.Path) {
 }
 
 // ReplaceOverlays atomically removes the overlays that drop selects and adds others.
-func (t *Tree) ReplaceOverlays(drop func(Overlay) bool, lay []Overlay) {
+func (t *Tree) ReplaceOverlays(drop func(Overlay) bool, add []Overlay) {
 	t.mu.Lock()
 	changed := false
-	next := make(map[overlayKey]Overlay, len(lay))
-	for _, o := range lay {
+	next := make(map[overlayKey]Overlay, len(add))
+	for _, o := range add {
 		next[o.key()] = o
 	}
-	for key, o := range t.overlays.laid { // in place: a thousand may be removed one by one as links reconnect
+	for key, o := range t.overlays.byKey { // in place: a thousand may be removed one by one as links reconnect
 		if _, again := next[key]; !again && drop(o) {
-			delete(t.overlays.laid, key)
+			delete(t.overlays.byKey, key)
 			changed = true
 		}
 	}
 	for key, o := range next {
-		if was, there := t.overlays.laid[key]; !there || was != o {
+		if was, exists := t.overlays.byKey[key]; !exists || was != o {
 			t.overlays.put(o)
 			changed = true
 		}
@@ -134,7 +134,7 @@ func (t *Tree) OverlaysSince(generation uint64) (all []Overlay, now uint64, chan
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	now = t.overlays.generation.Load()
-	for _, o := range t.overlays.laid {
+	for _, o := range t.overlays.byKey {
 		all = append(all, o)
 	}
 	slices.SortFunc(all, func(a, b Overlay) int {
@@ -148,11 +148,11 @@ func (t *Tree) OverlayGeneration() uint64 {
 	return t.overlays.generation.Load()
 }
 
-// before returns the position up to which overlays at and above path make samples stale. The caller
-// holds Tree.mu.
-func (s *overlaySet) before(path model.Path) (position uint64) {
-	for at := range s.above(path) {
-		position = max(position, s.laid[overlayKey{at, true}].Before)
+// staleBefore returns the position up to which overlays at and above path make samples stale. The
+// caller holds Tree.mu.
+func (s *overlaySet) staleBefore(path model.Path) (position uint64) {
+	for at := range s.candidates(path) {
+		position = max(position, s.byKey[overlayKey{at, true}].Before)
 	}
 	return position
 }
@@ -160,9 +160,9 @@ func (s *overlaySet) before(path model.Path) (position uint64) {
 // restartedSince returns the oldest Since of the overlays that make a sample with this version (ring
 // position + 1) stale at path, or 0. The caller holds Tree.mu.
 func (s *overlaySet) restartedSince(path model.Path, version uint64) (since model.Time) {
-	for at := range s.above(path) {
-		o, there := s.laid[overlayKey{at, true}]
-		applies := there && version <= o.Before
+	for at := range s.candidates(path) {
+		o, exists := s.byKey[overlayKey{at, true}]
+		applies := exists && version <= o.Before
 		if applies && (since == 0 || o.Since < since) {
 			since = o.Since
 		}
@@ -172,8 +172,8 @@ func (s *overlaySet) restartedSince(path model.Path, version uint64) (since mode
 
 // outage returns the oldest overlay without a limit at or above path. The caller holds Tree.mu.
 func (s *overlaySet) outage(path model.Path) (found Overlay, unreachable bool) {
-	for at := range s.above(path) {
-		if o, there := s.laid[overlayKey{at, false}]; there && (!unreachable || o.Since < found.Since) {
+	for at := range s.candidates(path) {
+		if o, exists := s.byKey[overlayKey{at, false}]; exists && (!unreachable || o.Since < found.Since) {
 			found, unreachable = o, true
 		}
 	}
@@ -184,7 +184,7 @@ func (s *overlaySet) outage(path model.Path) (found Overlay, unreachable bool) {
 type staleRule struct {
 	unreachable bool
 	since       model.Time // of the outage
-	restarted   uint64     // see overlaySet.before
+	restarted   uint64     // see overlaySet.staleBefore
 }
 
 // settingVersion is the version of every setting: an owner's restart does not make settings stale.
@@ -193,7 +193,7 @@ const settingVersion = math.MaxUint64
 // ruleAt returns the rule for the context at path. The caller holds Tree.mu.
 func (s *overlaySet) ruleAt(path model.Path) staleRule {
 	o, unreachable := s.outage(path)
-	return staleRule{unreachable, o.Since, s.before(path)}
+	return staleRule{unreachable, o.Since, s.staleBefore(path)}
 }
 
 // apply downgrades a sample to uncertain at best if its owner is unreachable, or if it is outdated:

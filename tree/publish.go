@@ -64,15 +64,15 @@ func (t *Tree) publish(b *Batch, now model.Time) {
 	limit := t.slots.next
 	done := 0
 	for done < len(b.Slots) {
-		c := t.ring.current(now, t.wanted, b.Of)
+		c := t.ring.writable(now, t.oldestNeeded, b.Of)
 		before := c.filled.Load()
 		done += t.fill(c, b, done, limit, now)
-		c.count(b.Of, int(c.filled.Load()-before))
+		c.charge(b.Of, int(c.filled.Load()-before))
 		t.ring.head.Store(c.first + uint64(c.filled.Load()))
 	}
-	narrow := t.narrowToWake
-	t.narrowToWake = t.narrowToWake[:0]
-	for _, w := range narrow {
+	watchers := t.watchersToWake
+	t.watchersToWake = t.watchersToWake[:0]
+	for _, w := range watchers {
 		w.wake()
 	}
 }
@@ -171,8 +171,8 @@ func (t *Tree) fillContiguous(c *chunk, b *Batch, i, at, n int, now model.Time) 
 	copy(p.source[s:int(s)+n], b.Source[i:])
 	owner := c.owner[at : at+n]
 	known := copy(owner, b.Owner[min(i, len(b.Owner)):])
-	for j, told := range owner {
-		if j >= known || told == 0 {
+	for j, given := range owner {
+		if j >= known || given == 0 {
 			owner[j] = now
 		}
 	}
@@ -208,13 +208,13 @@ func (t *Tree) box(p *page, c *chunk, s uint32, at int, value model.Value) {
 		c.boxed.Store(boxed)
 	}
 	boxed[at] = value
-	t.ring.hold(c, at, footprint(value))
+	t.ring.accountBoxed(c, at, footprint(value))
 }
 
 // Restore puts a sample from before a restart into its slot without publishing it. It reads as
-// stale since kept until its owner publishes again. A slot that has been published since the start
-// is left alone.
-func (t *Tree) Restore(slot Slot, sample model.Sample, kept model.Time) {
+// stale since receivedAt until its owner publishes again. A slot that has been published since the
+// start is left alone.
+func (t *Tree) Restore(slot Slot, sample model.Sample, receivedAt model.Time) {
 	t.samples.Lock()
 	defer t.samples.Unlock()
 	if slot >= t.slots.next {
@@ -225,7 +225,7 @@ func (t *Tree) Restore(slot Slot, sample model.Sample, kept model.Time) {
 		return
 	}
 	p.bits[s], p.quality[s] = sample.Value.Bits(), sample.Quality.Code()
-	p.source[s], p.owner[s], p.received[s] = sample.Source, sample.Owner, kept
+	p.source[s], p.owner[s], p.received[s] = sample.Source, sample.Owner, receivedAt
 	if !p.kind[s].IsScalar() {
 		if p.boxed == nil {
 			p.boxed = new([pageSlots]model.Value)

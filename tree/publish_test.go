@@ -84,7 +84,7 @@ func TestPublishInAnyForm(t *testing.T) {
 		if len(want) > 0 {
 			t.Fatalf("round %d: %d samples are not in the ring", round, len(want))
 		}
-		if seen := len(watcher.pending); !watcher.overflown && seen != watched {
+		if seen := len(watcher.pending); !watcher.overflowed && seen != watched {
 			t.Fatalf("round %d: the watcher was told %d samples of %d", round, seen, watched)
 		}
 	}
@@ -94,7 +94,7 @@ func TestPublishInAnyForm(t *testing.T) {
 		if got != want || p.received[at] != model.TimeOf(now) || p.newest < p.version[at] {
 			t.Fatalf("slot %d is %+v, want %+v", slot, got, want)
 		}
-		if c := tr.ring.at(p.version[at] - 1); c != nil && c.slots[p.version[at]-1-c.first] != slot {
+		if c := tr.ring.chunkAt(p.version[at] - 1); c != nil && c.slots[p.version[at]-1-c.first] != slot {
 			t.Fatalf("slot %d has the position of slot %d", slot, c.slots[p.version[at]-1-c.first])
 		}
 	}

@@ -11,8 +11,8 @@ import (
 func (t *Tree) Lookup(path model.Path) (Context, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	i, there := t.contexts.at(path)
-	if !there || t.contexts.records[i].schema == nil {
+	i, exists := t.contexts.lookup(path)
+	if !exists || t.contexts.records[i].schema == nil {
 		return Context{}, false
 	}
 	return t.contexts.context(i), true
@@ -23,12 +23,12 @@ func (t *Tree) ByID(id model.ContextID) []model.Path {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	c := &t.contexts
-	o, known := c.origins.of[origin{id.Node, id.Epoch}]
+	o, known := c.origins.numbers[origin{id.Node, id.Epoch}]
 	if !known {
 		return nil
 	}
 	var paths []model.Path
-	for i := c.firstWith(idKey{o, id.Number}); i != none; i = c.records[i].twin {
+	for i := c.firstWith(idKey{o, id.Number}); i != none; i = c.records[i].nextSameID {
 		paths = append(paths, c.records[i].path)
 	}
 	return paths
@@ -38,8 +38,8 @@ func (t *Tree) ByID(id model.ContextID) []model.Path {
 func (t *Tree) Removed(id model.ContextID) (Tombstone, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	stone, there := t.changes.buried[id]
-	if !there {
+	stone, exists := t.changes.tombstoneByID[id]
+	if !exists {
 		return Tombstone{}, false
 	}
 	return *stone, true
@@ -52,12 +52,12 @@ func (t *Tree) Count() (contexts, identities int) {
 	return t.contexts.count, t.contexts.byID.count
 }
 
-// Schema is the schema with that hash, where some context has it.
+// Schema returns the schema with a hash, if any context uses it.
 func (t *Tree) Schema(hash model.SchemaHash) (*model.Schema, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	s, there := t.contexts.schemas[hash]
-	return s, there
+	s, exists := t.contexts.schemas[hash]
+	return s, exists
 }
 
 // Child is one entry of a listing.
@@ -67,14 +67,14 @@ type Child struct {
 	Parent  bool // the context has children
 }
 
-// Children returns up to most direct children of path in name order, starting after the name after.
+// Children returns up to limit direct children of path in name order, starting after the name after.
 // more reports whether others follow.
-func (t *Tree) Children(path model.Path, after string, most int) (children []Child, more bool) {
+func (t *Tree) Children(path model.Path, after string, limit int) (children []Child, more bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	c := &t.contexts
-	i, there := c.at(path)
-	if !there {
+	i, exists := c.lookup(path)
+	if !exists {
 		return nil, false
 	}
 	var found []Index
@@ -84,8 +84,8 @@ func (t *Tree) Children(path model.Path, after string, most int) (children []Chi
 		}
 	}
 	slices.SortFunc(found, func(a, b Index) int { return strings.Compare(c.records[a].path.Base(), c.records[b].path.Base()) })
-	if len(found) > most {
-		found, more = found[:most], true
+	if len(found) > limit {
+		found, more = found[:limit], true
 	}
 	for _, child := range found {
 		r := &c.records[child]
@@ -105,7 +105,7 @@ func (t *Tree) Walk(path model.Path, descend func(model.Path) bool, visit func(*
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	defer t.mu.walk()()
-	if i, there := t.contexts.at(path); there {
+	if i, exists := t.contexts.lookup(path); exists {
 		t.walk(i, descend, visit, new(Context))
 	}
 }
@@ -115,7 +115,7 @@ func (t *Tree) Walk(path model.Path, descend func(model.Path) bool, visit func(*
 func (t *Tree) Snapshot(path model.Path) (contexts []Context, head uint64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if i, there := t.contexts.at(path); there {
+	if i, exists := t.contexts.lookup(path); exists {
 		contexts = slices.Grow(contexts, t.contexts.countFrom(i))
 		t.walk(i, nil, func(c *Context) bool {
 			contexts = append(contexts, *c)
@@ -148,8 +148,8 @@ func (t *Tree) walk(i Index, descend func(model.Path) bool, visit func(*Context)
 func (t *Tree) Read(address model.Address) (model.Reading, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	i, there := t.contexts.at(address.Path)
-	if !there || t.contexts.records[i].schema == nil {
+	i, exists := t.contexts.lookup(address.Path)
+	if !exists || t.contexts.records[i].schema == nil {
 		return model.Reading{}, false
 	}
 	c := t.contexts.context(i)
@@ -208,8 +208,8 @@ func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 	defer t.mu.RUnlock()
 	rule := t.overlays.ruleAt(path)
 	f.Stale = rule.since
-	i, there := t.contexts.at(path)
-	if !there || t.contexts.records[i].schema == nil {
+	i, exists := t.contexts.lookup(path)
+	if !exists || t.contexts.records[i].schema == nil {
 		return f, 0
 	}
 	run := t.contexts.records[i].slots

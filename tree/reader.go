@@ -55,17 +55,17 @@ const (
 // Reader follows all samples and is woken for every change of the tree. It reads from its own
 // position, so a slow or idle reader costs only its memory. It is not safe for concurrent use.
 type Reader struct {
-	tree      *Tree
-	position  uint64
-	conflate  uint64 // up to this position, deliver only latest values even if the ring has every sample
-	stop      uint64 // a walk must not go beyond this position
-	walk      walk
-	behind    atomic.Uint64 // oldest position still needed: the last run's start, which Unread may restore
-	wake      chan struct{}
-	idle      atomic.Bool
-	holds     atomic.Bool
-	noSamples atomic.Bool // see StructureOnly
-	seen      uint64      // value of Tree.happened when the reader last checked
+	tree         *Tree
+	position     uint64
+	conflate     uint64 // up to this position, deliver only latest values even if the ring has every sample
+	stop         uint64 // a walk must not go beyond this position
+	walk         walk
+	oldestNeeded atomic.Uint64 // oldest position still needed: the last run's start, which Unread may restore
+	wake         chan struct{}
+	idle         atomic.Bool
+	holds        atomic.Bool
+	noSamples    atomic.Bool // see StructureOnly
+	seen         uint64      // value of Tree.wakeCount when the reader last checked
 }
 
 // NewReader returns a reader of everything published from now on. Close it when done.
@@ -76,7 +76,7 @@ func (t *Tree) NewReader() *Reader { return t.NewReaderOn(make(chan struct{}, 1)
 func (t *Tree) NewReaderOn(wake chan struct{}) *Reader {
 	r := &Reader{tree: t, position: t.ring.head.Load(), wake: wake}
 	r.idle.Store(true)
-	r.behind.Store(r.position)
+	r.oldestNeeded.Store(r.position)
 	t.readersMu.Lock()
 	defer t.readersMu.Unlock()
 	readers := append([]*Reader(nil), *t.readers.Load()...)
@@ -100,28 +100,28 @@ func (r *Reader) Close() {
 }
 
 // Rest tells the ring to keep no samples for this reader until it reads again.
-func (r *Reader) Rest() { r.behind.Store(math.MaxUint64) }
+func (r *Reader) Rest() { r.oldestNeeded.Store(math.MaxUint64) }
 
 // Look declares that the reader is about to read everything, so earlier changes no longer signal
 // Wake.
-func (r *Reader) Look() { r.seen = r.tree.happened.Load() }
+func (r *Reader) Look() { r.seen = r.tree.wakeCount.Load() }
 
 // Through reports whether the reader is at the ring's head, and nothing has changed since Look.
 func (r *Reader) Through() bool {
-	return r.position == r.tree.ring.head.Load() && r.seen == r.tree.happened.Load()
+	return r.position == r.tree.ring.head.Load() && r.seen == r.tree.wakeCount.Load()
 }
 
 // Hold makes the ring keep this reader's unread samples for 30 s instead of RingFor, within the
 // ring's limits on size. It is for a reader to which a conflated sample is a loss.
 func (r *Reader) Hold() { r.holds.Store(true) }
 
-// wanted returns the oldest position that any reader still needs, and the same for the readers that
-// have called Hold. Earlier samples can be dropped, however recent they are.
-func (t *Tree) wanted() (first, held uint64) {
+// oldestNeeded returns the oldest position that any reader still needs, and the same for the readers
+// that have called Hold. Earlier samples can be dropped, however recent they are.
+func (t *Tree) oldestNeeded() (first, held uint64) {
 	first = t.ring.head.Load()
 	held = first
 	for _, r := range *t.readers.Load() {
-		behind := r.behind.Load()
+		behind := r.oldestNeeded.Load()
 		if first = min(first, behind); r.holds.Load() {
 			held = min(held, behind)
 		}
@@ -133,7 +133,7 @@ func (t *Tree) wanted() (first, held uint64) {
 func (r *Reader) Wake() <-chan struct{} {
 	r.idle.Store(true)
 	// Changes made since the reader last checked did not wake it.
-	if now := r.tree.happened.Load(); now != r.seen {
+	if now := r.tree.wakeCount.Load(); now != r.seen {
 		r.seen = now
 		r.Signal()
 	}
@@ -164,12 +164,12 @@ func (r *Reader) Position() uint64 { return r.position }
 // are none.
 func (r *Reader) Next() (Run, bool) {
 	t := r.tree
-	r.behind.Store(r.position)
+	r.oldestNeeded.Store(r.position)
 	if r.position == t.ring.head.Load() {
 		return Run{}, false
 	}
 	t.samples.Lock()
-	c := t.ring.at(r.position)
+	c := t.ring.chunkAt(r.position)
 	if c == nil || r.position < r.conflate || r.Walking() {
 		run := r.step()
 		t.samples.Unlock()
@@ -282,7 +282,7 @@ func (t *Tree) LatestIn(contexts []Index) Run {
 	run.reserve(count)
 	for _, i := range contexts {
 		if int(i) < len(records) && records[i].schema != nil {
-			t.appendRun(&run, records[i].slots, t.overlays.before(records[i].path))
+			t.appendRun(&run, records[i].slots, t.overlays.staleBefore(records[i].path))
 		}
 	}
 	return run
@@ -313,7 +313,7 @@ func (t *Tree) appendRun(run *Run, slots SlotRun, before uint64) {
 // ReadFrom moves the reader to a position from this process, so that it gets everything since.
 func (r *Reader) ReadFrom(position uint64) {
 	r.position, r.walk = min(max(position, firstPosition), r.tree.ring.head.Load()), walk{}
-	r.behind.Store(r.position)
+	r.oldestNeeded.Store(r.position)
 }
 
 // ConflateFrom is ReadFrom for a subscriber that may have seen some samples after position. It gets
@@ -351,7 +351,7 @@ type SlotRun struct {
 func (t *Tree) Head() uint64 { return t.ring.head.Load() }
 
 func (t *Tree) wakeReaders() {
-	t.happened.Add(1)
+	t.wakeCount.Add(1)
 	for _, r := range *t.readers.Load() {
 		if r.idle.Load() && r.idle.CompareAndSwap(true, false) {
 			r.Signal()

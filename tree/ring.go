@@ -26,14 +26,14 @@ type chunk struct {
 	boxed   atomic.Pointer[[chunkSamples]model.Value]
 	bytes   int  // size of the values in boxed; guarded by Tree.samples, like full
 	full    bool // the chunk was closed early because it reached maxChunkBytes
-	parts   []part
+	usage   []shareUsage
 
 	spareBoxed *[chunkSamples]model.Value // what boxed was before the chunk was recycled, emptied
 }
 
-// part counts one publisher's samples in a chunk. It is guarded by Tree.samples.
-type part struct {
-	of    *Share
+// shareUsage counts one publisher's samples in a chunk. It is guarded by Tree.samples.
+type shareUsage struct {
+	share *Share
 	count int
 }
 
@@ -41,44 +41,44 @@ type part struct {
 // ring's minimum size. Above the quota the oldest chunks are dropped, whoever published them. A
 // publisher without a Share may fill the ring.
 type Share struct {
-	most atomic.Int64
-	held int64 // guarded by Tree.samples
+	limit atomic.Int64
+	held  int64 // guarded by Tree.samples
 }
 
 // SampleCost is the approximate size of one sample in the ring, in bytes.
 const SampleCost = 37
 
 // Bound sets the quota.
-func (s *Share) Bound(samples int64) { s.most.Store(samples) }
+func (s *Share) Bound(samples int64) { s.limit.Store(samples) }
 
-// over reports whether the publisher exceeds its quota.
-func (s *Share) over() bool {
-	return s != nil && s.held > s.most.Load() && !fault.Planted(fault.RingOfOneNeighbour)
+// exceeded reports whether the publisher is above its quota.
+func (s *Share) exceeded() bool {
+	return s != nil && s.held > s.limit.Load() && !fault.Planted(fault.RingOfOneNeighbour)
 }
 
-// count charges samples added to the chunk to their publisher.
-func (c *chunk) count(of *Share, samples int) {
-	if of == nil {
+// charge counts samples added to the chunk against their publisher's quota.
+func (c *chunk) charge(share *Share, samples int) {
+	if share == nil {
 		return
 	}
-	of.held += int64(samples)
-	for i := range c.parts {
-		if c.parts[i].of == of {
-			c.parts[i].count += samples
+	share.held += int64(samples)
+	for i := range c.usage {
+		if c.usage[i].share == share {
+			c.usage[i].count += samples
 			return
 		}
 	}
-	c.parts = append(c.parts, part{of, samples})
+	c.usage = append(c.usage, shareUsage{share, samples})
 }
 
 // release takes a chunk out of the ring's accounting, so that it can be reused.
 func (r *ring) release(c *chunk) {
 	r.bytes -= c.bytes
-	for _, p := range c.parts {
-		p.of.held -= int64(p.count)
+	for _, p := range c.usage {
+		p.share.held -= int64(p.count)
 	}
-	clear(c.parts) // do not keep a removed mount alive
-	c.parts = c.parts[:0]
+	clear(c.usage) // do not keep a removed mount alive
+	c.usage = c.usage[:0]
 }
 
 // Memory limits for boxed values in the ring. A chunk is closed early at maxChunkBytes, and the
@@ -121,9 +121,9 @@ func (r *ring) oldest() uint64 {
 	return r.chunks[0].first
 }
 
-// current returns the chunk to write to, starting a new one if the last is full. of is the
+// writable returns the chunk to write to, starting a new one if the last is full. share is the
 // publisher's quota, or nil.
-func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *Share) *chunk {
+func (r *ring) writable(now model.Time, wanted func() (first, held uint64), share *Share) *chunk {
 	if n := len(r.chunks); n > 0 && r.chunks[n-1].filled.Load() < chunkSamples {
 		return r.chunks[n-1]
 	}
@@ -139,7 +139,7 @@ func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *S
 		stillWanted := time.Duration(now-old.began) < r.keepFor && end > first
 		stillHeld := time.Duration(now-filled) < holdFor && end > held
 		needed := stillWanted || stillHeld
-		if needed && len(r.chunks)-drop < r.maxChunks && !of.over() {
+		if needed && len(r.chunks)-drop < r.maxChunks && !share.exceeded() {
 			break
 		}
 		r.release(old)
@@ -198,9 +198,9 @@ func (r *ring) fresh() *chunk {
 	return c
 }
 
-// hold accounts for a boxed value, and closes the chunk if that fills it. The remaining entries are
-// padded, because positions are found by chunk number.
-func (r *ring) hold(c *chunk, at int, size int) {
+// accountBoxed adds the size of a boxed value, and closes the chunk if that fills it. The remaining
+// entries are padded, because positions are found by chunk number.
+func (r *ring) accountBoxed(c *chunk, at int, size int) {
 	if size <= 8 || fault.Planted(fault.RingOfAnyBytes) {
 		return
 	}
@@ -223,8 +223,8 @@ func footprint(v model.Value) int {
 	return v.Size()
 }
 
-// at returns the chunk that holds position, or nil if the position is outside the ring.
-func (r *ring) at(position uint64) *chunk {
+// chunkAt returns the chunk that holds position, or nil if the position is outside the ring.
+func (r *ring) chunkAt(position uint64) *chunk {
 	if len(r.chunks) == 0 || position < r.chunks[0].first || position >= r.head.Load() {
 		return nil
 	}

@@ -14,7 +14,7 @@ func TestChunksOfABacklogAreReusedOrCollected(t *testing.T) {
 	r := ring{keepFor: time.Hour, maxChunks: 4 * backlog}
 	seen := map[*chunk]bool{}
 	fill := func(read uint64) {
-		c := r.current(0, func() (first, held uint64) { return read, math.MaxUint64 }, nil)
+		c := r.writable(0, func() (first, held uint64) { return read, math.MaxUint64 }, nil)
 		c.filled.Store(chunkSamples)
 		r.head.Add(chunkSamples)
 		seen[c] = true

@@ -14,10 +14,10 @@ func TestShareInUsedChunks(t *testing.T) {
 	neighbour.Bound(1 << 40)
 	wanted := func() (first, held uint64) { return r.head.Load(), r.head.Load() }
 	for round := range 5 * keepChunks {
-		c := r.current(0, wanted, &neighbour)
-		c.count(&neighbour, chunkSamples-1)
+		c := r.writable(0, wanted, &neighbour)
+		c.charge(&neighbour, chunkSamples-1)
 		if round == 0 {
-			c.count(&other, 1)
+			c.charge(&other, 1)
 		}
 		c.filled.Store(chunkSamples)
 		r.head.Add(chunkSamples)
@@ -26,8 +26,8 @@ func TestShareInUsedChunks(t *testing.T) {
 		t.Errorf("of one publisher %d samples are counted, %d are there; of another %d, and none is", neighbour.held, want, other.held)
 	}
 	for _, c := range r.chunks {
-		if len(c.parts) != 1 {
-			t.Errorf("a chunk counts samples of %d publishers, and has those of one", len(c.parts))
+		if len(c.usage) != 1 {
+			t.Errorf("a chunk counts samples of %d publishers, and has those of one", len(c.usage))
 		}
 	}
 }

@@ -2,10 +2,10 @@ package tree
 
 import "banyan/model"
 
-// ReadRows calls visit for each context directly below path, in no order, with the samples that Read
-// returns for some names. A name that a context lacks has the zero sample. It is for listings of many
-// rows, since it finds the names once for a schema and the overlays once for a context. The arguments
-// of visit are reused, and it must not call the tree.
+// ReadRows calls visit for each context directly below path, in no order, with the samples that
+// Read would return for the given names. A name that a context lacks has the zero sample. It is
+// faster than Read for long listings, since it resolves the names once per schema and the overlays
+// once per context. The arguments of visit are reused, and visit must not call the tree.
 func (t *Tree) ReadRows(path model.Path, names []string, visit func(*Context, []model.Sample)) {
 	var schema *model.Schema
 	columns, samples := make([]column, len(names)), make([]model.Sample, len(names))
@@ -26,7 +26,7 @@ func (t *Tree) ReadRows(path model.Path, names []string, visit func(*Context, []
 	})
 }
 
-// column is where a schema has a name: the index of a setting or of a variable. The other is -1.
+// column locates a name in a schema: the index of a setting or of a variable. The other is -1.
 type column struct{ setting, variable int }
 
 // readRow reads the columns of one context. Tree.mu is held.

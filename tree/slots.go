@@ -34,19 +34,20 @@ type page struct {
 	boxed    *[pageSlots]model.Value // values that do not fit in 64 bits; nil until there is one
 }
 
-type freed struct {
-	first Slot
-	count uint32
-	at    uint64 // ring head when it was freed
+// freeRun is a run of released slots.
+type freeRun struct {
+	first   Slot
+	count   uint32
+	freedAt uint64 // ring head when it was freed
 }
 
 // slotTable allocates runs of slots. It is guarded by Tree.samples.
 type slotTable struct {
-	pages []*page
-	next  Slot
-	free  map[uint32][]freed // by run length, oldest first
-	given int                // slots freed since the last coalesce
-	wide  []freed            // coalesced free runs of any length
+	pages      []*page
+	next       Slot
+	free       map[uint32][]freeRun // by run length, oldest first
+	freedSlots int                  // slots freed since the last coalesce
+	coalesced  []freeRun            // coalesced free runs of any length
 }
 
 // coalesceFrom is the number of freed slots that triggers coalescing. Without it, contexts with
@@ -55,19 +56,19 @@ const coalesceFrom = 1 << 16
 
 // reuse finds a free run of slots that the ring no longer refers to.
 func (s *slotTable) reuse(count uint32, oldest uint64) (Slot, bool) {
-	if runs := s.free[count]; len(runs) > 0 && runs[0].at <= oldest {
+	if runs := s.free[count]; len(runs) > 0 && runs[0].freedAt <= oldest {
 		s.free[count] = runs[1:]
 		return runs[0].first, true
 	}
-	if s.given >= coalesceFrom && s.given > int(s.next)/4 {
+	if s.freedSlots >= coalesceFrom && s.freedSlots > int(s.next)/4 {
 		s.coalesce(oldest)
 	}
-	for i := len(s.wide) - 1; i >= 0; i-- {
-		if w := &s.wide[i]; w.count >= count {
+	for i := len(s.coalesced) - 1; i >= 0; i-- {
+		if w := &s.coalesced[i]; w.count >= count {
 			w.count -= count
 			first := w.first + Slot(w.count)
 			if w.count == 0 {
-				s.wide = slices.Delete(s.wide, i, i+1)
+				s.coalesced = slices.Delete(s.coalesced, i, i+1)
 			}
 			return first, true
 		}
@@ -77,11 +78,11 @@ func (s *slotTable) reuse(count uint32, oldest uint64) (Slot, bool) {
 
 // coalesce merges adjacent free runs.
 func (s *slotTable) coalesce(oldest uint64) {
-	all := s.wide
-	s.given = 0
+	all := s.coalesced
+	s.freedSlots = 0
 	for count, runs := range s.free {
 		n := 0
-		for n < len(runs) && runs[n].at <= oldest {
+		for n < len(runs) && runs[n].freedAt <= oldest {
 			n++
 		}
 		all = append(all, runs[:n]...)
@@ -89,13 +90,13 @@ func (s *slotTable) coalesce(oldest uint64) {
 			delete(s.free, count)
 		}
 	}
-	slices.SortFunc(all, func(a, b freed) int { return cmp.Compare(a.first, b.first) })
-	s.wide = all[:0]
+	slices.SortFunc(all, func(a, b freeRun) int { return cmp.Compare(a.first, b.first) })
+	s.coalesced = all[:0]
 	for _, run := range all {
-		if last := len(s.wide) - 1; last >= 0 && s.wide[last].first+Slot(s.wide[last].count) == run.first {
-			s.wide[last].count += run.count
+		if last := len(s.coalesced) - 1; last >= 0 && s.coalesced[last].first+Slot(s.coalesced[last].count) == run.first {
+			s.coalesced[last].count += run.count
 		} else {
-			s.wide = append(s.wide, run)
+			s.coalesced = append(s.coalesced, run)
 		}
 	}
 }
@@ -110,8 +111,8 @@ func (s *slotTable) allocate(variables []model.Variable, oldest uint64) Slot {
 	if count == 0 {
 		return 0
 	}
-	first, again := s.reuse(count, oldest)
-	if !again {
+	first, reused := s.reuse(count, oldest)
+	if !reused {
 		first = s.next
 		s.next += Slot(count)
 		for len(s.pages)<<pageBits < int(s.next) {
@@ -140,7 +141,7 @@ func (s *slotTable) release(first Slot, count uint32, head uint64) {
 		return
 	}
 	if s.free == nil {
-		s.free = make(map[uint32][]freed)
+		s.free = make(map[uint32][]freeRun)
 	}
 	for slot := first; slot < first+Slot(count); slot++ {
 		p, at := s.page(slot)
@@ -154,8 +155,8 @@ func (s *slotTable) release(first Slot, count uint32, head uint64) {
 			p.boxed[at] = model.Value{}
 		}
 	}
-	s.free[count] = append(s.free[count], freed{first, count, head})
-	s.given += int(count)
+	s.free[count] = append(s.free[count], freeRun{first, count, head})
+	s.freedSlots += int(count)
 }
 
 // sample reads a slot.

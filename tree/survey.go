@@ -40,7 +40,7 @@ func (t *Tree) Survey(path model.Path, descend func(model.Path) bool, visit func
 
 // summarize reads the slots of a context. Tree.mu is held.
 func (t *Tree) summarize(c *Context, state int, s *Summary) {
-	restarted := t.overlays.before(c.Path)
+	restarted := t.overlays.staleBefore(c.Path)
 	t.samples.Lock()
 	defer t.samples.Unlock()
 	var newest uint64

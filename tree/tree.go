@@ -24,7 +24,7 @@ type Config struct {
 	// Tombstones is how many removals are remembered for returning readers; default 100,000. A
 	// reader that missed more must compare everything.
 	Tombstones int
-	// Observer, if not nil, is part of every change.
+	// Observer, if not nil, is notified synchronously of every change.
 	Observer Observer
 }
 
@@ -68,14 +68,15 @@ type Tree struct {
 	overlays overlaySet
 
 	// samples guards slots, ring (except its head) and watchers.
-	samples      sync.Mutex
-	slots        slotTable
-	ring         ring
-	watchers     map[Slot][]*Watcher
-	narrowToWake []*Watcher
+	samples        sync.Mutex
+	slots          slotTable
+	ring           ring
+	watchers       map[Slot][]*Watcher
+	watchersToWake []*Watcher
+
+	wakeCount atomic.Uint64 // counts the changes that wake readers
 
 	// readersMu serialises updates of readers, which publishers read without a lock.
-	happened  atomic.Uint64 // counts the changes that wake readers
 	readersMu sync.Mutex
 	readers   atomic.Pointer[[]*Reader]
 }
@@ -87,7 +88,7 @@ func New(cfg Config) *Tree {
 		clock:    cfg.Now,
 		observer: cfg.Observer,
 		contexts: newContextTable(),
-		changes:  changeLog{next: cfg.FirstChange, maxTombstones: cfg.Tombstones, buried: make(map[model.ContextID]*Tombstone)},
+		changes:  changeLog{next: cfg.FirstChange, maxTombstones: cfg.Tombstones, tombstoneByID: make(map[model.ContextID]*Tombstone)},
 		ring:     ring{keepFor: cfg.RingFor, maxChunks: max(keepChunks, cfg.RingSamples/chunkSamples)},
 		watchers: make(map[Slot][]*Watcher),
 	}

@@ -464,8 +464,8 @@ func TestHorizonMovesWithForgottenTombstones(t *testing.T) {
 	if len(d.Tombstones) != 2 || tr.Horizon() != d.Tombstones[0].Change-1 {
 		t.Errorf("%d tombstones from %v, horizon %d", len(d.Tombstones), d.Tombstones, tr.Horizon())
 	}
-	if stone, there := tr.Removed(d.Tombstones[0].ID); !there || stone != d.Tombstones[0] || len(tr.changes.buried) != 2 {
-		t.Errorf("%v is remembered, and %d are by their IDs", stone, len(tr.changes.buried))
+	if stone, there := tr.Removed(d.Tombstones[0].ID); !there || stone != d.Tombstones[0] || len(tr.changes.tombstoneByID) != 2 {
+		t.Errorf("%v is remembered, and %d are by their IDs", stone, len(tr.changes.tombstoneByID))
 	}
 }
 

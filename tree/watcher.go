@@ -12,12 +12,12 @@ const watcherQueue = 1024
 
 // Watcher follows a few slots, at no cost to the others. It is not safe for concurrent use.
 type Watcher struct {
-	tree      *Tree
-	woken     chan struct{}
-	slots     []Slot   // guarded by Tree.samples, like all below
-	pending   []uint64 // positions of unread samples
-	overflown bool
-	listed    bool // the watcher is listed in Tree.narrowToWake
+	tree       *Tree
+	woken      chan struct{}
+	slots      []Slot   // guarded by Tree.samples, like all below
+	pending    []uint64 // positions of unread samples
+	overflowed bool
+	listed     bool // the watcher is listed in Tree.watchersToWake
 }
 
 // Update is one sample that a Watcher saw.
@@ -29,7 +29,7 @@ type Update struct {
 
 // Watch registers a watcher on slots. Its first Next returns their latest samples.
 func (t *Tree) Watch(slots []Slot) *Watcher {
-	w := &Watcher{tree: t, woken: make(chan struct{}, 1), slots: slots, overflown: true}
+	w := &Watcher{tree: t, woken: make(chan struct{}, 1), slots: slots, overflowed: true}
 	t.samples.Lock()
 	defer t.samples.Unlock()
 	for _, slot := range slots {
@@ -86,9 +86,9 @@ func (w *Watcher) Next(updates []Update) (all []Update, conflated bool) {
 	t := w.tree
 	t.samples.Lock()
 	defer t.samples.Unlock()
-	conflated = w.overflown
+	conflated = w.overflowed
 	for _, position := range w.pending {
-		if t.ring.at(position) == nil {
+		if t.ring.chunkAt(position) == nil {
 			conflated = true
 		}
 	}
@@ -104,13 +104,13 @@ func (w *Watcher) Next(updates []Update) (all []Update, conflated bool) {
 			updates = append(updates, t.updateAt(position))
 		}
 	}
-	w.pending, w.overflown = w.pending[:0], false
+	w.pending, w.overflowed = w.pending[:0], false
 	return updates, conflated
 }
 
 // updateAt reads the sample at a position that the ring holds. Tree.samples is held.
 func (t *Tree) updateAt(position uint64) Update {
-	c := t.ring.at(position)
+	c := t.ring.chunkAt(position)
 	i := position - c.first
 	p, s := t.slots.page(c.slots[i])
 	sample := model.Sample{Quality: model.QualityFromCode(c.quality[i] &^ flagNone), Source: c.source[i], Owner: c.owner[i]}
@@ -134,7 +134,7 @@ func (t *Tree) dropWatchers(first Slot, count uint32) {
 		}
 		for _, w := range watchers {
 			w.slots = slices.DeleteFunc(slices.Clone(w.slots), func(s Slot) bool { return s == slot })
-			w.overflown = true
+			w.overflowed = true
 			w.wake()
 		}
 		delete(t.watchers, slot)
@@ -149,11 +149,11 @@ func (t *Tree) notifyWatchers(slot Slot, position uint64) {
 		if len(w.pending) < watcherQueue {
 			w.pending = append(w.pending, position)
 		} else {
-			w.overflown = true
+			w.overflowed = true
 		}
 		if !w.listed {
 			w.listed = true
-			t.narrowToWake = append(t.narrowToWake, w)
+			t.watchersToWake = append(t.watchersToWake, w)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (t *Tree) wipe(runs []SlotRun) {
 // without returns a copy of the chunk in which the samples of some slots are blanked.
 func (c *chunk) without(gone func(Slot) bool) *chunk {
 	to := &chunk{
-		first: c.first, began: c.began, bytes: c.bytes, full: c.full, parts: c.parts,
+		first: c.first, began: c.began, bytes: c.bytes, full: c.full, usage: c.usage,
 		slots: c.slots, bits: c.bits, source: c.source, owner: c.owner, quality: c.quality,
 	}
 	filled := c.filled.Load()
@@ -76,7 +76,7 @@ func (t *Tree) ForgetWithdrawn(before model.Time) {
 	l := &t.changes
 	forgotten := false
 	for i := range l.entries {
-		if e := &l.entries[i]; e.tombstone != nil && e.tombstone.Withdrawn && e.tombstone.at < before {
+		if e := &l.entries[i]; e.tombstone != nil && e.tombstone.Withdrawn && e.tombstone.removedAt < before {
 			l.horizon = max(l.horizon, e.number+1)
 			l.dropTombstone(e)
 			forgotten = true
@@ -95,7 +95,7 @@ func (t *Tree) Withdrawn() int {
 	return t.changes.withdrawn
 }
 
-// Tombstones returns those at the paths that pass a test, which must not use the tree.
+// Tombstones returns the tombstones whose paths wanted accepts. wanted must not call the tree.
 func (t *Tree) Tombstones(wanted func(model.Path) bool) (found []Tombstone) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -126,14 +126,14 @@ func (t *Tree) WithdrawTombstones(changes map[uint64]bool) (last uint64) {
 		}
 		stone := *e.tombstone
 		l.dropTombstone(e)
-		if t.inUse(&stone) { // readers would take a new tombstone for the removal of what is there now
+		if t.inUse(&stone) { // readers would mistake a new tombstone for the removal of the current context
 			l.horizon = max(l.horizon, stone.Change+1)
 		} else {
 			stone.Index = none
-			stone.Change = t.number(0)
+			stone.Change = t.assignNumber(0)
 			stone.Withdrawn = true
-			stone.at = t.now()
-			t.bury(&stone)
+			stone.removedAt = t.now()
+			t.addTombstone(&stone)
 		}
 		last = max(last, stone.Change)
 	}
@@ -146,9 +146,9 @@ func (t *Tree) WithdrawTombstones(changes map[uint64]bool) (last uint64) {
 // inUse reports whether a context has the path or the ID of a tombstone. The caller holds Tree.mu.
 func (t *Tree) inUse(stone *Tombstone) bool {
 	c := &t.contexts
-	if i, there := c.at(stone.Path); there && c.records[i].schema != nil {
+	if i, exists := c.lookup(stone.Path); exists && c.records[i].schema != nil {
 		return true
 	}
-	o, known := c.origins.of[origin{stone.ID.Node, stone.ID.Epoch}]
+	o, known := c.origins.numbers[origin{stone.ID.Node, stone.ID.Epoch}]
 	return known && c.firstWith(idKey{o, stone.ID.Number}) != none
 }
