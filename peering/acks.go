@@ -13,9 +13,9 @@ import (
 type ackBox struct {
 	mu      sync.Mutex
 	newest  proto.Ack
-	at      model.Time
-	some    bool // newest has not been read yet
-	awaited bool // the sender is blocked until an acknowledgement arrives
+	at      model.Time // when newest arrived
+	unread  bool       // newest has not been read yet
+	awaited bool       // the sender is blocked until an acknowledgement arrives
 }
 
 // put stores an acknowledgement and reports whether to wake the session: its send window is full,
@@ -26,23 +26,23 @@ func (b *ackBox) put(ack proto.Ack, now model.Time) (wakes bool) {
 	wakes = b.awaited || ack.Changes != b.newest.Changes
 	b.newest = ack
 	b.at = now
-	b.some = true
+	b.unread = true
 	b.awaited = false
 	return wakes
 }
 
 // take returns the newest acknowledgement, if one arrived since the last call.
-func (b *ackBox) take() (ack proto.Ack, at model.Time, some bool) {
+func (b *ackBox) take() (ack proto.Ack, at model.Time, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	some, b.some = b.some, false
-	return b.newest, b.at, some
+	ok, b.unread = b.unread, false
+	return b.newest, b.at, ok
 }
 
 // await requests a wake-up on the next acknowledgement. It returns false if one is already waiting.
 func (b *ackBox) await() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.awaited = !b.some
+	b.awaited = !b.unread
 	return b.awaited
 }

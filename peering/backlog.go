@@ -7,12 +7,13 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// Work is an estimate, in the unit of follow.Batch.Work. The real size of a frame is not used:
-// differences are small but no cheaper to apply, and positions depend on hidden data.
+// Work is an estimate of the consumer's processing cost, in the unit of follow.Batch.Work. Frame
+// sizes are not used: delta-encoded samples are small but no cheaper to apply, and the size of
+// positions depends on hidden data.
 const (
 	minBacklog   = 8 << 10
 	firstBacklog = 16 << 10
-	// restingBacklog lets a quiet link send a poll without a mark of its own.
+	// restingBacklog lets a quiet link send one poll's samples without an extra mark.
 	restingBacklog = 64 << 10
 	maxBacklog     = 4 * maxWindow
 
@@ -24,19 +25,20 @@ const (
 	maxMarks = 8
 )
 
-// backlog limits the work that waits at a consumer ahead of a heartbeat, so that the heartbeat is
-// answered in time. The provider puts marks between its frames, which the consumer returns as it
-// reaches them. The limit grows while they return promptly, and shrinks when they queue.
+// backlog is application-level flow control. It limits the work queued at a consumer ahead of a
+// heartbeat, so that the heartbeat is answered in time. The provider puts numbered marks between
+// its frames, and the consumer echoes each mark when it reaches it. The limit grows while marks
+// return promptly, and shrinks when they are delayed.
 //
-// What is held back is not lost: changes stay in the tree's log, and samples in its ring.
+// Data that is held back is not lost: changes stay in the tree's log, and samples in its ring.
 type backlog struct {
-	limit  uint64 // of unconfirmed work; 0 if the consumer does not return marks
-	sent   uint64 // work so far
-	marked uint64 // sent at the newest mark
-	done   uint64 // sent at the newest mark that has returned
-	atBeat uint64 // sent at the previous heartbeat
+	limit           uint64 // maximum unconfirmed work; 0 if the consumer does not return marks
+	sent            uint64 // total work sent
+	marked          uint64 // value of sent at the newest mark
+	confirmed       uint64 // value of sent at the newest mark that has returned
+	sentAtHeartbeat uint64 // value of sent at the previous heartbeat
 
-	number  uint64        // of the newest mark
+	number  uint64        // number of the newest mark
 	marks   []sentMark    // not yet returned, oldest first
 	latency time.Duration // the round trip without a queue; 0 until known
 }
@@ -65,10 +67,10 @@ func workOf(frame *linkv1.ProviderFrame) int {
 func (b *backlog) add(work int) { b.sent += uint64(work) }
 
 // full reports whether frames must wait until a mark returns.
-func (b *backlog) full() bool { return b.limit > 0 && b.sent-b.done >= b.limit }
+func (b *backlog) full() bool { return b.limit > 0 && b.sent-b.confirmed >= b.limit }
 
-// perFrame returns how much work a frame should have at most, or 0 for any amount. With hundreds of
-// links, one full frame of each is already too much.
+// perFrame returns the maximum work per frame, or 0 for no limit. With hundreds of links, one full
+// frame from each would already overload the consumer.
 func (b *backlog) perFrame() int { return int(b.limit / 2) }
 
 // needsMark reports whether a mark is due before the next heartbeat. With two in flight, the
@@ -85,21 +87,21 @@ func (b *backlog) mark(now model.Time) uint64 {
 		b.marks = b.marks[1:]
 	}
 	b.number, b.marked = b.number+1, b.sent
-	b.marks = append(b.marks, sentMark{b.number, now, b.sent, b.sent - b.done})
+	b.marks = append(b.marks, sentMark{b.number, now, b.sent, b.sent - b.confirmed})
 	return b.number
 }
 
 // heartbeat returns the mark for a heartbeat. A limit that was hardly used since the previous one
 // says little about the consumer now, and is halved.
 func (b *backlog) heartbeat(now model.Time) uint64 {
-	if b.limit > restingBacklog && b.sent-b.atBeat < b.limit/8 {
+	if b.limit > restingBacklog && b.sent-b.sentAtHeartbeat < b.limit/8 {
 		b.limit = max(restingBacklog, b.limit/2)
 	}
-	b.atBeat = b.sent
+	b.sentAtHeartbeat = b.sent
 	return b.mark(now)
 }
 
-// observe takes the time of any round trip, such as that of a heartbeat.
+// observe updates the base latency from any round trip, such as that of a heartbeat.
 func (b *backlog) observe(took time.Duration) {
 	if took > 0 && (b.latency == 0 || took < b.latency) {
 		b.latency = took
@@ -110,14 +112,15 @@ func (b *backlog) observe(took time.Duration) {
 func (b *backlog) returned(number uint64, now model.Time, interval time.Duration) {
 	for i, m := range b.marks {
 		if m.number == number {
-			b.done, b.marks = m.sent, b.marks[i+1:]
+			b.confirmed, b.marks = m.sent, b.marks[i+1:]
 			b.adapt(m.ahead, time.Duration(now-m.at), interval)
 			return
 		}
 	}
 }
 
-// adapt keeps the time that a mark queues between an eighth and a quarter of the heartbeat interval.
+// adapt adjusts the limit so that a mark's queueing delay stays between an eighth and a quarter of
+// the heartbeat interval.
 func (b *backlog) adapt(ahead uint64, took, interval time.Duration) {
 	b.observe(took)
 	queued, wanted := took-b.latency, interval/8

@@ -180,7 +180,7 @@ func TestFramesShrinkForASlowHQ(t *testing.T) {
 		for j := range contexts {
 			s.publish(fmt.Sprint("/port", j), float64(-j), fmt.Sprintf("%040d", j*104729), b.now)
 		}
-		s.consumer.mirror.cutNow()
+		s.consumer.mirror.markStale()
 		s.consumer.mirror.exact = false // as after a restart of HQ
 		b.connect(s, s.consumer.mirror, true)
 	}
@@ -203,7 +203,7 @@ func flow(b *backlog, now *model.Time, rounds int, roundTrip func(ahead uint64) 
 	for range rounds {
 		b.add(int(b.limit))
 		mark := b.mark(*now)
-		*now += model.Time(roundTrip(b.sent - b.done))
+		*now += model.Time(roundTrip(b.sent - b.confirmed))
 		b.returned(mark, *now, testBeat)
 	}
 	return b.limit
@@ -258,7 +258,7 @@ func TestOwnHeartbeatSurvivesALaterEcho(t *testing.T) {
 
 	w.now += model.Time(testBeat)
 	for range 2 {
-		w.consumer.beat(&linkv1.Beat{Number: w.consumer.heartbeats.heard + 1}, w.now)
+		w.consumer.receiveHeartbeat(&linkv1.Beat{Number: w.consumer.heartbeats.heard + 1}, w.now)
 	}
 	frame, _ := w.consumer.Next()
 	if beat := frame.GetBeat(); beat.GetNumber() != w.consumer.heartbeats.next-1 || beat.GetEcho() != w.consumer.heartbeats.heard {

@@ -47,23 +47,23 @@ type BackupSource interface {
 	Sent(link string, sum []byte, err error)
 }
 
-// Flow control for backups: at most keepWindow bytes are sent ahead of what the consumer has
+// Flow control for backups: at most backupWindow bytes are sent ahead of what the consumer has
 // written to disk.
 const (
-	keepChunk  = 64 << 10
-	keepWindow = 256 << 10
+	backupChunk  = 64 << 10
+	backupWindow = 256 << 10
 )
 
-// keep receives the provider's backups until the stream ends. It runs even if no backups are stored
-// at present, because the setting may change and each offer is judged when it arrives.
-func (sc *sharedConn) keep(ctx context.Context, client linkv1.LinkServiceClient) error {
+// runBackupStream receives the provider's backups until the stream ends. It runs even if no backups
+// are stored at present, because the setting may change and each offer is checked when it arrives.
+func (sc *sharedConn) runBackupStream(ctx context.Context, client linkv1.LinkServiceClient) error {
 	shelf, name := sc.link.hub.cfg.Shelf, sc.link.cfg.Name
-	most, newest := shelf.Keeps(name)
+	limit, newest := shelf.Keeps(name)
 	stream, err := client.Keep(ctx)
 	if err != nil {
 		return err
 	}
-	if err := stream.Send(&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Keeping{Keeping: &linkv1.Keeping{Most: uint64(max(0, most)), Newest: newest}}}); err != nil {
+	if err := stream.Send(&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Keeping{Keeping: &linkv1.Keeping{Most: uint64(max(0, limit)), Newest: newest}}}); err != nil {
 		return err
 	}
 	for {
@@ -76,7 +76,7 @@ func (sc *sharedConn) keep(ctx context.Context, client linkv1.LinkServiceClient)
 			continue // a chunk that was in flight when the backup was refused
 		}
 		answer := &linkv1.KeepAnswer{Sum: offer.GetSum()}
-		switch err := takeBackup(stream, shelf, name, offer); {
+		switch err := receiveBackup(stream, shelf, name, offer); {
 		case errors.Is(err, errStream):
 			return err
 		case err != nil:
@@ -94,23 +94,23 @@ func (sc *sharedConn) keep(ctx context.Context, client linkv1.LinkServiceClient)
 // errStream means that the stream has ended, so no answer can be sent.
 var errStream = errors.New("the stream has ended")
 
-// takeBackup receives one offered backup.
-func takeBackup(stream linkv1.LinkService_KeepClient, shelf Shelf, name string, offer *linkv1.KeepOffer) error {
-	taking, err := shelf.Take(name, offer.GetSum(), int64(min(offer.GetSize(), 1<<62)))
+// receiveBackup receives one offered backup.
+func receiveBackup(stream linkv1.LinkService_KeepClient, shelf Shelf, name string, offer *linkv1.KeepOffer) error {
+	upload, err := shelf.Take(name, offer.GetSum(), int64(min(offer.GetSize(), 1<<62)))
 	if err != nil {
 		return err
 	}
 	finished := false
 	defer func() {
 		if !finished {
-			taking.Stop()
+			upload.Stop()
 		}
 	}()
-	answer := &linkv1.KeepAnswer{Sum: offer.GetSum(), From: uint64(taking.Offset())}
+	answer := &linkv1.KeepAnswer{Sum: offer.GetSum(), From: uint64(upload.Offset())}
 	if stream.Send(&linkv1.KeepRequest{Body: &linkv1.KeepRequest_Answer{Answer: answer}}) != nil {
 		return errStream
 	}
-	for uint64(taking.Offset()) < offer.GetSize() {
+	for uint64(upload.Offset()) < offer.GetSize() {
 		response, err := stream.Recv()
 		if err != nil {
 			return errStream
@@ -118,16 +118,16 @@ func takeBackup(stream linkv1.LinkService_KeepClient, shelf Shelf, name string, 
 		if len(response.GetChunk()) == 0 {
 			return model.Errorf(model.KindInvalid, "the provider stopped partway through its backup")
 		}
-		if _, err := taking.Write(response.GetChunk()); err != nil {
+		if _, err := upload.Write(response.GetChunk()); err != nil {
 			return err
 		}
-		received := &linkv1.KeepRequest{Body: &linkv1.KeepRequest_Received{Received: uint64(taking.Offset())}}
+		received := &linkv1.KeepRequest{Body: &linkv1.KeepRequest_Received{Received: uint64(upload.Offset())}}
 		if stream.Send(received) != nil {
 			return errStream
 		}
 	}
 	finished = true
-	return taking.Finish()
+	return upload.Finish()
 }
 
 // Keep sends this node's backups to a consumer that stores them.
@@ -139,8 +139,8 @@ func (h *Hub) Keep(stream linkv1.LinkService_KeepServer) error {
 	if h.cfg.Backups == nil {
 		return proto.Status(model.Errorf(model.KindUnavailable, "this node has no backups to send"))
 	}
-	l.keeps(1)
-	defer l.keeps(-1)
+	l.countBackupStreams(1)
+	defer l.countBackupStreams(-1)
 	k := &backupSender{link: l, stream: stream, source: h.cfg.Backups, in: make(chan *linkv1.KeepRequest)}
 	go k.receive() // this goroutine ends with the stream, which closes when this function returns
 	return proto.Status(k.run())
@@ -154,10 +154,10 @@ type backupSender struct {
 	in     chan *linkv1.KeepRequest
 }
 
-func (l *link) keeps(more int) {
+func (l *link) countBackupStreams(delta int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.backupStreams += more
+	l.backupStreams += delta
 }
 
 func (k *backupSender) receive() {
@@ -185,19 +185,19 @@ func (k *backupSender) run() error {
 	if first == nil {
 		return model.Errorf(model.KindInvalid, "the consumer did not say which backup it stores")
 	}
-	name, settled := k.link.cfg.Name, first.GetNewest() // the backup that the consumer has stored or refused
-	if len(settled) > 0 {
-		k.source.Sent(name, settled, nil)
+	name, lastSum := k.link.cfg.Name, first.GetNewest() // the backup that the consumer has stored or refused
+	if len(lastSum) > 0 {
+		k.source.Sent(name, lastSum, nil)
 	}
 	for {
-		backup, some := k.source.Backup(name)
-		if some && !bytes.Equal(backup.Sum, settled) {
+		backup, ok := k.source.Backup(name)
+		if ok && !bytes.Equal(backup.Sum, lastSum) {
 			err := k.send(backup) // ignores the size limit announced at the start, which may be outdated
 			if errors.Is(err, errStream) {
 				return nil
 			}
-			settled = backup.Sum
-			k.source.Sent(name, settled, err)
+			lastSum = backup.Sum
+			k.source.Sent(name, lastSum, err)
 			continue
 		}
 		select {
@@ -239,8 +239,8 @@ func (k *backupSender) send(b Backup) error {
 func (k *backupSender) sendChunks(file io.Reader, sent, size uint64) error {
 	received := sent
 	for {
-		for sent < size && sent-received < keepWindow {
-			chunk := make([]byte, min(keepChunk, size-sent))
+		for sent < size && sent-received < backupWindow {
+			chunk := make([]byte, min(backupChunk, size-sent))
 			if _, err := io.ReadFull(file, chunk); err != nil {
 				return errors.Join(errStream, err)
 			}
@@ -281,6 +281,6 @@ func (h *Hub) BackupReady(name string) {
 	r.link.mu.Lock()
 	defer r.link.mu.Unlock()
 	if r.link.backupStreams == 0 && len(r.link.sessions) > 0 {
-		r.link.sessions[0].post(r.link.sessions[0].offered)
+		r.link.sessions[0].post(r.link.sessions[0].backupReady)
 	}
 }

@@ -217,7 +217,7 @@ func TestHostileBackups(t *testing.T) {
 	for _, test := range tests {
 		shelf := &memoryShelf{most: 1 << 20}
 		stream := &scriptedKeep{says: test.says}
-		err := takeBackup(stream, shelf, "berlin", test.offer)
+		err := receiveBackup(stream, shelf, "berlin", test.offer)
 		if err == nil || model.KindOf(err) != test.want || test.want == model.KindInternal && !errors.Is(err, errStream) {
 			t.Errorf("%s: %v", test.name, err)
 		}
@@ -269,7 +269,7 @@ func TestHostileKeepers(t *testing.T) {
 		}
 		close(k.in)
 		err := k.send(Backup{Sum: make([]byte, 32), Size: size, Open: func() (io.ReadSeekCloser, error) { return nopCloser{bytes.NewReader(make([]byte, size))}, nil }})
-		if err == nil || stream.sent > keepWindow+keepChunk {
+		if err == nil || stream.sent > backupWindow+backupChunk {
 			t.Errorf("%s: %v, %d bytes were sent", test.name, err, stream.sent)
 		}
 	}

@@ -23,14 +23,14 @@ import (
 // decoded size is estimated from its encoding, and it is decoded only once that much of the budget
 // is free. It holds that share until it finishes. Only requests from the same peer wait behind it.
 const (
-	peerBudget  = 16 << 20
-	joinBudget  = 8 << 20 // for a node that has not joined yet
-	minShare    = 4 << 10
-	maxUnpacked = 32 << 20 // bytes decoded per second, so that GC can keep up
-	smallShare  = 256 << 10
-	hugeShare   = 8 << 20
-	keptFrame   = 64 << 10       // read buffers up to this size are reused
-	maxOpen     = 2*maxFeeds + 8 // maximum number of open streams
+	peerBudget     = 16 << 20
+	joinBudget     = 8 << 20 // for a node that has not joined yet
+	minShare       = 4 << 10
+	maxDecodeRate  = 32 << 20 // bytes decoded per second, so that GC can keep up
+	smallShare     = 256 << 10
+	hugeShare      = 8 << 20
+	maxReusedFrame = 64 << 10       // read buffers up to this size are reused
+	maxOpenStreams = 2*maxFeeds + 8 // maximum number of open streams
 )
 
 // Request rate limit per peer. Without it, a peer that never pauses always has dozens of runnable
@@ -42,15 +42,15 @@ const (
 
 // requestBudget limits the requests and streams that one peer has in progress.
 type requestBudget struct {
-	unsent unsent
-	pace   *rate.Limiter  // limits the request rate
-	reads  chan struct{}  // held while a request is read; guards frame
-	frame  proto.RawFrame // buffer for the request being read
-	mu     sync.Mutex     // guards the rest
-	most   int64
-	left   int64
-	open   int
-	wait   []*waiter
+	responses responseBudget
+	limiter   *rate.Limiter  // limits the request rate
+	reads     chan struct{}  // held while a request is read; guards frame
+	frame     proto.RawFrame // buffer for the request being read
+	mu        sync.Mutex     // guards the rest
+	capacity  int64          // size of the budget, in bytes
+	available int64          // bytes that are free
+	streams   int            // open streams
+	waiters   []*waiter      // in arrival order
 }
 
 type waiter struct {
@@ -58,31 +58,31 @@ type waiter struct {
 	ready chan struct{}
 }
 
-func newRequestBudget(most int64) *requestBudget {
-	return &requestBudget{pace: rate.NewLimiter(requestRate, requestBurst), reads: make(chan struct{}, 1), most: most, left: most}
+func newRequestBudget(limit int64) *requestBudget {
+	return &requestBudget{limiter: rate.NewLimiter(requestRate, requestBurst), reads: make(chan struct{}, 1), capacity: limit, available: limit}
 }
 
 // read reads the next request in turn, decodes it once the budget allows, and returns the share of
 // the budget that it holds.
-func (i *requestBudget) read(ctx context.Context, from func(any) error, into any) (share int64, err error) {
+func (b *requestBudget) read(ctx context.Context, from func(any) error, into any) (share int64, err error) {
 	m, is := into.(pb.Message)
 	if !is || fault.Planted(fault.RequestsAllAtOnce) {
 		return 0, from(into)
 	}
 	select {
-	case i.reads <- struct{}{}:
-		defer func() { <-i.reads }()
+	case b.reads <- struct{}{}:
+		defer func() { <-b.reads }()
 	case <-ctx.Done():
 		return 0, proto.Status(ctx.Err())
 	}
-	awaitTurn(ctx, i.pace)
-	defer i.forgetFrame()
-	if err := from(&i.frame); err != nil {
+	awaitTurn(ctx, b.limiter)
+	defer b.forgetFrame()
+	if err := from(&b.frame); err != nil {
 		return 0, err
 	}
-	err = proto.UnmarshalWithin(i.frame.Bytes, m, func(bytes int64) error {
-		share = min(i.most, max(minShare, bytes))
-		if err := i.take(ctx, share); err != nil {
+	err = proto.UnmarshalWithin(b.frame.Bytes, m, func(bytes int64) error {
+		share = min(b.capacity, max(minShare, bytes))
+		if err := b.acquire(ctx, share); err != nil {
 			share = 0
 			return err
 		}
@@ -93,11 +93,11 @@ func (i *requestBudget) read(ctx context.Context, from func(any) error, into any
 
 // forgetFrame erases the request that was read, which may name withdrawn data, and drops a large
 // buffer. The caller holds reads.
-func (i *requestBudget) forgetFrame() {
-	if cap(i.frame.Bytes) > keptFrame {
-		i.frame.Bytes = nil
+func (b *requestBudget) forgetFrame() {
+	if cap(b.frame.Bytes) > maxReusedFrame {
+		b.frame.Bytes = nil
 	}
-	clear(i.frame.Bytes)
+	clear(b.frame.Bytes)
 }
 
 // awaitTurn waits until the rate limiter allows one more event, or ctx ends. A cancelled request
@@ -108,49 +108,49 @@ func awaitTurn(ctx context.Context, pace *rate.Limiter) {
 	}
 }
 
-// take waits for a share of the budget.
-func (i *requestBudget) take(ctx context.Context, share int64) error {
-	i.mu.Lock()
-	if len(i.wait) == 0 && i.left >= share {
-		i.left -= share
-		i.mu.Unlock()
+// acquire waits for a share of the budget.
+func (b *requestBudget) acquire(ctx context.Context, share int64) error {
+	b.mu.Lock()
+	if len(b.waiters) == 0 && b.available >= share {
+		b.available -= share
+		b.mu.Unlock()
 		return nil
 	}
 	w := &waiter{share, make(chan struct{})}
-	i.wait = append(i.wait, w)
-	i.mu.Unlock()
+	b.waiters = append(b.waiters, w)
+	b.mu.Unlock()
 	select {
 	case <-w.ready:
 		return nil
 	case <-ctx.Done():
 	}
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if at := slices.Index(i.wait, w); at >= 0 {
-		i.wait = slices.Delete(i.wait, at, at+1)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if at := slices.Index(b.waiters, w); at >= 0 {
+		b.waiters = slices.Delete(b.waiters, at, at+1)
 	} else {
-		i.left += share // the share was granted just as ctx ended, so give it back
+		b.available += share // the share was granted just as ctx ended, so give it back
 	}
-	i.next()
+	b.wakeWaiters()
 	return ctx.Err()
 }
 
-// settle releases a share. A large one is held until its memory can have been garbage-collected.
+// releaseLater releases a share. A large one is held until its memory can have been collected.
 // Otherwise a peer that sends large requests non-stop would keep the memory of many in use, and the
 // CPUs busy decoding.
-func (i *requestBudget) settle(share int64, taken time.Time) {
+func (b *requestBudget) releaseLater(share int64, taken time.Time) {
 	if share == 0 {
 		return
 	}
-	left := time.Duration(share)*time.Second/maxUnpacked - time.Since(taken)
+	left := time.Duration(share)*time.Second/maxDecodeRate - time.Since(taken)
 	heldLongEnough := left <= 0 && share < hugeShare
 	if share <= smallShare || heldLongEnough || fault.Planted(fault.RequestsUnpaced) {
-		i.give(share)
+		b.release(share)
 		return
 	}
 	time.AfterFunc(left, func() {
 		collectAfter(share)
-		i.give(share)
+		b.release(share)
 	})
 }
 
@@ -168,45 +168,45 @@ func collectAfter(share int64) {
 	}
 }
 
-// give releases a share at once.
-func (i *requestBudget) give(share int64) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.left += share
-	i.next()
+// release releases a share at once.
+func (b *requestBudget) release(share int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.available += share
+	b.wakeWaiters()
 }
 
-// next wakes waiters in arrival order while the budget allows. The caller holds mu.
-func (i *requestBudget) next() {
-	for len(i.wait) > 0 && i.left >= i.wait[0].share {
-		i.left -= i.wait[0].share
-		close(i.wait[0].ready)
-		i.wait = i.wait[1:]
+// wakeWaiters wakes waiters in arrival order while the budget allows. The caller holds mu.
+func (b *requestBudget) wakeWaiters() {
+	for len(b.waiters) > 0 && b.available >= b.waiters[0].share {
+		b.available -= b.waiters[0].share
+		close(b.waiters[0].ready)
+		b.waiters = b.waiters[1:]
 	}
 }
 
-// enter counts a new stream, and refuses it above the limit.
-func (i *requestBudget) enter() error {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if i.open >= maxOpen {
-		return model.Errorf(model.KindExhausted, "a peer may have at most %d streams open", maxOpen)
+// openStream counts a new stream, and refuses it above the limit.
+func (b *requestBudget) openStream() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.streams >= maxOpenStreams {
+		return model.Errorf(model.KindExhausted, "a peer may have at most %d streams open", maxOpenStreams)
 	}
-	i.open++
+	b.streams++
 	return nil
 }
 
-func (i *requestBudget) leave() {
-	i.mu.Lock()
-	i.open--
-	i.mu.Unlock()
+func (b *requestBudget) closeStream() {
+	b.mu.Lock()
+	b.streams--
+	b.mu.Unlock()
 }
 
 // budgetOf returns the calling peer's budget.
 func budgetOf(ctx context.Context) *requestBudget {
 	if p, ok := peer.FromContext(ctx); ok {
-		if proven, is := p.AuthInfo.(peerAuthInfo); is {
-			return proven.conn.budget
+		if authenticated, is := p.AuthInfo.(peerAuthInfo); is {
+			return authenticated.conn.budget
 		}
 	}
 	return newRequestBudget(joinBudget)
@@ -218,21 +218,21 @@ func budgeted(service grpc.ServiceDesc) *grpc.ServiceDesc {
 	for at := range service.Methods {
 		inner := service.Methods[at].Handler
 		method := "/" + service.ServiceName + "/" + service.Methods[at].MethodName
-		service.Methods[at].Handler = func(server any, ctx context.Context, read func(any) error, each grpc.UnaryServerInterceptor) (any, error) {
-			i := budgetOf(ctx)
+		service.Methods[at].Handler = func(server any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
+			b := budgetOf(ctx)
 			share := int64(0)
 			taken := time.Time{}
-			defer func() { i.settle(share, taken) }()
+			defer func() { b.releaseLater(share, taken) }()
 			var request any
 			answer, err := inner(server, ctx, func(into any) (err error) {
-				share, err = i.read(ctx, read, into)
+				share, err = b.read(ctx, read, into)
 				request, taken = into, time.Now()
 				return err
-			}, each)
+			}, interceptor)
 			if err != nil {
 				return nil, err
 			}
-			return i.unsent.add(method, request, answer)
+			return b.responses.add(method, request, answer)
 		}
 	}
 	for at := range service.Streams {

@@ -28,27 +28,27 @@ type transportStream interface {
 // budgetedStream charges long messages to the peer's budget while they are received.
 type budgetedStream struct {
 	grpc.ServerStream
-	below  transportStream
-	budget *requestBudget
-	header [5]byte // compression flag and message length
+	transport transportStream
+	budget    *requestBudget
+	header    [5]byte // compression flag and message length
 }
 
 // serve runs a stream handler, unless the peer has too many streams.
-func (i *requestBudget) serve(server any, stream grpc.ServerStream, handler grpc.StreamHandler) error {
-	below, is := grpc.ServerTransportStreamFromContext(stream.Context()).(transportStream)
+func (b *requestBudget) serve(server any, stream grpc.ServerStream, handler grpc.StreamHandler) error {
+	transport, is := grpc.ServerTransportStreamFromContext(stream.Context()).(transportStream)
 	if !is {
 		return proto.Status(model.Errorf(model.KindInternal, "this version of gRPC does not expose the length of a message before it is received"))
 	}
-	if err := i.enter(); err != nil {
+	if err := b.openStream(); err != nil {
 		return proto.Status(err)
 	}
-	defer i.leave()
-	return handler(server, &budgetedStream{ServerStream: stream, below: below, budget: i})
+	defer b.closeStream()
+	return handler(server, &budgetedStream{ServerStream: stream, transport: transport, budget: b})
 }
 
 // RecvMsg implements grpc.ServerStream.
 func (s *budgetedStream) RecvMsg(into any) error {
-	if err := s.below.ReadMessageHeader(s.header[:]); err != nil {
+	if err := s.transport.ReadMessageHeader(s.header[:]); err != nil {
 		return err
 	}
 	length := int64(binary.BigEndian.Uint32(s.header[1:]))
@@ -58,12 +58,12 @@ func (s *budgetedStream) RecvMsg(into any) error {
 	case length > proto.MaxFrameBytes:
 		return proto.Status(model.Errorf(model.KindExhausted, "received a message of %d bytes, at most %d are allowed", length, proto.MaxFrameBytes))
 	case length > callWindow: // smaller messages are buffered anyway
-		if err := s.budget.take(s.Context(), length); err != nil {
+		if err := s.budget.acquire(s.Context(), length); err != nil {
 			return proto.Status(err)
 		}
-		defer s.budget.settle(length, time.Now())
+		defer s.budget.releaseLater(length, time.Now())
 	}
-	data, err := s.below.Read(int(length))
+	data, err := s.transport.Read(int(length))
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

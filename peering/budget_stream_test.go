@@ -43,7 +43,7 @@ func (s *sentStream) Read(n int) (mem.BufferSlice, error) {
 }
 
 func (s *sentStream) measuredBy(i *requestBudget) *budgetedStream {
-	return &budgetedStream{ServerStream: s, below: s, budget: i}
+	return &budgetedStream{ServerStream: s, transport: s, budget: i}
 }
 
 func headerOf(length int) []byte { return binary.BigEndian.AppendUint32([]byte{0}, uint32(length)) }

@@ -127,7 +127,7 @@ func TestLargeRequestIsUnpackedWhenThereIsRoom(t *testing.T) {
 			t.Errorf("%d are unpacked at once", len(unpacked))
 		}
 		close(goes)
-		for i, want := range []time.Duration{0, 3 * time.Second, 3*time.Second + peerBudget*time.Second/maxUnpacked} {
+		for i, want := range []time.Duration{0, 3 * time.Second, 3*time.Second + peerBudget*time.Second/maxDecodeRate} {
 			if at := (<-unpacked).Sub(began); at != want {
 				t.Errorf("number %d was unpacked after %s, wanted %s", i+1, at, want)
 			}
@@ -148,7 +148,7 @@ func TestRequestsWithoutAPauseArePaced(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				i.give(share)
+				i.release(share)
 			}
 			return time.Since(began).Round(time.Millisecond)
 		}
@@ -160,7 +160,7 @@ func TestRequestsWithoutAPauseArePaced(t *testing.T) {
 
 // A peer's last request may name withdrawn paths, and its next one may never come.
 func TestReadBufferForgetsTheLastRequest(t *testing.T) {
-	for _, repeats := range []int{1, keptFrame} {
+	for _, repeats := range []int{1, maxReusedFrame} {
 		sent := &linkv1.HistoryRequest{Export: strings.Repeat("secret", repeats)}
 		receive := func(into any) (err error) {
 			into.(*proto.RawFrame).Bytes, err = pb.Marshal(sent)
@@ -171,7 +171,7 @@ func TestReadBufferForgetsTheLastRequest(t *testing.T) {
 		if _, err := budget.read(t.Context(), receive, got); err != nil || !pb.Equal(got, sent) {
 			t.Fatalf("the request of %d words was not read as it was sent: %v", repeats, err)
 		}
-		if kept := budget.frame.Bytes; cap(kept) > keptFrame || bytes.Contains(kept[:cap(kept)], []byte("secret")) {
+		if kept := budget.frame.Bytes; cap(kept) > maxReusedFrame || bytes.Contains(kept[:cap(kept)], []byte("secret")) {
 			t.Errorf("a request of %d words is still in the buffer of %d bytes", repeats, cap(kept))
 		}
 	}

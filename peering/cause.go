@@ -11,22 +11,22 @@ import (
 	"banyan/pki"
 )
 
-// notConnected is the error of an attempt that got no connection, where an earlier one did.
+// notConnected is the error of an attempt that could not connect, although an earlier one could.
 type notConnected struct{ error }
 
 // Unwrap returns the dialler's error.
 func (n notConnected) Unwrap() error { return n.error }
 
-// cause explains why no way has led to the peer at an endpoint. Joining, a link's state and its
-// diagnosis all give this one answer. Each way fails in its own words, and most of those mislead: the
-// cases are in the order of how much they reveal.
+// cause explains why every connection method failed at an endpoint. Joining, a link's state and its
+// diagnosis all report this error. Each method fails with a different error, and most of those are
+// misleading, so the cases are ordered from the most informative to the least.
 func (e *endpoint) cause() error {
 	if len(e.failed) == 0 {
 		return model.Errorf(model.KindTimeout, "there was no time left for a TLS handshake")
 	}
 
 	if f := e.find(func(f *failure) bool { return !f.node.IsZero() && !isTimeout(f) }); f != nil {
-		return f.err // a node has answered, and it or this one has said what is wrong
+		return f.err // a node answered, and one of the two nodes gave a reason
 	}
 	if f := e.find(func(f *failure) bool { return errors.As(f.err, &webAnswer{}) }); f != nil {
 		return f.err
@@ -40,7 +40,7 @@ func (e *endpoint) cause() error {
 			"turn it on at the load balancer, or remove the sender from listeners.proxy_protocol in the other node's configuration file")
 	}
 	if f := e.find(isRefusal); f != nil {
-		return e.foreign(f.err)
+		return e.notANodeError(f.err)
 	}
 
 	last := &e.failed[len(e.failed)-1]
@@ -50,9 +50,9 @@ func (e *endpoint) cause() error {
 	case e.find(func(f *failure) bool { return !f.node.IsZero() }) != nil:
 		return e.failed[0].err // the node is there, but slow
 	case e.find(isTimeout) != nil:
-		return e.silent()
+		return e.silentError()
 	case model.KindOf(e.failed[0].err) == model.KindUnavailable:
-		return e.hungUp()
+		return e.closedError()
 	}
 	return e.failed[0].err
 }
@@ -69,7 +69,7 @@ func (e *endpoint) find(matches func(*failure) bool) *failure {
 
 func isTimeout(f *failure) bool { return model.KindOf(f.err) == model.KindTimeout }
 
-// isRefusal matches a direct attempt at which something other than a node has answered.
+// isRefusal matches a direct attempt that was answered by something other than a node.
 func isRefusal(f *failure) bool {
 	_, refused := pki.RefusalOf(f.err)
 	return refused && !f.way.tunnel
@@ -86,9 +86,9 @@ func plaintextRefusal(detail, remedy string) error {
 	return err
 }
 
-// foreign explains that something other than a node has answered a direct attempt. If that ends TLS,
-// the fate of the WebSocket is what matters.
-func (e *endpoint) foreign(refusal error) error {
+// notANodeError explains that something other than a node answered a direct attempt. If that server
+// terminates TLS, the result of the WebSocket attempt is the useful part.
+func (e *endpoint) notANodeError(refusal error) error {
 	reason, _ := pki.RefusalOf(refusal)
 	tunnel := e.find(func(f *failure) bool { return f.way.tunnel })
 	var plaintext *model.Error
@@ -105,7 +105,8 @@ func (e *endpoint) foreign(refusal error) error {
 	return err
 }
 
-func (e *endpoint) silent() error {
+// silentError explains a TLS handshake that timed out.
+func (e *endpoint) silentError() error {
 	detail := "the connection is accepted, but the TLS handshake gets no answer"
 	if e.find(func(f *failure) bool { return f.way.small && isTimeout(f) }) != nil {
 		detail += ", not even in small packets"
@@ -116,14 +117,15 @@ func (e *endpoint) silent() error {
 	}
 }
 
-func (e *endpoint) hungUp() error {
+// closedError explains a connection that was closed during the TLS handshake.
+func (e *endpoint) closedError() error {
 	remedy := "check that the other node is running behind it, and that a load balancer or firewall which routes by name has a rule for " + hostName(e.Address)
 	if hostName(e.Address) == "" {
 		remedy = "check that the other node is running behind it; if a load balancer routes by name, dial that name and not an IP address"
 	}
 	return &model.Error{
 		Kind: model.KindUnavailable, Detail: "what listens at this address closes the connection without answering the TLS handshake",
-		Remedy: remedy, Err: quiet{e.failed[0].err},
+		Remedy: remedy, Err: textless{e.failed[0].err},
 	}
 }
 
@@ -159,11 +161,11 @@ func bestError(problems []error) error {
 	if at := (failedAt{}); len(texts) == 1 && errors.As(problems[0], &at) {
 		return at.error
 	}
-	return &model.Error{Kind: model.KindUnavailable, Detail: strings.Join(texts, "; "), Err: quiet{errors.Join(problems...)}}
+	return &model.Error{Kind: model.KindUnavailable, Detail: strings.Join(texts, "; "), Err: textless{errors.Join(problems...)}}
 }
 
-// quiet wraps an error whose text is already shown elsewhere.
-type quiet struct{ error }
+// textless wraps an error whose text is already shown elsewhere.
+type textless struct{ error }
 
-func (quiet) Error() string   { return "" }
-func (q quiet) Unwrap() error { return q.error }
+func (textless) Error() string   { return "" }
+func (q textless) Unwrap() error { return q.error }

@@ -18,20 +18,20 @@ type checkedClient struct {
 
 // Invoke makes the call and decodes the response itself, because gRPC would hide why decoding
 // failed.
-func (j checkedClient) Invoke(ctx context.Context, method string, args, reply any, options ...grpc.CallOption) error {
+func (c checkedClient) Invoke(ctx context.Context, method string, args, reply any, options ...grpc.CallOption) error {
 	into, is := reply.(pb.Message)
 	if !is {
-		return j.ClientConnInterface.Invoke(ctx, method, args, reply, options...)
+		return c.ClientConnInterface.Invoke(ctx, method, args, reply, options...)
 	}
 	raw := &proto.RawFrame{}
-	err := j.ClientConnInterface.Invoke(ctx, method, args, raw, options...)
+	err := c.ClientConnInterface.Invoke(ctx, method, args, raw, options...)
 	if err == nil {
 		err = proto.Unmarshal(raw.Bytes, into)
 	} else if proto.Told(err) || !tooLarge(proto.FromStatus(err)) {
 		return err
 	}
 	if err = proto.FromStatus(err); isViolation(err) {
-		j.shared.fail(violation{err})
+		c.shared.fail(violation{err})
 	}
 	return err
 }

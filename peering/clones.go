@@ -8,10 +8,10 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// answerTimeout is how long a new epoch waits for a sign of life from the connected one.
+// answerTimeout is how long the connected provider has to answer when another epoch connects.
 const answerTimeout = 2 * time.Second
 
-// epochOn asks the provider on a connection for its epoch. It is zero if there is no answer.
+// epochOn asks the provider on a connection for its epoch. It returns zero if there is no answer.
 func (l *link) epochOn(ctx context.Context, conn *peerConn, timeout time.Duration) model.Epoch {
 	clientConn, err := conn.grpc()
 	if err != nil {
@@ -19,7 +19,7 @@ func (l *link) epochOn(ctx context.Context, conn *peerConn, timeout time.Duratio
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	response, err := l.ask(ctx, linkv1.NewLinkServiceClient(clientConn))
+	response, err := l.requestEpoch(ctx, linkv1.NewLinkServiceClient(clientConn))
 	if err != nil {
 		return model.Epoch{}
 	}
@@ -30,9 +30,9 @@ func (l *link) epochOn(ctx context.Context, conn *peerConn, timeout time.Duratio
 	return life.Chain.Last().Epoch
 }
 
-// answersBeside reports whether the connected provider still answers, now that another epoch has
-// connected. Heartbeats do not tell: they count for two intervals after a power cut.
-func (l *link) answersBeside(ctx context.Context, other model.Epoch) bool {
+// currentStillAnswers reports whether the connected provider still answers, now that another epoch
+// has connected. Heartbeats cannot show this: they stay valid for two intervals after a power cut.
+func (l *link) currentStillAnswers(ctx context.Context, other model.Epoch) bool {
 	current := l.pinged.Load()
 	if current == nil || other == l.peerEpoch() {
 		return false
@@ -57,6 +57,6 @@ func (h *Hub) Disconnect(name string) {
 	h.mu.Unlock()
 	if r != nil {
 		r.link.disconnect()
-		signal(r.link.hurry)
+		signal(r.link.skipBackoff)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // A consumer that was away while more contexts went than are held for a comparison is told of all of them, keeps what is there, and goes on.
 func TestManyAreGone(t *testing.T) {
 	needs.Time(t)
-	const count = moreKnown + 5000
+	const count = maxBufferedKnown + 5000
 	hq, berlin := newNode("hq"), newNode("berlin")
 	berlin.put("/stays")
 	puts, removals := make([]tree.Put, count), make([]tree.Removal, count)

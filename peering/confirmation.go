@@ -24,8 +24,8 @@ type announcement struct {
 	earliest, latest model.Time
 }
 
-// echo records the provider's clock in a frame, after which echoed is the send time of our newest
-// echoed heartbeat.
+// echo records the provider's clock from a frame. echoed is the send time of our newest echoed
+// heartbeat, once that frame has been processed.
 func (c *confirmations) echo(echoed, clock model.Time) {
 	if echoed != c.echoed {
 		c.echoed, c.echoClock = echoed, clock
@@ -33,15 +33,15 @@ func (c *confirmations) echo(echoed, clock model.Time) {
 }
 
 // announce records the heads of a heartbeat that arrives now.
-func (c *confirmations) announce(told heads, clock, now model.Time) {
+func (c *confirmations) announce(announced heads, clock, now model.Time) {
 	if len(c.pending) == maxAnnouncedHeads {
 		c.pending = c.pending[:maxAnnouncedHeads-1] // a skipped one only delays the confirmation
 	}
-	c.pending = append(c.pending, announcement{told, clock, c.echoed, now})
+	c.pending = append(c.pending, announcement{announced, clock, c.echoed, now})
 }
 
-// reach confirms the announcements that have been applied, and reports whether complete advanced.
-func (c *confirmations) reach(applied func(heads) bool) bool {
+// advance confirms the announcements that have been applied, and reports whether complete moved.
+func (c *confirmations) advance(applied func(heads) bool) bool {
 	before := c.complete
 	for c.echoed != 0 && len(c.pending) > 0 && applied(c.pending[0].heads) {
 		a := c.pending[0]

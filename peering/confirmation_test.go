@@ -60,7 +60,7 @@ func TestConfirmationSurvivesClockJumps(t *testing.T) {
 		var c confirmations
 		c.echo(10*second, 5000*second)
 		c.announce(heads{}, 5002*second+model.Time(jump), 13*second)
-		c.reach(func(heads) bool { return true })
+		c.advance(func(heads) bool { return true })
 		if c.complete != want {
 			t.Errorf("after a jump of %s: complete at %s, want %s", jump, time.Duration(c.complete), time.Duration(want))
 		}

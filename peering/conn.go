@@ -19,12 +19,12 @@ import (
 
 // Limits of gRPC between nodes, all in one place.
 const (
-	maxStreams     = 512 // concurrent requests per connection
-	maxHeaderBytes = 16 << 10
-	writeBuffer    = 128 << 10 // provider side; pooled across connections
-	askBuffer      = 8 << 10   // consumer side, which sends little
-	readBuffer     = 0         // TLS already buffers reads
-	maxConns       = 8         // per link; the oldest is closed
+	maxStreams        = 512 // concurrent requests per connection
+	maxHeaderBytes    = 16 << 10
+	writeBuffer       = 128 << 10 // provider side; pooled across connections
+	clientWriteBuffer = 8 << 10   // consumer side, which sends little
+	readBuffer        = 0         // TLS already buffers reads
+	maxConns          = 8         // per link; the oldest is closed
 
 	// HTTP/2 flow-control windows: how much the peer may send before it is read. Provider streams
 	// need large ones for fast, distant links. Consumer messages are short, and gRPC widens the
@@ -45,12 +45,12 @@ type peerConn struct {
 
 	route, transport string // as in Status
 
-	dialling sync.Mutex // guards client
+	clientMu sync.Mutex // guards client
 	client   *grpc.ClientConn
 
 	budget  *requestBudget
 	traffic *traffic
-	step    Doorstep     // nil if this node dialled
+	limiter Doorstep     // nil if this node dialled
 	heard   atomic.Int64 // time of the last call, as model.Time
 	refused atomic.Bool  // the consumer's epoch was rejected
 
@@ -67,10 +67,10 @@ func (h *Hub) newPeerConn(conn *tls.Conn, peer pki.Peer) *peerConn {
 	}
 }
 
-// letIn tells the connection limiter that the peer is accepted.
-func (c *peerConn) letIn() {
-	if c.step != nil {
-		c.step.LetIn()
+// markAuthenticated tells the connection limiter that the peer is accepted.
+func (c *peerConn) markAuthenticated() {
+	if c.limiter != nil {
+		c.limiter.LetIn()
 	}
 }
 
@@ -84,8 +84,8 @@ func (c *peerConn) Close() error {
 	return c.Conn.Close()
 }
 
-// outlasts waits for d and reports whether the connection and ctx are both still alive.
-func (c *peerConn) outlasts(ctx context.Context, d time.Duration) bool {
+// sleep waits for d and reports whether the connection and ctx are both still alive.
+func (c *peerConn) sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -103,8 +103,8 @@ func (c *peerConn) closeSoon() { time.AfterFunc(time.Second, func() { _ = c.Clos
 // grpc returns the connection's gRPC client, creating it on first use. The client stops working
 // when the connection ends, but must still be closed.
 func (c *peerConn) grpc() (*grpc.ClientConn, error) {
-	c.dialling.Lock()
-	defer c.dialling.Unlock()
+	c.clientMu.Lock()
+	defer c.clientMu.Unlock()
 	if c.client == nil {
 		client, err := newClient(c)
 		if err != nil {
@@ -117,9 +117,9 @@ func (c *peerConn) grpc() (*grpc.ClientConn, error) {
 
 // abandon closes the connection and its gRPC client.
 func (c *peerConn) abandon() {
-	c.dialling.Lock()
+	c.clientMu.Lock()
 	client := c.client
-	c.dialling.Unlock()
+	c.clientMu.Unlock()
 	if client != nil {
 		_ = client.Close()
 	}
@@ -148,11 +148,11 @@ func (preauthenticated) ServerHandshake(conn net.Conn) (net.Conn, credentials.Au
 }
 
 func handOver(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	proven, ok := conn.(*peerConn)
+	authenticated, ok := conn.(*peerConn)
 	if !ok {
 		return nil, nil, errors.New("the connection is not authenticated")
 	}
-	return fault.Overheard(proven, "link"), peerAuthInfo{proven}, nil
+	return fault.Overheard(authenticated, "link"), peerAuthInfo{authenticated}, nil
 }
 
 func (preauthenticated) Info() credentials.ProtocolInfo {
@@ -161,7 +161,7 @@ func (preauthenticated) Info() credentials.ProtocolInfo {
 func (preauthenticated) Clone() credentials.TransportCredentials { return preauthenticated{} }
 func (preauthenticated) OverrideServerName(string) error         { return nil }
 
-// connListener is a net.Listener that yields the connections passed to hand.
+// connListener is a net.Listener that yields the connections passed to deliver.
 type connListener struct {
 	conns chan net.Conn
 	done  chan struct{}
@@ -188,8 +188,8 @@ func (f *connListener) Close() error {
 
 func (f *connListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// hand passes conn to Accept, or closes it if the listener is closed.
-func (f *connListener) hand(conn net.Conn) {
+// deliver passes conn to Accept, or closes it if the listener is closed.
+func (f *connListener) deliver(conn net.Conn) {
 	select {
 	case f.conns <- conn:
 	case <-f.done:
@@ -223,7 +223,7 @@ func newClient(conn *peerConn) (*grpc.ClientConn, error) {
 		}),
 		grpc.WithTransportCredentials(preauthenticated{}), grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithNoProxy(),
 		grpc.WithIdleTimeout(0), grpc.WithMaxHeaderListSize(maxHeaderBytes),
-		grpc.WithInitialWindowSize(streamWindow), grpc.WithInitialConnWindowSize(connWindow), grpc.WithWriteBufferSize(askBuffer),
+		grpc.WithInitialWindowSize(streamWindow), grpc.WithInitialConnWindowSize(connWindow), grpc.WithWriteBufferSize(clientWriteBuffer),
 		grpc.WithReadBufferSize(readBuffer),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(proto.Codec{}), grpc.MaxCallRecvMsgSize(proto.MaxFrameBytes),
 			grpc.MaxCallSendMsgSize(proto.MaxFrameBytes)),

@@ -14,32 +14,32 @@ import (
 // Consumer is the state machine of the consumer's end of one session, and the counterpart of
 // Provider. It starts no goroutines and reads no clock. It is not safe for concurrent use.
 type Consumer struct {
-	mirror     *Mirror
-	session    []byte
-	heartbeats *heartbeats
-	confirmed  confirmations
-	decoder    delta.Decoder
-	welcomed   bool
-	first      bool   // the session's first heartbeat has arrived
-	toReach    *heads // that heartbeat's heads, held until both directions are confirmed
-	bytes      uint64
-	acked      uint64 // bytes acknowledged so far
-	hello      *linkv1.ConsumerFrame
-	tick       *linkv1.Beat
-	echo       *linkv1.Beat   // echo waiting to be sent
-	mark       uint64         // the provider's newest mark, until it is returned
-	ack        bool           // an acknowledgement is due; it covers everything received so far
-	known      []knownContext // contexts still to list for a comparison, or nil
-	wantBulk   bool
-	stalled    bool
-	peerName   string
-	version    uint32 // negotiated protocol version; 0 before the welcome
-	wanted     []follow.InterestRule
-	asking     bool           // wanted must be sent to the provider
-	permit     *linkv1.Permit // waiting to be sent, or nil
-	anew       bool           // a new session with a full comparison is needed
-	over       bool           // the provider has sent Farewell
-	news       bool           // something other than samples and heartbeats has arrived; see News
+	mirror            *Mirror
+	session           []byte
+	heartbeats        *heartbeats
+	confirmed         confirmations
+	decoder           delta.Decoder
+	welcomed          bool
+	firstBeatReceived bool                  // the session's first heartbeat has arrived
+	toReach           *heads                // that heartbeat's heads, held until both directions are confirmed
+	bytes             uint64                // bytes received so far
+	acked             uint64                // bytes acknowledged so far
+	hello             *linkv1.ConsumerFrame // waiting to be sent
+	heartbeat         *linkv1.Beat          // heartbeat waiting to be sent
+	echo              *linkv1.Beat          // echo waiting to be sent
+	mark              uint64                // the provider's newest mark, until it is returned
+	ack               bool                  // an acknowledgement is due; it covers everything received so far
+	known             []knownContext        // contexts still to list for a comparison, or nil
+	wantBulk          bool
+	stalled           bool
+	peerName          string
+	version           uint32 // negotiated protocol version; 0 before the welcome
+	wanted            []follow.InterestRule
+	wantedChanged     bool           // wanted must be sent to the provider
+	permit            *linkv1.Permit // waiting to be sent, or nil
+	needsComparison   bool           // a new session with a full comparison is needed
+	farewellReceived  bool           // the provider has sent Farewell
+	news              bool           // something other than samples and heartbeats has arrived; see News
 }
 
 // AckBytes is how many received bytes trigger an acknowledgement without waiting for a heartbeat.
@@ -52,11 +52,11 @@ const AckBytes = 128 << 10
 func NewConsumer(m *Mirror, link string, session []byte, beat time.Duration) *Consumer {
 	beat = min(beat, maxHeartbeatInterval)
 	c := &Consumer{mirror: m, session: session, heartbeats: newHeartbeats(beat)}
-	c.heartbeats.answers = true
-	told, changed, wider := m.admit()
+	c.heartbeats.piggyback = true
+	permit, changed, wider := m.applyPolicy()
 	switch {
 	case changed:
-		c.permit = told
+		c.permit = permit
 		if wider {
 			m.forgetChain()
 		}
@@ -65,21 +65,21 @@ func NewConsumer(m *Mirror, link string, session []byte, beat time.Duration) *Co
 	default:
 		c.permit = freePermit // overrides what an earlier consumer may have sent
 	}
-	m.beginAgain()
-	at := m.place
-	if len(at.Chain) == 0 && m.count > 0 {
+	m.resetIfForced()
+	place := m.place
+	if len(place.Chain) == 0 && m.count > 0 {
 		m.newest = max(1, m.newest) // a comparison was interrupted; the missing epoch chain forces a new one
 	}
 	if !m.exact {
-		at.Samples = 0 // the position is unreliable: ask for all latest values
+		place.Samples = 0 // the position is unreliable: ask for all latest values
 		m.place.Samples = 0
-		m.stale.again()
+		m.stale.resetPositions()
 	}
 	m.paced = false
 	c.decoder.Limit = min(m.memoryLimit()/rememberedShare, maxRemembered)
 	c.hello = &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Hello{Hello: &linkv1.Hello{
-		Version: protocolVersion, Link: link, Session: session, View: at.View, Epoch: proto.FromEpoch(at.Epoch),
-		Chain: proto.FromChain(at.Chain), Changes: m.settled, Samples: at.Samples, Bindings: at.Bindings, Newest: m.newest,
+		Version: protocolVersion, Link: link, Session: session, View: place.View, Epoch: proto.FromEpoch(place.Epoch),
+		Chain: proto.FromChain(place.Chain), Changes: m.settled, Samples: place.Samples, Bindings: place.Bindings, Newest: m.newest,
 		BeatMilliseconds: uint32(beat / time.Millisecond), DifferencesMemory: uint64(c.decoder.Limit), ReturnsMarks: true,
 	}}}
 	c.want(m.Wanted())
@@ -97,7 +97,7 @@ func (c *Consumer) want(rules []follow.InterestRule) {
 		c.hello.GetHello().Interest = interestFrame(rules)
 		return
 	}
-	c.asking = true
+	c.wantedChanged = true
 }
 
 // Paced reports whether the provider sends samples at a reduced rate, at this consumer's request.
@@ -114,9 +114,9 @@ func (c *Consumer) Next() (*linkv1.ConsumerFrame, bool) {
 		frame := c.hello
 		c.hello = nil
 		return frame, true
-	case c.tick != nil:
-		beat := c.tick
-		c.tick = nil
+	case c.heartbeat != nil:
+		beat := c.heartbeat
+		c.heartbeat = nil
 		return c.beatFrame(beat), true
 	case c.echo != nil:
 		beat := c.echo
@@ -124,12 +124,12 @@ func (c *Consumer) Next() (*linkv1.ConsumerFrame, bool) {
 		return c.beatFrame(beat), true
 	case c.mark != 0:
 		return c.beatFrame(&linkv1.Beat{}), true
-	case c.asking && c.welcomed:
-		c.asking = false
+	case c.wantedChanged && c.welcomed:
+		c.wantedChanged = false
 		if c.version < 2 {
 			return c.Next()
 		}
-		c.pace()
+		c.notePacing()
 		return &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Interest{Interest: interestFrame(c.wanted)}}, true
 	case c.permit != nil && c.welcomed:
 		permit := c.permit
@@ -157,8 +157,8 @@ func (c *Consumer) beatFrame(beat *linkv1.Beat) *linkv1.ConsumerFrame {
 
 // Pending reports whether Next has a frame.
 func (c *Consumer) Pending() bool {
-	terms := c.welcomed && (c.asking || c.permit != nil)
-	beats := c.tick != nil || c.echo != nil || c.mark != 0
+	terms := c.welcomed && (c.wantedChanged || c.permit != nil)
+	beats := c.heartbeat != nil || c.echo != nil || c.mark != 0
 	syncing := c.hello != nil || c.ack || c.known != nil
 	return terms || beats || syncing
 }
@@ -197,10 +197,10 @@ func (c *Consumer) ReceiveRaw(raw *proto.RawFrame, now model.Time) error {
 		return model.Errorf(model.KindInvalid, "received samples before the welcome")
 	}
 	c.bytes += uint64(len(raw.Bytes))
-	if err := c.takeSamples(raw, samples, through); err != nil {
+	if err := c.receiveSamples(raw, samples, through); err != nil {
 		return err
 	}
-	c.heartbeats.moved(linkv1.LaneKind_LANE_KIND_SAMPLES, c.mirror.place.Samples, now)
+	c.heartbeats.recordProgress(linkv1.LaneKind_LANE_KIND_SAMPLES, c.mirror.place.Samples, now)
 	c.ack = c.ack || c.bytes-c.acked >= AckBytes
 	return nil
 }
@@ -231,12 +231,12 @@ func (c *Consumer) receive(frame *linkv1.ProviderFrame, size int, now model.Time
 		}
 		c.Tick(now) // confirm the return direction at once
 	case *linkv1.ProviderFrame_Schema:
-		return c.mirror.learn(body.Schema)
+		return c.mirror.addSchema(body.Schema)
 	case *linkv1.ProviderFrame_Delta:
 		if err := c.mirror.apply(body.Delta); err != nil {
 			return err
 		}
-		c.heartbeats.moved(linkv1.LaneKind_LANE_KIND_CHANGES, c.mirror.applied, now)
+		c.heartbeats.recordProgress(linkv1.LaneKind_LANE_KIND_CHANGES, c.mirror.applied, now)
 		c.ack = true
 	case *linkv1.ProviderFrame_Bindings:
 		return c.mirror.bind(body.Bindings)
@@ -245,12 +245,12 @@ func (c *Consumer) receive(frame *linkv1.ProviderFrame, size int, now model.Time
 	case *linkv1.ProviderFrame_Freshness:
 		return c.mirror.remoteHops.set(c.mirror.cfg.Mount, c.mirror.cfg.Self.Node, body.Freshness)
 	case *linkv1.ProviderFrame_Beat:
-		c.beat(body.Beat, now)
+		c.receiveHeartbeat(body.Beat, now)
 	case *linkv1.ProviderFrame_WantBulk:
 		c.wantBulk = true
 	case *linkv1.ProviderFrame_Farewell:
-		c.over = true
-		c.mirror.takeNotice(body.Farewell.GetNotice())
+		c.farewellReceived = true
+		c.mirror.receiveNotice(body.Farewell.GetNotice())
 		err := readFarewell(body.Farewell)
 		c.mirror.restarting.Store(announcesRestart(err))
 		return err
@@ -292,40 +292,41 @@ func (c *Consumer) begin(w *linkv1.Welcome) error {
 	}
 	if m.purged {
 		m.purged = false
-		m.cutNow() // as at start-up: stale until everything has arrived
+		m.markStale() // as at start-up: stale until everything has arrived
 	}
+	// Bindings and the sample position are valid only within one epoch and one view.
 	epoch := proto.ToEpoch(w.GetEpoch())
 	if w.GetBindings() != m.place.Bindings || epoch != m.place.Epoch || w.GetView() != m.place.View {
 		m.unbindAll()
 		m.place.Bindings = w.GetBindings() // a well-behaved provider sends 0 here
 	}
-	same := epoch == m.place.Epoch
-	if !same {
+	sameEpoch := epoch == m.place.Epoch
+	if !sameEpoch {
 		if m.count > 0 && !m.place.Epoch.IsZero() {
 			m.stale.restarted(m.place.Heard, m.cfg.Peer)
 		}
 		m.place.Samples, m.exact = 0, false
 	} else if w.GetResume() == linkv1.Resume_RESUME_COMPARE || w.GetView() != m.place.View {
 		m.place.Samples, m.exact = 0, false // all latest values are resent, even those stale from a restart
-		m.stale.again()
+		m.stale.resetPositions()
 	}
 	m.place.Epoch = epoch
-	c.pace()
+	c.notePacing()
 	if w.GetResume() == linkv1.Resume_RESUME_COMPARE {
-		c.known = m.compare(w.GetView(), chain, same)
+		c.known = m.compare(w.GetView(), chain, sameEpoch)
 	} else {
 		m.comparison = nil
 		m.place.View, m.place.Chain = w.GetView(), chain
 		m.settled = min(m.settled, w.GetFrom())
 		m.applied = m.settled
 	}
-	m.progress()
+	m.updateStaleness()
 	return nil
 }
 
-// pace records that samples may be skipped from now on, so the sample position no longer describes
-// what the mirror holds.
-func (c *Consumer) pace() {
+// notePacing records that samples may be skipped from now on, so the sample position no longer
+// describes what the mirror holds.
+func (c *Consumer) notePacing() {
 	if c.Paced() {
 		c.mirror.paced, c.mirror.exact = true, false
 	}
@@ -365,11 +366,11 @@ func (c *Consumer) nextKnown() *linkv1.ConsumerFrame {
 	return &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Known{Known: known}}
 }
 
-// beat processes a heartbeat. The first of a session announces the heads that the mirror must reach
-// to be up to date. One without a number only carries an echo or a mark, or reports how far the
-// provider has processed our acknowledgements.
-func (c *Consumer) beat(beat *linkv1.Beat, now model.Time) {
-	c.mirror.takeNotice(beat.GetNotice())
+// receiveHeartbeat processes a heartbeat. The first of a session announces the heads that the mirror
+// must reach to be up to date. One without a number only carries an echo or a mark, or reports how
+// far the provider has processed our acknowledgements.
+func (c *Consumer) receiveHeartbeat(beat *linkv1.Beat, now model.Time) {
+	c.mirror.receiveNotice(beat.GetNotice())
 	c.mark = max(c.mark, beat.GetMark())
 	if echo := c.heartbeats.receive(beat, now); echo != nil {
 		echo.Number = c.echo.GetNumber() // an unsent echo that this one replaces may carry our own heartbeat
@@ -382,30 +383,30 @@ func (c *Consumer) beat(beat *linkv1.Beat, now model.Time) {
 			c.mirror.settle(l.GetApplied())
 		}
 	}
-	c.heartbeats.moved(linkv1.LaneKind_LANE_KIND_CHANGES, c.mirror.applied, now)
-	c.heartbeats.moved(linkv1.LaneKind_LANE_KIND_SAMPLES, c.mirror.place.Samples, now)
+	c.heartbeats.recordProgress(linkv1.LaneKind_LANE_KIND_CHANGES, c.mirror.applied, now)
+	c.heartbeats.recordProgress(linkv1.LaneKind_LANE_KIND_SAMPLES, c.mirror.place.Samples, now)
 	c.confirmed.echo(c.heartbeats.echoed, model.Time(beat.GetClock()))
 	if beat.GetNumber() == 0 {
 		c.confirm(now)
 		return
 	}
-	c.mirror.takeMute(beat.GetMute())
-	var told heads
+	c.mirror.receiveMute(beat.GetMute())
+	var announced heads
 	for _, l := range beat.GetLanes() {
 		c.heartbeats.announce(l.GetKind(), l.GetHead(), now)
 		switch l.GetKind() {
 		case linkv1.LaneKind_LANE_KIND_CHANGES:
-			told.changes = l.GetHead()
+			announced.changes = l.GetHead()
 		case linkv1.LaneKind_LANE_KIND_SAMPLES:
-			told.samples = l.GetHead()
+			announced.samples = l.GetHead()
 		}
 	}
 	if len(beat.GetLanes()) > 0 {
-		c.confirmed.announce(told, model.Time(beat.GetClock()), now)
+		c.confirmed.announce(announced, model.Time(beat.GetClock()), now)
 	}
-	if len(beat.GetLanes()) > 0 && (!c.first || c.stalled) {
-		c.first, c.stalled = true, false
-		c.toReach = &told
+	if len(beat.GetLanes()) > 0 && (!c.firstBeatReceived || c.stalled) {
+		c.firstBeatReceived, c.stalled = true, false
+		c.toReach = &announced
 	}
 	c.confirm(now)
 }
@@ -418,7 +419,7 @@ func (c *Consumer) confirm(now model.Time) {
 	}
 	c.mirror.place.Heard = c.heartbeats.wallTime(now)
 	if c.toReach != nil {
-		c.mirror.stale.heal(*c.toReach)
+		c.mirror.stale.endOutageAt(*c.toReach)
 		c.toReach = nil
 	}
 }
@@ -426,7 +427,7 @@ func (c *Consumer) confirm(now model.Time) {
 // asOf returns when the mirrored data was last confirmed by the provider.
 func (c *Consumer) asOf(now model.Time) model.Time {
 	m := c.mirror
-	if c.confirmed.reach(m.stale.has) {
+	if c.confirmed.advance(m.stale.hasApplied) {
 		m.complete = c.heartbeats.wallTime(now) - (now - c.confirmed.complete)
 	}
 	asOf := m.place.Heard
@@ -444,12 +445,12 @@ func (c *Consumer) Tick(now model.Time) {
 	if !c.welcomed {
 		return
 	}
-	if told, changed, wider := c.mirror.admit(); changed {
-		c.permit, c.anew = told, c.anew || wider
+	if permit, changed, wider := c.mirror.applyPolicy(); changed {
+		c.permit, c.needsComparison = permit, c.needsComparison || wider
 	}
 	c.want(c.mirror.Wanted())
 	if beat := c.heartbeats.tick(now); beat != nil {
-		c.tick, c.ack = beat, true
+		c.heartbeat, c.ack = beat, true
 	}
 	if _, stalled := c.heartbeats.stalled(now); stalled {
 		c.Cut()
@@ -466,5 +467,5 @@ func (c *Consumer) DownAt() (model.Time, bool) {
 func (c *Consumer) Cut() {
 	c.stalled = true
 	c.toReach = nil
-	c.mirror.cutNow()
+	c.mirror.markStale()
 }

@@ -23,18 +23,18 @@ type consumerSession struct {
 	token  []byte
 	cancel context.CancelFunc
 	stream linkv1.LinkService_FollowClient
-	ctx    context.Context //nolint:containedctx // the session's own, for the bulk stream, which others begin
+	ctx    context.Context //nolint:containedctx // the session's context, for the bulk stream that another goroutine opens
 	work   sync.WaitGroup
 
 	// mu guards machine, bulk and ended.
-	mu      sync.Mutex
-	machine *Consumer
-	sending bool  // the send goroutine is running
-	bulk    bool  // a bulk stream has been requested, but is not open yet
-	onBulk  bool  // the bulk stream is open
-	ended   bool  // the session has ended, and another one may own the mirror now
-	why     error // why this end closed the session
-	healthy bool  // the feed was up and current at the last tick, so it needs fewer ticks
+	mu            sync.Mutex
+	machine       *Consumer
+	sending       bool  // the send goroutine is running
+	bulkRequested bool  // a bulk stream has been requested, but is not open yet
+	onBulk        bool  // the bulk stream is open
+	ended         bool  // the session has ended, and another one may own the mirror now
+	endReason     error // why this end closed the session
+	healthy       bool  // the feed was up and current at the last tick, so it needs fewer ticks
 }
 
 // follow runs one session of the feed on the connection until the session ends.
@@ -61,7 +61,8 @@ func (f *feed) follow(ctx context.Context, sc *sharedConn) error {
 	s.mu.Lock()
 	s.flush()
 	s.mu.Unlock()
-	_, err = receiveFrames(s.stream, s.take)
+	_, err = receiveFrames(s.stream, s.handleFrame)
+
 	l.mu.Lock()
 	f.session = nil
 	l.mu.Unlock()
@@ -70,8 +71,8 @@ func (f *feed) follow(ctx context.Context, sc *sharedConn) error {
 	s.mu.Lock()
 	s.ended = true // prevents new bulk streams
 	welcomed := s.machine.welcomed
-	if s.why != nil {
-		err = s.why
+	if s.endReason != nil {
+		err = s.endReason
 	}
 	s.mu.Unlock()
 	s.work.Wait()
@@ -81,13 +82,13 @@ func (f *feed) follow(ctx context.Context, sc *sharedConn) error {
 		f.status.AsOf, f.status.Stale = s.machine.asOf(l.hub.now()), true
 		l.status.Heard = max(l.status.Heard, f.status.Heard)
 		l.mu.Unlock()
-		f.mount.Mirror.cutNow()
+		f.mount.Mirror.markStale()
 	}
 	return err
 }
 
-// receiveFrames passes frames to take until the stream ends, and returns how many it read.
-func receiveFrames(stream grpc.ClientStream, take func(*proto.RawFrame) error) (frames int, err error) {
+// receiveFrames passes frames to handle until the stream ends, and returns how many it read.
+func receiveFrames(stream grpc.ClientStream, handle func(*proto.RawFrame) error) (frames int, err error) {
 	raw := &proto.RawFrame{}
 	for {
 		if err := stream.RecvMsg(raw); err != nil {
@@ -100,25 +101,26 @@ func receiveFrames(stream grpc.ClientStream, take func(*proto.RawFrame) error) (
 			return frames, err
 		}
 		frames++
-		if err := take(raw); err != nil {
+		if err := handle(raw); err != nil {
 			return frames, err
 		}
 	}
 }
 
-func (s *consumerSession) take(raw *proto.RawFrame) error {
+// handleFrame passes a frame from the provider to the state machine.
+func (s *consumerSession) handleFrame(raw *proto.RawFrame) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended {
 		return model.Errorf(model.KindCanceled, "the session has ended")
 	}
 	err := s.machine.ReceiveRaw(raw, s.feed.link.hub.now())
-	if isViolation(err) && !s.machine.over {
+	if isViolation(err) && !s.machine.farewellReceived {
 		err = violation{err}
 	}
 	if s.machine.WantBulk() {
-		s.bulk = !s.onBulk
-		signal(s.shared.wanted)
+		s.bulkRequested = !s.onBulk
+		signal(s.shared.bulkWanted)
 	}
 	s.flush()
 	if news := s.machine.News(); news && s.healthy {
@@ -130,7 +132,7 @@ func (s *consumerSession) take(raw *proto.RawFrame) error {
 // end closes the session with the given reason.
 func (s *consumerSession) end(why error) {
 	s.mu.Lock()
-	s.why = why
+	s.endReason = why
 	s.mu.Unlock()
 	s.cancel()
 }
@@ -150,6 +152,7 @@ func readFarewell(f *linkv1.Farewell) error {
 	return err
 }
 
+// signal wakes the receiver of a channel without blocking.
 func signal(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
@@ -171,14 +174,14 @@ func (s *consumerSession) flush() {
 func (s *consumerSession) send() {
 	for {
 		s.mu.Lock()
-		frame, some := s.machine.Next()
-		s.sending = some
+		frame, ok := s.machine.Next()
+		s.sending = ok
 		s.mu.Unlock()
-		if !some || s.stream.Send(frame) != nil {
+		if !ok || s.stream.Send(frame) != nil {
 			return // after a failure, receiveFrames gets the error and sending stops
 		}
 	}
 }
 
-// cutNow marks the mirror stale because it has no session.
-func (m *Mirror) cutNow() { m.stale.cut(m.place.Heard, m.hop(), m.ends()) }
+// markStale marks the mirror stale because it has no session.
+func (m *Mirror) markStale() { m.stale.beginOutage(m.place.Heard, m.hopLabel(), m.ends()) }

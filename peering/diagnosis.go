@@ -100,10 +100,10 @@ func (h *Hub) Diagnose(ctx context.Context, name string) (Diagnosis, bool) {
 		work.Go(func() {
 			d.Reach = h.probe(ctx, l, l.addresses())
 			if !slices.ContainsFunc(d.Reach, Reach.answers) {
-				time.AfterFunc(time.Second, cancel) // the link is more patient, but will fail as well
+				time.AfterFunc(time.Second, cancel) // the link's own attempt has a longer timeout, but will fail too
 			}
 		})
-		work.Go(func() { d.Tried = l.try(ctx) })
+		work.Go(func() { d.Tried = l.retryNow(ctx) })
 	}
 	work.Wait()
 	l.mu.Lock()
@@ -144,16 +144,16 @@ func (h *Hub) probe(ctx context.Context, l *link, addresses []string) []Reach {
 	var work sync.WaitGroup
 	for i := range found {
 		if r := &found[i]; r.Conn != nil {
-			work.Go(func() { h.glance(ctx, r, plan, l.pkiConfig()) })
+			work.Go(func() { h.identifyPeer(ctx, r, plan, l.pkiConfig()) })
 		}
 	}
 	work.Wait()
 	return found
 }
 
-// glance tries each way to reach the peer where r has connected, without authenticating this node.
-func (h *Hub) glance(ctx context.Context, r *Reach, plan dialPlan, config pki.Config) {
-	s := search{hub: h, dialPlan: plan, config: config, limit: probeTimeout}
+// identifyPeer tries each connection method at the address in r, without authenticating this node.
+func (h *Hub) identifyPeer(ctx context.Context, r *Reach, plan dialPlan, config pki.Config) {
+	s := dialSearch{hub: h, dialPlan: plan, config: config, timeout: probeTimeout}
 	s.handshake = func(ctx context.Context, conn net.Conn, config pki.Config) (pki.Peer, error) {
 		seen, err := pki.Glance(ctx, conn, config)
 		if len(seen.Certificates) > 0 {
@@ -162,7 +162,7 @@ func (h *Hub) glance(ctx context.Context, r *Reach, plan dialPlan, config pki.Co
 		return seen.Peer, err
 	}
 
-	e := s.reach(Dialled{Conn: r.Conn, Address: r.Address, IP: r.IP}, false)
+	e := s.addEndpoint(Dialled{Conn: r.Conn, Address: r.Address, IP: r.IP}, false)
 	r.Conn, r.Looked = nil, true
 	if s.tryOtherWays(ctx) != nil {
 		r.Address, r.Transport = plan.configured(r.Address, e.way), e.way.transport()
@@ -172,18 +172,18 @@ func (h *Hub) glance(ctx context.Context, r *Reach, plan dialPlan, config pki.Co
 	e.discard()
 }
 
-// try cuts the link's reconnect backoff short and waits for the result of the attempt.
-func (l *link) try(ctx context.Context) bool {
+// retryNow cuts the link's reconnect backoff short and waits for the result of the attempt.
+func (l *link) retryNow(ctx context.Context) bool {
 	l.mu.Lock()
-	before := l.tries
+	before := l.failures
 	l.mu.Unlock()
-	signal(l.hurry)
+	signal(l.skipBackoff)
 	ticker := time.NewTicker(tickTime)
 	defer ticker.Stop()
 	for {
 		l.mu.Lock()
 		connected := l.status.State == StateUp || l.status.State == StateIdle || l.status.State == StatePartial
-		done := l.tries != before || connected
+		done := l.failures != before || connected
 		l.mu.Unlock()
 		if done {
 			return true
@@ -200,13 +200,13 @@ func (l *link) try(ctx context.Context) bool {
 // so its last report is returned.
 func (l *link) inspect(ctx context.Context) (*Told, error) {
 	l.mu.Lock()
-	sc, told, version := l.shared, l.consumer, l.status.Version
+	sc, report, version := l.shared, l.consumerReport, l.status.Version
 	l.mu.Unlock()
 	if l.cfg.Role == pki.RoleProvider {
-		if told == nil {
+		if report == nil {
 			return nil, errors.New("it has not sent a report")
 		}
-		return told, nil
+		return report, nil
 	}
 	if sc == nil || version < 2 {
 		return nil, errors.New("its version does not support this")
@@ -214,7 +214,7 @@ func (l *link) inspect(ctx context.Context) (*Told, error) {
 	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
 	defer cancel()
 	began := l.hub.clock()
-	response, err := sc.client.Inspect(ctx, &linkv1.InspectRequest{Consumer: l.own()})
+	response, err := sc.client.Inspect(ctx, &linkv1.InspectRequest{Consumer: l.ownReport()})
 	if err != nil {
 		return nil, proto.FromStatus(err)
 	}
@@ -234,14 +234,14 @@ func (l *link) sanitizeReport(m *linkv1.InspectResponse, asked model.Time) *Told
 	return &Told{InspectResponse: m, At: now, Skew: time.Duration(m.Clock - int64(asked) - int64(now-asked)/2)}
 }
 
-// own returns this node's report on the link for the peer. It gives only the kind of the last
+// ownReport returns this node's report on the link for the peer. It gives only the kind of the last
 // error, to keep this node's dial addresses and proxies private.
-func (l *link) own() *linkv1.InspectResponse {
+func (l *link) ownReport() *linkv1.InspectResponse {
 	l.mu.Lock()
 	status, problem := l.status, l.problem
 	l.mu.Unlock()
 	m := &linkv1.InspectResponse{
-		Version: l.hub.speak, Software: l.hub.cfg.Software, Name: l.hub.cfg.Self.Name, Clock: int64(l.hub.clock()), State: string(status.State),
+		Version: l.hub.version, Software: l.hub.cfg.Software, Name: l.hub.cfg.Self.Name, Clock: int64(l.hub.clock()), State: string(status.State),
 		Since: int64(status.Since), LastProblemAt: int64(status.Failed), LastProblem: publicProblem(problem), Learned: l.ownUptake(),
 	}
 	if conn := l.activeConn(); conn != nil && !l.cfg.Dials {
@@ -267,8 +267,8 @@ func publicProblem(err error) string {
 	return model.KindOf(err).String()
 }
 
-// introduce sends this node's report to the provider, on connecting and whenever it changes.
-func (sc *sharedConn) introduce() {
+// sendReport sends this node's report to the provider, on connecting and whenever it changes.
+func (sc *sharedConn) sendReport() {
 	if sc.version < 2 {
 		return
 	}
@@ -282,7 +282,7 @@ func (h *Hub) Tell(name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if r := h.links[name]; r != nil {
-		signal(r.link.news)
+		signal(r.link.reportDue)
 	}
 }
 
@@ -292,17 +292,17 @@ func (h *Hub) Inspect(ctx context.Context, request *linkv1.InspectRequest) (*lin
 	if err != nil {
 		return nil, proto.Status(err)
 	}
-	if told := request.GetConsumer(); told != nil {
-		heard := l.sanitizeReport(told, h.clock())
+	if received := request.GetConsumer(); received != nil {
+		sanitized := l.sanitizeReport(received, h.clock())
 		l.mu.Lock()
-		l.consumer = heard
+		l.consumerReport = sanitized
 		l.mu.Unlock()
-		if told.GetState() == restartState {
+		if received.GetState() == restartState {
 			l.expectRestart()
 		}
-		l.heardUptake(ctx, told)
+		l.receiveUptake(ctx, received)
 	}
-	report := l.own()
+	report := l.ownReport()
 	if request.GetCheckAddresses() {
 		l.checkAddresses(ctx, report.GetLearned())
 	}

@@ -19,24 +19,24 @@ type Destination struct {
 	Addresses []string // host:port, the preferred one first
 	Proxy     Proxy
 
-	// Skip lists what has been tried. If nothing else is left, or all of it fails at addresses that are
-	// listed here, Dial returns ErrAllTried.
+	// Skip lists the endpoints already tried. Dial returns ErrAllTried if no other endpoint is
+	// left, or if the others all fail and belong to addresses that are listed here.
 	Skip []Endpoint
-	// IP, if valid, is connected to in place of what the address or the proxy's name resolves to.
+	// IP, if valid, is dialled instead of resolving the address or the proxy's name.
 	IP netip.AddrPort
-	// SmallSegments asks for TCP segments that pass a network which loses large packets.
+	// SmallSegments lowers the TCP segment size, for networks that drop large packets.
 	SmallSegments bool
-	// Stalled, if not nil, is told what a slow Dial is still waiting for.
+	// Stalled, if not nil, is called with what a slow Dial is still waiting for.
 	Stalled func(error)
 }
 
-// Endpoint is one of the IP addresses by which an address is reached. It is the proxy's, if there is one.
+// Endpoint is one IP address of a destination address, or of its proxy if there is one.
 type Endpoint struct {
 	Address string
 	IP      netip.AddrPort
 }
 
-// ErrAllTried is the error of a Dial that has nothing to add; see Destination.Skip.
+// ErrAllTried is returned by Dial when no untried endpoint is left; see Destination.Skip.
 var ErrAllTried = errors.New("all addresses have been tried")
 
 // Proxy is the proxy of a link.
@@ -54,8 +54,8 @@ type Dialled struct {
 	IP netip.AddrPort
 }
 
-// Dialer opens connections, and limits the time that this takes. Its error is of kind unavailable, and gives the
-// cause for each address.
+// Dialer opens connections and applies its own timeouts. Its error is of kind unavailable, and
+// gives the cause for each address.
 type Dialer interface {
 	Dial(ctx context.Context, to Destination) (Dialled, error)
 }
@@ -70,8 +70,8 @@ var _ Dialer = DialEach(nil)
 func (d DialEach) Dial(ctx context.Context, to Destination) (Dialled, error) {
 	var problems []string
 	for _, address := range to.Addresses {
-		one, cancel := context.WithTimeout(ctx, dialTimeout)
-		conn, err := d(one, address)
+		attemptCtx, cancel := context.WithTimeout(ctx, dialTimeout)
+		conn, err := d(attemptCtx, address)
 		cancel()
 		if err == nil {
 			return Dialled{Conn: conn, Address: address, Route: address}, nil
@@ -81,22 +81,22 @@ func (d DialEach) Dial(ctx context.Context, to Destination) (Dialled, error) {
 	return Dialled{}, &model.Error{Kind: model.KindUnavailable, Detail: strings.Join(problems, "; ")}
 }
 
-// connectTo connects to the first address where the expected peer authenticates, by the first way
-// that works.
+// connectTo connects to the first address where the expected peer authenticates, using the first
+// connection method that works.
 func (h *Hub) connectTo(ctx context.Context, plan dialPlan, config pki.Config) (*peerConn, error) {
 	config.Admit = func(pki.Peer) error { return nil }
-	var proven *peerConn
-	s := search{hub: h, dialPlan: plan, config: config}
+	var authenticated *peerConn
+	s := dialSearch{hub: h, dialPlan: plan, config: config}
 	s.handshake = func(ctx context.Context, conn net.Conn, config pki.Config) (pki.Peer, error) {
 		secured, who, err := pki.Connect(ctx, doorstep.Gather(conn), config)
 		if err != nil {
 			return who, err
 		}
-		if err := h.succeed(ctx, who); err != nil {
+		if err := h.pinRotatedRoot(ctx, who); err != nil {
 			_ = secured.Close()
 			return who, err
 		}
-		proven = h.newPeerConn(secured, who)
+		authenticated = h.newPeerConn(secured, who)
 		return who, nil
 	}
 
@@ -105,9 +105,9 @@ func (h *Hub) connectTo(ctx context.Context, plan dialPlan, config pki.Config) (
 		return nil, err
 	}
 	h.ways.remember(found.Address, found.way, h.now())
-	proven.peer.Address = plan.configured(found.Address, found.way)
-	proven.route, proven.transport = found.Route+found.way.path, found.way.transport()
-	return proven, nil
+	authenticated.peer.Address = plan.configured(found.Address, found.way)
+	authenticated.route, authenticated.transport = found.Route+found.way.path, found.way.transport()
+	return authenticated, nil
 }
 
 // addresses returns the addresses of a link in the order in which they are to be dialled.
@@ -115,7 +115,7 @@ func (l *link) addresses() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := l.allAddresses()
-	first := l.first % max(1, len(all))
+	first := l.firstAddress % max(1, len(all))
 	return slices.Concat(all[first:], all[:first])
 }
 
@@ -124,8 +124,8 @@ func (l *link) addresses() []string {
 func (l *link) noteAddress(address string, lasted time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.first = 0
+	l.firstAddress = 0
 	if l.cfg.Dials && lasted < steadyTime {
-		l.first = slices.Index(l.allAddresses(), address) + 1
+		l.firstAddress = slices.Index(l.allAddresses(), address) + 1
 	}
 }

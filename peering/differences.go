@@ -10,29 +10,30 @@ import (
 )
 
 const (
-	// A session remembers at most maxRemembered bytes at each end, and a mount offers the
-	// rememberedShare-th part of its memory limit. A number takes 13.5 bytes.
+	// The delta encoding of a session uses at most maxRemembered bytes at each end. A mount offers
+	// 1/rememberedShare of its memory limit for it. A numeric variable takes 13.5 bytes.
 	maxRemembered   = 64 << 20
 	rememberedShare = 16
 
-	// reviewEvery is how often both ends may forget everything, to drop the values of removed contexts.
-	// They do so only if it pays, because the next poll is then sent whole, which can choke a slow line.
+	// reviewEvery is how often the encoder may be reset, to drop the values of removed contexts. It
+	// is reset only if most of its state is unused, because the next poll is then sent in full,
+	// which can saturate a slow connection.
 	reviewEvery = time.Hour
 
-	// Above 200,000 samples a second, a link is short of CPU time rather than of bandwidth. It gets the
-	// plain batches, which sessions share. floodAfter is the burst that does not count yet.
+	// Above 200,000 samples a second, a link is short of CPU time rather than of bandwidth. It then
+	// gets plain batches, which sessions share. floodAfter is the burst that is tolerated.
 	floodSpacing = 5 * time.Microsecond
 	floodAfter   = 3 * time.Second
 )
 
-// differences decides which batches of a session are sent as differences, and encodes those. Plain
-// batches in between do not affect them.
+// differences decides which batches of a session are delta-encoded against the previous values, and
+// encodes those. Plain batches in between do not affect the encoder's state.
 type differences struct {
-	limit   int64 // of memory; 0 if the consumer takes only plain batches
+	limit   int64 // memory limit in bytes; 0 if the consumer accepts only plain batches
 	encoder delta.Encoder
 	columns proto.Samples
 
-	reviewAt  model.Time // 0 while both ends remember nothing
+	reviewAt  model.Time // next check for a reset; 0 while the encoder is empty
 	paused    bool       // batches that were built before a withdrawal may still come
 	busyUntil model.Time // a leaky bucket of the samples sent
 }
@@ -57,6 +58,7 @@ func (d *differences) encode(batch *follow.Batch, now model.Time) []byte {
 	return d.encoder.Append(encoded, &d.columns)
 }
 
+// flooded adds samples to the leaky bucket, and reports whether the rate is too high to encode.
 func (d *differences) flooded(samples int, now model.Time) bool {
 	backlog := max(0, time.Duration(d.busyUntil-now)) + time.Duration(samples)*floodSpacing
 	d.busyUntil = now + model.Time(min(backlog, 2*floodAfter))
@@ -73,8 +75,8 @@ func (d *differences) nextReset() (Out, bool) {
 	return Out{Raw: proto.AppendDifferencesHead(nil, len(encoded), 0, 0), Batch: encoded}, true
 }
 
-// takeSamples decodes a frame's batch and publishes it.
-func (c *Consumer) takeSamples(raw *proto.RawFrame, plain []byte, through uint64) (err error) {
+// receiveSamples decodes a frame's batch and publishes it.
+func (c *Consumer) receiveSamples(raw *proto.RawFrame, plain []byte, through uint64) (err error) {
 	b := spareBuffers.Get().(*sampleBuffers)
 	if len(plain) > 0 {
 		err = b.columns.Decode(plain)

@@ -17,6 +17,8 @@
 //   - An epoch is one run of a node, and its chain is the history of its epochs.
 //   - A comparison is a full resynchronisation: the consumer lists what it has, and the provider
 //     sends the difference.
+//   - A mirror is the consumer's local copy of an export, and a permit its enrolment policy.
+//   - A way is a connection method: direct or WebSocket, with or without SNI.
 //
 // # Guarantees
 //

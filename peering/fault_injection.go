@@ -16,16 +16,16 @@ type Lines interface {
 	Forget(there func(link string) bool)
 }
 
-// plainLines injects no faults.
-type plainLines struct{}
+// noFaults injects no faults.
+type noFaults struct{}
 
-var _ Lines = plainLines{}
+var _ Lines = noFaults{}
 
-func (plainLines) Dial(context.Context, string) error { return nil }
-func (plainLines) Wrap(conn net.Conn) (net.Conn, func(string) error) {
+func (noFaults) Dial(context.Context, string) error { return nil }
+func (noFaults) Wrap(conn net.Conn) (net.Conn, func(string) error) {
 	return conn, func(string) error { return nil }
 }
-func (plainLines) Forget(func(string) bool) {}
+func (noFaults) Forget(func(string) bool) {}
 
 // dialOver opens a connection, subject to the link's fault injection and counted as its traffic,
 // unless link is empty.
@@ -44,7 +44,7 @@ func (h *Hub) dialOver(ctx context.Context, link string, to Destination) (Dialle
 	}
 	wrapped, join := h.cfg.Lines.Wrap(dialled.Conn)
 	metered := &meteredConn{Conn: wrapped}
-	metered.attach(h.meters.of(link))
+	metered.attach(h.meters.forLink(link))
 	dialled.Conn = metered
 	return dialled, join(link)
 }

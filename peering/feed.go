@@ -18,11 +18,11 @@ type feed struct {
 	mount Mount
 
 	// link.mu guards all below.
-	status  FeedStatus
-	session *consumerSession   // nil while there is none
-	stop    context.CancelFunc // stops the feed's goroutine; nil if not started
-	done    chan struct{}      // closed when the feed's goroutine has exited
-	full    penalty            // backoff after exceeding a limit of this node
+	status    FeedStatus
+	session   *consumerSession   // nil while there is none
+	stop      context.CancelFunc // stops the feed's goroutine; nil if not started
+	done      chan struct{}      // closed when the feed's goroutine has exited
+	overLimit penalty            // backoff after exceeding a limit of this node
 }
 
 // dropMounts stops the feeds that are not in wanted. On return their mirrors are no longer in use.
@@ -56,13 +56,13 @@ func (l *link) addMount(m Mount) {
 	if slices.ContainsFunc(l.feeds, func(f *feed) bool { return f.mount == m }) {
 		return
 	}
-	at := m.Mirror.Place()
-	if len(at.Chain) > 0 && (len(l.known) == 0 || at.Heard > l.heard) {
-		l.known = at.Chain
+	place := m.Mirror.Place()
+	if len(place.Chain) > 0 && (len(l.knownChain) == 0 || place.Heard > l.heard) {
+		l.knownChain = place.Chain
 	}
-	l.heard = max(l.heard, at.Heard)
+	l.heard = max(l.heard, place.Heard)
 	f := &feed{link: l, mount: m, status: FeedStatus{
-		Mount: m.Name, Export: m.Export, State: StateConnecting, Since: l.hub.clock(), Stale: true, Contexts: m.Mirror.Count(), Heard: at.Heard, AsOf: at.Heard,
+		Mount: m.Name, Export: m.Export, State: StateConnecting, Since: l.hub.clock(), Stale: true, Contexts: m.Mirror.Count(), Heard: place.Heard, AsOf: place.Heard,
 	}}
 	l.feeds = append(l.feeds, f)
 	l.continueOutage(f)
@@ -90,7 +90,7 @@ func (f *feed) start(sc *sharedConn) {
 func (f *feed) run(ctx context.Context, sc *sharedConn) {
 	for attempt := 0; f.waitOutPenalty(ctx, sc); attempt++ {
 		began := f.link.hub.now()
-		err := sc.carries(f)
+		err := sc.checkVersion(f)
 		if err == nil {
 			f.mount.Mirror.restarting.Store(false)
 			err = f.follow(ctx, sc)
@@ -111,17 +111,17 @@ func (f *feed) run(ctx context.Context, sc *sharedConn) {
 				return
 			}
 		}
-		f.ended(err)
+		f.recordEnd(err)
 		if time.Duration(f.link.hub.now()-began) > steadyTime {
 			attempt = 0
 		}
-		sc.conn.outlasts(ctx, retryDelay(attempt, f.link.hub.cfg.Reconnect))
+		sc.conn.sleep(ctx, retryDelay(attempt, f.link.hub.cfg.Reconnect))
 	}
 }
 
-// ended records why a session ended while the connection stayed up. A withdrawn export is removed
-// from the tree, which is safe because no session is using the mirror.
-func (f *feed) ended(err error) {
+// recordEnd records why a session ended while the connection stayed up. A withdrawn export is
+// removed from the tree, which is safe because no session is using the mirror.
+func (f *feed) recordEnd(err error) {
 	reason, refused := pki.RefusalOf(err)
 	switch {
 	case refused && reason == pki.Withdrawn:
@@ -131,8 +131,8 @@ func (f *feed) ended(err error) {
 	default:
 		f.setState(StateStarting, err.Error())
 	}
-	f.link.failed(err.Error())
-	f.link.report()
+	f.link.recordProblem(err.Error())
+	f.link.updateStatus()
 }
 
 func (f *feed) withdraw(detail string) {
@@ -161,9 +161,9 @@ func (f *feed) begin() {
 	}
 }
 
-// cutFeeds marks all feeds as disconnected, and removes their mirrored data if the link was
+// disconnectFeeds marks all feeds as disconnected, and removes their mirrored data if the link was
 // revoked. No session may be using a mirror.
-func (l *link) cutFeeds(said revocation, detail string) {
+func (l *link) disconnectFeeds(revokedAs revocation, detail string) {
 	l.mu.Lock()
 	feeds := slices.Clone(l.feeds)
 	l.mu.Unlock()
@@ -172,8 +172,8 @@ func (l *link) cutFeeds(said revocation, detail string) {
 		gone := f.status.State == StateWithdrawn
 		l.mu.Unlock()
 		switch {
-		case said != notRevoked:
-			f.mount.Mirror.revoked.Store(said)
+		case revokedAs != notRevoked:
+			f.mount.Mirror.revoked.Store(revokedAs)
 			f.withdraw(detail)
 		case !gone:
 			f.setState(StateConnecting, "")
@@ -186,7 +186,8 @@ func (l *link) cutFeeds(said revocation, detail string) {
 func (l *link) tickFeeds(now model.Time) (due model.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.again()
+	l.restartForComparison()
+
 	due = never
 	var silent []*feed
 	var newest model.Time // send time of the newest echoed heartbeat
@@ -197,8 +198,8 @@ func (l *link) tickFeeds(now model.Time) (due model.Time) {
 			continue
 		}
 		sessions++
-		state, echoed, name, again := f.session.tick(now, &f.status)
-		due = min(due, again)
+		state, echoed, name, next := f.session.tick(now, &f.status)
+		due = min(due, next)
 		interval = max(interval, f.status.Beat)
 		if name != "" {
 			l.status.PeerName = name
@@ -207,7 +208,7 @@ func (l *link) tickFeeds(now model.Time) (due model.Time) {
 			continue
 		}
 		newest = max(newest, echoed)
-		f.status.setState(state, describe(state), l.hub.clock())
+		f.status.setState(state, defaultDetail(state), l.hub.clock())
 		if state == StateStale {
 			silent = append(silent, f)
 		}
@@ -216,18 +217,18 @@ func (l *link) tickFeeds(now model.Time) (due model.Time) {
 		if l.shared == nil || f.session.silentAlone(newest) {
 			f.session.end(model.Errorf(model.KindTimeout, "heartbeats fail on this feed, although other feeds on the connection work"))
 		} else if f.session.dead(now) {
-			l.shared.close(describe(StateStale))
+			l.shared.close(defaultDetail(StateStale))
 		}
 	}
 	if l.shared != nil {
 		l.shared.conn.keepalive.interval.Store(int64(interval))
-		due = min(due, l.shared.standby(now, sessions))
+		due = min(due, l.shared.checkIdle(now, sessions))
 	}
 	return due
 }
 
-// describe returns the default detail text of a state.
-func describe(state State) string {
+// defaultDetail returns the default detail text of a state.
+func defaultDetail(state State) string {
 	switch state {
 	case StateStale:
 		return "heartbeats get no answer"
@@ -248,7 +249,7 @@ func (s *consumerSession) tick(now model.Time, status *FeedStatus) (state State,
 	}
 	s.machine.Tick(now)
 	s.flush()
-	s.figures(now, status)
+	s.copyStats(now, status)
 	downAt, ever := s.machine.DownAt()
 	state = StateUp
 	switch {
@@ -262,14 +263,14 @@ func (s *consumerSession) tick(now model.Time, status *FeedStatus) (state State,
 	case !s.machine.Up(now):
 		state = StateStalled
 	}
-	if s.healthy = state == StateUp && !status.Stale && !s.machine.anew; !s.healthy {
+	if s.healthy = state == StateUp && !status.Stale && !s.machine.needsComparison; !s.healthy {
 		return state, s.machine.heartbeats.echoed, s.machine.PeerName(), now
 	}
 	return state, s.machine.heartbeats.echoed, s.machine.PeerName(), min(s.machine.heartbeats.idleUntil(), downAt)
 }
 
-// figures copies the session's statistics into status. The caller holds mu.
-func (s *consumerSession) figures(now model.Time, status *FeedStatus) {
+// copyStats copies the session's statistics into status. The caller holds mu.
+func (s *consumerSession) copyStats(now model.Time, status *FeedStatus) {
 	m := s.machine.mirror
 	status.Lag = s.machine.Lag()
 	status.Skew = s.machine.heartbeats.skew
@@ -293,7 +294,7 @@ func (l *link) refresh(now model.Time) {
 	}
 	for _, s := range l.sessions {
 		s.mu.Lock()
-		s.figures(&s.status)
+		s.copyStats(&s.status)
 		s.mu.Unlock()
 	}
 }
@@ -302,7 +303,7 @@ func (s *consumerSession) refresh(now model.Time, status *FeedStatus) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.ended {
-		s.figures(now, status)
+		s.copyStats(now, status)
 	}
 }
 

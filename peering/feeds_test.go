@@ -130,7 +130,7 @@ func TestFeedWithoutRoom(t *testing.T) {
 		return f.State == StateStarting && strings.Contains(f.Detail, "exceeds this mount's memory limit")
 	})
 	s, _ := hq.hub.Status("down")
-	if s.State != StatePartial || hq.sessionOf("y") != y || hq.hub.all()[0].link.pause() > 0 {
+	if s.State != StatePartial || hq.sessionOf("y") != y || hq.hub.all()[0].link.blockedFor() > 0 {
 		t.Errorf("the link is %s: %s", s.State, s.Detail)
 	}
 	down.Mounts[0].Mirror.Bound(0)
@@ -270,7 +270,7 @@ func TestProviderOfVersion1ShowsOneThing(t *testing.T) {
 	t.Parallel()
 	known := pins{}
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
-	berlin.hub.speak = 1
+	berlin.hub.version = 1
 	berlin.put("/a/one")
 	down := consume(hq, berlin, true, berlin.address)
 	down.Mounts = []Mount{hq.mounting("x", "", berlin), hq.mounting("y", "", berlin), hq.mounting("z", "up", berlin)}

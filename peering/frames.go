@@ -106,7 +106,7 @@ const chunkBindings = 8192
 // bindingsFrame encodes as many bindings from list as fit in a frame, and returns their count.
 // first is the number of bindings sent before. A large listing whose samples all arrive at once
 // needs several frames.
-func bindingsFrame(first int, list []follow.Binding) (b *linkv1.Bindings, told int) {
+func bindingsFrame(first int, list []follow.Binding) (b *linkv1.Bindings, count int) {
 	b = &linkv1.Bindings{First: uint32(first)}
 	origins := make(map[originKey]uint32)
 	last, size := uint64(0), 0
@@ -114,7 +114,7 @@ func bindingsFrame(first int, list []follow.Binding) (b *linkv1.Bindings, told i
 		if size >= maxChunkBytes {
 			break
 		}
-		told, size = told+1, size+bindingBytes
+		count, size = count+1, size+bindingBytes
 		key := originKey{binding.ID.Node, binding.ID.Epoch}
 		i, known := origins[key]
 		if !known {
@@ -132,7 +132,7 @@ func bindingsFrame(first int, list []follow.Binding) (b *linkv1.Bindings, told i
 			size += len(binding.Path.String())
 		}
 	}
-	return b, told
+	return b, count
 }
 
 // bindingBytes is the approximate encoded size of a binding without a path.

@@ -25,8 +25,8 @@ type HopFreshness struct {
 	Upgraded Upgraded      // of From
 }
 
-// Upgraded describes a node's recent upgrade to the tiers above, whose alerts can find problems in what
-// it has added. The zero value means none.
+// Upgraded describes a node's recent upgrade. It is sent to the tiers above, because their alerts
+// may start firing on data that the new version adds. The zero value means no recent upgrade.
 type Upgraded struct {
 	From uint32     // the release that it ran before; this package only passes the number on
 	At   model.Time // by that node's clock
@@ -44,18 +44,18 @@ const (
 	StateUnknown  State = "unknown"     // not reported yet
 )
 
-// moves reports whether the hop's AsOf advances with the clock between reports.
-func (h *HopFreshness) moves() bool { return h.State == StateUp }
+// advances reports whether the hop's AsOf advances with the clock between reports.
+func (h *HopFreshness) advances() bool { return h.State == StateUp }
 
 // maxReportedHops limits the hops that one provider may report, over all tiers behind it.
 const maxReportedHops = 5_000
 
 // remoteHops holds a provider's report on the hops behind it. It is safe for concurrent use.
 type remoteHops struct {
-	mu    sync.Mutex
-	hops  []HopFreshness // paths are in this node's tree
-	told  model.Time     // time of the report, by the provider's clock
-	clock model.Time     // the provider's clock at its newest heartbeat
+	mu         sync.Mutex
+	hops       []HopFreshness // paths are in this node's tree
+	reportedAt model.Time     // time of the report, by the provider's clock
+	clock      model.Time     // the provider's clock at its newest heartbeat
 
 	upgraded Upgraded // of the provider itself
 }
@@ -79,7 +79,7 @@ func (b *remoteHops) set(mount model.Path, self model.NodeID, wire *linkv1.Fresh
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.hops = hops
-	b.told = model.Time(wire.GetClock())
+	b.reportedAt = model.Time(wire.GetClock())
 	b.clock = model.Time(wire.GetClock())
 	return nil
 }
@@ -110,17 +110,17 @@ func (b *remoteHops) forget() {
 	b.hops = nil
 }
 
-// now returns the hops as of the provider's newest heartbeat. A hop that is up keeps the age it had
-// when it was reported.
-func (b *remoteHops) now(wanted func(model.Path) bool) (hops []HopFreshness) {
+// current returns the hops as of the provider's newest heartbeat. A hop that is up keeps the age it
+// had when it was reported.
+func (b *remoteHops) current(wanted func(model.Path) bool) (hops []HopFreshness) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, h := range b.hops {
 		if !wanted(h.Path) {
 			continue
 		}
-		if h.moves() {
-			h.AsOf += b.clock - b.told
+		if h.advances() {
+			h.AsOf += b.clock - b.reportedAt
 		}
 		hops = append(hops, h)
 	}
@@ -159,7 +159,7 @@ func (l *link) freshness(wanted func(model.Path) bool) (hops []HopFreshness) {
 			}
 			hops = append(hops, hop)
 		}
-		hops = append(hops, f.mount.Mirror.remoteHops.now(wanted)...)
+		hops = append(hops, f.mount.Mirror.remoteHops.current(wanted)...)
 	}
 	return hops
 }
@@ -170,7 +170,7 @@ func (l *link) freshness(wanted func(model.Path) bool) (hops []HopFreshness) {
 // the skews are known.
 func (h *Hub) FreshnessOf(path model.Path, route tree.Route) (hops []HopFreshness, asOf model.Time) {
 	known := h.Freshness(func(p model.Path) bool { return p.Contains(path) })
-	to, off, told := h.cfg.Self, time.Duration(0), true
+	to, offset, allReported := h.cfg.Self, time.Duration(0), true
 	for _, from := range route {
 		hop := HopFreshness{Path: path, From: from, To: to, State: StateUnknown}
 		for i := range known {
@@ -181,17 +181,17 @@ func (h *Hub) FreshnessOf(path model.Path, route tree.Route) (hops []HopFreshnes
 		hop.From.Name, hop.To.Name = from.Name, to.Name
 		for _, t := range []*model.Time{&hop.Since, &hop.AsOf} {
 			if *t != 0 {
-				*t -= model.Time(off)
+				*t -= model.Time(offset)
 			}
 		}
-		told = told && hop.AsOf != 0
+		allReported = allReported && hop.AsOf != 0
 		if asOf == 0 || hop.AsOf < asOf {
 			asOf = hop.AsOf
 		}
 		hops = append(hops, hop)
-		to, off = from, off+hop.Skew
+		to, offset = from, offset+hop.Skew
 	}
-	if !told {
+	if !allReported {
 		return hops, 0
 	}
 	return hops, asOf

@@ -14,19 +14,19 @@ import (
 // once per heartbeat, only on a significant change, and only hops of which the view shows
 // something.
 type freshnessReporter struct {
-	told  []HopFreshness // last report; paths are relative to the export
-	at    model.Time     // time of that report, by this node's clock
-	shown map[shownAt]showing
+	reported   []HopFreshness // last report; paths are relative to the export
+	reportedAt model.Time     // time of that report, by this node's clock
+	shown      map[hopKey]visibility
 }
 
-// shownAt identifies a hop at a path.
-type shownAt struct {
+// hopKey identifies a hop at a path.
+type hopKey struct {
 	path model.Path
 	hop  tree.Ends
 }
 
-// showing caches whether the view shows anything at a path that came over a hop.
-type showing struct {
+// visibility caches whether the view shows anything at a path that came over a hop.
+type visibility struct {
 	shows bool
 	until model.Time
 }
@@ -38,11 +38,11 @@ const visibilityTTL = 10 * time.Second
 // next returns the frame to send, or nil.
 func (f *freshnessReporter) next(all []HopFreshness, view *follow.View, beat time.Duration, now, clock model.Time) *linkv1.Freshness {
 	hops := f.visible(all, view, now)
-	passed := clock - f.at
-	if slices.EqualFunc(hops, f.told, func(h, told HopFreshness) bool { return h.like(&told, passed, beat) }) {
+	elapsed := clock - f.reportedAt
+	if slices.EqualFunc(hops, f.reported, func(h, reported HopFreshness) bool { return h.matchesReport(&reported, elapsed, beat) }) {
 		return nil
 	}
-	f.told, f.at = hops, clock
+	f.reported, f.reportedAt = hops, clock
 	wire := &linkv1.Freshness{Clock: int64(clock)}
 	for i := range hops {
 		wire.Hops = append(wire.Hops, hopFrame(&hops[i], hops[i].Path))
@@ -52,7 +52,7 @@ func (f *freshnessReporter) next(all []HopFreshness, view *follow.View, beat tim
 
 // visible returns the hops of which the view shows something, with paths relative to the view.
 func (f *freshnessReporter) visible(all []HopFreshness, view *follow.View, now model.Time) (hops []HopFreshness) {
-	shown := make(map[shownAt]showing, len(all))
+	shown := make(map[hopKey]visibility, len(all))
 	for _, h := range all {
 		at, below := h.Path, model.Root
 		if inside, is := view.Root.Below(h.Path); is {
@@ -62,12 +62,12 @@ func (f *freshnessReporter) visible(all []HopFreshness, view *follow.View, now m
 		} else {
 			continue
 		}
-		key := shownAt{at, tree.Ends{h.To.Node, h.From.Node}}
+		key := hopKey{at, tree.Ends{h.To.Node, h.From.Node}}
 		s, known := shown[key]
 		if !known {
 			if s, known = f.shown[key]; !known || now >= s.until {
-				_, over := view.MayShow(at, key.hop)
-				s = showing{over, now + model.Time(visibilityTTL)}
+				_, shows := view.MayShow(at, key.hop)
+				s = visibility{shows, now + model.Time(visibilityTTL)}
 			}
 			shown[key] = s
 		}
@@ -80,27 +80,28 @@ func (f *freshnessReporter) visible(all []HopFreshness, view *follow.View, now m
 	return hops
 }
 
-// like reports whether the hop is, within tolerances, what a report sent passed ago implies.
-func (h *HopFreshness) like(told *HopFreshness, passed model.Time, beat time.Duration) bool {
-	expected := told.AsOf
-	if told.moves() {
-		expected += passed
+// matchesReport reports whether the hop is, within tolerances, what an earlier report implies after
+// the elapsed time.
+func (h *HopFreshness) matchesReport(reported *HopFreshness, elapsed model.Time, beat time.Duration) bool {
+	expected := reported.AsOf
+	if reported.advances() {
+		expected += elapsed
 	}
-	if h.Upgraded != told.Upgraded {
+	if h.Upgraded != reported.Upgraded {
 		return false
 	}
-	sameHop := h.Path == told.Path && h.From == told.From && h.To == told.To
-	sameState := h.State == told.State && h.Since == told.Since && h.Interval == told.Interval
+	sameHop := h.Path == reported.Path && h.From == reported.From && h.To == reported.To
+	sameState := h.State == reported.State && h.Since == reported.Since && h.Interval == reported.Interval
 	if !sameHop || !sameState {
 		return false
 	}
 	onSchedule := time.Duration(h.AsOf-expected).Abs() <= 2*beat
-	similarLag := (h.Lag - told.Lag).Abs() <= max(50*time.Millisecond, told.Lag/2)
-	similarSkew := (h.Skew - told.Skew).Abs() <= time.Second
+	similarLag := (h.Lag - reported.Lag).Abs() <= max(50*time.Millisecond, reported.Lag/2)
+	similarSkew := (h.Skew - reported.Skew).Abs() <= time.Second
 	if !onSchedule || !similarLag || !similarSkew {
 		return false
 	}
-	return slices.EqualFunc(h.Lanes, told.Lanes, func(a, b LaneLag) bool {
+	return slices.EqualFunc(h.Lanes, reported.Lanes, func(a, b LaneLag) bool {
 		return a.Kind == b.Kind && (a.Behind-b.Behind).Abs() <= max(time.Second, b.Behind/4)
 	})
 }

@@ -19,7 +19,7 @@ func TestLaneLagIsSinceTheOldestHeadThatIsMissing(t *testing.T) {
 	const changes = linkv1.LaneKind_LANE_KIND_CHANGES
 	at := func(seconds int) model.Time { return model.Time(time.Duration(1000+seconds) * time.Second) }
 	b := newHeartbeats(testBeat)
-	b.moved(changes, 5, at(0))
+	b.recordProgress(changes, 5, at(0))
 	b.announce(changes, 5, at(1))
 	if lags := b.behind(at(2)); len(lags) > 0 {
 		t.Errorf("nothing is missing, and it says %v", lags)
@@ -29,11 +29,11 @@ func TestLaneLagIsSinceTheOldestHeadThatIsMissing(t *testing.T) {
 	if lags := b.behind(at(7)); len(lags) != 1 || lags[0] != (LaneLag{changes, 5 * time.Second}) {
 		t.Errorf("missing for 5 s: %v", lags)
 	}
-	b.moved(changes, 8, at(7))
+	b.recordProgress(changes, 8, at(7))
 	if lags := b.behind(at(8)); len(lags) != 1 || lags[0].Behind != 4*time.Second {
 		t.Errorf("the rest is missing for 4 s: %v", lags)
 	}
-	b.moved(changes, 9, at(8))
+	b.recordProgress(changes, 9, at(8))
 	for i := range 1000 {
 		b.announce(changes, uint64(10+i), at(9+i))
 	}
@@ -120,7 +120,7 @@ func TestFreshnessAddsUpOverHops(t *testing.T) {
 	l := newLink(h, LinkConfig{Name: "north", Peer: north.Node, Role: pki.RoleConsumer})
 	base := model.Time(10 * time.Hour)
 	l.feeds = []*feed{{link: l, mount: Mount{Name: "north", Mirror: mirror}, status: FeedStatus{State: StateUp, Since: base, AsOf: base, Skew: time.Hour}}}
-	h.links["north"] = &running{link: l}
+	h.links["north"] = &runningLink{link: l}
 	path, route := model.MustPath("/north/sites/berlin/x"), tree.Route{north, berlin}
 
 	hops, asOf := h.FreshnessOf(path, route)
@@ -177,7 +177,7 @@ func TestProviderDoesNotSpeakForItsOwnLink(t *testing.T) {
 	l := newLink(h, LinkConfig{Name: "berlin", Peer: m.cfg.Peer.Node, Role: pki.RoleConsumer})
 	cut := model.Time(10 * time.Hour)
 	l.feeds = []*feed{{link: l, mount: Mount{Name: "berlin", Mirror: m}, status: FeedStatus{State: StateStale, Since: cut, AsOf: cut}}}
-	h.links["berlin"] = &running{link: l}
+	h.links["berlin"] = &runningLink{link: l}
 	now := cut + model.Time(time.Hour)
 	lie := HopFreshness{Path: model.MustPath("/a"), From: m.cfg.Peer, To: hq.hop, State: StateUp, Since: now, AsOf: now}
 	tell(t, c, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Freshness{Freshness: &linkv1.Freshness{Clock: int64(now), Hops: []*linkv1.HopFreshness{hopFrame(&lie, lie.Path)}}}})

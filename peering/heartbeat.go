@@ -12,18 +12,18 @@ import (
 // peer echoes at once. The link is up only while our newest echoed heartbeat was sent less than two
 // intervals ago: an echo proves both directions, whereas a received heartbeat proves only one.
 type heartbeats struct {
-	interval time.Duration
-	answers  bool              // piggyback our heartbeats on the echoes we send
-	clock    func() model.Time // wall clock; nil to use the monotonic time passed in
-	next     uint64            // number of the next heartbeat
-	sent     []sentHeartbeat   // not yet echoed, oldest first
-	echoed   model.Time        // send time of the newest echoed heartbeat; 0 if none
-	lag      time.Duration     // round-trip time of the most recently echoed heartbeat
-	heard    uint64            // newest heartbeat number received
-	heardAt  model.Time
-	skew     time.Duration // how far the peer's clock is ahead of ours
-	due      model.Time
-	lanes    map[linkv1.LaneKind]*laneProgress
+	interval  time.Duration
+	piggyback bool              // piggyback our heartbeats on the echoes we send
+	clock     func() model.Time // wall clock; nil to use the monotonic time passed in
+	next      uint64            // number of the next heartbeat
+	sent      []sentHeartbeat   // not yet echoed, oldest first
+	echoed    model.Time        // send time of the newest echoed heartbeat; 0 if none
+	lag       time.Duration     // round-trip time of the most recently echoed heartbeat
+	heard     uint64            // newest heartbeat number received
+	heardAt   model.Time
+	skew      time.Duration // how far the peer's clock is ahead of ours
+	due       model.Time
+	lanes     map[linkv1.LaneKind]*laneProgress
 }
 
 type sentHeartbeat struct {
@@ -86,7 +86,7 @@ func (b *heartbeats) tick(now model.Time) *linkv1.Beat {
 	if now < b.due {
 		return nil
 	}
-	if b.due = now + model.Time(b.interval); b.answers {
+	if b.due = now + model.Time(b.interval); b.piggyback {
 		b.due += model.Time(b.interval / 4) // by then the peer's heartbeat should have come
 	}
 	beat := &linkv1.Beat{Number: b.next, Echo: b.heard, Clock: int64(b.wallTime(now))}
@@ -101,7 +101,7 @@ func (b *heartbeats) tick(now model.Time) *linkv1.Beat {
 // answer replaces an outgoing echo with our own heartbeat if one is due soon. A heartbeat carries
 // the echo too, so three messages prove both directions instead of four.
 func (b *heartbeats) answer(echo *linkv1.Beat, now model.Time) *linkv1.Beat {
-	if !b.answers || now < b.due-model.Time(b.interval/2) {
+	if !b.piggyback || now < b.due-model.Time(b.interval/2) {
 		return echo
 	}
 	b.due = 0
@@ -127,14 +127,14 @@ func (b *heartbeats) receive(beat *linkv1.Beat, now model.Time) *linkv1.Beat {
 	return &linkv1.Beat{Echo: b.heard, Clock: int64(b.wallTime(now))}
 }
 
-// known reports whether kind is a valid lane. No state is stored for lanes that a peer invents.
-func known(kind linkv1.LaneKind) bool {
+// isKnownLane reports whether kind is a valid lane. No state is stored for lanes that a peer invents.
+func isKnownLane(kind linkv1.LaneKind) bool {
 	return kind == linkv1.LaneKind_LANE_KIND_CHANGES || kind == linkv1.LaneKind_LANE_KIND_SAMPLES
 }
 
 // announce records a head that a lane must reach.
 func (b *heartbeats) announce(kind linkv1.LaneKind, head uint64, now model.Time) {
-	if !known(kind) {
+	if !isKnownLane(kind) {
 		return
 	}
 	l := b.lanes[kind]
@@ -152,8 +152,8 @@ func (b *heartbeats) announce(kind linkv1.LaneKind, head uint64, now model.Time)
 	}
 }
 
-// moved records a lane's progress.
-func (b *heartbeats) moved(kind linkv1.LaneKind, applied uint64, now model.Time) {
+// recordProgress records the position up to which a lane has been applied.
+func (b *heartbeats) recordProgress(kind linkv1.LaneKind, applied uint64, now model.Time) {
 	l := b.lanes[kind]
 	if l == nil {
 		l = &laneProgress{}
@@ -161,7 +161,7 @@ func (b *heartbeats) moved(kind linkv1.LaneKind, applied uint64, now model.Time)
 	}
 	if applied > l.applied {
 		if kind == linkv1.LaneKind_LANE_KIND_CHANGES {
-			b.excuseSamples(l, now)
+			b.extendSampleDeadline(l, now)
 		}
 		l.applied, l.since = applied, now
 		l.announced = slices.DeleteFunc(l.announced, func(t announcedHead) bool { return t.head <= applied })
@@ -171,9 +171,10 @@ func (b *heartbeats) moved(kind linkv1.LaneKind, applied uint64, now model.Time)
 	}
 }
 
-// excuseSamples restarts the stall check of the samples while changes that were announced an interval
-// ago are still arriving. Otherwise the samples would count as stalled the moment a long listing ends.
-func (b *heartbeats) excuseSamples(changes *laneProgress, now model.Time) {
+// extendSampleDeadline restarts the stall check of the samples while changes that were announced an
+// interval ago are still arriving. Otherwise the samples would count as stalled the moment a long
+// listing ends.
+func (b *heartbeats) extendSampleDeadline(changes *laneProgress, now model.Time) {
 	samples := b.lanes[linkv1.LaneKind_LANE_KIND_SAMPLES]
 	if samples != nil && len(changes.announced) > 0 && time.Duration(now-changes.announced[0].at) >= b.interval {
 		samples.since = now

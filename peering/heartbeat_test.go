@@ -61,7 +61,7 @@ func TestSamplesStallOnlyOnceTheirDefinitionsHaveArrived(t *testing.T) {
 	b.announce(samples, 1, now)
 	for change := range uint64(10) {
 		now += second
-		b.moved(changes, change+1, now)
+		b.recordProgress(changes, change+1, now)
 	}
 	if _, stalled := b.stalled(now + second); stalled {
 		t.Error("the samples are stalled a second after a long listing")
@@ -71,7 +71,7 @@ func TestSamplesStallOnlyOnceTheirDefinitionsHaveArrived(t *testing.T) {
 	for change := range uint64(4) {
 		b.announce(changes, 11+change, now)
 		now += second
-		b.moved(changes, 11+change, now)
+		b.recordProgress(changes, 11+change, now)
 	}
 	if kind, stalled := b.stalled(now); !stalled || kind != samples {
 		t.Error("the samples are not stalled after two intervals")

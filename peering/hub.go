@@ -46,11 +46,12 @@ type HubConfig struct {
 	Dial Dialer
 	// Lines injects network faults into links; none if nil.
 	Lines Lines
-	// Software is the program's version. Inspect adds to this node's report on a link for the peer.
+	// Software is the program's version.
 	Software string
 	// Upgraded is sent to consumers, which pass it on with the freshness of their mounts.
 	Upgraded Upgraded
-	Inspect  func(link string, told *linkv1.InspectResponse)
+	// Inspect can add to this node's report on a link before it is sent to the peer.
+	Inspect func(link string, report *linkv1.InspectResponse)
 	// Execute runs a request from the consumer of the named link.
 	Execute func(ctx context.Context, link string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error)
 	// Look returns the outcome of an earlier request without running it.
@@ -76,17 +77,17 @@ type HubConfig struct {
 	Joining func() error
 	// Recover serves the holder of a token for a backup that this node stores for another.
 	Recover func(ctx context.Context, candidate pki.Peer, secret []byte) (Recovery, error)
-	// Meet accepts or rejects the peer's epoch on a new connection; nil accepts all. Restores lists
-	// this node's own restores from backup.
+	// Meet accepts or rejects the peer's epoch on a new connection; nil accepts all.
 	Meet func(ctx context.Context, m Meeting) error
 	// Cloned reports whether Meet has seen several machines on a link. Optional.
 	Cloned func(ctx context.Context, link string) bool
-	// Confirm is asked before this node tells its epoch to a peer, and fails if another member of its
-	// cluster has taken over: the peer would take the old epoch for a clone. Nil on a single node.
+	// Confirm is called before this node sends its epoch to a peer. It fails if another member of
+	// the cluster has taken over, since the peer would mistake the old epoch for a clone. It is nil
+	// on a single node.
 	Confirm func(ctx context.Context) error
-	// Members returns the addresses that this node announces. Learned is called to store those of a
-	// peer when they have changed, and Stored returns what is on disk after that. Reported receives
-	// what a peer has done with this node's. All are optional.
+	// Members returns the addresses that this node announces. Learned stores a peer's announced
+	// addresses when they have changed, and Stored returns what is on disk after that. Reported
+	// receives what a peer has done with this node's addresses. All are optional.
 	Members  func() []string
 	Learned  func(ctx context.Context, link string, members []string)
 	Stored   func(link string) []string
@@ -95,7 +96,8 @@ type HubConfig struct {
 	Permitted func(p Permitted)
 	// Twins is called when two nodes with the same ID alternate on a link, with their latest
 	// addresses. Optional.
-	Twins    func(link, address, other string)
+	Twins func(link, address, other string)
+	// Restores lists this node's own restores from backup.
 	Restores []RestoreID
 	// Succeed pins a peer's rotated root CA in place of the old one on all links with that peer,
 	// and returns once that is durable.
@@ -104,7 +106,8 @@ type HubConfig struct {
 	// optional.
 	Shelf   Shelf
 	Backups BackupSource
-	// Mute returns the nodes that cannot store alerts, for each heartbeat. It must not block. Optional.
+	// Mute returns the nodes that cannot store alerts. It is optional, is called for each
+	// heartbeat, and must not block.
 	Mute func() []MuteNode
 	// Wished is called when the result of Wishes has changed. It must not block.
 	Wished func()
@@ -116,25 +119,25 @@ type HubConfig struct {
 type Hub struct {
 	linkv1.UnimplementedLinkServiceServer
 	linkv1.UnimplementedJoinServiceServer
-	cfg      HubConfig
-	made     time.Time
-	speak    uint32 // protocol version; lower in tests
-	log      hclog.Logger
-	listener *connListener
-	handed   chan handedConn // from Accept
+	cfg       HubConfig
+	createdAt time.Time
+	version   uint32 // protocol version; lower in tests
+	log       hclog.Logger
+	listener  *connListener
+	incoming  chan incomingConn // from Accept
 
-	ways    learnedWays
-	traffic traffic
-	wishes  wishes
-	returns returns
-	meters  meters
-	notes   pki.Notes
-	server  *grpc.Server
-	wake    chan struct{} // capacity 1: a link needs a tick
+	ways       wayCache
+	traffic    traffic
+	rates      rateRequests
+	reconnects reconnects
+	meters     meters
+	notes      pki.Notes
+	server     *grpc.Server
+	wake       chan struct{} // capacity 1: a link needs a tick
 
-	listings chan struct{} // capacity 2, so that one is decoded while another is applied; see takeInTurn
+	listings chan struct{} // semaphore of 2, so that one is decoded while another is applied; see handleBulkFrame
 
-	// reconciling lets one Reconcile run at a time: a mirror must not be in use by an old link and a new one.
+	// reconciling serialises Reconcile: an old link and a new one must not use a mirror at once.
 	reconciling sync.Mutex
 
 	restarting atomic.Bool // the coming stop is planned
@@ -143,13 +146,14 @@ type Hub struct {
 
 	// mu guards links, starting and refusals.
 	mu       sync.Mutex
-	links    map[string]*running
+	links    map[string]*runningLink
 	starting []LinkConfig           // what Reconcile adds to links once the old ones have stopped
 	refusals map[string]pki.Refusal // why each stopped link was stopped
-	ctx      context.Context        //nolint:containedctx // the links' own: it ends with Run, and Reconcile is called by others
+	ctx      context.Context        //nolint:containedctx // the parent of the links' contexts; Reconcile starts links outside Run
 }
 
-type running struct {
+// runningLink is a link with the handle of its goroutine.
+type runningLink struct {
 	mounts []Mount // as of the last Reconcile, which alone uses it
 	link   *link
 	cancel context.CancelFunc
@@ -179,12 +183,12 @@ func NewHub(cfg HubConfig) *Hub {
 		cfg.Frames = doorstep.NewFrames()
 	}
 	if cfg.Lines == nil {
-		cfg.Lines = plainLines{}
+		cfg.Lines = noFaults{}
 	}
 	h := &Hub{
-		cfg: cfg, speak: protocolVersion, made: time.Now(), log: cfg.Logger.Named("peering"), listener: newConnListener(), server: newServer(), wake: make(chan struct{}, 1),
-		links: make(map[string]*running), refusals: make(map[string]pki.Refusal), listings: make(chan struct{}, 2),
-		handed: make(chan handedConn),
+		cfg: cfg, version: protocolVersion, createdAt: time.Now(), log: cfg.Logger.Named("peering"), listener: newConnListener(), server: newServer(), wake: make(chan struct{}, 1),
+		links: make(map[string]*runningLink), refusals: make(map[string]pki.Refusal), listings: make(chan struct{}, 2),
+		incoming: make(chan incomingConn),
 	}
 	for _, service := range Services {
 		h.server.RegisterService(budgeted(*service), h)
@@ -193,7 +197,7 @@ func NewHub(cfg HubConfig) *Hub {
 }
 
 // now returns monotonic time, for measuring durations.
-func (h *Hub) now() model.Time { return model.TimeOf(h.made.Add(time.Since(h.made))) }
+func (h *Hub) now() model.Time { return model.TimeOf(h.createdAt.Add(time.Since(h.createdAt))) }
 
 // clock returns the node's wall-clock time.
 func (h *Hub) clock() model.Time { return model.TimeOf(h.cfg.Now()) }
@@ -209,7 +213,7 @@ func (h *Hub) changed(name string, status Status) {
 func (h *Hub) Run(ctx context.Context, listener net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	h.returns.begin(h.now())
+	h.reconnects.begin(h.now())
 	h.mu.Lock()
 	h.ctx = ctx
 	for _, r := range h.links {
@@ -219,7 +223,7 @@ func (h *Hub) Run(ctx context.Context, listener net.Listener) error {
 	var work sync.WaitGroup
 	work.Go(func() { _ = h.server.Serve(h.listener) })
 	work.Go(func() { h.watch(ctx) })
-	work.Go(func() { h.acceptHanded(ctx) })
+	work.Go(func() { h.acceptIncoming(ctx) })
 	if listener != nil {
 		work.Go(func() { h.accept(ctx, listener) })
 		context.AfterFunc(ctx, func() { _ = listener.Close() })
@@ -232,10 +236,10 @@ func (h *Hub) Run(ctx context.Context, listener net.Listener) error {
 	return nil
 }
 
-func (h *Hub) all() []*running {
+func (h *Hub) all() []*runningLink {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	list := make([]*running, 0, len(h.links))
+	list := make([]*runningLink, 0, len(h.links))
 	for _, r := range h.links {
 		list = append(list, r)
 	}
@@ -251,13 +255,14 @@ func (h *Hub) Reconcile(wanted []LinkConfig) {
 	for i := range wanted {
 		byName[wanted[i].Name] = &wanted[i]
 	}
+	// Stop the links that were removed or changed, and the exports and mounts that are gone.
 	var work sync.WaitGroup
 	h.mu.Lock()
 	for name, r := range h.links {
 		cfg, keep := byName[name]
 		if keep && cfg.sameLink(&r.link.cfg) {
-			if cfg.Role == pki.RoleProvider || !slices.Equal(r.mounts, cfg.Mounts) { // or there is nothing to drop
-				work.Go(func() { r.link.drop(cfg) })
+			if cfg.Role == pki.RoleProvider || !slices.Equal(r.mounts, cfg.Mounts) { // otherwise there is nothing to drop
+				work.Go(func() { r.link.dropUnwanted(cfg) })
 			}
 			r.mounts = slices.Clone(cfg.Mounts)
 			continue
@@ -276,27 +281,28 @@ func (h *Hub) Reconcile(wanted []LinkConfig) {
 	h.mu.Unlock()
 	work.Wait()
 	h.cfg.Lines.Forget(func(link string) bool { return byName[link] != nil })
+	// Start the new links, and then the new exports and mounts of the others.
 	h.mu.Lock()
 	h.starting = nil
-	var kept []*running
+	var unchanged []*runningLink
 	for name, cfg := range byName {
 		if r := h.links[name]; r != nil {
-			kept = append(kept, r)
+			unchanged = append(unchanged, r)
 			continue
 		}
-		r := &running{link: newLink(h, *cfg), mounts: slices.Clone(cfg.Mounts)}
+		r := &runningLink{link: newLink(h, *cfg), mounts: slices.Clone(cfg.Mounts)}
 		h.links[name] = r
 		if h.ctx != nil && h.ctx.Err() == nil {
 			h.start(r)
 		}
 	}
 	h.mu.Unlock()
-	for _, r := range kept {
-		r.link.carry(byName[r.link.cfg.Name])
+	for _, r := range unchanged {
+		r.link.addWanted(byName[r.link.cfg.Name])
 	}
 }
 
-func (h *Hub) start(r *running) {
+func (h *Hub) start(r *runningLink) {
 	ctx, cancel := context.WithCancel(h.ctx)
 	r.cancel, r.done = cancel, make(chan struct{})
 	go func() {
@@ -305,7 +311,7 @@ func (h *Hub) start(r *running) {
 	}()
 }
 
-func (r *running) stop() {
+func (r *runningLink) stop() {
 	if r.cancel == nil {
 		return
 	}
@@ -313,8 +319,8 @@ func (r *running) stop() {
 	<-r.done
 }
 
-// reason returns the Farewell that explains why the named link was stopped.
-func (h *Hub) reason(name string) *linkv1.Farewell {
+// farewellFor returns the Farewell that explains why the named link was stopped.
+func (h *Hub) farewellFor(name string) *linkv1.Farewell {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.ctx.Err() != nil && h.restarting.Load() {
@@ -323,7 +329,7 @@ func (h *Hub) reason(name string) *linkv1.Farewell {
 	if h.ctx.Err() != nil {
 		return &linkv1.Farewell{Link: true, Error: proto.FromError(model.Errorf(model.KindUnavailable, "%s shut down; waiting for it to come back", h.cfg.Self.Name))}
 	}
-	if h.refusals[name] == pki.RefusedOtherwise { // it restarts with new settings, and refuses nothing
+	if h.refusals[name] == pki.RefusedOtherwise { // the link restarts with new settings, which is not a refusal
 		return &linkv1.Farewell{Link: true, Error: proto.FromError(model.Errorf(model.KindUnavailable, "the link was changed at %s; waiting for it to reconnect", h.cfg.Self.Name))}
 	}
 	return &linkv1.Farewell{Link: true, Error: proto.FromError(refuse(h.refusals[name])), Refusal: h.refusals[name].String()}

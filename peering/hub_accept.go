@@ -35,27 +35,28 @@ func (h *Hub) accept(ctx context.Context, listener net.Listener) {
 	}
 }
 
-type handedConn struct {
+// incomingConn is a connection that another listener passed to Accept.
+type incomingConn struct {
 	conn      net.Conn
 	transport string
 }
 
 // Accept takes a connection that arrived at another listener, and authenticates it like one of its
-// own. It closes conn if the hub is not running by the time that ctx ends.
+// own. It closes conn if ctx ends before the hub is running.
 func (h *Hub) Accept(ctx context.Context, conn net.Conn, transport string) {
 	select {
-	case h.handed <- handedConn{conn, transport}:
+	case h.incoming <- incomingConn{conn, transport}:
 	case <-ctx.Done():
 		_ = conn.Close()
 	}
 }
 
-func (h *Hub) acceptHanded(ctx context.Context) {
+func (h *Hub) acceptIncoming(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	for {
 		select {
-		case next := <-h.handed:
+		case next := <-h.incoming:
 			work.Go(func() { h.authenticate(ctx, next.conn, next.transport) })
 		case <-ctx.Done():
 			return
@@ -67,7 +68,7 @@ func (h *Hub) acceptHanded(ctx context.Context) {
 func (h *Hub) authenticate(ctx context.Context, conn net.Conn, transport string) {
 	config := h.pkiConfig(pki.ProtocolConsumer, pki.ProtocolProvider, pki.ProtocolJoin)
 	config.Invited, config.Admit = h.invited, h.admit
-	step, _ := conn.(Doorstep)
+	limiter, _ := conn.(Doorstep)
 	conn, join := h.cfg.Lines.Wrap(conn)
 	metered := &meteredConn{Conn: conn}
 	secured, who, err := pki.Accept(ctx, doorstep.Gather(metered), config)
@@ -75,30 +76,30 @@ func (h *Hub) authenticate(ctx context.Context, conn net.Conn, transport string)
 		h.recordRefusal(who, err) // already logged
 		return
 	}
-	if err := h.succeed(ctx, who); err != nil {
+	if err := h.pinRotatedRoot(ctx, who); err != nil {
 		h.log.Error("an incoming connection was rejected", "error", err)
 		_ = secured.Close()
 		return
 	}
-	proven := h.newPeerConn(secured, who)
-	proven.step, proven.transport = step, transport
+	authenticated := h.newPeerConn(secured, who)
+	authenticated.limiter, authenticated.transport = limiter, transport
 	if who.Protocol == pki.ProtocolJoin { // not trusted until its token has been checked
-		h.listener.hand(proven)
+		h.listener.deliver(authenticated)
 		return
 	}
 	l := h.linkOf(who)
 	if l == nil {
-		_ = proven.Close()
+		_ = authenticated.Close()
 		return
 	}
-	proven.letIn()
-	metered.attach(h.meters.of(l.cfg.Name))
+	authenticated.markAuthenticated()
+	metered.attach(h.meters.forLink(l.cfg.Name))
 	if join(l.cfg.Name) != nil {
 		return // refused by fault injection
 	}
-	l.noteRoute(proven)
-	l.arrived(proven)
-	l.offer(proven)
+	l.noteRoute(authenticated)
+	l.recordArrival(authenticated)
+	l.acceptConn(authenticated)
 }
 
 func (h *Hub) pkiConfig(protocols ...string) pki.Config {
@@ -170,7 +171,7 @@ func (h *Hub) linkToAccept(who pki.Peer) (*link, error) {
 }
 
 // checkStarting returns a temporary error while Reconcile has yet to start a link with a peer. Until
-// then, the peer's other links do not tell how it stands. The caller holds mu.
+// then, a refusal based on the peer's other links could be wrong. The caller holds mu.
 func (h *Hub) checkStarting(peer model.NodeID, role pki.Role) error {
 	if slices.ContainsFunc(h.starting, func(c LinkConfig) bool { return c.Peer == peer && c.Role == role }) {
 		return model.Errorf(model.KindUnavailable, "the link is restarting at %s", h.cfg.Self.Name)
@@ -178,8 +179,8 @@ func (h *Hub) checkStarting(peer model.NodeID, role pki.Role) error {
 	return nil
 }
 
-// refuseFor returns the error for a peer that has only these unusable links. It says revoked only if
-// all of them are, because a consumer then gives up what it has copied. The same holds for a purge.
+// refuseFor returns the error for a peer that has only these unusable links. It says revoked, or
+// purged, only if that is true of all of them, because a consumer then deletes its copies.
 func refuseFor(unusable []*link) *model.Error {
 	purged := true
 	for _, l := range unusable {

@@ -15,7 +15,7 @@ import (
 
 // betweenLinks runs a function once in Reconcile, after links have stopped and before others start.
 type betweenLinks struct {
-	plainLines
+	noFaults
 	once atomic.Pointer[func()]
 }
 
@@ -50,7 +50,7 @@ func TestRevokedLinkDoesNotSpeakForItsReplacement(t *testing.T) {
 			tries := func() int {
 				consumer.mu.Lock()
 				defer consumer.mu.Unlock()
-				return consumer.tries
+				return consumer.failures
 			}
 			neverRevoked := func() {
 				for range 100 { // the links are in a map

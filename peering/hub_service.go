@@ -16,15 +16,15 @@ func (h *Hub) caller(ctx context.Context) (*link, *peerConn, error) {
 	if !ok {
 		return nil, nil, model.Errorf(model.KindUnauthenticated, "the connection is not authenticated")
 	}
-	proven, ok := p.AuthInfo.(peerAuthInfo)
-	if !ok || proven.conn.peer.Protocol == pki.ProtocolJoin {
+	authenticated, ok := p.AuthInfo.(peerAuthInfo)
+	if !ok || authenticated.conn.peer.Protocol == pki.ProtocolJoin {
 		return nil, nil, model.Errorf(model.KindUnauthenticated, "the connection does not belong to a link")
 	}
-	if proven.conn.refused.Load() {
+	if authenticated.conn.refused.Load() {
 		return nil, nil, refusedEpoch()
 	}
-	who := proven.conn.peer
-	proven.conn.heard.Store(int64(h.now()))
+	who := authenticated.conn.peer
+	authenticated.conn.heard.Store(int64(h.now()))
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var unusable []*link
@@ -33,7 +33,7 @@ func (h *Hub) caller(ctx context.Context) (*link, *peerConn, error) {
 		switch {
 		case cfg.Peer != who.Node || cfg.Role != pki.RoleProvider:
 		case !cfg.Refused:
-			return r.link, proven.conn, nil
+			return r.link, authenticated.conn, nil
 		default:
 			unusable = append(unusable, r.link)
 		}
@@ -50,7 +50,7 @@ func (h *Hub) caller(ctx context.Context) (*link, *peerConn, error) {
 	}
 
 	for _, l := range unusable {
-		l.hasTold()
+		l.markRefusalSent()
 	}
 	return nil, nil, refuseFor(unusable)
 }
@@ -102,13 +102,13 @@ func (h *Hub) Redeem(ctx context.Context, request *linkv1.RedeemRequest) (*linkv
 	if !ok {
 		return nil, proto.Status(model.Errorf(model.KindUnauthenticated, "the connection is not authenticated"))
 	}
-	proven, ok := p.AuthInfo.(peerAuthInfo)
-	if !ok || proven.conn.peer.Protocol != pki.ProtocolJoin || h.cfg.Redeem == nil {
+	authenticated, ok := p.AuthInfo.(peerAuthInfo)
+	if !ok || authenticated.conn.peer.Protocol != pki.ProtocolJoin || h.cfg.Redeem == nil {
 		return nil, proto.Status(model.Errorf(model.KindUnauthenticated, "the connection is not from a joining node"))
 	}
-	response, err := h.cfg.Redeem(ctx, proven.conn.peer, request)
+	response, err := h.cfg.Redeem(ctx, authenticated.conn.peer, request)
 	if err == nil {
-		proven.conn.letIn()
+		authenticated.conn.markAuthenticated()
 	}
 	return response, proto.Status(err)
 }

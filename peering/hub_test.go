@@ -132,7 +132,7 @@ func TestEitherEndDials(t *testing.T) {
 
 // widest remembers the longest piece that was written to any connection.
 type widest struct {
-	plainLines
+	noFaults
 	bytes atomic.Int64
 }
 

@@ -25,7 +25,7 @@ func NewDemand(pace follow.Pace) *Demand {
 
 // Of returns the rate requested for a context.
 func (d *Demand) Of(path model.Path) follow.Pace {
-	if pace, there := d.at[path]; there {
+	if pace, exists := d.at[path]; exists {
 		return pace
 	}
 	return d.ofBelow(path)
@@ -34,7 +34,7 @@ func (d *Demand) Of(path model.Path) follow.Pace {
 // ofBelow returns the default rate at and below a path.
 func (d *Demand) ofBelow(path model.Path) follow.Pace {
 	for {
-		if pace, there := d.below[path]; there {
+		if pace, exists := d.below[path]; exists {
 			return pace
 		}
 		path = path.Parent()
@@ -78,12 +78,12 @@ func (d *Demand) Raise(other *Demand) {
 
 // Within returns the demand restricted to the given subtrees. Nothing is requested elsewhere.
 func (d *Demand) Within(paths ...model.Path) *Demand {
-	some := NewDemand(follow.Never)
+	ok := NewDemand(follow.Never)
 	for _, root := range paths {
-		some.below[root] = d.ofBelow(root)
-		d.each(root, func(p model.Path, pace follow.Pace) { some.below[p] = pace }, func(p model.Path, pace follow.Pace) { some.at[p] = pace })
+		ok.below[root] = d.ofBelow(root)
+		d.each(root, func(p model.Path, pace follow.Pace) { ok.below[p] = pace }, func(p model.Path, pace follow.Pace) { ok.at[p] = pace })
 	}
-	return some
+	return ok
 }
 
 // Below returns the demand at and below root, with paths relative to root.
@@ -132,8 +132,8 @@ func (d *Demand) each(root model.Path, below, at func(model.Path, follow.Pace)) 
 // the children. Receiving more than maxReceivedRules ends the session: evaluation is quadratic (a
 // few ms at this size), and runs five times a second while peers keep changing their rules.
 const (
-	maxRules      = 256
-	maxTakenRules = 2 * maxRules
+	maxRules         = 256
+	maxReceivedRules = 2 * maxRules
 )
 
 // Rules returns the demand as rules for a follower or provider, or nil if everything is live. Equal
@@ -240,8 +240,8 @@ func interestFrame(rules []follow.InterestRule) *linkv1.Interest {
 const longestInterval = 366 * 24 * time.Hour
 
 func readInterest(wire *linkv1.Interest) ([]follow.InterestRule, error) {
-	if len(wire.GetRules()) > maxTakenRules {
-		return nil, model.Errorf(model.KindExhausted, "received more than %d update rate rules", maxTakenRules)
+	if len(wire.GetRules()) > maxReceivedRules {
+		return nil, model.Errorf(model.KindExhausted, "received more than %d update rate rules", maxReceivedRules)
 	}
 	rules := make([]follow.InterestRule, 0, len(wire.GetRules()))
 	for _, w := range wire.GetRules() {

@@ -175,7 +175,7 @@ func TestVersion1IsNotAsked(t *testing.T) {
 
 // A hostile interest ends the session and costs nothing.
 func TestHostileInterest(t *testing.T) {
-	many := make([]follow.InterestRule, maxTakenRules+1)
+	many := make([]follow.InterestRule, maxReceivedRules+1)
 	for name, rules := range map[string][]follow.InterestRule{
 		"too many":          many,
 		"negative deadband": {ruleOf("/**", follow.Pace{Deadband: -1})},

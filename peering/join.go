@@ -12,17 +12,18 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// JoinTimeout is how long a caller should give Join. In that time it tries every way through a firewall
-// that drops packets, and can then name the cause.
+// JoinTimeout is how long a caller should give Join. That is enough to try every connection method
+// against a firewall that drops packets, and then to report the cause.
 const JoinTimeout = 2 * time.Minute
 
-// planFor says how to reach the node that made a token.
+// planFor returns the dial plan for the node that issued a token.
 func planFor(token pki.Token, proxy Proxy) dialPlan {
 	return newPlan("", token.Addresses, proxy, true)
 }
 
-// whileJoining rewords the error for another node at a token's address, whose hint is about a link.
-func whileJoining(err error, token pki.Token) error {
+// rewordForJoin replaces the hint of the error for an unexpected node at a token's address, since
+// the usual hint assumes that a link exists.
+func rewordForJoin(err error, token pki.Token) error {
 	var known *model.Error
 	if reason, _ := pki.RefusalOf(err); reason != pki.WrongFingerprint || !errors.As(err, &known) {
 		return err
@@ -39,16 +40,16 @@ func (h *Hub) Join(ctx context.Context, token pki.Token, proxy Proxy, request *l
 	h.ways.expire(h.now())
 	config := h.pkiConfig(pki.ProtocolJoin)
 	config.Node = token.Node
-	proven, err := h.connectTo(ctx, planFor(token, proxy), config)
+	authenticated, err := h.connectTo(ctx, planFor(token, proxy), config)
 	if err != nil {
-		return nil, pki.Peer{}, "", whileJoining(err, token)
+		return nil, pki.Peer{}, "", rewordForJoin(err, token)
 	}
-	defer func() { _ = proven.Close() }()
-	client, err := newClient(proven)
+	defer func() { _ = authenticated.Close() }()
+	client, err := newClient(authenticated)
 	if err != nil {
 		return nil, pki.Peer{}, "", err
 	}
 	defer func() { _ = client.Close() }()
 	response, err := linkv1.NewJoinServiceClient(client).Redeem(ctx, request)
-	return response, proven.peer, proven.peer.Address, proto.FromStatus(err)
+	return response, authenticated.peer, authenticated.peer.Address, proto.FromStatus(err)
 }

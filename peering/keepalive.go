@@ -13,13 +13,13 @@ import (
 // maxEchoDelay is how long a stale session may keep a connection on which bytes still arrive.
 const maxEchoDelay = time.Minute
 
-// pingMethod is one that no node serves. gRPC refuses it without involving the node, however busy
-// that is, and the refusal is all the answer that a ping needs.
+// pingMethod is a gRPC method that no node implements. gRPC rejects the call itself, however busy
+// the node is, and that rejection serves as the answer to a ping.
 const pingMethod = "/banyan.Keepalive/Ping"
 
-// keepalive tells a busy peer from a dead connection. Heartbeats cannot, since they wait in line
-// with the data. Late ones rightly make a session stale, but reconnecting would only add to the
-// work, and an overloaded node would never catch up.
+// keepalive distinguishes a busy peer from a dead connection. Heartbeats cannot, since they queue
+// behind the data. Late heartbeats rightly make a session stale, but reconnecting would only add to
+// the work, and an overloaded node would never catch up.
 type keepalive struct {
 	now           func() model.Time
 	read, written atomic.Int64 // when bytes last passed, as model.Time
@@ -45,7 +45,7 @@ func (k *keepalive) pingAt() model.Time {
 	return max(quietSince+interval+interval/4+model.Time(tickTime), k.pinged+interval)
 }
 
-// ping makes bytes pass in both directions. Only a consumer can call it.
+// ping causes traffic in both directions. Only a consumer can call it.
 func (c *peerConn) ping(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Duration(c.keepalive.interval.Load()))
 	defer cancel()

@@ -74,8 +74,8 @@ func (t *keyTable) set(key uint32, slots tree.SlotRun) {
 	}
 }
 
-// needs reports whether binding these keys would allocate a page.
-func (t *keyTable) needs(key uint32, slots tree.SlotRun) bool {
+// needsPage reports whether binding these keys would allocate a page.
+func (t *keyTable) needsPage(key uint32, slots tree.SlotRun) bool {
 	first, last := int(key>>keyPageBits), int((key+max(1, slots.Count)-1)>>keyPageBits)
 	for at := first; at <= last; at++ {
 		if at >= len(t.pages) || t.pages[at] == nil {
@@ -89,7 +89,7 @@ func (t *keyTable) needs(key uint32, slots tree.SlotRun) bool {
 func (t *keyTable) clear(key uint32, slots tree.SlotRun) {
 	for i := range slots.Count {
 		k := key + i
-		if s, there := t.slot(k); !there || s != slots.First+tree.Slot(i) {
+		if s, exists := t.slot(k); !exists || s != slots.First+tree.Slot(i) {
 			continue
 		}
 		p := t.pages[k>>keyPageBits]
@@ -104,11 +104,11 @@ func (t *keyTable) clear(key uint32, slots tree.SlotRun) {
 
 // binding is a key received for a context, valid from change number defined.
 type binding struct {
-	id      model.ContextID
-	path    model.Path // relative to the export; set only if the ID is ambiguous
-	several bool
-	defined uint64
-	key     uint32
+	id        model.ContextID
+	path      model.Path // relative to the export; set only if the ID is ambiguous
+	ambiguous bool
+	defined   uint64
+	key       uint32
 }
 
 // waitingBindings are bindings whose definition has not arrived, the earliest definition first.
@@ -116,19 +116,19 @@ type waitingBindings []binding
 
 var _ heap.Interface = (*waitingBindings)(nil)
 
-// Len, Less, Swap, Push and Pop are for package heap.
+// Len implements heap.Interface.
 func (w waitingBindings) Len() int { return len(w) }
 
 // Less orders by the change number of the definition.
 func (w waitingBindings) Less(i, j int) bool { return w[i].defined < w[j].defined }
 
-// Swap exchanges two.
+// Swap implements heap.Interface.
 func (w waitingBindings) Swap(i, j int) { w[i], w[j] = w[j], w[i] }
 
-// Push adds one at the end.
+// Push implements heap.Interface.
 func (w *waitingBindings) Push(b any) { *w = append(*w, b.(binding)) }
 
-// Pop takes the last one.
+// Pop implements heap.Interface.
 func (w *waitingBindings) Pop() any {
 	last := len(*w) - 1
 	b := (*w)[last]

@@ -16,7 +16,7 @@ import (
 // LinkConfig configures a link. Any change restarts the link, except that exports and mounts are
 // added and removed individually while it runs.
 type LinkConfig struct {
-	ID        model.ContextID // tells a link from a removed one of the same name
+	ID        model.ContextID // distinguishes a link from a removed one of the same name
 	Name      string
 	Peer      model.NodeID
 	Role      pki.Role      // this node's role on the link
@@ -28,11 +28,11 @@ type LinkConfig struct {
 	Refused   bool // the link must not be used now; Refusal says why
 	Purged    bool // with pki.Revoked: the consumer is to delete what it has copied
 
-	// ServerName has the first attempt send the host's name (SNI). Either way, the other is tried next.
+	// ServerName makes the first attempt send the host name (SNI). The opposite is tried next.
 	ServerName bool
 
 	FollowMembers bool     // also dial the addresses that the peer announces
-	Members       []string // those that were stored; read only at start
+	Members       []string // the peer's stored addresses; read only at start
 
 	Exports []Export // provider only
 	Mounts  []Mount  // consumer only
@@ -98,32 +98,32 @@ type link struct {
 	due     atomic.Int64             // time of the next tick, as model.Time
 	ticking atomic.Bool              // a tick is running
 	pinged  atomic.Pointer[peerConn] // the connection of shared, for use without mu
-	judging sync.Mutex               // held while a consumer's epoch is checked and accepted
+	epochMu sync.Mutex               // held while a consumer's epoch is checked and accepted
 
 	logged outageLog
 
-	announce  atomic.Bool // this node's addresses have changed since the provider was told
-	learning  sync.Mutex  // held while the peer's addresses are stored
-	reporting sync.Mutex  // held while reports are exchanged with the provider
+	announce  atomic.Bool // this node's addresses have changed since they were last sent
+	membersMu sync.Mutex  // held while the peer's addresses are stored
+	reportMu  sync.Mutex  // held while reports are exchanged with the provider
 
 	// mu guards all below.
-	mu       sync.Mutex
-	status   Status
-	named    time.Duration  // clock skew last reported; 0 if negligible
-	firstUp  model.Time     // when it first came up; 0 if it has not
-	over     bool           // no more connections are accepted
-	known    model.Chain    // chain of the peer's last accepted epoch
-	knownAt  string         // the address of that epoch
-	heard    model.Time     // when the peer was last confirmed alive, before this start
-	arrivals []arrival      // recent connections whose source differed from the previous one
-	extra    chan *peerConn // connections that the peer dialled
-	backups  chan struct{}  // capacity 1: a newer backup is ready for the peer
-	problem  error          // the last connection error
-	tries    int            // number of connection failures
-	hurry    chan struct{}  // capacity 1: skip the current backoff
-	news     chan struct{}  // capacity 1: send an updated report to the peer
-	grace    gracePeriods   // of planned restarts
-	blocked  penalty        // backoff after a protocol violation
+	mu           sync.Mutex
+	status       Status
+	reportedSkew time.Duration  // clock skew last reported; 0 if negligible
+	firstUp      model.Time     // when it first came up; 0 if it has not
+	stopped      bool           // no more connections are accepted
+	knownChain   model.Chain    // chain of the peer's last accepted epoch
+	knownAddress string         // the address of that epoch
+	heard        model.Time     // when the peer was last confirmed alive, before this start
+	arrivals     []arrival      // recent connections whose source differed from the previous one
+	incoming     chan *peerConn // connections that the peer dialled
+	backups      chan struct{}  // capacity 1: a newer backup is ready for the peer
+	problem      error          // the last connection error
+	failures     int            // number of connection failures
+	skipBackoff  chan struct{}  // capacity 1: skip the current backoff
+	reportDue    chan struct{}  // capacity 1: send an updated report to the peer
+	grace        gracePeriods   // of planned restarts
+	blocked      penalty        // backoff after a protocol violation
 
 	offered []string // the addresses that the peer last announced
 	members []string // the learned addresses that are dialled
@@ -134,30 +134,30 @@ type link struct {
 	shared *sharedConn // nil while there is no connection
 
 	// Provider only.
-	exports       []Export
-	marks         map[string]*Marks // by export
-	sessions      []*providerSession
-	conns         []*peerConn    // served by gRPC
-	current       *peerConn      // the connection in conns that carries the sessions, or is about to
-	broke         model.Time     // when the current connection was last found closed
-	bulk          *peerConn      // the newest connection in conns that this node dialled for listings
-	dialling      bool           // a new bulk connection is being dialled
-	ended         error          // why the connection ended, if known
-	backupStreams int            // open backup streams
-	consumer      *Told          // the consumer's last report
-	budget        *requestBudget // shared by all of the consumer's connections
-	told          chan struct{}  // closed once the consumer has been told of a revocation
-	first         int            // index of the address that is dialled first
+	exports        []Export
+	marks          map[string]*Marks // by export
+	sessions       []*providerSession
+	conns          []*peerConn    // served by gRPC
+	current        *peerConn      // the connection in conns that carries the sessions, or is about to
+	brokenAt       model.Time     // when the current connection was last found closed
+	bulk           *peerConn      // the newest connection in conns that this node dialled for listings
+	dialling       bool           // a new bulk connection is being dialled
+	endReason      error          // why the connection ended, if known
+	backupStreams  int            // open backup streams
+	consumerReport *Told          // the consumer's last report
+	budget         *requestBudget // shared by all of the consumer's connections
+	refusalSent    chan struct{}  // closed once the consumer has been told of a revocation
+	firstAddress   int            // index of the address that is dialled first
 }
 
 func newLink(hub *Hub, cfg LinkConfig) *link {
 	l := &link{
-		cfg: cfg, hub: hub, extra: make(chan *peerConn, 2), backups: make(chan struct{}, 1), told: make(chan struct{}),
-		hurry: make(chan struct{}, 1), news: make(chan struct{}, 1), budget: newRequestBudget(peerBudget),
+		cfg: cfg, hub: hub, incoming: make(chan *peerConn, 2), backups: make(chan struct{}, 1), refusalSent: make(chan struct{}),
+		skipBackoff: make(chan struct{}, 1), reportDue: make(chan struct{}, 1), budget: newRequestBudget(peerBudget),
 		status: Status{State: StateConnecting, Since: hub.clock()},
 	}
 	if len(cfg.Known) > 0 {
-		l.known, l.heard = cfg.Known, hub.clock() // the peer may have been connected until just now
+		l.knownChain, l.heard = cfg.Known, hub.clock() // the peer may have been connected until just now
 	}
 	if cfg.FollowMembers {
 		l.members, l.stored = cfg.Members, cfg.Members
@@ -171,16 +171,16 @@ func newLink(hub *Hub, cfg LinkConfig) *link {
 	return l
 }
 
-// drop stops the exports and mounts that cfg no longer has, and waits until they are unused.
-func (l *link) drop(cfg *LinkConfig) {
+// dropUnwanted stops the exports and mounts that cfg no longer has, and waits until they are unused.
+func (l *link) dropUnwanted(cfg *LinkConfig) {
 	l.dropExports(cfg.Exports)
 	l.dropMounts(cfg.Mounts)
 }
 
-// carry starts the exports and mounts of cfg. Call drop first.
-func (l *link) carry(cfg *LinkConfig) {
+// addWanted starts the exports and mounts of cfg. Call dropUnwanted first.
+func (l *link) addWanted(cfg *LinkConfig) {
 	l.begin(cfg)
-	l.report()
+	l.updateStatus()
 }
 
 func (l *link) begin(cfg *LinkConfig) {
@@ -194,22 +194,22 @@ func (l *link) begin(cfg *LinkConfig) {
 
 // run keeps the link connected until ctx ends, and then notifies the peer.
 func (l *link) run(ctx context.Context) {
-	l.logged.until(ctx)
+	l.logged.stopOn(ctx)
 	defer l.finish()
 	revoked := l.cfg.Refused && l.cfg.Refusal == pki.Revoked
 	switch {
 	case revoked && l.cfg.Role == pki.RoleProvider && l.cfg.Dials:
-		l.tellRevoked(ctx)
+		l.notifyRevoked(ctx)
 		return
 	case l.cfg.Refused, l.cfg.Role == pki.RoleProvider && !l.cfg.Dials:
 		<-ctx.Done() // the peer opens the connections, so there is nothing to dial
 		return
 	}
 	for attempt := 0; ctx.Err() == nil; {
-		began, met := l.hub.now(), l.peerEpoch()
+		began, epoch := l.hub.now(), l.peerEpoch()
 		conn, err := l.connect(ctx)
 		if err == nil {
-			l.set(StateStarting, "", conn.peer.Address)
+			l.changeState(StateStarting, "", conn.peer.Address)
 			if l.cfg.Role == pki.RoleConsumer {
 				err = l.consume(ctx, conn)
 			} else {
@@ -217,14 +217,14 @@ func (l *link) run(ctx context.Context) {
 			}
 			l.noteAddress(conn.peer.Address, time.Duration(l.hub.now()-began))
 		}
-		l.lost(err)
+		l.recordDisconnect(err)
 		// If the peer has restarted or failed over, the link does not count as flapping, however short
 		// its last session was.
-		if time.Duration(l.hub.now()-began) > steadyTime || l.peerEpoch() != met {
+		if time.Duration(l.hub.now()-began) > steadyTime || l.peerEpoch() != epoch {
 			attempt = 0
 		}
 		if l.cfg.Dials {
-			l.waitToRetry(ctx, max(l.pause(), retryDelay(attempt, l.hub.cfg.Reconnect)))
+			l.waitToRetry(ctx, max(l.blockedFor(), retryDelay(attempt, l.hub.cfg.Reconnect)))
 			attempt++
 		}
 	}
@@ -233,7 +233,7 @@ func (l *link) run(ctx context.Context) {
 func (l *link) peerEpoch() model.Epoch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.known.Last().Epoch
+	return l.knownChain.Last().Epoch
 }
 
 // finish ends the sessions, gives a consumer the reason, and closes all connections.
@@ -243,14 +243,14 @@ func (l *link) finish() {
 	}
 	l.mu.Lock()
 	conns := l.conns
-	l.over = true
+	l.stopped = true
 	l.mu.Unlock()
 	for _, conn := range conns {
 		_ = conn.Close()
 	}
 	for {
 		select {
-		case conn := <-l.extra:
+		case conn := <-l.incoming:
 			_ = conn.Close()
 		default:
 			return
@@ -278,7 +278,7 @@ func (l *link) waitToRetry(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-timer.C:
-	case <-l.hurry:
+	case <-l.skipBackoff:
 	}
 }
 
@@ -286,18 +286,18 @@ func (l *link) waitToRetry(ctx context.Context, d time.Duration) {
 func (l *link) connect(ctx context.Context) (*peerConn, error) {
 	if !l.cfg.Dials {
 		select {
-		case conn := <-l.extra:
+		case conn := <-l.incoming:
 			return conn, nil
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
 	l.hub.ways.expire(l.hub.now())
-	return l.dialTelling(ctx, l.showStall)
+	return l.dialWithProgress(ctx, l.showStall)
 }
 
-// showStall shows why a link is not connecting while its search goes on, which can take most of a
-// minute. The fuller explanation of an earlier search stays.
+// showStall sets the link's detail to the current problem while dialling continues, which can take
+// most of a minute. It does not overwrite the fuller explanation from an earlier attempt.
 func (l *link) showStall(err error) {
 	next, inHandshake := "; still waiting", model.KindOf(err) == model.KindTimeout
 	if inHandshake {
@@ -321,10 +321,10 @@ func (l *link) showStall(err error) {
 	}
 }
 
-func (l *link) dial(ctx context.Context) (*peerConn, error) { return l.dialTelling(ctx, nil) }
+func (l *link) dial(ctx context.Context) (*peerConn, error) { return l.dialWithProgress(ctx, nil) }
 
-// dialTelling is dial, with a function as in dialPlan.
-func (l *link) dialTelling(ctx context.Context, stalled func(error)) (*peerConn, error) {
+// dialWithProgress is dial with a callback for slow attempts; see dialPlan.stalled.
+func (l *link) dialWithProgress(ctx context.Context, stalled func(error)) (*peerConn, error) {
 	addresses := l.addresses()
 	if len(addresses) == 0 {
 		return nil, &model.Error{
@@ -336,7 +336,7 @@ func (l *link) dialTelling(ctx context.Context, stalled func(error)) (*peerConn,
 	conn, err := l.hub.connectTo(ctx, plan, l.pkiConfig())
 	if err == nil {
 		l.noteRoute(conn)
-		l.arrived(conn)
+		l.recordArrival(conn)
 	}
 	return conn, err
 }
@@ -357,26 +357,26 @@ func (l *link) pkiConfig() pki.Config {
 	return config
 }
 
-// noteRoute records how the newest connection came about.
+// noteRoute records the route and transport of the newest connection.
 func (l *link) noteRoute(conn *peerConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.status.Route, l.status.Transport = conn.route, conn.transport
 }
 
-// offer takes a connection that the peer dialled. A consumer opens its urgent or bulk streams on
+// acceptConn takes a connection that the peer dialled. A consumer opens its urgent or bulk streams on
 // it. From a provider it is the shared connection, the bulk connection, or a replacement for a
 // shared connection that the provider has abandoned.
-func (l *link) offer(conn *peerConn) {
+func (l *link) acceptConn(conn *peerConn) {
 	if l.cfg.Role == pki.RoleProvider {
 		l.adopt(conn)
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.over {
+	if !l.stopped {
 		select {
-		case l.extra <- conn:
+		case l.incoming <- conn:
 			return
 		default:
 		}

@@ -28,13 +28,13 @@ func (l *link) unanswered(err error) error {
 	switch model.KindOf(err) {
 	case model.KindUnavailable, model.KindCanceled, model.KindInternal, model.KindUnknownFate:
 		return &model.Error{
-			Kind: model.KindUnknownFate, Detail: "the connection of link " + l.cfg.Name + " ended before the answer came", Err: quiet{err},
+			Kind: model.KindUnknownFate, Detail: "the connection of link " + l.cfg.Name + " ended before the answer came", Err: textless{err},
 			Remedy: "check the outcome before retrying; a queued request is resent and executed only once",
 		}
 	}
 	if isViolation(err) {
 		return &model.Error{
-			Kind: model.KindUnknownFate, Detail: "the other node of link " + l.cfg.Name + " sent an invalid response: " + err.Error(), Err: quiet{err},
+			Kind: model.KindUnknownFate, Detail: "the other node of link " + l.cfg.Name + " sent an invalid response: " + err.Error(), Err: textless{err},
 			Remedy: "check the outcome before retrying, and check that node; the connection was closed",
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // provide serves a connection that this node dialled, until it ends.
 func (l *link) provide(ctx context.Context, conn *peerConn) error {
 	l.mu.Lock()
-	l.ended = nil
+	l.endReason = nil
 	l.mu.Unlock()
 	began := l.hub.now()
 	l.adopt(conn)
@@ -28,7 +28,7 @@ func (l *link) provide(ctx context.Context, conn *peerConn) error {
 		case <-conn.done:
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			return l.ended
+			return l.endReason
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-ticker.C:
@@ -50,7 +50,7 @@ func (l *link) uses(conn *peerConn) bool {
 // adopt passes a connection to gRPC, and tracks it so that it is closed with the link.
 func (l *link) adopt(conn *peerConn) {
 	l.mu.Lock()
-	if l.over {
+	if l.stopped {
 		l.mu.Unlock()
 		_ = conn.Close()
 		return
@@ -67,23 +67,23 @@ func (l *link) adopt(conn *peerConn) {
 	}
 	l.mu.Unlock()
 	l.wake()
-	l.hub.listener.hand(conn)
+	l.hub.listener.deliver(conn)
 }
 
-// enter starts a session for the export that the consumer asks for, or returns a refusal. It ends
-// sessions on older connections, which the consumer has abandoned or soon will.
-func (l *link) enter(hello *linkv1.Hello, conn *peerConn, cancel context.CancelFunc) (*providerSession, *linkv1.Farewell) {
+// addSession starts a session for the export that the consumer asks for, or returns a refusal. It
+// ends sessions on older connections, which the consumer has abandoned or soon will.
+func (l *link) addSession(hello *linkv1.Hello, conn *peerConn, cancel context.CancelFunc) (*providerSession, *linkv1.Farewell) {
 	if hello == nil {
 		return nil, &linkv1.Farewell{Error: proto.FromError(model.Errorf(model.KindInvalid, "received a frame before the hello"))}
 	}
 	now := l.hub.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	export, refused := l.shown(hello.GetExport())
+	export, refused := l.findExport(hello.GetExport())
 	if refused != nil {
 		return nil, refused
 	}
-	if l.over {
+	if l.stopped {
 		return nil, &linkv1.Farewell{Link: true, Error: proto.FromError(model.Errorf(model.KindUnavailable, "the link has ended"))}
 	}
 	if len(l.sessions) >= maxFeeds {
@@ -95,20 +95,20 @@ func (l *link) enter(hello *linkv1.Hello, conn *peerConn, cancel context.CancelF
 		}
 	}
 	s := &providerSession{
-		link: l, conn: conn, asked: hello.GetExport(), export: export, began: now, cancel: cancel, token: string(hello.GetSession()),
-		in: make(chan *linkv1.ConsumerFrame, 16), ticks: make(chan model.Time, 1), leave: make(chan *linkv1.Farewell, 1), done: make(chan struct{}),
-		bulk: make(chan *linkv1.ProviderFrame), broken: make(chan struct{}, 1), offered: make(chan struct{}, 1), nudge: make(chan struct{}, 1),
+		link: l, conn: conn, requestedName: hello.GetExport(), export: export, began: now, cancel: cancel, token: string(hello.GetSession()),
+		in: make(chan *linkv1.ConsumerFrame, 16), ticks: make(chan model.Time, 1), farewells: make(chan *linkv1.Farewell, 1), done: make(chan struct{}),
+		bulk: make(chan *linkv1.ProviderFrame), bulkEnded: make(chan struct{}, 1), backupReady: make(chan struct{}, 1), nudge: make(chan struct{}, 1),
 		status: FeedStatus{Export: export.Name, State: StateStarting, Since: l.hub.clock()},
 	}
-	l.sessions, l.ended = append(l.sessions, s), nil
+	l.sessions, l.endReason = append(l.sessions, s), nil
 	defer l.wake()
 	l.current, l.status.Version = conn, min(protocolVersion, hello.GetVersion())
 	l.status.Address = conn.peer.Address
 	return s, nil
 }
 
-// leave removes a session that has ended.
-func (l *link) leave(s *providerSession) {
+// removeSession removes a session that has ended.
+func (l *link) removeSession(s *providerSession) {
 	l.mu.Lock()
 	l.sessions = slices.DeleteFunc(l.sessions, func(other *providerSession) bool { return other == s })
 	disconnected := l.current == nil || closed(l.current)
@@ -117,13 +117,13 @@ func (l *link) leave(s *providerSession) {
 	close(s.done)
 	l.wake()
 	if gone {
-		l.lost(nil)
+		l.recordDisconnect(nil)
 	}
 }
 
-// shown returns the export with the given name. A missing export and one that this consumer may not
-// see get the same refusal. The caller holds mu.
-func (l *link) shown(name string) (Export, *linkv1.Farewell) {
+// findExport returns the export with the given name. A missing export and one that this consumer
+// may not see get the same refusal. The caller holds mu.
+func (l *link) findExport(name string) (Export, *linkv1.Farewell) {
 	names := make([]string, len(l.exports))
 	for i := range l.exports {
 		names[i] = l.exports[i].Name
@@ -155,10 +155,10 @@ func (l *link) dropExports(wanted []Export) {
 	var work sync.WaitGroup
 	for _, s := range sessions {
 		l.mu.Lock()
-		now, refused := l.shown(s.asked)
+		current, refused := l.findExport(s.requestedName)
 		l.mu.Unlock()
 		switch {
-		case refused == nil && now == s.export:
+		case refused == nil && current == s.export:
 			continue
 		case refused == nil:
 			refused = &linkv1.Farewell{Error: proto.FromError(model.Errorf(model.KindUnavailable, "the export was changed; resynchronising"))}
@@ -180,7 +180,7 @@ func (l *link) sayFarewell() bool {
 	if len(sessions) == 0 {
 		return true
 	}
-	farewell := l.hub.reason(l.cfg.Name)
+	farewell := l.hub.farewellFor(l.cfg.Name)
 	var work sync.WaitGroup
 	for _, s := range sessions {
 		work.Go(func() { s.farewell(farewell) })
@@ -206,9 +206,9 @@ func (l *link) tickSessions(now model.Time) (due model.Time) {
 		due = now // poll until a session starts or the connection closes
 	}
 	for _, s := range l.sessions {
-		state, echoed, again := s.tick(now, &s.status)
-		due = min(due, again)
-		s.status.setState(state, describe(state), l.hub.clock())
+		state, echoed, next := s.tick(now, &s.status)
+		due = min(due, next)
+		s.status.setState(state, defaultDetail(state), l.hub.clock())
 		newest = max(newest, echoed)
 		if state == StateStale {
 			silent = append(silent, s)
@@ -225,11 +225,11 @@ func (l *link) tickSessions(now model.Time) (due model.Time) {
 	return due
 }
 
-// idle sets the state of a link without sessions, and reports whether it changed. The caller holds
-// mu.
-func (l *link) idle() bool {
+// updateIdleState sets the state of a link without sessions, and reports whether it changed. The
+// caller holds mu.
+func (l *link) updateIdleState() bool {
 	if l.current != nil && closed(l.current) {
-		l.current, l.broke = nil, l.hub.now()
+		l.current, l.brokenAt = nil, l.hub.now()
 		for _, conn := range l.conns {
 			if !closed(conn) {
 				l.current = conn
@@ -241,7 +241,7 @@ func (l *link) idle() bool {
 	case l.current != nil && l.current.heard.Load() == 0: // the consumer has yet to call
 
 	// A second connection is usually lost with the first, so it counts only once it has been used since.
-	case l.current != nil && model.Time(l.current.heard.Load()) >= l.broke:
+	case l.current != nil && model.Time(l.current.heard.Load()) >= l.brokenAt:
 		state = StateIdle
 		detail = "the other node has not mounted any of the exports, or has yet to resume them"
 		if len(l.exports) == 0 {
@@ -253,9 +253,9 @@ func (l *link) idle() bool {
 	return l.setState(state, detail)
 }
 
-// tellRevoked keeps dialling the consumer of a revoked link until it has been told. Otherwise the
-// consumer would assume an outage and keep the mirrored data.
-func (l *link) tellRevoked(ctx context.Context) {
+// notifyRevoked keeps dialling the consumer of a revoked link until it has received the refusal.
+// Otherwise the consumer would assume an outage and keep the mirrored data.
+func (l *link) notifyRevoked(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil && !l.replaced(); attempt++ {
 		conn, err := l.dial(ctx)
 		if err == nil {
@@ -268,7 +268,7 @@ func (l *link) tellRevoked(ctx context.Context) {
 			_ = conn.Close()
 		}
 		select {
-		case <-l.told:
+		case <-l.refusalSent:
 			return
 		default:
 		}
@@ -276,23 +276,23 @@ func (l *link) tellRevoked(ctx context.Context) {
 	}
 }
 
-// replaced reports whether a newer link provides to the same consumer. The consumer would take a
-// connection of this one for that link's, and lose it again.
+// replaced reports whether a newer link provides to the same consumer. The consumer would mistake a
+// connection from this link for one from the newer link, and then lose it.
 func (l *link) replaced() bool {
-	return slices.ContainsFunc(l.hub.all(), func(r *running) bool {
+	return slices.ContainsFunc(l.hub.all(), func(r *runningLink) bool {
 		other := &r.link.cfg
 		return other.Peer == l.cfg.Peer && other.Role == l.cfg.Role && !other.Refused
 	})
 }
 
-// hasTold records that the consumer has been told that the link may not be used.
-func (l *link) hasTold() {
+// markRefusalSent records that the consumer has been told that the link may not be used.
+func (l *link) markRefusalSent() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	select {
-	case <-l.told:
+	case <-l.refusalSent:
 	default:
-		close(l.told)
+		close(l.refusalSent)
 	}
 }
 

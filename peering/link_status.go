@@ -50,7 +50,8 @@ type Status struct {
 	Transport string // how the newest connection is carried: TransportDirect or TransportWebSocket, and any remark
 
 	Grace time.Duration // how much longer a planned restart explains that the link is down
-	// Returning means that this node has just started, and the provider may be on its way back or has just come.
+	// Returning means that this node has just started, and that the provider is expected to
+	// reconnect or has only just done so.
 	Returning bool
 }
 
@@ -102,8 +103,8 @@ func (f *FeedStatus) sameReport(other *FeedStatus) bool {
 	return sameFeed && sameStatus
 }
 
-// worst lists the states of feeds that are not up, most severe first.
-var worst = []State{StateStale, StateRefused, StateWithdrawn, StateStalled, StateConnecting, StateStarting}
+// statesBySeverity lists the states of feeds that are not up, most severe first.
+var statesBySeverity = []State{StateStale, StateRefused, StateWithdrawn, StateStalled, StateConnecting, StateStarting}
 
 // combinedState derives a link's state from its feeds. It is up only if all of them are.
 func combinedState(feeds []FeedStatus) (State, string) {
@@ -115,7 +116,7 @@ func combinedState(feeds []FeedStatus) (State, string) {
 			up++
 			continue
 		}
-		if state == StateUp || slices.Index(worst, f.State) < slices.Index(worst, state) {
+		if state == StateUp || slices.Index(statesBySeverity, f.State) < slices.Index(statesBySeverity, state) {
 			state = f.State
 		}
 		text := f.Detail
@@ -130,33 +131,33 @@ func combinedState(feeds []FeedStatus) (State, string) {
 	return state, strings.Join(bad, "; ")
 }
 
-// report recomputes the link's status from its feeds, and notifies the listener of a change.
-func (l *link) report() {
+// updateStatus recomputes the link's status from its feeds, and notifies the listener of a change.
+func (l *link) updateStatus() {
 	l.mu.Lock()
-	feeds := l.carried()
-	turned := !slices.EqualFunc(feeds, l.status.Feeds, func(a, b FeedStatus) bool { return a.sameReport(&b) })
-	l.sum(feeds)
+	feeds := l.feedStatuses()
+	changed := !slices.EqualFunc(feeds, l.status.Feeds, func(a, b FeedStatus) bool { return a.sameReport(&b) })
+	l.aggregate(feeds)
 	switch {
 	case l.cfg.Role == pki.RoleProvider && len(feeds) == 0:
-		turned = l.idle() || turned
+		changed = l.updateIdleState() || changed
 	case l.cfg.Role == pki.RoleConsumer && l.shared == nil:
 	case len(feeds) == 0:
-		turned = l.setState(StateIdle, "the link has no mounts") || turned
+		changed = l.setState(StateIdle, "the link has no mounts") || changed
 	default:
 		state, detail := combinedState(feeds)
 		if detail == "" {
-			detail = l.wrongClock()
+			detail = l.describeSkew()
 		}
-		turned = l.setState(state, detail) || turned
+		changed = l.setState(state, detail) || changed
 	}
 	l.mu.Unlock()
-	if turned {
+	if changed {
 		l.notify()
 	}
 }
 
-// carried returns the status of each feed. The caller holds mu.
-func (l *link) carried() (feeds []FeedStatus) {
+// feedStatuses returns the status of each feed. The caller holds mu.
+func (l *link) feedStatuses() (feeds []FeedStatus) {
 	if l.cfg.Role == pki.RoleConsumer {
 		for _, f := range l.feeds {
 			feeds = append(feeds, f.status)
@@ -172,8 +173,8 @@ func (l *link) carried() (feeds []FeedStatus) {
 	return feeds
 }
 
-// sum aggregates the feeds' statistics into the link's status. The caller holds mu.
-func (l *link) sum(feeds []FeedStatus) {
+// aggregate combines the feeds' statistics into the link's status. The caller holds mu.
+func (l *link) aggregate(feeds []FeedStatus) {
 	s := &l.status
 	s.Feeds = feeds
 	s.Lag = 0
@@ -221,13 +222,13 @@ func (l *link) statusAsOf(now model.Time) Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.refresh(now)
-	told := l.status
-	if len(told.Feeds) > 0 {
-		l.sum(l.carried())
+	saved := l.status
+	if len(saved.Feeds) > 0 {
+		l.aggregate(l.feedStatuses())
 	}
 	status := l.status
 	status.Grace, status.Returning = l.grace.left(now), l.returning(now)
-	l.status = told // so that the next tick still sees the change and reports it
+	l.status = saved // so that the next tick still sees the change and reports it
 	return status
 }
 
@@ -254,7 +255,8 @@ func (l *link) setState(state State, detail string) bool {
 	return changed
 }
 
-func (l *link) set(state State, detail, address string) {
+// changeState is setState for a caller that does not hold mu. It also notifies the listener.
+func (l *link) changeState(state State, detail, address string) {
 	l.mu.Lock()
 	changed := l.setState(state, detail)
 	if address != "" {
@@ -266,9 +268,9 @@ func (l *link) set(state State, detail, address string) {
 	}
 }
 
-// lost records why the link is disconnected. If the provider revoked it, the mirrored data is
+// recordDisconnect records why the link is down. If the provider revoked it, the mirrored data is
 // removed from the tree.
-func (l *link) lost(err error) {
+func (l *link) recordDisconnect(err error) {
 	state, detail := StateConnecting, ""
 	if err != nil {
 		detail = err.Error()
@@ -276,21 +278,21 @@ func (l *link) lost(err error) {
 			state = StateRefused
 		}
 		l.hub.traffic.failures.Add(1)
-		l.failed(detail)
+		l.recordProblem(detail)
 		l.mu.Lock()
 		l.problem = err
-		l.tries++
+		l.failures++
 		l.mu.Unlock()
-		l.cutFeeds(revocationOf(err), detail)
+		l.disconnectFeeds(revocationOf(err), detail)
 	} else {
-		l.cutFeeds(notRevoked, "")
+		l.disconnectFeeds(notRevoked, "")
 	}
-	l.set(state, detail, "")
-	l.report()
+	l.changeState(state, detail, "")
+	l.updateStatus()
 }
 
-// failed records a problem, which stays visible after the link recovers.
-func (l *link) failed(detail string) {
+// recordProblem records a problem, which stays visible after the link recovers.
+func (l *link) recordProblem(detail string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.status.Problem, l.status.Failed = detail, l.hub.clock()

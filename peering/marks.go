@@ -19,7 +19,7 @@ import (
 // and belong to one consumer of one export.
 type Marks struct {
 	mu    sync.Mutex
-	told  []mark             // marks sent so far, sorted by both fields; a position may have several numbers
+	sent  []mark             // marks sent so far, sorted by both fields; a position may have several numbers
 	stale map[staleAt]uint64 // numbers last sent for the limits of staleness markers
 }
 
@@ -33,105 +33,105 @@ type staleAt struct {
 }
 
 const (
-	marksKept = 16_384
-	markStep  = 1 << 12 // gap between consecutive numbers; leaves room to insert
-	markAhead = 1 << 32 // gap between numbers for a ring position that has not been reached yet
-	maxMarked = 1 << 62 // highest mark number accepted from a consumer; a well-behaved one stays below it
+	retainedMarks = 16_384
+	markStep      = 1 << 12 // gap between consecutive numbers; leaves room to insert
+	markAhead     = 1 << 32 // gap between numbers for a ring position that has not been reached yet
+	maxMarked     = 1 << 62 // highest mark number accepted from a consumer; a well-behaved one stays below it
 )
 
 // NewMarks returns marks for a consumer that has been sent nothing yet.
-func NewMarks() *Marks { return &Marks{told: []mark{{0, markAhead}}} }
+func NewMarks() *Marks { return &Marks{sent: []mark{{0, markAhead}}} }
 
 // resume returns the position that a number stands for. After an unknown number, all future numbers
 // are greater than it.
 func (m *Marks) resume(number uint64) (position uint64, known bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	at := sort.Search(len(m.told), func(i int) bool { return m.told[i].number >= number })
-	if at < len(m.told) && m.told[at].number == number && m.told[at].position > 0 {
-		return m.told[at].position, true
+	at := sort.Search(len(m.sent), func(i int) bool { return m.sent[i].number >= number })
+	if at < len(m.sent) && m.sent[at].number == number && m.sent[at].position > 0 {
+		return m.sent[at].position, true
 	}
 	m.forget(number)
 	return 0, false
 }
 
-// forget drops all marks. Future numbers are greater than theirs, and than least.
-func (m *Marks) forget(least uint64) {
-	m.told, m.stale = []mark{{0, max(least, m.told[len(m.told)-1].number) + markAhead}}, nil
+// forget drops all marks. Future numbers are greater than theirs, and than floor.
+func (m *Marks) forget(floor uint64) {
+	m.sent, m.stale = []mark{{0, max(floor, m.sent[len(m.sent)-1].number) + markAhead}}, nil
 }
 
-// again is called when samples are resent from the start. All positions then get new numbers, because
-// the old ones leave too little room between them.
-func (m *Marks) again() {
+// restart is called when samples are resent from the start. All positions then get new numbers,
+// because the gaps between the old ones are too small.
+func (m *Marks) restart() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.forget(0)
 }
 
-// ahead returns a number for the ring's head, which is announced before the samples leading to it.
-func (m *Marks) ahead(head uint64) uint64 {
+// numberHead returns a number for the ring's head, which is announced before the samples up to it.
+func (m *Marks) numberHead(head uint64) uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.append(head, markAhead)
 }
 
 func (m *Marks) append(position, step uint64) uint64 {
-	last := m.told[len(m.told)-1]
-	m.told = append(m.told, mark{max(position, last.position), last.number + step})
-	if len(m.told) > 2*marksKept {
-		m.told = append(m.told[:0], m.told[len(m.told)-marksKept:]...)
+	last := m.sent[len(m.sent)-1]
+	m.sent = append(m.sent, mark{max(position, last.position), last.number + step})
+	if len(m.sent) > 2*retainedMarks {
+		m.sent = append(m.sent[:0], m.sent[len(m.sent)-retainedMarks:]...)
 	}
 	return last.number + step
 }
 
-// through returns the number for a position up to which everything has now been sent. If stop is
-// set, a staleness marker ends exactly there, and the marker's number is returned.
-func (m *Marks) through(position uint64, stop bool) (uint64, error) {
+// numberThrough returns the number for a position up to which everything has now been sent. If stop
+// is set, a staleness marker ends exactly there, and the marker's number is returned.
+func (m *Marks) numberThrough(position uint64, stop bool) (uint64, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if stop {
 		number := uint64(0)
-		for s, told := range m.stale {
+		for s, limit := range m.stale {
 			if s.position == position {
-				number = max(number, told)
+				number = max(number, limit)
 			}
 		}
 		if number > 0 {
 			return number, nil
 		}
 	}
-	if m.told[len(m.told)-1].position <= position { // the usual case
+	if m.sent[len(m.sent)-1].position <= position { // the usual case
 		return m.append(position, markStep), nil
 	}
-	at := sort.Search(len(m.told), func(i int) bool { return m.told[i].position > position })
+	at := sort.Search(len(m.sent), func(i int) bool { return m.sent[i].position > position })
 	switch at {
 	case 0:
-		return m.told[0].number, nil // the position is so old that no consumer can resume from it
+		return m.sent[0].number, nil // the position is so old that no consumer can resume from it
 	}
-	return m.between(at, position)
+	return m.numberBetween(at, position)
 }
 
-// between numbers a position that lies between two numbered ones.
-func (m *Marks) between(at int, position uint64) (uint64, error) {
-	before, after := m.told[at-1].number, m.told[at].number
+// numberBetween numbers a position that lies between two numbered ones.
+func (m *Marks) numberBetween(at int, position uint64) (uint64, error) {
+	before, after := m.sent[at-1].number, m.sent[at].number
 	step := max(1, min(markStep, (after-before)/markStep))
 	if before+step >= after {
 		m.forget(0) // or the next session would resume, and fail here again
 		return 0, model.Errorf(model.KindUnavailable, "too many updates between two heartbeats; resynchronising")
 	}
-	m.told = append(m.told, mark{})
-	copy(m.told[at+1:], m.told[at:])
-	m.told[at] = mark{position, before + step}
+	m.sent = append(m.sent, mark{})
+	copy(m.sent[at+1:], m.sent[at:])
+	m.sent[at] = mark{position, before + step}
 	return before + step, nil
 }
 
-// before returns the numbers for the limits of staleness markers. A marker keeps its number when
+// numberLimits returns the numbers for the limits of staleness markers. A marker keeps its number when
 // resent, and 0 means no limit. at is the follower's position, through the position up to which
 // samples were sent, and reached the highest number sent.
 //
 // A new limit at or before at gets a fresh number, returned as passed, which must be sent next.
 // Reusing the last number would reveal whether hidden samples lie in between.
-func (m *Marks) before(stale []follow.Stale, through, at, reached uint64) (numbers []uint64, passed uint64, err error) {
+func (m *Marks) numberLimits(stale []follow.Stale, through, at, reached uint64) (numbers []uint64, passed uint64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	numbers = make([]uint64, len(stale))
@@ -159,8 +159,9 @@ func (m *Marks) before(stale []follow.Stale, through, at, reached uint64) (numbe
 	return numbers, passed, nil
 }
 
-// byPosition returns the indexes of markers in the order in which a follower at a position reaches them.
-// They are numbered in that order, because a number leaves much room after it and little before.
+// byPosition returns the indexes of markers in the order in which a follower at a position reaches
+// them. They are numbered in that order, because a new number has a large gap after it and a small
+// one before.
 func byPosition(stale []follow.Stale, at uint64) []int {
 	order := make([]int, len(stale))
 	for i := range order {
@@ -172,12 +173,12 @@ func byPosition(stale []follow.Stale, at uint64) []int {
 
 // numberAhead gives a position not yet reached a number above those of all positions up to it.
 func (m *Marks) numberAhead(position uint64) (uint64, error) {
-	at := sort.Search(len(m.told), func(i int) bool { return m.told[i].position > position })
+	at := sort.Search(len(m.sent), func(i int) bool { return m.sent[i].position > position })
 	switch at {
-	case len(m.told):
+	case len(m.sent):
 		return m.append(position, markAhead), nil
 	case 0:
-		return m.told[0].number, nil
+		return m.sent[0].number, nil
 	}
-	return m.between(at, position)
+	return m.numberBetween(at, position)
 }

@@ -18,16 +18,16 @@ func TestManyRestartedSitesAreNumberedInOrder(t *testing.T) {
 
 	m := NewMarks()
 	for session := range 3 {
-		m.again()
-		head := m.ahead(20 * sites)
-		limits, _, err := m.before(stale, 0, 0, 0)
+		m.restart()
+		head := m.numberHead(20 * sites)
+		limits, _, err := m.numberLimits(stale, 0, 0, 0)
 		if err != nil {
 			t.Fatalf("session %d: %v", session, err)
 		}
 
 		var last uint64
 		for position := uint64(5); position <= 10*sites; position += 5 {
-			number, err := m.through(position, position%10 == 0)
+			number, err := m.numberThrough(position, position%10 == 0)
 			if err != nil || number <= last || number >= head {
 				t.Fatalf("session %d, position %d: %d after %d, %v", session, position, number, last, err)
 			}
@@ -41,10 +41,10 @@ func TestManyRestartedSitesAreNumberedInOrder(t *testing.T) {
 
 func TestASessionThatRanOutOfNumbersIsNotResumed(t *testing.T) {
 	m := NewMarks()
-	first, _ := m.through(1, false)
-	_, err := m.through(1<<20, false)
+	first, _ := m.numberThrough(1, false)
+	_, err := m.numberThrough(1<<20, false)
 	for position := uint64(2); err == nil; position++ {
-		_, err = m.through(position, false)
+		_, err = m.numberThrough(position, false)
 	}
 	if _, known := m.resume(first); known {
 		t.Error("the next session would fail at the same place")

@@ -42,10 +42,10 @@ const (
 	maxRestores = 1024
 )
 
-// meet fetches the provider's epoch and protocol version, and has the epoch checked before anything
-// else is exchanged. A refusal is sent to the peer. A local failure to check is not, because nobody
-// should stop a node over that.
-func (l *link) meet(ctx context.Context, conn *peerConn, live bool) (version uint32, err error) {
+// exchangeEpochs fetches the provider's epoch and protocol version, and has the epoch checked before
+// anything else is exchanged. A refusal is sent to the peer. A local failure of the check is not,
+// because it must not lead anyone to stop the peer as a clone.
+func (l *link) exchangeEpochs(ctx context.Context, conn *peerConn, live bool) (version uint32, err error) {
 	clientConn, err := conn.grpc()
 	if err != nil {
 		return 0, err
@@ -53,7 +53,7 @@ func (l *link) meet(ctx context.Context, conn *peerConn, live bool) (version uin
 	client := linkv1.NewLinkServiceClient(clientConn)
 	ctx, cancel := context.WithTimeout(ctx, meetTimeout)
 	defer cancel()
-	response, err := l.ask(ctx, client)
+	response, err := l.requestEpoch(ctx, client)
 	if err != nil {
 		return 0, err
 	}
@@ -61,16 +61,16 @@ func (l *link) meet(ctx context.Context, conn *peerConn, live bool) (version uin
 	if l.hub.cfg.Meet == nil || response == nil {
 		return version, nil
 	}
-	told, err := readLife(response)
+	presented, err := readLife(response)
 	if err != nil {
 		l.recordViolation(err)
 		return 0, err
 	}
 	l.mu.Lock()
-	m := Meeting{Link: l.cfg.Name, Address: conn.peer.Address, Told: told, Known: l.known, Heard: max(l.heard, l.status.Heard), Live: live}
-	m.KnownAddress = l.knownAt
+	m := Meeting{Link: l.cfg.Name, Address: conn.peer.Address, Told: presented, Known: l.knownChain, Heard: max(l.heard, l.status.Heard), Live: live}
+	m.KnownAddress = l.knownAddress
 	l.mu.Unlock()
-	m.Answers = l.answersBeside(ctx, told.Chain.Last().Epoch)
+	m.Answers = l.currentStillAnswers(ctx, presented.Chain.Last().Epoch)
 	if err := l.hub.cfg.Meet(ctx, m); err != nil {
 		if _, refused := pki.RefusalOf(err); refused {
 			_, _ = client.Meet(ctx, &linkv1.MeetRequest{Refused: proto.FromError(err)}) // best effort: the refusal stands either way
@@ -78,22 +78,22 @@ func (l *link) meet(ctx context.Context, conn *peerConn, live bool) (version uin
 		return 0, err
 	}
 	l.mu.Lock()
-	l.known = told.Chain
-	l.knownAt = conn.peer.Address
+	l.knownChain = presented.Chain
+	l.knownAddress = conn.peer.Address
 	l.mu.Unlock()
 	l.learnMembers(ctx, conn, response.GetMembers())
 	return version, nil
 }
 
-// ask requests the provider's epoch. It returns nil for versions that predate restores.
-func (l *link) ask(ctx context.Context, client linkv1.LinkServiceClient) (*linkv1.MeetResponse, error) {
+// requestEpoch requests the provider's epoch. It returns nil for versions that predate restores.
+func (l *link) requestEpoch(ctx context.Context, client linkv1.LinkServiceClient) (*linkv1.MeetResponse, error) {
 	if err := l.hub.confirm(ctx); err != nil {
 		return nil, err
 	}
 	response, err := client.Meet(ctx, l.hub.ownEpoch())
 	switch {
 	case status.Code(err) == codes.Unimplemented:
-		return nil, nil //nolint:nilnil // so it is
+		return nil, nil //nolint:nilnil // an old provider has no epoch, which is not an error
 	case err != nil:
 		return nil, proto.FromStatus(err)
 	case response.GetRefusal() != "":
@@ -149,41 +149,41 @@ func (h *Hub) Meet(ctx context.Context, request *linkv1.MeetRequest) (*linkv1.Me
 	}
 	if request.GetRefused() != nil {
 		reason := model.Error{Kind: model.KindDenied, Detail: "refused"}
-		if told := proto.ToError(request.GetRefused()); told != nil {
-			reason.Detail = told.Error()
+		if refusal := proto.ToError(request.GetRefused()); refusal != nil {
+			reason.Detail = refusal.Error()
 		}
-		l.refused(conn, reason.Detail)
+		l.closeRefused(conn, reason.Detail)
 		return &linkv1.MeetResponse{}, nil
 	}
 	if err = h.confirm(ctx); err == nil {
 		err = l.checkEpoch(ctx, conn, request)
 	}
 	if reason, refused := pki.RefusalOf(err); refused {
-		return &linkv1.MeetResponse{Version: h.speak, Error: proto.FromError(err), Refusal: reason.String()}, nil
+		return &linkv1.MeetResponse{Version: h.version, Error: proto.FromError(err), Refusal: reason.String()}, nil
 	}
 	if err != nil { // not a refusal: the consumer retries
 		return nil, proto.Status(err)
 	}
 	l.learnMembers(ctx, conn, request.GetMembers())
 	own := h.ownEpoch()
-	return &linkv1.MeetResponse{Version: h.speak, Chain: own.GetChain(), Restores: own.GetRestores(), Members: own.GetMembers()}, nil
+	return &linkv1.MeetResponse{Version: h.version, Chain: own.GetChain(), Restores: own.GetRestores(), Members: own.GetMembers()}, nil
 }
 
 // maxReason limits the length of a peer's text that is displayed.
 const maxReason = 600
 
-// refused closes a connection on which the consumer has rejected this node's epoch.
-func (l *link) refused(conn *peerConn, reason string) {
+// closeRefused closes a connection on which the consumer has rejected this node's epoch.
+func (l *link) closeRefused(conn *peerConn, reason string) {
 	err := pki.RefusedBy(pki.Cloned, pki.Printable(reason, maxReason))
 	l.mu.Lock()
-	l.ended = err
+	l.endReason = err
 	l.conns = slices.DeleteFunc(l.conns, func(other *peerConn) bool { return other == conn })
 	if l.current == conn {
 		l.current = nil
 	}
 	l.mu.Unlock()
 	if !l.cfg.Dials {
-		l.lost(err)
+		l.recordDisconnect(err)
 	}
 	conn.closeSoon() // close once the response is sent; the consumer usually closes first
 }

@@ -18,18 +18,18 @@ func (l *link) checkEpoch(ctx context.Context, conn *peerConn, request *linkv1.M
 	if l.hub.cfg.Meet == nil || request.GetChain() == nil {
 		return nil
 	}
-	told, err := readLife(request)
+	presented, err := readLife(request)
 	if err != nil {
 		l.recordViolation(err)
 		conn.closeSoon()
 		return err
 	}
-	l.judging.Lock() // if two consumers connect at once, the second is compared with the first
-	defer l.judging.Unlock()
-	live := l.servesBeside(conn)
+	l.epochMu.Lock() // if two consumers connect at once, the second is compared with the first
+	defer l.epochMu.Unlock()
+	live := l.hasOtherConsumer(conn)
 	l.mu.Lock()
-	m := Meeting{Link: l.cfg.Name, Address: conn.peer.Address, Told: told, Known: l.known, Heard: max(l.heard, l.status.Heard), Live: live}
-	m.KnownAddress = l.knownAt
+	m := Meeting{Link: l.cfg.Name, Address: conn.peer.Address, Told: presented, Known: l.knownChain, Heard: max(l.heard, l.status.Heard), Live: live}
+	m.KnownAddress = l.knownAddress
 	l.mu.Unlock()
 	if err := l.hub.cfg.Meet(ctx, m); err != nil {
 		conn.refused.Store(true)
@@ -37,14 +37,14 @@ func (l *link) checkEpoch(ctx context.Context, conn *peerConn, request *linkv1.M
 		return err
 	}
 	l.mu.Lock()
-	l.known, l.heard = told.Chain, l.hub.clock()
-	l.knownAt = conn.peer.Address
+	l.knownChain, l.heard = presented.Chain, l.hub.clock()
+	l.knownAddress = conn.peer.Address
 	l.mu.Unlock()
 	return nil
 }
 
-// servesBeside reports whether a consumer is confirmed alive on a connection other than conn.
-func (l *link) servesBeside(conn *peerConn) bool {
+// hasOtherConsumer reports whether a consumer is confirmed alive on a connection other than conn.
+func (l *link) hasOtherConsumer(conn *peerConn) bool {
 	l.mu.Lock()
 	sessions := slices.Clone(l.sessions)
 	l.mu.Unlock()
@@ -52,7 +52,7 @@ func (l *link) servesBeside(conn *peerConn) bool {
 	return slices.ContainsFunc(sessions, func(s *providerSession) bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return s.conn != conn && s.ever && now < s.downAt
+		return s.conn != conn && s.everEchoed && now < s.downAt
 	})
 }
 
@@ -70,38 +70,38 @@ type arrival struct {
 
 // Sources that alternate over maxTurns connections within turnsTime count as two nodes.
 const (
-	maxTurns   = 4
-	turnsTime  = time.Minute
-	sameSerial = " from "
+	maxTurns     = 4
+	turnsTime    = time.Minute
+	keySeparator = " from "
 )
 
-// arrived detects two nodes with the same ID that alternate on a link. A node presents one
+// recordArrival detects two nodes with the same ID that alternate on a link. A node presents one
 // certificate at a time and never returns to an older one, so two alternating certificates mean two
 // nodes. Copies of a running machine share the certificate but differ by address. This is how
 // version 1 clones, which present no epoch, are detected.
-func (l *link) arrived(conn *peerConn) {
+func (l *link) recordArrival(conn *peerConn) {
 	host, _, err := net.SplitHostPort(conn.peer.Address)
 	if err != nil {
 		host = conn.peer.Address
 	}
-	now := arrival{key: conn.peer.Serial + sameSerial + host, address: conn.peer.Address, at: l.hub.now()}
+	latest := arrival{key: conn.peer.Serial + keySeparator + host, address: conn.peer.Address, at: l.hub.now()}
 	l.mu.Lock()
 	n := len(l.arrivals)
-	if n > 0 && l.arrivals[n-1].key == now.key {
-		l.arrivals[n-1] = now
+	if n > 0 && l.arrivals[n-1].key == latest.key {
+		l.arrivals[n-1] = latest
 		l.mu.Unlock()
 		return
 	}
-	l.arrivals = append(l.arrivals[max(0, n+1-maxTurns):n:n], now)
-	twins := takeTurns(l.arrivals)
+	l.arrivals = append(l.arrivals[max(0, n+1-maxTurns):n:n], latest)
+	twins := sourcesAlternate(l.arrivals)
 	other := l.arrivals[max(0, len(l.arrivals)-2)].address
 	l.mu.Unlock()
 	if twins && l.hub.cfg.Twins != nil {
-		l.hub.cfg.Twins(l.cfg.Name, now.address, other)
+		l.hub.cfg.Twins(l.cfg.Name, latest.address, other)
 	}
 }
 
-func takeTurns(list []arrival) bool {
+func sourcesAlternate(list []arrival) bool {
 	n := len(list)
 	if n != maxTurns {
 		return false

@@ -36,7 +36,7 @@ func TestTwinsAreNoticed(t *testing.T) {
 			hub := NewHub(HubConfig{Logger: hclog.NewNullLogger(), Twins: func(_, address, other string) { named = address + " and " + other }})
 			l := newLink(hub, LinkConfig{Name: "up"})
 			for i, arrival := range strings.Fields(test.arrivals) {
-				l.arrived(&peerConn{peer: pki.Peer{Serial: arrival[:1], Address: fmt.Sprintf("%s:%d", arrival[1:], 1000+i)}})
+				l.recordArrival(&peerConn{peer: pki.Peer{Serial: arrival[:1], Address: fmt.Sprintf("%s:%d", arrival[1:], 1000+i)}})
 				time.Sleep(test.apart)
 			}
 			if (named != "") != test.twins {

@@ -29,7 +29,7 @@ func (h *Hub) AnnounceMembers() {
 		case l.cfg.Dials:
 		case l.cfg.Role == pki.RoleConsumer:
 			l.announce.Store(true)
-			signal(l.news)
+			signal(l.reportDue)
 		default:
 			l.disconnect()
 		}
@@ -37,14 +37,14 @@ func (h *Hub) AnnounceMembers() {
 }
 
 // learnMembers stores the addresses that an accepted peer has announced over conn.
-func (l *link) learnMembers(ctx context.Context, conn *peerConn, named string) {
+func (l *link) learnMembers(ctx context.Context, conn *peerConn, announced string) {
 	if !l.cfg.Dials {
 		return
 	}
-	l.learning.Lock()
-	defer l.learning.Unlock()
+	l.membersMu.Lock()
+	defer l.membersMu.Unlock()
 
-	offered := memberAddresses(named, l.cfg.Addresses)
+	offered := memberAddresses(announced, l.cfg.Addresses)
 	l.mu.Lock()
 	l.offered = offered
 	if l.cfg.FollowMembers {
@@ -77,9 +77,9 @@ func keepInUse(offered, before []string, inUse string) []string {
 // memberAddresses returns the well-formed addresses of a comma-separated list. One that leads to
 // this machine or its network segment only is left out, unless the link is configured with such an
 // address: it means something else here than at the peer.
-func memberAddresses(named string, configured []string) (members []string) {
+func memberAddresses(list string, configured []string) (members []string) {
 	local := slices.ContainsFunc(configured, IsLocalAddress)
-	for address := range strings.SplitSeq(named, ",") {
+	for address := range strings.SplitSeq(list, ",") {
 		if !IsAddress(address) || IsLocalAddress(address) && !local {
 			continue
 		}
@@ -102,7 +102,7 @@ func IsLocalAddress(address string) bool {
 	return strings.HasSuffix("."+strings.ToLower(host), ".localhost")
 }
 
-// allAddresses are the configured addresses and then the learned ones. It needs l.mu.
+// allAddresses returns the configured addresses and then the learned ones. The caller holds mu.
 func (l *link) allAddresses() []string {
 	all := slices.Clone(l.cfg.Addresses)
 	for _, address := range l.members {

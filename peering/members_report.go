@@ -8,10 +8,10 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// Uptake is what a peer that dials this node has done with the addresses that this node announces.
+// Uptake reports how a peer that dials this node has adopted the addresses that this node announces.
 type Uptake struct {
 	Software string // the peer's version
-	// Reports is false for older releases, which tell none of the following.
+	// Reports is false for older releases, which send none of the following fields.
 	Reports bool
 	Follows bool     // it accepts announced addresses
 	Known   []string // the announced addresses that it would dial after a restart
@@ -59,8 +59,8 @@ func (l *link) checkAddresses(ctx context.Context, learned *linkv1.LearnedAddres
 	learned.Checked, learned.Reached = true, strings.Join(reached, ",")
 }
 
-// heardUptake passes on the report of a peer that dials this node.
-func (l *link) heardUptake(ctx context.Context, report *linkv1.InspectResponse) {
+// receiveUptake passes the report of a peer that dials this node to HubConfig.Reported.
+func (l *link) receiveUptake(ctx context.Context, report *linkv1.InspectResponse) {
 	if !l.cfg.Dials && l.hub.cfg.Reported != nil {
 		l.hub.cfg.Reported(ctx, l.cfg.Name, uptakeOf(report))
 	}
@@ -97,18 +97,18 @@ func (h *Hub) AskUptake(ctx context.Context, name string, check bool) (Uptake, b
 // announce, it first repeats the exchange of epochs, which carries the addresses.
 func (sc *sharedConn) exchangeReports(ctx context.Context, announce, check bool) (*linkv1.InspectResponse, error) {
 	l := sc.link
-	l.reporting.Lock() // so that an older report cannot be stored after a newer one
-	defer l.reporting.Unlock()
+	l.reportMu.Lock() // so that an older report cannot be stored after a newer one
+	defer l.reportMu.Unlock()
 	if announce {
-		if _, err := l.ask(ctx, sc.client); err != nil {
+		if _, err := l.requestEpoch(ctx, sc.client); err != nil {
 			return nil, err
 		}
 	}
 
-	report, err := sc.client.Inspect(ctx, &linkv1.InspectRequest{Consumer: l.own(), CheckAddresses: check})
+	report, err := sc.client.Inspect(ctx, &linkv1.InspectRequest{Consumer: l.ownReport(), CheckAddresses: check})
 	if err != nil {
 		return nil, err
 	}
-	l.heardUptake(ctx, l.sanitizeReport(report, l.hub.clock()).InspectResponse)
+	l.receiveUptake(ctx, l.sanitizeReport(report, l.hub.clock()).InspectResponse)
 	return report, nil
 }

@@ -12,67 +12,69 @@ import (
 // batch and indexes. Data beyond the mount's memory limit is refused. The limit is a setting
 // because only the operator can tell a large network from a memory exhaustion attack.
 const (
-	contextCost  = 1200
-	variableCost = 64
-	goneCost     = 256 // per removed context, excluding its variables
-	schemaCost   = 12  // per encoded byte: a 3-byte entry decodes to hundreds
-	schemaLeast  = 1024
-	bindingCost  = 112
-	pageCost     = 4*keyPageSize + 64
-	learnedCost  = 64
-	longText     = 64 // values up to this size are covered by variableCost
-	defaultHeld  = 2 << 30
-	maxBindings  = 1 << 18 // in one message
+	contextCost        = 1200
+	variableCost       = 64
+	removedCost        = 256 // per removed context, excluding its variables
+	schemaCost         = 12  // per encoded byte: a 3-byte entry decodes to hundreds
+	schemaBaseCost     = 1024
+	bindingCost        = 112
+	pageCost           = 4*keyPageSize + 64
+	learnedCost        = 64
+	longText           = 64 // values up to this size are covered by variableCost
+	defaultMemoryLimit = 2 << 30
+	maxBindings        = 1 << 18 // in one message
 )
 
 // memoryUse accounts for a mirror's memory.
 type memoryUse struct {
-	contexts int64
-	long     map[tree.Slot]int32 // sizes of values longer than longText
-	texts    int64               // total of the sizes in long
-	gone     spent               // memory charged for contexts that were removed earlier
-	going    spent               // the same for recent removals; separate, or steady removals would never expire
+	contexts        int64
+	long            map[tree.Slot]int32 // sizes of values longer than longText
+	texts           int64               // total of the sizes in long
+	removedEarlier  retainedMemory      // memory charged for contexts that were removed earlier
+	removedRecently retainedMemory      // the same for recent removals; separate, or steady removals would never expire
 }
 
-// spent is the memory that removed contexts still hold. Their slots cannot be reused until the
-// sample ring has passed position at.
-type spent struct {
+// retainedMemory is the memory that removed contexts still hold. Their slots cannot be reused until
+// the sample ring has passed position at.
+type retainedMemory struct {
 	bytes int64
 	at    uint64
 }
 
 // Bound sets the mount's approximate memory limit in bytes; 0 means 2 GiB. It is safe for
 // concurrent use.
-func (m *Mirror) Bound(bytes int64) { m.most.Store(bytes) }
+func (m *Mirror) Bound(bytes int64) { m.maxBytes.Store(bytes) }
 
-// held returns the mirror's approximate memory use.
-func (m *Mirror) held() int64 {
-	h := &m.holds
-	if h.gone.bytes > 0 && !m.cfg.Tree.Holds(h.gone.at-1) {
-		h.gone = spent{}
+// memoryUsed returns the mirror's approximate memory use.
+func (m *Mirror) memoryUsed() int64 {
+	h := &m.memory
+	if h.removedEarlier.bytes > 0 && !m.cfg.Tree.Holds(h.removedEarlier.at-1) {
+		h.removedEarlier = retainedMemory{}
 	}
-	if h.gone.bytes == 0 && !fault.Planted(fault.GoneCountsForever) {
-		h.gone, h.going = h.going, spent{}
+	if h.removedEarlier.bytes == 0 && !fault.Planted(fault.GoneCountsForever) {
+		h.removedEarlier, h.removedRecently = h.removedRecently, retainedMemory{}
 	}
-	return h.contexts + h.texts + h.gone.bytes + h.going.bytes + schemaCost*int64(m.schemaBytes) + schemaLeast*int64(len(m.schemas)) + learnedCost*int64(len(m.learned)) +
-		bindingCost*int64(len(m.waiting)) + pageCost*int64(m.keys.count)
+	values := h.contexts + h.texts + h.removedEarlier.bytes + h.removedRecently.bytes
+	schemas := schemaCost*int64(m.schemaBytes) + schemaBaseCost*int64(len(m.schemas)) + learnedCost*int64(len(m.learned))
+	keys := bindingCost*int64(len(m.waiting)) + pageCost*int64(m.keys.count)
+	return values + schemas + keys
 }
 
 func (m *Mirror) memoryLimit() int64 {
-	if most := m.most.Load(); most > 0 {
-		return most
+	if limit := m.maxBytes.Load(); limit > 0 {
+		return limit
 	}
-	return defaultHeld
+	return defaultMemoryLimit
 }
 
 // checkMemory returns an error if more bytes would exceed the mount's memory limit.
 func (m *Mirror) checkMemory(more int64) error {
-	most, held := m.memoryLimit(), m.held()+more
-	if held <= most || fault.Planted(fault.MountsNotCounted) {
+	limit, used := m.memoryLimit(), m.memoryUsed()+more
+	if used <= limit || fault.Planted(fault.MountsNotCounted) {
 		return nil
 	}
 	return ownLimit{&model.Error{
-		Kind: model.KindExhausted, Detail: fmt.Sprintf("the provider's data exceeds this mount's memory limit: it needs about %s, and the limit is %s", mebibytes(held), mebibytes(most)),
+		Kind: model.KindExhausted, Detail: fmt.Sprintf("the provider's data exceeds this mount's memory limit: it needs about %s, and the limit is %s", mebibytes(used), mebibytes(limit)),
 		Remedy: "raise the mount's memory setting if that much data is expected",
 	}}
 }
@@ -96,9 +98,9 @@ func footprint(v model.Value) int {
 	return v.Size()
 }
 
-// long accounts for a variable's large value, and refuses it if it exceeds the memory limit.
-func (m *Mirror) long(slot tree.Slot, v model.Value) error {
-	size, h := footprint(v), &m.holds
+// chargeValue accounts for a variable's large value, and refuses it if it exceeds the memory limit.
+func (m *Mirror) chargeValue(slot tree.Slot, v model.Value) error {
+	size, h := footprint(v), &m.memory
 	before, was := h.long[slot]
 	switch {
 	case size <= longText && !was:
@@ -119,10 +121,10 @@ func (m *Mirror) long(slot tree.Slot, v model.Value) error {
 	return nil
 }
 
-// shed stops counting the values of removed variables.
-func (m *Mirror) shed(slots tree.SlotRun) {
-	h := &m.holds
-	h.going = spent{h.going.bytes + goneCost + variableCost*int64(slots.Count), m.cfg.Tree.Head()}
+// releaseSlots stops counting the values of removed variables.
+func (m *Mirror) releaseSlots(slots tree.SlotRun) {
+	h := &m.memory
+	h.removedRecently = retainedMemory{h.removedRecently.bytes + removedCost + variableCost*int64(slots.Count), m.cfg.Tree.Head()}
 	if len(h.long) == 0 {
 		return
 	}

@@ -92,7 +92,7 @@ func mountsShareOfTheRing(t *testing.T) {
 	}
 	encoded := s.Append(nil)
 	for i := range uint64(200) {
-		if err := c.takeSamples(nil, encoded, i); err != nil {
+		if err := c.receiveSamples(nil, encoded, i); err != nil {
 			t.Fatal(err)
 		}
 	}

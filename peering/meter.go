@@ -19,8 +19,8 @@ type meters struct {
 	all map[string]*Meter
 }
 
-// of returns a link's meter, which lasts as long as the hub.
-func (m *meters) of(link string) *Meter {
+// forLink returns a link's meter, which lasts as long as the hub.
+func (m *meters) forLink(link string) *Meter {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.all == nil {
@@ -35,15 +35,15 @@ func (m *meters) of(link string) *Meter {
 func (m *meters) total() (received, sent uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, one := range m.all {
-		in, out := one.Read()
+	for _, meter := range m.all {
+		in, out := meter.Read()
 		received, sent = received+in, sent+out
 	}
 	return received, sent
 }
 
 // Carried returns the bytes received and sent over a link since the node started.
-func (h *Hub) Carried(link string) (received, sent uint64) { return h.meters.of(link).Read() }
+func (h *Hub) Carried(link string) (received, sent uint64) { return h.meters.forLink(link).Read() }
 
 // meteredConn counts a connection's bytes, starting before its link is known.
 type meteredConn struct {

@@ -67,13 +67,13 @@ type MirrorConfig struct {
 	FixedName bool
 	// Room returns how many more contexts the whole tree may hold. If nil, there is no limit.
 	Room func() int
-	// Admit, if not nil, can refuse a delta by the contexts that it adds and removes. The mirror then
-	// stays stale. Their paths are relative to the mount.
+	// Admit, if not nil, can refuse a delta because of the contexts that it adds and removes, whose
+	// paths are relative to the mount. The mirror then stays stale.
 	Admit func(coming, going []Row) error
 	// KeepOutages, if not nil, stores the outages that the provider reports behind itself whenever
 	// they change, so that a restart does not shorten them. It must not block.
 	KeepOutages func([]tree.Overlay)
-	// Outages are those that were stored. They hold until the provider reports again.
+	// Outages are the stored outages. They apply until the provider reports again.
 	Outages []tree.Overlay
 }
 
@@ -93,9 +93,9 @@ type Mirror struct {
 	schemas     map[model.SchemaHash]*model.Schema
 	schemaBytes int
 	learned     map[model.SchemaHash]bool // schemas received since the provider last reset its schema list
-	most        atomic.Int64              // maximum number of contexts; see Bound
+	maxBytes    atomic.Int64              // memory limit in bytes; see Bound
 	ring        tree.Share                // limits its samples in the tree's ring to the unused memory budget
-	holds       memoryUse
+	memory      memoryUse
 	keys        keyTable
 	waiting     waitingBindings
 	comparison  *comparison // in progress, or nil
@@ -119,12 +119,13 @@ type Mirror struct {
 
 // comparison is a resynchronisation that is in progress or was interrupted.
 type comparison struct {
-	chain model.Chain
-	same  bool   // the provider has not restarted, so it resends all current samples
-	ended bool   // all differences have arrived
-	at    uint64 // change number at which the last difference arrived
+	chain     model.Chain
+	sameEpoch bool   // the provider has not restarted, so it resends all current samples
+	ended     bool   // all differences have arrived
+	at        uint64 // change number at which the last difference arrived
 }
 
+// mirrored is the mirror's record of one context.
 type mirrored struct {
 	path    model.Path // path relative to the mount
 	version model.Version
@@ -140,12 +141,12 @@ type mirrored struct {
 
 // NewMirror restores a mirror from stored rows and their position. The rows' contexts must already
 // be in the tree.
-func NewMirror(cfg MirrorConfig, rows []Row, at Place) *Mirror {
+func NewMirror(cfg MirrorConfig, rows []Row, place Place) *Mirror {
 	if cfg.MostRows == 0 {
 		cfg.MostRows = 5_000_000
 	}
 	m := &Mirror{
-		cfg: cfg, place: at, applied: at.Changes, settled: at.Changes, newest: at.Changes, contexts: make(map[model.ContextID]*mirrored, len(rows)),
+		cfg: cfg, place: place, applied: place.Changes, settled: place.Changes, newest: place.Changes, contexts: make(map[model.ContextID]*mirrored, len(rows)),
 		schemas: make(map[model.SchemaHash]*model.Schema),
 	}
 	m.place.Bindings, m.place.Samples = 0, 0 // keys and values are not stored with the rows, so all are resent
@@ -155,8 +156,8 @@ func NewMirror(cfg MirrorConfig, rows []Row, at Place) *Mirror {
 		if err != nil {
 			continue
 		}
-		c, there := cfg.Tree.Lookup(path)
-		if !there || c.ID != r.ID {
+		c, exists := cfg.Tree.Lookup(path)
+		if !exists || c.ID != r.ID {
 			continue
 		}
 		if _, known := m.schemas[r.Schema.Hash]; !known {
@@ -164,13 +165,13 @@ func NewMirror(cfg MirrorConfig, rows []Row, at Place) *Mirror {
 			m.schemaBytes += len(r.Schema.Raw)
 		}
 		m.newest = max(m.newest, r.Change)
-		kept := &mirrored{path: r.Path, version: r.Version, schema: r.Schema, slots: c.Slots, content: m.content(r), change: r.Change, cost: rowCost(r)}
-		m.holds.contexts += kept.cost
-		m.add(r.ID, kept)
+		restored := &mirrored{path: r.Path, version: r.Version, schema: r.Schema, slots: c.Slots, content: m.contentHash(r), change: r.Change, cost: rowCost(r)}
+		m.memory.contexts += restored.cost
+		m.add(r.ID, restored)
 	}
-	m.stale = staleness{tree: cfg.Tree, mount: cfg.Mount, keep: cfg.KeepOutages, kept: cfg.Outages, told: reported(cfg.Outages)}
-	since := at.Heard
-	m.stale.cut(since, m.hop(), m.ends())
+	m.stale = staleness{tree: cfg.Tree, mount: cfg.Mount, storeOutages: cfg.KeepOutages, stored: cfg.Outages, reported: toMarkers(cfg.Outages)}
+	since := place.Heard
+	m.stale.beginOutage(since, m.hopLabel(), m.ends())
 	return m
 }
 
@@ -184,11 +185,11 @@ func (m *Mirror) Want(rules []follow.InterestRule) {
 }
 
 // setWake sets the function to call when Want or Allow changes something.
-func (m *Mirror) setWake(stir func()) { m.wakeLink.Store(&stir) }
+func (m *Mirror) setWake(wake func()) { m.wakeLink.Store(&wake) }
 
 func (m *Mirror) wake() {
-	if stir := m.wakeLink.Load(); stir != nil {
-		(*stir)()
+	if wake := m.wakeLink.Load(); wake != nil {
+		(*wake)()
 	}
 }
 
@@ -218,8 +219,8 @@ func (m *Mirror) add(id model.ContextID, c *mirrored) {
 
 func (m *Mirror) drop(id model.ContextID, c *mirrored) {
 	m.unbind(c)
-	m.shed(c.slots)
-	m.holds.contexts -= c.cost
+	m.releaseSlots(c.slots)
+	m.memory.contexts -= c.cost
 	m.count--
 	first := m.contexts[id]
 	if first == c && c.next == nil {
@@ -236,8 +237,8 @@ func (m *Mirror) drop(id model.ContextID, c *mirrored) {
 	first.next = c.next
 }
 
-// all calls visit for every context.
-func (m *Mirror) all(visit func(model.ContextID, *mirrored)) {
+// each calls visit for every context.
+func (m *Mirror) each(visit func(model.ContextID, *mirrored)) {
 	for id, c := range m.contexts {
 		for ; c != nil; c = c.next {
 			visit(id, c)
@@ -245,7 +246,8 @@ func (m *Mirror) all(visit func(model.ContextID, *mirrored)) {
 	}
 }
 
-func (m *Mirror) hop() string {
+// hopLabel names this link in staleness markers.
+func (m *Mirror) hopLabel() string {
 	hop := m.cfg.Self.Name + " > " + m.cfg.Peer.Name
 	if m.restarting.Load() {
 		hop += restartHop
@@ -264,8 +266,8 @@ func (m *Mirror) Count() int { return m.count }
 // Loop returns the route by which this node's own export came back to it, or "".
 func (m *Mirror) Loop() string { return m.loop }
 
-// Losses returns a number that rises after anything that can be a withdrawal, here or further down.
-// A resynchronisation looks the same. It is safe for concurrent use.
+// Losses returns a counter that rises after anything that may be a withdrawal, on this link or
+// further down. A resynchronisation raises it too. It is safe for concurrent use.
 func (m *Mirror) Losses() uint64 { return m.losses.Load() }
 
 // Revoked reports whether the provider has said, since the last session, that it revoked the link.
@@ -278,14 +280,14 @@ func (m *Mirror) PurgeConfirmed() bool { return m.revoked.Load() == revokedAndPu
 // Purge removes all mirrored data from the tree and from storage.
 func (m *Mirror) Purge() {
 	r := &decodedDelta{}
-	m.all(func(id model.ContextID, c *mirrored) { m.goes(r, id, c, true) })
-	m.change(r)
+	m.each(func(id model.ContextID, c *mirrored) { m.queueRemoval(r, id, c, true) })
+	m.applyToTree(r)
 	m.contexts, m.count = make(map[model.ContextID]*mirrored), 0
 	m.keys = keyTable{}
 	m.waiting = nil
 	m.place = Place{}
 	m.comparison = nil
-	m.holds = memoryUse{}
+	m.memory = memoryUse{}
 	m.applied = 0
 	m.settled = 0
 	m.newest = 0

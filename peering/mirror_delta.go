@@ -17,8 +17,8 @@ const (
 	schemaShare = 4
 )
 
-// learn stores a schema from the provider.
-func (m *Mirror) learn(body *linkv1.SchemaBody) error {
+// addSchema stores a schema from the provider.
+func (m *Mirror) addSchema(body *linkv1.SchemaBody) error {
 	s, err := proto.ToSchema(body.GetBody())
 	if err != nil {
 		return err
@@ -35,14 +35,16 @@ func (m *Mirror) learn(body *linkv1.SchemaBody) error {
 	if _, known := m.schemas[s.Hash]; known {
 		return nil
 	}
-	cost := func() int64 { return schemaCost*int64(m.schemaBytes+len(s.Raw)) + schemaLeast*int64(len(m.schemas)+1) }
+	cost := func() int64 {
+		return schemaCost*int64(m.schemaBytes+len(s.Raw)) + schemaBaseCost*int64(len(m.schemas)+1)
+	}
 	if len(m.schemas) >= maxSchemas || cost() > m.memoryLimit()/schemaShare {
 		m.forgetSchemas()
 	}
 	if len(m.schemas) >= maxSchemas {
 		return model.Errorf(model.KindExhausted, "the provider sent more than %d schemas", maxSchemas)
 	}
-	if err := m.checkMemory(schemaCost*int64(len(s.Raw)) + schemaLeast); err != nil {
+	if err := m.checkMemory(schemaCost*int64(len(s.Raw)) + schemaBaseCost); err != nil {
 		return err
 	}
 	m.schemas[s.Hash] = shareSchema(s)
@@ -50,16 +52,16 @@ func (m *Mirror) learn(body *linkv1.SchemaBody) error {
 	return nil
 }
 
-// withdraw erases the remains of withdrawn contexts after a delta or a comparison. Schemas that the
-// provider believes it has sent are retained.
-func (m *Mirror) withdraw() {
+// dropWithdrawnSchemas erases the schemas of withdrawn contexts after a delta or a comparison.
+// Schemas that the provider believes it has sent are retained.
+func (m *Mirror) dropWithdrawnSchemas() {
 	for hash, s := range m.schemas {
 		if !m.learned[hash] {
 			delete(m.schemas, hash)
 			m.schemaBytes -= len(s.Raw)
 		}
 	}
-	m.all(func(_ model.ContextID, c *mirrored) {
+	m.each(func(_ model.ContextID, c *mirrored) {
 		if _, known := m.schemas[c.schema.Hash]; !known {
 			m.schemas[c.schema.Hash] = c.schema
 			m.schemaBytes += len(c.schema.Raw)
@@ -71,7 +73,7 @@ func (m *Mirror) withdraw() {
 // the next session sends the schema again.
 func (m *Mirror) forgetSchemas() {
 	m.schemas, m.schemaBytes = make(map[model.SchemaHash]*model.Schema), 0
-	m.all(func(_ model.ContextID, c *mirrored) {
+	m.each(func(_ model.ContextID, c *mirrored) {
 		if _, known := m.schemas[c.schema.Hash]; !known {
 			m.schemas[c.schema.Hash] = c.schema
 			m.schemaBytes += len(c.schema.Raw)
@@ -85,13 +87,13 @@ func (m *Mirror) apply(delta *linkv1.Delta) error {
 	if err != nil {
 		return err
 	}
-	m.change(r)
+	m.applyToTree(r)
 	for i := range r.puts {
 		put := &r.puts[i]
 		c := m.find(put.ID, r.rows[i].Path)
 		if c.slots != put.Slots {
 			m.unbind(c)
-			m.shed(c.slots)
+			m.releaseSlots(c.slots)
 			c.slots = put.Slots
 		}
 		r.rows[i].Local = put.Number
@@ -102,27 +104,27 @@ func (m *Mirror) apply(delta *linkv1.Delta) error {
 	if m.comparison != nil && delta.GetThrough() >= delta.GetHead() {
 		m.comparison.ended, m.comparison.at = true, max(m.comparison.at, delta.GetThrough())
 	}
-	tooFar := m.bindWaiting()
+	bindErr := m.bindWaiting()
 	if delta.GetAnew() {
 		m.learned = nil
 	}
 	if m.finishComparison() || delta.GetAnew() {
-		m.withdraw()
+		m.dropWithdrawnSchemas()
 	}
-	m.progress()
-	at := m.place
+	m.updateStaleness()
+	place := m.place
 	if delta.GetThrough() == 0 {
-		at.Chain = nil // not a safe resume point: restarting here needs a comparison
+		place.Chain = nil // not a safe resume point: restarting here needs a comparison
 	}
-	m.cfg.Keeper.Keep(r.gone, r.rows, at)
+	m.cfg.Keeper.Keep(r.gone, r.rows, place)
 	if r.lostEntries || slices.ContainsFunc(delta.GetRemovals(), (*linkv1.Removal).GetWithdrawn) {
 		m.losses.Add(1)
 	}
-	return tooFar
+	return bindErr
 }
 
-// progress updates staleness from the mirror's position.
-func (m *Mirror) progress() {
+// updateStaleness updates staleness from the mirror's position.
+func (m *Mirror) updateStaleness() {
 	m.stale.applied(m.settled, m.place.Samples)
 	m.exact = m.exact || m.stale.link == nil && !m.paced
 }
@@ -134,18 +136,18 @@ func (m *Mirror) settle(changes uint64) {
 	}
 	m.settled = changes
 	if m.finishComparison() {
-		m.withdraw()
+		m.dropWithdrawnSchemas()
 		m.cfg.Keeper.Keep(nil, nil, m.place)
 	}
-	m.progress()
+	m.updateStaleness()
 }
 
 // compare starts a comparison, or restarts an interrupted one.
-func (m *Mirror) compare(view uint64, chain model.Chain, same bool) (known []knownContext) {
+func (m *Mirror) compare(view uint64, chain model.Chain, sameEpoch bool) (known []knownContext) {
 	known = make([]knownContext, 0, m.count)
-	m.all(func(id model.ContextID, c *mirrored) { known = append(known, knownContext{id, c}) })
-	m.comparison = &comparison{chain: chain, same: same}
-	m.stale.compared(view == m.place.View)
+	m.each(func(id model.ContextID, c *mirrored) { known = append(known, knownContext{id, c}) })
+	m.comparison = &comparison{chain: chain, sameEpoch: sameEpoch}
+	m.stale.beginComparison(view == m.place.View)
 	m.place.View = view // bindings belong to this view; the empty chain still forces a comparison
 	m.applied = 0
 	m.settled = 0
@@ -166,8 +168,8 @@ func (m *Mirror) finishComparison() bool {
 	return true
 }
 
-// change applies the delta to the tree in one step, so that a context that moves is never missing.
-func (m *Mirror) change(r *decodedDelta) {
+// applyToTree applies the delta in one step, so that a context that moves is never missing.
+func (m *Mirror) applyToTree(r *decodedDelta) {
 	if len(r.removals)+len(r.puts) == 0 {
 		return // without waiting for the tree's lock
 	}
@@ -195,6 +197,8 @@ type decodedDelta struct {
 	lostEntries bool // a context has a new schema that lacks something
 }
 
+// readDelta decodes and validates a delta, and then updates the mirror's index. The caller applies
+// the result to the tree.
 func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 	origins, err := readOrigins(delta.GetOrigins())
 	if err != nil {
@@ -209,11 +213,11 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 		routes[i] = append(tree.Route{m.cfg.Peer}, route...)
 	}
 	// Validate the whole delta first, so that a refused one changes nothing.
-	type going struct {
+	type removal struct {
 		id        model.ContextID
 		withdrawn bool
 	}
-	gone := make(map[*mirrored]going)
+	gone := make(map[*mirrored]removal)
 	for _, wire := range delta.GetRemovals() {
 		id, err := origins.id(wire.GetOrigin(), wire.GetNumber())
 		if err != nil {
@@ -224,18 +228,19 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 			return nil, err
 		}
 		if c := m.find(id, path); c != nil {
-			gone[c] = going{id, wire.GetWithdrawn() || wire.GetChange() == 0} // a removal found by comparison has no known cause, so it counts as withdrawn
+			// A removal found by comparison has no known cause, so it counts as withdrawn.
+			gone[c] = removal{id, wire.GetWithdrawn() || wire.GetChange() == 0}
 		}
 	}
 	rows := make([]*Row, len(delta.GetDefinitions()))
 	m.refusedNow = m.refusedNow[:0]
 	m.enrol.counted = false
-	m.enrol.coming = m.enrol.coming[:0]
+	m.enrol.added = m.enrol.added[:0]
 	count, cost := m.count-len(gone), int64(0)
 	for c := range gone {
 		cost -= c.cost
 	}
-	told, comes := make(map[model.Path]bool, len(rows)), false
+	seen, adds := make(map[model.Path]bool, len(rows)), false
 	for i, wire := range delta.GetDefinitions() {
 		if rows[i], err = m.readDefinition(delta, wire, origins, routes); err != nil {
 			return nil, err
@@ -243,45 +248,46 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 		if rows[i] == nil {
 			continue
 		}
-		if told[rows[i].Path] {
+		if seen[rows[i].Path] {
 			return nil, model.Errorf(model.KindCorrupt, "received two contexts for one path")
 		}
-		told[rows[i].Path] = true
+		seen[rows[i].Path] = true
 		cost += rowCost(rows[i])
 		if c := m.find(rows[i].ID, rows[i].Path); c == nil {
-			count, comes = count+1, true
-		} else if _, goes := gone[c]; !goes {
+			count, adds = count+1, true
+		} else if _, removed := gone[c]; !removed {
 			cost -= c.cost
 		}
 	}
 	for _, refused := range m.refusedNow { // it may have been accepted earlier by another route
 		if c := m.find(refused.id, refused.path); c != nil {
-			gone[c] = going{refused.id, true}
+			gone[c] = removal{refused.id, true}
 		}
 	}
-	if err := m.fits(count, cost, comes); err != nil {
+	if err := m.checkLimits(count, cost, adds); err != nil {
 		return nil, err
 	}
 	if err := m.admitRows(rows, slices.Collect(maps.Keys(gone))); err != nil {
 		return nil, ownLimit{err}
 	}
+	// The delta is accepted.
 	r := &decodedDelta{}
 	for _, wire := range delta.GetRemovals() {
 		m.newest = max(m.newest, wire.GetChange())
 	}
-	for c, of := range gone {
-		m.forget(r, of.id, c, of.withdrawn)
+	for c, removed := range gone {
+		m.remove(r, removed.id, c, removed.withdrawn)
 	}
 	occupants := m.occupants(rows)
 	for i, wire := range delta.GetDefinitions() {
 		if rows[i] != nil {
-			m.take(r, rows[i], wire.GetDefined(), occupants)
+			m.queuePut(r, rows[i], wire.GetDefined(), occupants)
 		}
 	}
 	return r, nil
 }
 
-// occupants returns what the tree has in the places of those rows that are new to the mirror.
+// occupants returns the contexts that already occupy the paths of rows that are new to the mirror.
 func (m *Mirror) occupants(rows []*Row) map[model.Path]model.ContextID {
 	paths := make([]model.Path, 0, len(rows))
 	for _, row := range rows {
@@ -293,8 +299,8 @@ func (m *Mirror) occupants(rows []*Row) map[model.Path]model.ContextID {
 	return m.cfg.Tree.Occupants(paths)
 }
 
-// fits refuses a delta that would exceed the mirror's context or memory limit.
-func (m *Mirror) fits(count int, cost int64, comes bool) error {
+// checkLimits refuses a delta that would exceed the mirror's context or memory limit.
+func (m *Mirror) checkLimits(count int, cost int64, adds bool) error {
 	if count > m.cfg.MostRows {
 		return ownLimit{model.Errorf(model.KindExhausted, "the provider sent more than %d contexts", m.cfg.MostRows)}
 	}
@@ -303,40 +309,43 @@ func (m *Mirror) fits(count int, cost int64, comes bool) error {
 			Kind: model.KindExhausted, Detail: "the provider's contexts exceed this node's limit", Remedy: "raise limits: contexts in the node's configuration file and start it again",
 		}}
 	}
-	if err := m.checkMemory(cost); (cost > 0 || comes) && err != nil { // a delta that adds nothing passes even under a lowered limit
+	if err := m.checkMemory(cost); (cost > 0 || adds) && err != nil { // a delta that adds nothing passes even under a lowered limit
 		return err
 	}
 	return nil
 }
 
-// admitRows asks MirrorConfig.Admit about a delta. A context that changes its kind goes and comes.
+// admitRows asks MirrorConfig.Admit about a delta. A context that changes its kind counts as both
+// removed and added.
 func (m *Mirror) admitRows(rows []*Row, gone []*mirrored) error {
 	if m.cfg.Admit == nil {
 		return nil
 	}
-	var coming, going []Row
-	leaves := map[model.Path]bool{}
+	var added, removed []Row
+	vacated := map[model.Path]bool{}
 	for _, c := range gone {
-		leaves[c.path] = true
+		vacated[c.path] = true
 	}
 	for _, row := range rows {
 		if row == nil {
 			continue
 		}
-		if c := m.find(row.ID, row.Path); c == nil || c.schema.Kind != row.Schema.Kind || leaves[row.Path] {
-			coming, leaves[row.Path] = append(coming, *row), true // it replaces what is at its path
+		if c := m.find(row.ID, row.Path); c == nil || c.schema.Kind != row.Schema.Kind || vacated[row.Path] {
+			added, vacated[row.Path] = append(added, *row), true // it replaces what is at its path
 		}
 	}
 
-	for below := range leaves {
+	for below := range vacated {
 		path, _ := m.cfg.Mount.Join(below) // readDefinition has checked it
-		if c, there := m.cfg.Tree.Lookup(path); there {
-			going = append(going, Row{ID: c.ID, Path: below, Schema: c.Schema, Settings: c.Settings})
+		if c, exists := m.cfg.Tree.Lookup(path); exists {
+			removed = append(removed, Row{ID: c.ID, Path: below, Schema: c.Schema, Settings: c.Settings})
 		}
 	}
-	return m.cfg.Admit(coming, going)
+	return m.cfg.Admit(added, removed)
 }
 
+// readDefinition decodes one context. It returns a nil row, without an error, for a context that is
+// refused as a loop or by the enrolment policy.
 func (m *Mirror) readDefinition(delta *linkv1.Delta, wire *linkv1.Definition, origins originTable, routes []tree.Route) (*Row, error) {
 	id, err := origins.id(wire.GetOrigin(), wire.GetNumber())
 	if err != nil {
@@ -400,7 +409,7 @@ func (m *Mirror) readSettings(row *Row, settings []*linkv1.SettingValue) error {
 		if row.Settings == nil {
 			row.Settings = make([]model.Value, len(row.Schema.Settings))
 		}
-		row.Settings[s.GetIndex()] = m.local(value)
+		row.Settings[s.GetIndex()] = m.toLocal(value)
 	}
 	return nil
 }
@@ -420,26 +429,26 @@ func (m *Mirror) refuseLoop(route tree.Route) bool {
 	return len(route) > MaxHops
 }
 
-// take prepares a context to be put into the tree.
-func (m *Mirror) take(r *decodedDelta, row *Row, defined uint64, occupants map[model.Path]model.ContextID) {
+// queuePut records a context in the mirror and queues it to be put into the tree.
+func (m *Mirror) queuePut(r *decodedDelta, row *Row, defined uint64, occupants map[model.Path]model.ContextID) {
 	path, err := m.cfg.Mount.Join(row.Path)
 	if err != nil {
 		return // unreachable: readDefinition has checked the path
 	}
 	c := m.find(row.ID, row.Path)
 	if c == nil {
-		if id, there := occupants[path]; there {
+		if id, exists := occupants[path]; exists {
 			other := m.find(id, row.Path)
 			if other == nil && !r.removes(path) {
 				return // the path belongs to something else
 			}
 			if other != nil {
-				m.forget(r, id, other, false)
+				m.remove(r, id, other, false)
 			}
 		}
 	}
 	if c != nil && c.schema.Kind != row.Schema.Kind {
-		m.forget(r, row.ID, c, false) // the kind changed, and our own consumers may be allowed to see only one of the two
+		m.remove(r, row.ID, c, false) // the kind changed, and our own consumers may be allowed to see only one of the two
 		c = nil
 	}
 	anew := false
@@ -451,15 +460,15 @@ func (m *Mirror) take(r *decodedDelta, row *Row, defined uint64, occupants map[m
 		r.lostEntries = r.lostEntries || losesEntries(c.schema, row.Schema)
 	}
 	m.newest = max(m.newest, row.Change)
-	c.content = m.content(row)
+	c.content = m.contentHash(row)
 	c.path = row.Path
 	c.version = row.Version
 	c.schema = row.Schema
 	c.defined = defined
 	c.change = row.Change
-	m.holds.contexts -= c.cost
+	m.memory.contexts -= c.cost
 	c.cost = rowCost(row)
-	m.holds.contexts += c.cost
+	m.memory.contexts += c.cost
 	r.puts = append(r.puts, tree.Put{
 		ID: row.ID, Path: path, Label: row.Label, Schema: row.Schema, Settings: row.Settings, Version: row.Version, Route: row.Route, Extra: row.Extra,
 		Anew: anew,
@@ -487,7 +496,7 @@ func (m *Mirror) redefined(c *mirrored, defined uint64) bool {
 	if c.defined != 0 {
 		return defined > c.defined
 	}
-	return m.comparison != nil && m.comparison.same
+	return m.comparison != nil && m.comparison.sameEpoch
 }
 
 // removes reports whether the delta removes the context at path.
@@ -495,13 +504,13 @@ func (r *decodedDelta) removes(path model.Path) bool {
 	return slices.ContainsFunc(r.removals, func(m tree.Removal) bool { return m.Path == path })
 }
 
-// forget drops a context from the mirror and queues its removal from the tree.
-func (m *Mirror) forget(r *decodedDelta, id model.ContextID, c *mirrored, withdrawn bool) {
-	m.goes(r, id, c, withdrawn)
+// remove drops a context from the mirror and queues its removal from the tree.
+func (m *Mirror) remove(r *decodedDelta, id model.ContextID, c *mirrored, withdrawn bool) {
+	m.queueRemoval(r, id, c, withdrawn)
 	m.drop(id, c)
 }
 
-func (m *Mirror) goes(r *decodedDelta, id model.ContextID, c *mirrored, withdrawn bool) {
+func (m *Mirror) queueRemoval(r *decodedDelta, id model.ContextID, c *mirrored, withdrawn bool) {
 	if path, err := m.cfg.Mount.Join(c.path); err == nil {
 		r.removals = append(r.removals, tree.Removal{Path: path, Version: c.version, Withdrawn: withdrawn})
 		r.gone = append(r.gone, Gone{ID: id, Path: c.path, Version: c.version, Withdrawn: withdrawn})

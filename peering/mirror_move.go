@@ -7,23 +7,23 @@ import (
 	"banyan/tree"
 )
 
-// MoveTo moves the mirrored contexts to another mount point in one change of the tree, with their
-// last values as stale, so that a site is not lost from view if it is moved while it is unreachable.
-// No session may be using the mirror, and it must not be used again: NewMirror continues from the
-// rows that are returned. If the new point is not free, or a path would be too long, nothing is
-// moved and the result is false.
+// MoveTo moves the mirrored contexts to another mount point in one change of the tree. Their last
+// values are kept as stale, so that a site which is moved while unreachable stays visible. No
+// session may be using the mirror, and it must not be used again: pass the returned rows to
+// NewMirror. If the new point is not free, or a path would be too long, nothing is moved and the
+// result is false.
 func (m *Mirror) MoveTo(mount model.Path) (rows []Row, moved bool) {
-	in, from := m.cfg.Tree, m.cfg.Mount
+	live, from := m.cfg.Tree, m.cfg.Mount
 	relocate := func(path model.Path) (model.Path, bool) {
 		rest, inside := from.Below(path)
 		joined, err := mount.Join(rest)
 		return joined, inside && err == nil
 	}
-	if occupied, _ := in.Snapshot(mount); len(occupied) > 0 {
+	if occupied, _ := live.Snapshot(mount); len(occupied) > 0 {
 		return nil, false
 	}
 
-	contexts, _ := in.Snapshot(from)
+	contexts, _ := live.Snapshot(from)
 	var puts []tree.Put
 	var removals []tree.Removal
 	var last [][]model.Sample
@@ -46,12 +46,12 @@ func (m *Mirror) MoveTo(mount model.Path) (rows []Row, moved bool) {
 		rows = append(rows, Row{ID: c.ID, Path: rest, Label: c.Label, Schema: c.Schema, Settings: settings, Version: c.Version, Change: known.change, Route: c.Route, Extra: c.Extra})
 		puts = append(puts, tree.Put{ID: c.ID, Path: path, Label: c.Label, Schema: c.Schema, Settings: settings, Version: c.Version, Route: c.Route, Extra: c.Extra})
 		removals = append(removals, tree.Removal{Path: c.Path, Version: c.Version})
-		last = append(last, lastValues(in, c, relocate))
+		last = append(last, lastValues(live, c, relocate))
 	}
 
-	in.SetOverlay(tree.Overlay{Path: mount, Since: m.place.Heard, Hop: m.hop(), Nodes: m.ends()})
-	in.Apply(puts, removals)
-	in.ReplaceOverlays(func(o tree.Overlay) bool { return from.Contains(o.Path) }, nil)
+	live.SetOverlay(tree.Overlay{Path: mount, Since: m.place.Heard, Hop: m.hopLabel(), Nodes: m.ends()})
+	live.Apply(puts, removals)
+	live.ReplaceOverlays(func(o tree.Overlay) bool { return from.Contains(o.Path) }, nil)
 
 	var batch tree.Batch
 	for i := range puts {
@@ -62,16 +62,16 @@ func (m *Mirror) MoveTo(mount model.Path) (rows []Row, moved bool) {
 				batch.Add(puts[i].Slots.First+tree.Slot(j), sample)
 			}
 		}
-		in.Publish(&batch)
+		live.Publish(&batch)
 	}
 	return rows, true
 }
 
-// lastValues returns a sample for each variable of a context, none of them good.
-func lastValues(in *tree.Tree, c *tree.Context, relocate func(model.Path) (model.Path, bool)) []model.Sample {
+// lastValues returns the last sample of each variable of a context, with good ones marked stale.
+func lastValues(live *tree.Tree, c *tree.Context, relocate func(model.Path) (model.Path, bool)) []model.Sample {
 	samples := make([]model.Sample, len(c.Schema.Variables))
 	for i := range samples {
-		reading, _ := in.Read(model.Address{Path: c.Path, Name: c.Schema.Variables[i].Name})
+		reading, _ := live.Read(model.Address{Path: c.Path, Name: c.Schema.Variables[i].Name})
 		sample := reading.Sample
 		sample.Value = translate(sample.Value, relocate)
 		if sample.Quality.Level == model.Good {

@@ -30,18 +30,18 @@ func (m *Mirror) bind(b *linkv1.Bindings) error {
 	last := uint64(0)
 	for i, key := range b.GetKey() {
 		last += uint64(b.GetNumberSteps()[i]) + 1
-		told := binding{defined: b.GetDefined()[i], key: key}
-		if told.id, err = origins.id(b.GetOrigin()[i], last); err != nil {
+		entry := binding{defined: b.GetDefined()[i], key: key}
+		if entry.id, err = origins.id(b.GetOrigin()[i], last); err != nil {
 			return err
 		}
 		if len(paths) > 0 && int(paths[0].GetIndex()) == i {
-			if told.path, err = model.ParsePath(paths[0].GetPath()); err != nil {
+			if entry.path, err = model.ParsePath(paths[0].GetPath()); err != nil {
 				return err
 			}
-			told.several, paths = true, paths[1:]
+			entry.ambiguous, paths = true, paths[1:]
 		}
 		if key > 0 {
-			heap.Push(&m.waiting, told)
+			heap.Push(&m.waiting, entry)
 		}
 	}
 	m.place.Bindings += uint32(count)
@@ -55,18 +55,18 @@ func (m *Mirror) bindWaiting() error {
 		return nil
 	}
 	for len(m.waiting) > 0 && m.waiting[0].defined <= m.applied {
-		told := heap.Pop(&m.waiting).(binding)
-		c := m.contexts[told.id]
-		if told.several {
-			c = m.find(told.id, told.path)
+		entry := heap.Pop(&m.waiting).(binding)
+		c := m.contexts[entry.id]
+		if entry.ambiguous {
+			c = m.find(entry.id, entry.path)
 		}
-		if c != nil && told.defined >= c.defined {
+		if c != nil && entry.defined >= c.defined {
 			m.unbind(c)
-			if err := m.checkMemory(pageCost); err != nil && m.keys.needs(told.key, c.slots) {
+			if err := m.checkMemory(pageCost); err != nil && m.keys.needsPage(entry.key, c.slots) {
 				return err // keys this sparse would cost more memory than their contexts
 			}
-			m.keys.set(told.key, c.slots)
-			c.key, c.defined = told.key, told.defined
+			m.keys.set(entry.key, c.slots)
+			c.key, c.defined = entry.key, entry.defined
 		}
 	}
 	if len(m.waiting) == 0 {
@@ -85,31 +85,31 @@ func (m *Mirror) unbind(c *mirrored) {
 
 // unbindAll forgets all keys.
 func (m *Mirror) unbindAll() {
-	m.all(func(_ model.ContextID, c *mirrored) { c.key, c.defined = 0, 0 })
+	m.each(func(_ model.ContextID, c *mirrored) { c.key, c.defined = 0, 0 })
 	m.keys, m.waiting, m.place.Bindings = keyTable{}, nil, 0
 }
 
 // publish publishes the batch in b.columns to the tree.
 func (m *Mirror) publish(b *sampleBuffers, through uint64) error {
-	m.ring.Bound((m.memoryLimit() - m.held()) / tree.SampleCost)
+	m.ring.Bound((m.memoryLimit() - m.memoryUsed()) / tree.SampleCost)
 	b.batch.Of = &m.ring
-	if m.publishWhole(b) {
+	if m.publishScalars(b) {
 		m.place.Samples = max(m.place.Samples, through)
-		m.progress()
+		m.updateStaleness()
 		return nil
 	}
 	boxed := b.columns.Boxed
 	for i, key := range b.columns.Keys {
 		var value model.Value
 		if len(boxed) > 0 && boxed[0].Index == i {
-			value, boxed = m.local(boxed[0].Value), boxed[1:]
+			value, boxed = m.toLocal(boxed[0].Value), boxed[1:]
 		}
 		slot, bound := m.keys.slot(key)
 		if !bound {
 			continue
 		}
 		if len(b.columns.Boxed) > 0 {
-			if err := m.long(slot, value); err != nil {
+			if err := m.chargeValue(slot, value); err != nil {
 				return err
 			}
 		}
@@ -128,13 +128,13 @@ func (m *Mirror) publish(b *sampleBuffers, through uint64) error {
 		m.cfg.Tree.Publish(&b.batch)
 	}
 	m.place.Samples = max(m.place.Samples, through)
-	m.progress()
+	m.updateStaleness()
 	return nil
 }
 
-// publishWhole is the fast path for the usual batch, in which every key is bound and no value is
+// publishScalars is the fast path for the usual batch, in which every key is bound and no value is
 // boxed. It reports whether it published the batch.
-func (m *Mirror) publishWhole(b *sampleBuffers) bool {
+func (m *Mirror) publishScalars(b *sampleBuffers) bool {
 	if len(b.columns.Boxed) > 0 || len(b.columns.Keys) == 0 {
 		return false
 	}
@@ -151,27 +151,29 @@ func (m *Mirror) publishWhole(b *sampleBuffers) bool {
 	return true
 }
 
-// content returns the hash of a row's definition as the provider sent it.
-func (m *Mirror) content(row *Row) uint64 {
+// contentHash returns the hash of a row's definition as the provider sent it.
+func (m *Mirror) contentHash(row *Row) uint64 {
 	var settings []follow.Setting
 	for i, value := range row.Settings {
 		if !value.IsNone() {
-			settings = append(settings, follow.Setting{Index: i, Value: m.relative(value)})
+			settings = append(settings, follow.Setting{Index: i, Value: m.toRelative(value)})
 		}
 	}
 	return follow.Content(row.Label, row.Schema.Hash, settings, row.Route[min(1, len(row.Route)):], row.Extra)
 }
 
-// local translates a reference from below the export's root to below the mount.
-func (m *Mirror) local(value model.Value) model.Value {
+// toLocal translates a reference from below the export's root to below the mount.
+func (m *Mirror) toLocal(value model.Value) model.Value {
 	return translate(value, func(to model.Path) (model.Path, bool) {
 		path, err := m.cfg.Mount.Join(to)
 		return path, err == nil
 	})
 }
 
-// relative undoes local.
-func (m *Mirror) relative(value model.Value) model.Value { return translate(value, m.cfg.Mount.Below) }
+// toRelative undoes toLocal.
+func (m *Mirror) toRelative(value model.Value) model.Value {
+	return translate(value, m.cfg.Mount.Below)
+}
 
 // translate maps the paths of references, including those in tables. A reference that cannot be
 // mapped becomes "outside".
@@ -179,8 +181,8 @@ func translate(value model.Value, to func(model.Path) (model.Path, bool)) model.
 	switch value.Type() {
 	case model.TypeRef:
 		address, inside := value.Ref()
-		path, there := to(address.Path)
-		if !inside || !there {
+		path, exists := to(address.Path)
+		if !inside || !exists {
 			return model.RefOutside()
 		}
 		return model.Ref(model.Address{Path: path, Name: address.Name})

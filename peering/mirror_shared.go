@@ -10,15 +10,15 @@ import (
 	"banyan/tree"
 )
 
-// What all mirrors share, so that a thousand of them do not hold a thousand copies.
+// Schemas and buffers are shared by all mirrors, so that a thousand mirrors do not need a copy each.
 
 // sharedSchemas maps a model.SchemaHash to a weak pointer, for as long as something uses the schema.
 var sharedSchemas sync.Map
 
-// shareSchema returns the one copy of a schema whose hash was computed here, not taken from a peer.
-// Each mirror is still charged for it.
+// shareSchema returns the shared copy of a schema. The schema's hash must have been computed by this
+// node, not taken from a peer. Each mirror is still charged for the memory.
 func shareSchema(s *model.Schema) *model.Schema {
-	if known, there := sharedSchemas.Load(s.Hash); there {
+	if known, exists := sharedSchemas.Load(s.Hash); exists {
 		if first := known.(weak.Pointer[model.Schema]).Value(); first != nil {
 			return first
 		}
@@ -38,7 +38,7 @@ type sampleBuffers struct {
 
 var spareBuffers = sync.Pool{New: func() any { return new(sampleBuffers) }}
 
-// release erases the values, which may be withdrawn later, and makes the buffers a spare.
+// release erases the values, which may be withdrawn later, and returns the buffers to the pool.
 func (b *sampleBuffers) release() {
 	clear(b.columns.Bits)
 	clear(b.batch.Bits)

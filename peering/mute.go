@@ -9,18 +9,19 @@ import (
 )
 
 const (
-	// maxMuteNodes bounds a heartbeat. The consumer of each further node still reports it.
+	// maxMuteNodes limits the nodes listed in a heartbeat. A node that is left out is still
+	// reported by its direct consumer.
 	maxMuteNodes = 100
-	// maxMuteLinks ends a report in a loop of links.
+	// maxMuteLinks is a hop limit that stops a report from circling in a loop of links.
 	maxMuteLinks = 16
 )
 
-// MuteNode is a node that cannot store alerts. That travels in heartbeats, which need no disk and pass
-// every export.
+// MuteNode is a node that cannot store alerts. This state is reported in heartbeats, because they
+// need no disk and are not filtered by exports.
 type MuteNode struct {
 	tree.Hop
-	Path  model.Path // where its tree is
-	Links int        // between it and this node
+	Path  model.Path // where its tree is mounted
+	Links int        // number of links between it and this node
 }
 
 // Mute returns the nodes that the provider has last reported, with paths below the mount point.
@@ -51,8 +52,8 @@ func writeMute(nodes []MuteNode, view *follow.View) (wire []*linkv1.MuteNode) {
 	return wire
 }
 
-// takeMute skips an entry that cannot be read, which is no reason to cut a site off.
-func (m *Mirror) takeMute(wire []*linkv1.MuteNode) {
+// receiveMute stores the provider's list. Invalid entries are skipped rather than ending the session.
+func (m *Mirror) receiveMute(wire []*linkv1.MuteNode) {
 	var nodes []MuteNode
 	for _, w := range wire[:min(len(wire), maxMuteNodes)] {
 		id, badID := proto.ToNodeID(w.GetNode())

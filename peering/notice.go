@@ -7,13 +7,13 @@ import (
 	"banyan/pki"
 )
 
-// Notice tells a consumer to ask again what was withdrawn from it, because the answer may have
-// changed although no mirrored context has. Only a change of its value has a meaning, and 0 is none.
+// Notice tells a consumer to query again what was withdrawn from it, because the answer may have
+// changed although no mirrored context has. Only a change of the value matters; 0 means no notice.
 type Notice uint64
 
 const noticeRelayBits = 8
 
-// Relays returns how many nodes have passed the notice on. A limit on that ends it in a loop of links.
+// Relays returns how many nodes have forwarded the notice. It serves as a hop limit in loops.
 func (n Notice) Relays() int { return int(n & (1<<noticeRelayBits - 1)) }
 
 // Notify gives a link a new notice, which its consumer gets with the next heartbeat or refusal.
@@ -33,7 +33,7 @@ func (h *Hub) noticeOf(link string) Notice {
 // Notice returns the provider's latest notice. It is safe for concurrent use.
 func (m *Mirror) Notice() Notice { return Notice(m.notice.Load()) }
 
-func (m *Mirror) takeNotice(notice uint64) {
+func (m *Mirror) receiveNotice(notice uint64) {
 	if notice != 0 {
 		m.notice.Store(notice)
 	}

@@ -17,7 +17,7 @@ const (
 	causeInterval = 10 * time.Minute
 )
 
-// connectionEnded is the reason for an outage of which no more is known.
+// connectionEnded is the reason given for an outage whose cause is unknown.
 const connectionEnded = "the connection has ended"
 
 // outageLog writes to the node's log when a link drops and when it returns.
@@ -31,8 +31,8 @@ type outageLog struct {
 	causeAt model.Time
 }
 
-// until keeps the end of the link, which comes with ctx, from being logged as an outage.
-func (o *outageLog) until(ctx context.Context) {
+// stopOn ends logging when ctx ends, so that stopping the link is not logged as an outage.
+func (o *outageLog) stopOn(ctx context.Context) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.stopped = ctx.Done()
@@ -52,15 +52,15 @@ func (o *outageLog) write(log hclog.Logger, link string, status func() Status, n
 	switch s.State {
 	case StateUp, StatePartial, StateIdle:
 		if !o.up {
-			o.returned(log, link, &s, now)
+			o.logUp(log, link, &s, now)
 		}
 	case StateConnecting, StateStale, StateRefused:
-		o.failed(log, link, &s, now)
-	default: // on its way, or connected with a problem of one export
+		o.logDown(log, link, &s, now)
+	default: // starting, or connected with a problem in one export
 	}
 }
 
-func (o *outageLog) returned(log hclog.Logger, link string, s *Status, now model.Time) {
+func (o *outageLog) logUp(log hclog.Logger, link string, s *Status, now model.Time) {
 	about := []any{"link", link, "address", s.Address, "transport", s.Transport}
 	if o.dropped != 0 {
 		about = append(about, "was_down_for", time.Duration(now-o.dropped).Round(time.Second))
@@ -69,7 +69,7 @@ func (o *outageLog) returned(log hclog.Logger, link string, s *Status, now model
 	o.up, o.cause, o.causes = true, "", 0
 }
 
-func (o *outageLog) failed(log hclog.Logger, link string, s *Status, now model.Time) {
+func (o *outageLog) logDown(log hclog.Logger, link string, s *Status, now model.Time) {
 	newCause := s.Detail != "" && s.Detail != o.cause && !strings.HasSuffix(s.Detail, connectionEnded)
 	due := o.causes < firstCauses || time.Duration(now-o.causeAt) >= causeInterval
 	switch {
@@ -81,7 +81,7 @@ func (o *outageLog) failed(log hclog.Logger, link string, s *Status, now model.T
 		log.Warn("a link is down", "link", link, "state", string(s.State), "reason", reason)
 		o.up, o.dropped, o.cause = false, now, s.Detail
 
-	case newCause && due && s.State != StateStale: // why it does not return often differs from why it dropped
+	case newCause && due && s.State != StateStale: // the reconnect error often differs from the cause of the drop
 		log.Warn("a link cannot connect", "link", link, "reason", s.Detail)
 		o.cause, o.causeAt, o.causes = s.Detail, now, o.causes+1
 	}

@@ -41,13 +41,13 @@ const maxRefusedNodes = 32
 
 // enrolment tracks the nodes behind the provider that a mirror has accepted, in arrival order.
 type enrolment struct {
-	permit  Permit
-	nodes   []model.NodeID
-	refused map[string]string // reason, by the owner's name and ID
-	coming  []model.NodeID    // the entries of nodes that the current delta added
-	counted bool              // recount has run for this delta
-	again   bool              // the next session must do a full comparison
-	here    bool              // rechecking existing contexts, which Closed does not reject
+	permit          Permit
+	nodes           []model.NodeID
+	refused         map[string]string // reason, by the owner's name and ID
+	added           []model.NodeID    // the entries of nodes that the current delta added
+	counted         bool              // recount has run for this delta
+	forceComparison bool              // the next session must do a full comparison
+	rechecking      bool              // rechecking existing contexts, which Closed does not reject
 }
 
 // Permission is a mirror's permit together with the form sent to the provider. It is read-only.
@@ -64,9 +64,9 @@ func (m *Mirror) Allow(p *Permission) {
 	}
 }
 
-// admit applies the latest policy and removes from the tree what it no longer permits. wider
+// applyPolicy applies the latest policy and removes from the tree what it no longer permits. wider
 // reports that previously rejected contexts may now be permitted; fetching them needs a comparison.
-func (m *Mirror) admit() (told *linkv1.Permit, changed, wider bool) {
+func (m *Mirror) applyPolicy() (permit *linkv1.Permit, changed, wider bool) {
 	allowed := m.allowed.Load()
 	if allowed == nil || allowed == m.admitted {
 		return nil, false, false
@@ -82,18 +82,18 @@ func (m *Mirror) admit() (told *linkv1.Permit, changed, wider bool) {
 }
 
 // forgetChain forces a comparison in the next session.
-func (m *Mirror) forgetChain() { m.place.Chain, m.enrol.again = nil, true }
+func (m *Mirror) forgetChain() { m.place.Chain, m.enrol.forceComparison = nil, true }
 
-// beginAgain resets the position after forgetChain. Evicted contexts have lost their bindings, and
-// the provider would not otherwise resend them.
-func (m *Mirror) beginAgain() {
-	if m.enrol.again {
+// resetIfForced resets the position after forgetChain. Evicted contexts have lost their bindings,
+// and the provider would not otherwise resend them.
+func (m *Mirror) resetIfForced() {
+	if m.enrol.forceComparison {
 		m.unbindAll()
 		m.place.Chain = nil
 		m.place.Bindings = 0
 		m.place.Samples = 0
 		m.exact = false
-		m.enrol.again = false
+		m.enrol.forceComparison = false
 	}
 }
 
@@ -106,13 +106,14 @@ func (m *Mirror) evict() {
 		at tree.Context
 	}
 	var all []found
-	m.all(func(id model.ContextID, c *mirrored) {
+	m.each(func(id model.ContextID, c *mirrored) {
 		if path, err := m.cfg.Mount.Join(c.path); err == nil {
-			if at, there := m.cfg.Tree.Lookup(path); there && at.ID == id {
+			if at, exists := m.cfg.Tree.Lookup(path); exists && at.ID == id {
 				all = append(all, found{id, c, at})
 			}
 		}
 	})
+	// Sort the contexts by the latest arrival among the nodes on their route.
 	rank := make(map[model.NodeID]int)
 	for i, node := range m.enrol.nodes {
 		rank[node] = i - len(m.enrol.nodes)
@@ -130,16 +131,17 @@ func (m *Mirror) evict() {
 		}
 		return strings.Compare(a.c.path.String(), b.c.path.String())
 	})
-	m.enrol.nodes, m.enrol.here = nil, true
+	// Admit them again in that order.
+	m.enrol.nodes, m.enrol.rechecking = nil, true
 	r := &decodedDelta{}
 	for i := range all {
 		if f := &all[i]; m.refusePermit(f.c.path, f.at.Route) {
-			m.forget(r, f.id, f.c, true)
+			m.remove(r, f.id, f.c, true)
 		}
 	}
-	m.enrol.here = false
+	m.enrol.rechecking = false
 	if len(r.gone) > 0 {
-		m.change(r)
+		m.applyToTree(r)
 		m.cfg.Keeper.Keep(r.gone, nil, m.place)
 	}
 }
@@ -175,7 +177,7 @@ func (m *Mirror) refusePermit(path model.Path, route tree.Route) bool {
 		return m.refuseNode(owner, "it is mounted outside the permitted paths")
 	case len(fresh) == 0:
 		return false
-	case p.Closed && !m.enrol.here:
+	case p.Closed && !m.enrol.rechecking:
 		return m.refuseNode(owner, "it joined after enrolment had closed")
 	case len(m.enrol.nodes)+len(fresh) > p.Nodes:
 		m.recount()
@@ -183,7 +185,7 @@ func (m *Mirror) refusePermit(path model.Path, route tree.Route) bool {
 			return m.refuseNode(owner, fmt.Sprintf("the limit of %d nodes has been reached", len(m.enrol.nodes)))
 		}
 	}
-	m.enrol.nodes, m.enrol.coming = append(m.enrol.nodes, fresh...), append(m.enrol.coming, fresh...)
+	m.enrol.nodes, m.enrol.added = append(m.enrol.nodes, fresh...), append(m.enrol.added, fresh...)
 	return false
 }
 
@@ -205,20 +207,20 @@ func (m *Mirror) recount() {
 		return
 	}
 	m.enrol.counted = true
-	here := m.Nodes()
-	m.enrol.nodes = slices.DeleteFunc(m.enrol.nodes, func(n model.NodeID) bool { return here[n] == 0 && !slices.Contains(m.enrol.coming, n) })
+	counts := m.Nodes()
+	m.enrol.nodes = slices.DeleteFunc(m.enrol.nodes, func(n model.NodeID) bool { return counts[n] == 0 && !slices.Contains(m.enrol.added, n) })
 }
 
 // Nodes counts the contexts that come through each node behind the provider.
 func (m *Mirror) Nodes() map[model.NodeID]int {
-	here := make(map[model.NodeID]int)
+	counts := make(map[model.NodeID]int)
 	m.cfg.Tree.Walk(m.cfg.Mount, nil, func(c *tree.Context) bool {
 		for _, hop := range c.Route[min(1, len(c.Route)):] {
-			here[hop.Node]++
+			counts[hop.Node]++
 		}
 		return true
 	})
-	return here
+	return counts
 }
 
 func (m *Mirror) refuseNode(hop tree.Hop, why string) bool {
@@ -292,8 +294,8 @@ func (p *Permitted) Hangs(path model.Path) bool {
 	return len(p.Patterns) == 0 || underPattern(p.Patterns, path)
 }
 
-// permitted passes a newly received permit to HubConfig.Permitted.
-func (s *providerSession) permitted(machine *Provider) {
+// forwardPermit passes a newly received permit to HubConfig.Permitted.
+func (s *providerSession) forwardPermit(machine *Provider) {
 	p := machine.permit
 	if p == nil || s.link.hub.cfg.Permitted == nil {
 		return
@@ -303,24 +305,24 @@ func (s *providerSession) permitted(machine *Provider) {
 	s.link.hub.cfg.Permitted(*p)
 }
 
-// again ends the sessions that need a comparison because the permit has widened. Their feeds then
-// reconnect. The caller holds link.mu.
-func (l *link) again() {
+// restartForComparison ends the sessions that need a comparison because the permit has widened.
+// Their feeds then reconnect. The caller holds link.mu.
+func (l *link) restartForComparison() {
 	for _, f := range l.feeds {
-		if f.session != nil && f.session.anew() {
+		if f.session != nil && f.session.needsRestart() {
 			f.session.end(model.Errorf(model.KindUnavailable, "the enrolment policy was widened; resynchronising"))
 		}
 	}
 }
 
-// anew reports whether the session must end, and if so forces a comparison in the next one.
-func (s *consumerSession) anew() bool {
+// needsRestart reports whether the session must end, and if so forces a comparison in the next one.
+func (s *consumerSession) needsRestart() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended || !s.machine.anew {
+	if s.ended || !s.machine.needsComparison {
 		return false
 	}
-	s.machine.anew = false
+	s.machine.needsComparison = false
 	s.machine.mirror.forgetChain()
 	return true
 }

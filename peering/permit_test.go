@@ -127,7 +127,7 @@ func TestPermitWithinASession(t *testing.T) {
 	m.Allow(&Permission{Permit: Free()})
 	w.now += model.Time(testBeat)
 	w.consumer.Tick(w.now)
-	if !w.consumer.anew {
+	if !w.consumer.needsComparison {
 		t.Error("what is permitted again does not come")
 	}
 }

@@ -9,12 +9,12 @@ import (
 // dialPlan says where to find a peer.
 type dialPlan struct {
 	link       string      // selects the fault injection and the byte counter; empty while joining
-	addresses  []string    // as configured, some perhaps with a path
-	announced  []string    // those of them that only the peer has named
-	to         Destination // the same without paths, which only a WebSocket uses
+	addresses  []string    // as configured; an address may end in a URL path
+	announced  []string    // the addresses that were announced by the peer rather than configured
+	to         Destination // the addresses without paths, which only a WebSocket uses
 	serverName bool        // as in LinkConfig
 
-	// stalled, if not nil, is told of a handshake that got no answer, after which the search goes on.
+	// stalled, if not nil, is called when a handshake times out and the search continues.
 	stalled func(error)
 }
 
@@ -38,7 +38,7 @@ func (p *dialPlan) pathsAt(hostPort string) (paths []string) {
 	return paths
 }
 
-// configured returns the configured address that a way to a HOST:PORT has used.
+// configured returns the configured address that corresponds to a HOST:PORT and a connection method.
 func (p *dialPlan) configured(hostPort string, w way) string {
 	if paths := p.pathsAt(hostPort); !w.tunnel && len(paths) > 0 {
 		return hostPort + paths[0]

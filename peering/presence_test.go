@@ -112,7 +112,7 @@ func (p *presence) hops() {
 		if p.below != nil {
 			own.Lag, own.Skew, own.Lanes = p.below.consumer.Lag(), p.below.consumer.heartbeats.skew, p.below.consumer.heartbeats.behind(p.now)
 		}
-		return append([]HopFreshness{own}, p.lower.remoteHops.now(func(model.Path) bool { return true })...)
+		return append([]HopFreshness{own}, p.lower.remoteHops.current(func(model.Path) bool { return true })...)
 	}
 }
 

@@ -42,47 +42,47 @@ type ProviderConfig struct {
 // inputs, and Next returns the frames to send. It starts no goroutines and reads no clock. It is
 // not safe for concurrent use.
 type Provider struct {
-	cfg        ProviderConfig
-	heartbeats *heartbeats
-	follower   *follow.Follower
-	hello      *linkv1.Hello
-	version    uint32 // negotiated protocol version; 0 before the hello
-	known      map[model.Path]follow.Known
-	missing    int // length of known at which sendMissing runs next
-	from       uint64
-	failed     error
-	permit     *Permitted // received, and not yet passed on
+	cfg              ProviderConfig
+	heartbeats       *heartbeats
+	follower         *follow.Follower
+	hello            *linkv1.Hello
+	version          uint32 // negotiated protocol version; 0 before the hello
+	known            map[model.Path]follow.Known
+	nextMissingCheck int        // length of known at which sendMissing runs next
+	from             uint64     // change number at which the session resumes
+	failed           error      // ends the session
+	permit           *Permitted // received, and not yet passed on
 
 	queue    []*linkv1.ProviderFrame
 	schemas  [2]map[model.SchemaHash]bool // sent on the urgent and on the bulk stream
 	bindings int                          // number of key bindings sent
 	settled  uint64                       // last resume point sent
-	listing  bool
+	listing  bool                         // the initial transfer is in progress
 
-	bulk        bool       // the listing uses the bulk stream
-	held        bool       // a frame is waiting for the bulk stream
-	taken       bool       // the bulk stream has accepted a frame
-	asked       model.Time // when the bulk stream was requested
-	bulkThrough uint64     // highest change number on the bulk stream; must not be overtaken
-	bulkMoved   model.Time // last progress on the bulk stream, or last byte acknowledgement
+	bulk            bool       // the listing uses the bulk stream
+	bulkWaiting     bool       // a frame is waiting for the bulk stream
+	bulkAccepted    bool       // the bulk stream has accepted a frame
+	bulkRequestedAt model.Time // when the bulk stream was requested
+	bulkThrough     uint64     // highest change number on the bulk stream; must not be overtaken
+	bulkMoved       model.Time // last progress on the bulk stream, or last byte acknowledgement
 
-	pending follow.Changes // changes that did not fit in the last delta
-	anew    bool           // reset the list of sent schemas once pending has been sent
-	batch   *follow.Batch  // points to told while that batch waits for its key bindings to be sent
-	told    follow.Batch
-	through uint64 // ring position up to which samples were sent
-	reached uint64 // highest mark number sent
-	pass    uint64 // mark number to send before any more samples; 0 if none
-	passAt  uint64 // position in the sample ring that the pass field refers to
-	heads   []byte // see head
-	window  window
-	backlog backlog
-	wanted  []follow.InterestRule
-	asking  bool // the requested update rates in wanted have changed
-	fresh   freshnessReporter
-	notice  Notice // the last one sent
-	urged   uint64 // ring head last announced
-	reach   uint64 // mark number of urged; sent in an empty batch once it is reached, then reset to 0
+	pending       follow.Changes // changes that did not fit in the last delta
+	resetSchemas  bool           // reset the list of sent schemas once pending has been sent
+	batch         *follow.Batch  // points to batchStorage while a batch waits for its bindings to be sent
+	batchStorage  follow.Batch
+	through       uint64 // ring position up to which samples were sent
+	highestMark   uint64 // highest mark number sent
+	pendingMark   uint64 // mark number to send before any more samples; 0 if none
+	pendingMarkAt uint64 // ring position that pendingMark stands for
+	headers       []byte // see headerBuffer
+	window        window
+	backlog       backlog
+	wanted        []follow.InterestRule
+	wantedChanged bool // the requested update rates in wanted have changed
+	fresh         freshnessReporter
+	notice        Notice // the last one sent
+	announcedHead uint64 // ring head last announced
+	announcedMark uint64 // mark number of announcedHead; sent in an empty batch once it is reached, then reset to 0
 
 	differences differences
 }
@@ -181,8 +181,8 @@ func (p *Provider) Acknowledge(ack proto.Ack, now model.Time) {
 	if p.window.acknowledge(ack.Bytes, now) {
 		p.bulkMoved = now
 	}
-	p.heartbeats.moved(linkv1.LaneKind_LANE_KIND_CHANGES, ack.Changes, now)
-	p.heartbeats.moved(linkv1.LaneKind_LANE_KIND_SAMPLES, ack.Samples, now)
+	p.heartbeats.recordProgress(linkv1.LaneKind_LANE_KIND_CHANGES, ack.Changes, now)
+	p.heartbeats.recordProgress(linkv1.LaneKind_LANE_KIND_SAMPLES, ack.Samples, now)
 }
 
 // Rests returns the time until which Tick has no work, unless a frame arrives or data is published.
@@ -191,7 +191,7 @@ func (p *Provider) Rests() model.Time {
 	if p.follower == nil {
 		return 0
 	}
-	usesBulk := p.held || p.onBulk()
+	usesBulk := p.bulkWaiting || p.onBulk()
 	if usesBulk || p.follower.Paced() {
 		return 0
 	}
@@ -211,7 +211,7 @@ func (p *Provider) interest(wire *linkv1.Interest, now model.Time) error {
 	if err != nil {
 		return err
 	}
-	p.wanted, p.asking = rules, true
+	p.wanted, p.wantedChanged = rules, true
 	if p.follower != nil {
 		p.follower.SetInterest(rules, now)
 	}
@@ -228,9 +228,9 @@ func (p *Provider) Withheld() uint64 {
 
 // Wanted returns the consumer's requested update rates, and whether they changed since the last
 // call.
-func (p *Provider) Wanted() (rules []follow.InterestRule, anew bool) {
-	anew, p.asking = p.asking, false
-	return p.wanted, anew
+func (p *Provider) Wanted() (rules []follow.InterestRule, changed bool) {
+	changed, p.wantedChanged = p.wantedChanged, false
+	return p.wanted, changed
 }
 
 // Tick queues a heartbeat if one is due. It announces the heads that the consumer must reach to be
@@ -244,8 +244,8 @@ func (p *Provider) Tick(now model.Time) {
 		return
 	}
 	if p.cfg.Fresh != nil && p.version >= 2 {
-		if told := p.fresh.next(p.cfg.Fresh(), p.cfg.View, p.heartbeats.interval, now, p.heartbeats.wallTime(now)); told != nil {
-			p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Freshness{Freshness: told}})
+		if report := p.fresh.next(p.cfg.Fresh(), p.cfg.View, p.heartbeats.interval, now, p.heartbeats.wallTime(now)); report != nil {
+			p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Freshness{Freshness: report}})
 		}
 	}
 	if p.cfg.Mute != nil {
@@ -257,9 +257,9 @@ func (p *Provider) Tick(now model.Time) {
 		}
 	}
 	beat.Mark = p.backlog.heartbeat(now)
-	p.urged = p.cfg.Tree.Head()
-	changes, samples := p.cfg.View.Head(), p.cfg.Marks.ahead(p.urged)
-	p.reach = samples
+	p.announcedHead = p.cfg.Tree.Head()
+	changes, samples := p.cfg.View.Head(), p.cfg.Marks.numberHead(p.announcedHead)
+	p.announcedMark = samples
 	beat.Lanes = []*linkv1.Lane{
 		{Kind: linkv1.LaneKind_LANE_KIND_CHANGES, Head: changes},
 		{Kind: linkv1.LaneKind_LANE_KIND_SAMPLES, Head: samples},
@@ -271,8 +271,8 @@ func (p *Provider) Tick(now model.Time) {
 
 // Next returns the next frame to send, or false if there is none, or the window or the backlog is full.
 func (p *Provider) Next(now model.Time) (Out, bool) {
-	out, some := p.next(now)
-	if !some {
+	out, ok := p.next(now)
+	if !ok {
 		return out, false
 	}
 	if out.Raw != nil {
@@ -298,13 +298,13 @@ func (p *Provider) next(now model.Time) (Out, bool) {
 	}
 	p.follower.Look()
 	p.follower.Advance(now)
-	if out, some := p.nextOverlays(); some {
+	if out, ok := p.nextOverlays(); ok {
 		return out, true
 	}
-	if out, some := p.nextSettled(); some {
+	if out, ok := p.nextSettled(); ok {
 		return out, true
 	}
-	if out, some := p.differences.nextReset(); some {
+	if out, ok := p.differences.nextReset(); ok {
 		return out, true
 	}
 	if p.backlog.needsMark() {
@@ -314,7 +314,7 @@ func (p *Provider) next(now model.Time) (Out, bool) {
 		return Out{}, false
 	}
 	if p.mayBuildDelta() {
-		if out, some := p.nextDelta(now); some {
+		if out, ok := p.nextDelta(now); ok {
 			return out, true
 		}
 	}
@@ -327,7 +327,7 @@ func (p *Provider) next(now model.Time) (Out, bool) {
 // mayBuildDelta reports whether the stream that the next delta would use can take it.
 func (p *Provider) mayBuildDelta() bool {
 	if p.bulk {
-		return !p.held
+		return !p.bulkWaiting
 	}
 	return !p.backlog.full()
 }

@@ -19,25 +19,25 @@ func (p *Provider) AskBulk() bool {
 
 // HoldBulk records whether a frame is waiting for the bulk stream. No other is built meanwhile.
 func (p *Provider) HoldBulk(hold bool, now model.Time) {
-	p.taken = p.taken || p.held && !hold
-	p.held, p.bulkMoved = hold, now
+	p.bulkAccepted = p.bulkAccepted || p.bulkWaiting && !hold
+	p.bulkWaiting, p.bulkMoved = hold, now
 }
 
 // ImpatientForBulk reports whether the bulk stream has accepted nothing within timeout of being
 // requested. If the stream started and then stalls for six times as long, the session fails.
 func (p *Provider) ImpatientForBulk(now model.Time, timeout time.Duration) bool {
-	if p.taken && p.onBulk() && time.Duration(now-p.bulkMoved) > 6*timeout {
+	if p.bulkAccepted && p.onBulk() && time.Duration(now-p.bulkMoved) > 6*timeout {
 		p.BulkEnded()
 	}
-	return p.held && !p.taken && time.Duration(now-p.asked) > timeout
+	return p.bulkWaiting && !p.bulkAccepted && time.Duration(now-p.bulkRequestedAt) > timeout
 }
 
 // onBulk reports whether data sent on the bulk stream may still be in flight.
 func (p *Provider) onBulk() bool {
-	if !p.taken {
+	if !p.bulkAccepted {
 		return false
 	}
-	return p.bulk || p.held || p.follower.Acknowledged() < p.bulkThrough
+	return p.bulk || p.bulkWaiting || p.follower.Acknowledged() < p.bulkThrough
 }
 
 // BulkEnded reports that the bulk stream has broken. Data in flight may be lost, in which case the
@@ -51,6 +51,6 @@ func (p *Provider) BulkEnded() {
 // GiveUpBulk moves the listing to the urgent stream; the caller sends the waiting frame first. The
 // bulk stream must not have accepted any frame.
 func (p *Provider) GiveUpBulk() {
-	p.bulk, p.held, p.bulkThrough = false, false, 0
+	p.bulk, p.bulkWaiting, p.bulkThrough = false, false, 0
 	p.schemas[0] = make(map[model.SchemaHash]bool)
 }

@@ -10,8 +10,8 @@ import (
 // chunkEntries limits how many contexts are examined for one delta.
 const chunkEntries = 512
 
-// deltaEntries returns how many contexts the next delta may have. A listing is not cut smaller, since
-// one of several deltas opens the bulk connection.
+// deltaEntries returns how many contexts the next delta may have. The backlog limit does not apply to
+// a listing, because a listing that needs several deltas opens the bulk connection.
 func (p *Provider) deltaEntries() int {
 	if limit := p.backlog.perFrame() / contextWork; limit > 0 && !p.listing {
 		return min(limit, chunkEntries)
@@ -23,16 +23,16 @@ func (p *Provider) deltaEntries() int {
 // frame, but the end of the initial listing is always sent, even if it is empty.
 func (p *Provider) shownChanges() (follow.Changes, bool) {
 	for {
-		changes, some := p.follower.Changes(p.deltaEntries())
-		p.anew = p.anew || changes.Anew
+		changes, ok := p.follower.Changes(p.deltaEntries())
+		p.resetSchemas = p.resetSchemas || changes.Anew
 		switch {
 		case p.follower.Lost():
 			p.failed = model.Errorf(model.KindUnavailable, "too many contexts were removed at once; resynchronising")
 			return changes, false
-		case !some && p.listing:
+		case !ok && p.listing:
 			at := max(1, p.follower.ShownThrough())
 			return follow.Changes{Through: at, Head: at}, true
-		case !some:
+		case !ok:
 			return changes, false
 		case len(changes.Entries)+len(changes.Gone) > 0, p.listing && changes.Through >= changes.Head:
 			if changes.Through >= changes.Head || !p.listing {
@@ -50,17 +50,17 @@ func (p *Provider) nextDelta(now model.Time) (Out, bool) {
 		if !p.bulk && p.follower.Acknowledged() < p.bulkThrough {
 			return Out{}, false // must not overtake data in flight on the bulk stream
 		}
-		changes, some := p.shownChanges()
-		if !some {
+		changes, ok := p.shownChanges()
+		if !ok {
 			return Out{}, false
 		}
 		p.pending = changes
-		if p.listing && changes.Through < changes.Head && p.asked == 0 {
-			p.bulk, p.asked = true, now
+		if p.listing && changes.Through < changes.Head && p.bulkRequestedAt == 0 {
+			p.bulk, p.bulkRequestedAt = true, now
 			p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_WantBulk{WantBulk: &linkv1.WantBulk{}}})
 			return p.next(now)
 		}
-		if out, some := p.nextOverlays(); some {
+		if out, ok := p.nextOverlays(); ok {
 			return out, true // a context has become visible below a stale path
 		}
 	}
@@ -94,8 +94,8 @@ func (p *Provider) nextDelta(now model.Time) (Out, bool) {
 	out := Out{Frame: deltaFrame(b), Bulk: p.bulk}
 	if len(p.pending.Entries) == 0 && len(p.pending.Gone) == 0 {
 		b.delta.Through = p.pending.Through
-		if p.anew && p.version >= 2 {
-			p.anew, b.delta.Anew = false, true
+		if p.resetSchemas && p.version >= 2 {
+			p.resetSchemas, b.delta.Anew = false, true
 			p.differences.paused = true
 			clear(p.schemas[0])
 			clear(p.schemas[1])

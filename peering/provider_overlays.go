@@ -6,6 +6,7 @@ import (
 	"banyan/tree"
 )
 
+// nextOverlays returns a frame with all staleness markers, if they have changed.
 func (p *Provider) nextOverlays() (Out, bool) {
 	stale, changes, samples, changed := p.follower.Overlays()
 	if !changed {
@@ -14,21 +15,21 @@ func (p *Provider) nextOverlays() (Out, bool) {
 	// The consumer must reach a marker limit that this follower has already passed, before it gets
 	// any later samples.
 	at := p.follower.SamplesThrough()
-	numbers, passed, err := p.cfg.Marks.before(stale, p.through, at, p.reached)
+	numbers, passed, err := p.cfg.Marks.numberLimits(stale, p.through, at, p.highestMark)
 	if err != nil {
 		p.failed = err
 		return Out{}, false
 	}
 	for i := range stale {
 		if stale[i].Before <= at {
-			p.passAt = max(p.passAt, stale[i].Before)
+			p.pendingMarkAt = max(p.pendingMarkAt, stale[i].Before)
 		}
 		stale[i].Before = numbers[i]
 	}
-	p.pass = max(p.pass, passed)
-	p.urged, p.reach = samples, p.cfg.Marks.ahead(samples)
+	p.pendingMark = max(p.pendingMark, passed)
+	p.announcedHead, p.announcedMark = samples, p.cfg.Marks.numberHead(samples)
 	// Hidden changes must not advance the announced head: the consumer would never reach it.
-	return Out{Frame: p.overlaysFrame(stale, min(changes, p.cfg.View.Head()), p.reach)}, true
+	return Out{Frame: p.overlaysFrame(stale, min(changes, p.cfg.View.Head()), p.announcedMark)}, true
 }
 
 // overlaysFrame encodes the staleness markers. A hop that contributes nothing visible is described

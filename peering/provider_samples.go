@@ -9,13 +9,13 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// passed returns an empty batch, which only says that everything up to a mark has been sent.
-func (p *Provider) passed(number uint64, err error) (Out, bool) {
+// markFrame returns an empty batch, which only says that everything up to a mark has been sent.
+func (p *Provider) markFrame(number uint64, err error) (Out, bool) {
 	if err != nil {
 		p.failed = err
 		return Out{}, false
 	}
-	p.reached = max(p.reached, number)
+	p.highestMark = max(p.highestMark, number)
 	return Out{Raw: proto.AppendLiveSamples(nil, nil, number, 0)}, true
 }
 
@@ -34,63 +34,63 @@ func (p *Provider) nextSettled() (Out, bool) {
 
 // nextSamples returns the next frame of samples, preceded by any bindings that they need.
 func (p *Provider) nextSamples(now model.Time) (Out, bool) {
-	if p.pass > 0 && p.batch == nil {
-		number := p.pass
-		p.pass, p.through = 0, max(p.through, p.passAt)
-		return p.passed(number, nil)
+	if p.pendingMark > 0 && p.batch == nil {
+		number := p.pendingMark
+		p.pendingMark, p.through = 0, max(p.through, p.pendingMarkAt)
+		return p.markFrame(number, nil)
 	}
 	p.follower.SplitLatest(p.backlog.perFrame())
 	for p.batch == nil {
-		batch, some := p.follower.Samples()
-		if !some {
+		batch, ok := p.follower.Samples()
+		if !ok {
 			p.differences.paused = false
-			if p.reach == 0 || p.follower.SamplesThrough() < p.urged {
+			if p.announcedMark == 0 || p.follower.SamplesThrough() < p.announcedHead {
 				return Out{}, false
 			}
-			number := p.reach
-			p.reach, p.through = 0, max(p.through, p.urged)
-			return p.passed(number, nil)
+			number := p.announcedMark
+			p.announcedMark, p.through = 0, max(p.through, p.announcedHead)
+			return p.markFrame(number, nil)
 		}
 		if batch.Samples > 0 || batch.Stop {
-			p.told = batch
-			p.batch = &p.told
+			p.batchStorage = batch
+			p.batch = &p.batchStorage
 		}
 	}
 	if list := p.cfg.View.Bindings(p.bindings, chunkBindings); len(list) > 0 {
-		frame, told := bindingsFrame(p.bindings, list)
-		p.bindings += told
+		frame, count := bindingsFrame(p.bindings, list)
+		p.bindings += count
 		return Out{Frame: &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Bindings{Bindings: frame}}}, true
 	}
-	batch := p.told
-	p.batch, p.told = nil, follow.Batch{}
-	number, err := p.cfg.Marks.through(batch.Through, batch.Stop)
+	batch := p.batchStorage
+	p.batch, p.batchStorage = nil, follow.Batch{}
+	number, err := p.cfg.Marks.numberThrough(batch.Through, batch.Stop)
 	if err != nil {
-		return p.passed(0, err)
+		return p.markFrame(0, err)
 	}
-	p.through, p.reached = max(p.through, batch.Through), max(p.reached, number)
+	p.through, p.highestMark = max(p.through, batch.Through), max(p.highestMark, number)
 	p.backlog.add(batch.Work())
 
 	var out Out
 	if out.Batch = p.differences.encode(&batch, now); out.Batch != nil {
-		out.Raw = proto.AppendDifferencesHead(p.head(), len(out.Batch), number, uint64(batch.Conflated))
+		out.Raw = proto.AppendDifferencesHead(p.headerBuffer(), len(out.Batch), number, uint64(batch.Conflated))
 	} else {
-		out = Out{Raw: proto.AppendLiveHead(p.head(), len(batch.Encoded), number, uint64(batch.Conflated)), Batch: batch.Encoded}
+		out = Out{Raw: proto.AppendLiveHead(p.headerBuffer(), len(batch.Encoded), number, uint64(batch.Conflated)), Batch: batch.Encoded}
 	}
-	nothingOwed := p.reach == 0 && len(p.queue) == 0 && !p.backlog.needsMark()
+	nothingOwed := p.announcedMark == 0 && len(p.queue) == 0 && !p.backlog.needsMark()
 	out.Last = nothingOwed && p.follower.Through() && p.follower.Settled() <= p.settled
 	return out, true
 }
 
-// liveHead is the maximum size of a sample frame's header: three tags and four numbers.
-const liveHead = 3 + 2*binary.MaxVarintLen32 + 2*binary.MaxVarintLen64 + 1
+// maxSampleHeader is the maximum size of a sample frame's header: three tags and four numbers.
+const maxSampleHeader = 3 + 2*binary.MaxVarintLen32 + 2*binary.MaxVarintLen64 + 1
 
-// head returns a buffer for a sample frame's header. Buffers cannot be reused, since gRPC does not
-// say when they have been sent, so they are allocated several at a time.
-func (p *Provider) head() []byte {
-	if cap(p.heads)-len(p.heads) < liveHead {
-		p.heads = make([]byte, 0, 16*liveHead)
+// headerBuffer returns a buffer for a sample frame's header. Buffers cannot be reused, since gRPC
+// does not say when they have been sent, so they are allocated several at a time.
+func (p *Provider) headerBuffer() []byte {
+	if cap(p.headers)-len(p.headers) < maxSampleHeader {
+		p.headers = make([]byte, 0, 16*maxSampleHeader)
 	}
-	at := len(p.heads)
-	p.heads = p.heads[:at+liveHead]
-	return p.heads[at:at:len(p.heads)]
+	at := len(p.headers)
+	p.headers = p.headers[:at+maxSampleHeader]
+	return p.headers[at:at:len(p.headers)]
 }

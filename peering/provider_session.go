@@ -19,60 +19,60 @@ import (
 
 // providerSession runs the Provider of one export over the streams that a consumer opened.
 type providerSession struct {
-	link   *link
-	conn   *peerConn
-	asked  string // requested export name; empty for the default
-	export Export // the export that the requested name resolved to
-	began  model.Time
-	cancel context.CancelFunc
-	in     chan *linkv1.ConsumerFrame // frames other than acknowledgements
-	acks   ackBox
-	ticks  chan model.Time
-	leave  chan *linkv1.Farewell
-	done   chan struct{}
-	token  string     // session ID, which the bulk stream presents
-	status FeedStatus // guarded by link.mu
+	link          *link
+	conn          *peerConn
+	requestedName string // requested export name; empty for the default
+	export        Export // the export that the requested name resolved to
+	began         model.Time
+	cancel        context.CancelFunc
+	in            chan *linkv1.ConsumerFrame // frames other than acknowledgements
+	acks          ackBox
+	ticks         chan model.Time
+	farewells     chan *linkv1.Farewell
+	done          chan struct{}
+	token         string     // session ID, which the bulk stream presents
+	status        FeedStatus // guarded by link.mu
 
 	// mu guards the state that other goroutines read from the session's goroutine.
-	mu        sync.Mutex
-	downAt    model.Time
-	interval  time.Duration // heartbeat interval
-	withheld  uint64        // skipped samples counted so far
-	echoed    model.Time
-	ever      bool
-	stalled   bool
-	roundTrip time.Duration
-	skew      time.Duration
-	heard     model.Time
-	idleUntil model.Time // no tick is needed before this time
-	healthy   bool       // the feed was up at the last tick, so it needs fewer ticks
+	mu         sync.Mutex
+	downAt     model.Time
+	interval   time.Duration // heartbeat interval
+	withheld   uint64        // skipped samples counted so far
+	echoed     model.Time
+	everEchoed bool
+	stalled    bool
+	roundTrip  time.Duration
+	skew       time.Duration
+	heard      model.Time
+	idleUntil  model.Time // no tick is needed before this time
+	healthy    bool       // the feed was up at the last tick, so it needs fewer ticks
 
-	bulk      chan *linkv1.ProviderFrame // unbuffered, so the bulk stream applies backpressure
-	broken    chan struct{}              // capacity 1: the bulk stream has ended
-	offered   chan struct{}              // capacity 1: a backup needs a stream
-	hasEvents atomic.Bool                // handleEvents has work
-	nudge     chan struct{}              // capacity 1: there is something to handle or send
-	waiting   *linkv1.ProviderFrame      // next frame for the bulk stream; session goroutine only
-	split     proto.SplitFrame           // frame being sent; session goroutine only
-	calling   bool                       // bulk connection requested for a backup; session goroutine only
+	bulk          chan *linkv1.ProviderFrame // unbuffered, so the bulk stream applies backpressure
+	bulkEnded     chan struct{}              // capacity 1: the bulk stream has ended
+	backupReady   chan struct{}              // capacity 1: a backup needs a stream
+	hasEvents     atomic.Bool                // handleEvents has work
+	nudge         chan struct{}              // capacity 1: there is something to handle or send
+	waiting       *linkv1.ProviderFrame      // next frame for the bulk stream; session goroutine only
+	split         proto.SplitFrame           // frame being sent; session goroutine only
+	bulkRequested bool                       // bulk connection requested for a backup; session goroutine only
 }
 
 // follow runs a session with a consumer over its stream until it ends.
 func (l *link) follow(stream linkv1.LinkService_FollowServer, conn *peerConn) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
-	early := time.AfterFunc(startTimeout, func() { _ = conn.Close() })
+	helloTimer := time.AfterFunc(startTimeout, func() { _ = conn.Close() })
 	first, err := stream.Recv()
-	early.Stop()
+	helloTimer.Stop()
 	if err != nil {
 		return err
 	}
-	s, refused := l.enter(first.GetHello(), conn, cancel)
+	s, refused := l.addSession(first.GetHello(), conn, cancel)
 	if refused != nil {
 		_ = stream.Send(&linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Farewell{Farewell: refused}})
 		return proto.Status(proto.ToError(refused.GetError()))
 	}
-	defer l.leave(s)
+	defer l.removeSession(s)
 	cfg := l.providerConfig(s.export.View)
 	cfg.Marks, cfg.Wake = l.marksOf(s.export.Name), s.nudge
 	machine := NewProvider(cfg)
@@ -80,8 +80,8 @@ func (l *link) follow(stream linkv1.LinkService_FollowServer, conn *peerConn) er
 	if err := s.handleFrame(machine, first, s.began); err != nil {
 		return err
 	}
-	defer s.unwish()
-	s.note(machine)
+	defer s.clearRates()
+	s.publishState(machine)
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer cancel()
@@ -92,7 +92,7 @@ func (l *link) follow(stream linkv1.LinkService_FollowServer, conn *peerConn) er
 	}()
 	err = s.loop(ctx, machine, stream, &work, failed)
 	l.mu.Lock()
-	l.ended = proto.FromStatus(err)
+	l.endReason = proto.FromStatus(err)
 	l.mu.Unlock()
 	return err
 }
@@ -117,9 +117,9 @@ func (s *providerSession) receive(ctx context.Context, stream linkv1.LinkService
 	raw := &proto.RawFrame{}
 	// Changing the update rates or the permit is expensive. Honest nodes do so less than once per
 	// tick; a faster peer is throttled by not reading from it.
-	terms := rate.NewLimiter(rate.Every(tickTime), 2)
+	limiter := rate.NewLimiter(rate.Every(tickTime), 2)
 	for {
-		if cap(raw.Bytes) > keptFrame {
+		if cap(raw.Bytes) > maxReusedFrame {
 			raw.Bytes = nil
 		}
 		if err := stream.RecvMsg(raw); err != nil {
@@ -139,7 +139,7 @@ func (s *providerSession) receive(ctx context.Context, stream linkv1.LinkService
 			return s.refuse(err)
 		}
 		if frame.GetInterest() != nil || frame.GetPermit() != nil {
-			awaitTurn(ctx, terms)
+			awaitTurn(ctx, limiter)
 		}
 		select {
 		case s.in <- frame:
@@ -190,7 +190,7 @@ func (s *providerSession) loop(ctx context.Context, machine *Provider, stream li
 		case s.bulk <- s.waiting:
 			s.waiting = nil
 			machine.HoldBulk(false, s.link.hub.now())
-			s.note(machine)
+			s.publishState(machine)
 		}
 	}
 }
@@ -198,19 +198,19 @@ func (s *providerSession) loop(ctx context.Context, machine *Provider, stream li
 // send sends up to burst frames, and reports whether none are left.
 func (s *providerSession) send(ctx context.Context, machine *Provider, stream linkv1.LinkService_FollowServer, work *sync.WaitGroup) (all bool, err error) {
 	now := s.link.hub.now()
-	if ack, at, some := s.acks.take(); some {
+	if ack, at, ok := s.acks.take(); ok {
 		machine.Acknowledge(ack, at)
 	}
 	for range burst {
-		out, some := machine.Next(now)
-		if !some {
+		out, ok := machine.Next(now)
+		if !ok {
 			all = true
 			break
 		}
 		if out.Bulk {
 			s.waiting = out.Frame
 			machine.HoldBulk(true, now)
-			s.note(machine)
+			s.publishState(machine)
 			s.dialBulk(ctx, work)
 			continue
 		}
@@ -239,8 +239,8 @@ func (s *providerSession) handleEvents(
 			if err := s.handleFrame(machine, frame, s.link.hub.now()); err != nil {
 				return true, err
 			}
-			s.permitted(machine)
-			s.note(machine)
+			s.forwardPermit(machine)
+			s.publishState(machine)
 			s.hasEvents.Store(true) // more may be queued, but send the reply to this one first
 			return false, nil
 		case now := <-s.ticks:
@@ -252,16 +252,16 @@ func (s *providerSession) handleEvents(
 				s.waiting = nil
 				machine.GiveUpBulk()
 			}
-			s.note(machine)
-		case <-s.broken:
+			s.publishState(machine)
+		case <-s.bulkEnded:
 			machine.BulkEnded()
-			s.calling = false
-		case <-s.offered:
-			if !s.calling && machine.AskBulk() {
-				s.calling = true
+			s.bulkRequested = false
+		case <-s.backupReady:
+			if !s.bulkRequested && machine.AskBulk() {
+				s.bulkRequested = true
 				s.dialBulk(ctx, work)
 			}
-		case farewell := <-s.leave:
+		case farewell := <-s.farewells:
 			if err := stream.Send(&linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Farewell{Farewell: farewell}}); err != nil {
 				return true, err
 			}
@@ -309,7 +309,7 @@ func (s *providerSession) dialBulk(ctx context.Context, work *sync.WaitGroup) {
 		}
 		l.mu.Unlock()
 		if err != nil {
-			s.post(s.broken) // signalling the failure allows a later retry
+			s.post(s.bulkEnded) // signalling the failure allows a later retry
 			return
 		}
 		l.adopt(conn)
@@ -324,16 +324,16 @@ func (s *providerSession) sendOut(stream grpc.ServerStream, out Out) error {
 	return stream.SendMsg(out.Frame)
 }
 
-// note copies the state that other goroutines need out of the state machine.
-func (s *providerSession) note(machine *Provider) {
-	s.wish(machine)
+// publishState copies the state that other goroutines need out of the state machine.
+func (s *providerSession) publishState(machine *Provider) {
+	s.recordRates(machine)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.echoed, s.interval = machine.heartbeats.echoed, machine.heartbeats.interval
-	s.ever = s.echoed != 0
+	s.everEchoed = s.echoed != 0
 	s.downAt = machine.heartbeats.downAt()
 	s.roundTrip, s.skew = machine.heartbeats.lag, machine.heartbeats.skew
-	if s.ever {
+	if s.everEchoed {
 		s.heard = machine.heartbeats.heardAt
 	}
 	if held := machine.Withheld(); held > s.withheld { // the count drops by one when a withheld sample is sent after all
@@ -362,9 +362,9 @@ func (s *providerSession) tick(now model.Time, status *FeedStatus) (state State,
 		default: // the session is busy sending, which delays the heartbeat too
 		}
 	}
-	s.figures(status)
+	s.copyStats(status)
 	switch {
-	case !s.ever && time.Duration(now-s.began) < startTimeout:
+	case !s.everEchoed && time.Duration(now-s.began) < startTimeout:
 		state = StateStarting
 	case now >= s.downAt:
 		state = StateStale
@@ -379,8 +379,8 @@ func (s *providerSession) tick(now model.Time, status *FeedStatus) (state State,
 	return state, s.echoed, min(s.idleUntil, s.downAt)
 }
 
-// figures copies the session's statistics into status. The caller holds mu.
-func (s *providerSession) figures(status *FeedStatus) {
+// copyStats copies the session's statistics into status. The caller holds mu.
+func (s *providerSession) copyStats(status *FeedStatus) {
 	status.Lag = s.roundTrip
 	status.Skew = s.skew
 	status.Heard = s.heard
@@ -407,7 +407,7 @@ func (s *providerSession) end() { s.cancel() }
 // farewell ends the session and sends the reason to the consumer.
 func (s *providerSession) farewell(f *linkv1.Farewell) {
 	select {
-	case s.leave <- f:
+	case s.farewells <- f:
 		s.wake()
 	default:
 	}
@@ -430,7 +430,7 @@ func (l *link) serveBulk(stream linkv1.LinkService_BulkServer) error {
 	if s == nil {
 		return proto.Status(model.Errorf(model.KindNotFound, "there is no such session"))
 	}
-	defer s.post(s.broken)
+	defer s.post(s.bulkEnded)
 	for {
 		select {
 		case out := <-s.bulk:

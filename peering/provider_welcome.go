@@ -45,7 +45,7 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	case otherView,
 		p.from+1 < p.cfg.Tree.Horizon(), // tombstones that the consumer needs have expired
 		forked,
-		p.from == 0, // a follower from 0 would take the consumer for empty
+		p.from == 0, // a follower from 0 would assume that the consumer is empty
 		!p.cfg.View.Resumes(p.from),
 		newest > p.cfg.Tree.ChangeHead():
 		// After a fork the shared history is compared too, since the consumer may have removed some
@@ -59,8 +59,8 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	if fault.Planted(fault.ResumeSkipsOne) && p.from > 0 {
 		p.from++
 	}
-	same := proto.ToEpoch(hello.GetEpoch()) == p.cfg.Epoch && hello.GetView() == p.cfg.View.ID
-	if same && uint(hello.GetBindings()) <= uint(p.cfg.View.Bound()) {
+	sameStream := proto.ToEpoch(hello.GetEpoch()) == p.cfg.Epoch && hello.GetView() == p.cfg.View.ID
+	if sameStream && uint(hello.GetBindings()) <= uint(p.cfg.View.Bound()) {
 		p.bindings = int(hello.GetBindings())
 	}
 	p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Welcome{Welcome: &linkv1.Welcome{
@@ -70,7 +70,7 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 		Bindings: uint32(p.bindings), BeatMilliseconds: uint32(p.heartbeats.interval / time.Millisecond),
 	}}})
 	if resume == linkv1.Resume_RESUME_COMPARE {
-		p.known, p.missing = make(map[model.Path]follow.Known), moreKnown
+		p.known, p.nextMissingCheck = make(map[model.Path]follow.Known), maxBufferedKnown
 		return nil
 	}
 	p.begin(now)
@@ -83,21 +83,21 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 // latest values with its definition.
 func (p *Provider) begin(now model.Time) {
 	start := follow.Start{Changes: p.from, Known: p.known, Wake: p.cfg.Wake}
-	same := proto.ToEpoch(p.hello.GetEpoch()) == p.cfg.Epoch
+	sameEpoch := proto.ToEpoch(p.hello.GetEpoch()) == p.cfg.Epoch
 	switch {
 	case max(p.hello.GetChanges(), p.hello.GetNewest()) == 0:
-	case p.hello.GetSamples() == 0, same && (p.known != nil || p.hello.GetView() != p.cfg.View.ID):
+	case p.hello.GetSamples() == 0, sameEpoch && (p.known != nil || p.hello.GetView() != p.cfg.View.ID):
 		start.Conflate = true
-	case same:
+	case sameEpoch:
 		position, known := p.cfg.Marks.resume(p.hello.GetSamples())
 		start.Samples, start.Conflate = position, !known
 		p.through = position
 		if known {
-			p.reached = p.hello.GetSamples()
+			p.highestMark = p.hello.GetSamples()
 		}
 	}
 	if p.through == 0 {
-		p.cfg.Marks.again()
+		p.cfg.Marks.restart()
 	}
 	p.follower = p.cfg.View.NewFollower(start)
 	p.follower.SetInterest(p.wanted, now)
@@ -106,9 +106,9 @@ func (p *Provider) begin(now model.Time) {
 }
 
 const (
-	// moreKnown limits how many no longer visible contexts are buffered while a consumer lists what
-	// it has.
-	moreKnown = 20_000
+	// maxBufferedKnown limits how many no longer visible contexts are buffered while a consumer
+	// lists what it has.
+	maxBufferedKnown = 20_000
 	// maxGone and goneBytes limit the removals in one frame. The removals caused by one consumer
 	// frame must fit in fewer frames than are sent before its next frame is read.
 	maxGone   = 4096
@@ -124,7 +124,7 @@ func (p *Provider) compare(known *linkv1.Known, now model.Time) error {
 	if err != nil {
 		return err
 	}
-	same := proto.ToEpoch(p.hello.GetEpoch()) == p.cfg.Epoch
+	sameEpoch := proto.ToEpoch(p.hello.GetEpoch()) == p.cfg.Epoch
 	for _, c := range known.GetContexts() {
 		id, err := origins.id(c.GetOrigin(), c.GetNumber())
 		if err != nil {
@@ -139,12 +139,12 @@ func (p *Provider) compare(known *linkv1.Known, now model.Time) error {
 			return err
 		}
 		k := follow.Known{ID: id, Version: version, Content: c.GetContent()}
-		if same { // numbers from an ended epoch may have been reused, and its values are stale anyway
+		if sameEpoch { // numbers from an ended epoch may have been reused, and its values are stale anyway
 			k.Change = c.GetChange()
 		}
 		p.known[path] = k
 	}
-	if len(p.known) > p.missing {
+	if len(p.known) > p.nextMissingCheck {
 		p.sendMissing()
 	}
 	if known.GetLast() {
@@ -159,7 +159,7 @@ func (p *Provider) compare(known *linkv1.Known, now model.Time) error {
 // of the view.
 func (p *Provider) sendMissing() {
 	gone := p.cfg.View.Missing(p.known)
-	p.missing = len(p.known) + moreKnown
+	p.nextMissingCheck = len(p.known) + maxBufferedKnown
 	for len(gone) > 0 {
 		b := newDeltaBuilder()
 		b.delta.Head = 1 // a Head above Through tells the consumer that more follows

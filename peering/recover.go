@@ -39,44 +39,46 @@ func (h *Hub) Recover(stream linkv1.JoinService_RecoverServer) error {
 	if !ok {
 		return proto.Status(model.Errorf(model.KindUnauthenticated, "the connection is not authenticated"))
 	}
-	proven, ok := p.AuthInfo.(peerAuthInfo)
-	if !ok || proven.conn.peer.Protocol != pki.ProtocolJoin || h.cfg.Recover == nil {
+	authenticated, ok := p.AuthInfo.(peerAuthInfo)
+	if !ok || authenticated.conn.peer.Protocol != pki.ProtocolJoin || h.cfg.Recover == nil {
 		return proto.Status(model.Errorf(model.KindUnauthenticated, "the connection is not from a joining node"))
 	}
 	ctx, cancel := context.WithTimeout(stream.Context(), recoverTimeout)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { _ = proven.conn.Close() })()
-	early := time.AfterFunc(proveKeyTimeout, func() { _ = proven.conn.Close() })
-	defer early.Stop()
-	err := h.recover(ctx, stream, proven.conn, early)
+	defer context.AfterFunc(ctx, func() { _ = authenticated.conn.Close() })()
+	proofTimer := time.AfterFunc(proveKeyTimeout, func() { _ = authenticated.conn.Close() })
+	defer proofTimer.Stop()
+	err := h.recover(ctx, stream, authenticated.conn, proofTimer)
 	if err != nil {
-		h.log.Warn("a stored backup was not handed out", "address", proven.conn.peer.Address, "error", err)
+		h.log.Warn("a stored backup was not handed out", "address", authenticated.conn.peer.Address, "error", err)
 	}
 	return proto.Status(err)
 }
 
-func (h *Hub) recover(ctx context.Context, stream linkv1.JoinService_RecoverServer, proven *peerConn, early *time.Timer) error {
+// recover runs the steps of one attempt: the token, the challenge, the transfer and its confirmation.
+// The timer limits the first two.
+func (h *Hub) recover(ctx context.Context, stream linkv1.JoinService_RecoverServer, authenticated *peerConn, proofTimer *time.Timer) error {
 	request, err := stream.Recv()
 	if err != nil {
 		return err
 	}
-	try, err := h.cfg.Recover(ctx, proven.peer, request.GetSecret())
+	attempt, err := h.cfg.Recover(ctx, authenticated.peer, request.GetSecret())
 	if err != nil {
 		return err
 	}
-	proven.letIn()
-	if err := stream.Send(&linkv1.RecoverResponse{Body: &linkv1.RecoverResponse_Challenge{Challenge: try.Challenge()}}); err != nil {
+	authenticated.markAuthenticated()
+	if err := stream.Send(&linkv1.RecoverResponse{Body: &linkv1.RecoverResponse_Challenge{Challenge: attempt.Challenge()}}); err != nil {
 		return err
 	}
 	if request, err = stream.Recv(); err != nil {
 		return err
 	}
-	file, size, sum, err := try.Answered(request.GetAnswer())
+	file, size, sum, err := attempt.Answered(request.GetAnswer())
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	early.Stop()
+	proofTimer.Stop()
 	offer := &linkv1.KeepOffer{Sum: sum, Size: uint64(size)}
 	if err := stream.Send(&linkv1.RecoverResponse{Body: &linkv1.RecoverResponse_Backup{Backup: offer}}); err != nil {
 		return err
@@ -99,7 +101,7 @@ func (h *Hub) recover(ctx context.Context, stream linkv1.JoinService_RecoverServ
 	if request, err = stream.Recv(); err != nil || !request.GetKept() {
 		return errors.Join(err, model.Errorf(model.KindUnavailable, "the requester did not confirm receipt of the backup"))
 	}
-	return try.Kept()
+	return attempt.Kept()
 }
 
 // Fetching configures fetching a stored backup with a token.
@@ -120,12 +122,12 @@ type Fetching struct {
 func (h *Hub) Fetch(ctx context.Context, f Fetching) error {
 	config := h.pkiConfig(pki.ProtocolJoin)
 	config.Node = f.Token.Node
-	proven, err := h.connectTo(ctx, planFor(f.Token, f.Proxy), config)
+	authenticated, err := h.connectTo(ctx, planFor(f.Token, f.Proxy), config)
 	if err != nil {
-		return whileJoining(err, f.Token)
+		return rewordForJoin(err, f.Token)
 	}
-	defer proven.abandon()
-	clientConn, err := proven.grpc()
+	defer authenticated.abandon()
+	clientConn, err := authenticated.grpc()
 	if err != nil {
 		return err
 	}
@@ -152,11 +154,11 @@ func (f *Fetching) run(stream linkv1.JoinService_RecoverClient) error {
 	if offer == nil || offer.GetSize() > 1<<62 {
 		return model.Errorf(model.KindInvalid, "the other node did not describe its backup")
 	}
-	if err := f.take(stream, offer); err != nil {
+	if err := f.download(stream, offer); err != nil {
 		return err
 	}
 	if err := stream.Send(&linkv1.RecoverRequest{Body: &linkv1.RecoverRequest_Kept{Kept: true}}); err != nil {
-		return nil //nolint:nilerr // the backup is here; the token ends by itself
+		return nil //nolint:nilerr // the backup has arrived, and the token will expire
 	}
 	_ = stream.CloseSend()
 	_, _ = stream.Recv() // the token is used up when the stream ends
@@ -170,7 +172,7 @@ func (f *Fetching) ask(stream linkv1.JoinService_RecoverClient, request *linkv1.
 	return stream.Recv() // after a failed Send, Recv returns the cause
 }
 
-func (f *Fetching) take(stream linkv1.JoinService_RecoverClient, offer *linkv1.KeepOffer) error {
+func (f *Fetching) download(stream linkv1.JoinService_RecoverClient, offer *linkv1.KeepOffer) error {
 	to, err := f.Begin(int64(offer.GetSize()))
 	if err != nil {
 		return err

@@ -12,49 +12,49 @@ type Wish struct {
 	Rules []follow.InterestRule // patterns are relative to the view's root
 }
 
-// wishes holds the Wish of each session that this node serves.
-type wishes struct {
+// rateRequests holds the Wish of each session that this node serves.
+type rateRequests struct {
 	mu  sync.Mutex // guards all
 	all map[*providerSession]Wish
 }
 
 // Wishes returns the update rates that this node's consumers currently request.
 func (h *Hub) Wishes() []Wish {
-	h.wishes.mu.Lock()
-	defer h.wishes.mu.Unlock()
-	list := make([]Wish, 0, len(h.wishes.all))
-	for _, w := range h.wishes.all {
+	h.rates.mu.Lock()
+	defer h.rates.mu.Unlock()
+	list := make([]Wish, 0, len(h.rates.all))
+	for _, w := range h.rates.all {
 		list = append(list, w)
 	}
 	return list
 }
 
-// wish records the update rates of a session's consumer, if they have changed.
-func (s *providerSession) wish(machine *Provider) {
-	rules, anew := machine.Wanted()
-	if !anew {
+// recordRates records the update rates of a session's consumer, if they have changed.
+func (s *providerSession) recordRates(machine *Provider) {
+	rules, changed := machine.Wanted()
+	if !changed {
 		return
 	}
 	h := s.link.hub
-	h.wishes.mu.Lock()
-	if h.wishes.all == nil {
-		h.wishes.all = make(map[*providerSession]Wish)
+	h.rates.mu.Lock()
+	if h.rates.all == nil {
+		h.rates.all = make(map[*providerSession]Wish)
 	}
-	h.wishes.all[s] = Wish{machine.cfg.View, rules}
-	h.wishes.mu.Unlock()
-	h.wished()
+	h.rates.all[s] = Wish{machine.cfg.View, rules}
+	h.rates.mu.Unlock()
+	h.ratesChanged()
 }
 
-// unwish removes the session's requested update rates.
-func (s *providerSession) unwish() {
+// clearRates removes the session's requested update rates.
+func (s *providerSession) clearRates() {
 	h := s.link.hub
-	h.wishes.mu.Lock()
-	delete(h.wishes.all, s)
-	h.wishes.mu.Unlock()
-	h.wished()
+	h.rates.mu.Lock()
+	delete(h.rates.all, s)
+	h.rates.mu.Unlock()
+	h.ratesChanged()
 }
 
-func (h *Hub) wished() {
+func (h *Hub) ratesChanged() {
 	if h.cfg.Wished != nil {
 		h.cfg.Wished()
 	}

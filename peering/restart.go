@@ -38,7 +38,7 @@ const (
 // gracePeriod is a time in which a link is expected to be down. Its times are monotonic.
 type gracePeriod struct {
 	from, until model.Time
-	back        bool // the link has come up since
+	recovered   bool // the link has come up since
 }
 
 // gracePeriods are a link's recent periods, oldest first.
@@ -46,7 +46,7 @@ type gracePeriods []gracePeriod
 
 // begin starts a period of at most d, as far as the budget allows. It never extends a running one.
 func (g *gracePeriods) begin(now model.Time, d time.Duration) {
-	if g.left(now) > 0 && !(*g)[len(*g)-1].back {
+	if g.left(now) > 0 && !(*g)[len(*g)-1].recovered {
 		return
 	}
 
@@ -65,7 +65,7 @@ func (g *gracePeriods) end(now model.Time) {
 	if g.left(now) > 0 {
 		last := &(*g)[len(*g)-1]
 		last.until = min(last.until, now)
-		last.back = true
+		last.recovered = true
 	}
 }
 
@@ -75,7 +75,7 @@ func (g *gracePeriods) left(now model.Time) time.Duration {
 	}
 	last := (*g)[len(*g)-1]
 	left := time.Duration(last.until - now)
-	if last.back {
+	if last.recovered {
 		left += graceSettle
 	}
 	return max(0, left)
@@ -98,7 +98,7 @@ func (h *Hub) AnnounceRestart(ctx context.Context) {
 		}
 		r.link.expectRestart() // the tiers above may hear that this link is down before the farewell
 		work.Go(func() {
-			report := r.link.own()
+			report := r.link.ownReport()
 			report.State = restartState
 			_, _ = sc.client.Inspect(ctx, &linkv1.InspectRequest{Consumer: report}) // a peer that misses it alerts as usual
 		})
@@ -106,7 +106,7 @@ func (h *Hub) AnnounceRestart(ctx context.Context) {
 	work.Wait()
 }
 
-// expectRestart takes an announcement.
+// expectRestart starts a grace period after a restart has been announced.
 func (l *link) expectRestart() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

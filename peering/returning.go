@@ -8,21 +8,21 @@ import (
 	"banyan/pki"
 )
 
-// returns times how providers come back after this node's start. They have been dialling it in vain,
+// reconnects tracks how providers reconnect after this node's start. Their dials have been failing,
 // so each first waits out its backoff, and a thousand of them then queue for their handshakes.
-type returns struct {
+type reconnects struct {
 	began  atomic.Int64 // when the hub began to run, as model.Time; 0 before
 	latest atomic.Int64 // when a link last came up for the first time
 }
 
-func (r *returns) begin(now model.Time) {
+func (r *reconnects) begin(now model.Time) {
 	r.latest.Store(int64(now))
 	r.began.Store(int64(now))
 }
 
-// goOn reports whether more links can be expected: one has come within the timeout, and the start
-// is at most RestartGrace ago.
-func (r *returns) goOn(now model.Time, timeout time.Duration) bool {
+// inProgress reports whether more links can be expected: one has come up within the timeout, and the
+// start is at most RestartGrace ago.
+func (r *reconnects) inProgress(now model.Time, timeout time.Duration) bool {
 	began := model.Time(r.began.Load())
 	if began == 0 {
 		return true
@@ -36,15 +36,15 @@ func (l *link) noteUp(now model.Time) {
 		return
 	}
 	if l.firstUp = now; l.workedBefore() {
-		l.hub.returns.latest.Store(int64(now))
+		l.hub.reconnects.latest.Store(int64(now))
 	}
 }
 
 // workedBefore reports whether the provider was heard before this start. The caller holds mu.
 func (l *link) workedBefore() bool { return l.cfg.Role == pki.RoleConsumer && l.heard != 0 }
 
-// returning is Status.Returning. It outlasts the return until the new state has reached the alerts.
-// The caller holds mu.
+// returning computes Status.Returning. It stays true briefly after the link is up, until the new
+// state has reached the alerts. The caller holds mu.
 func (l *link) returning(now model.Time) bool {
 	switch {
 	case !l.workedBefore():
@@ -52,6 +52,6 @@ func (l *link) returning(now model.Time) bool {
 	case l.firstUp != 0:
 		return time.Duration(now-l.firstUp) < graceSettle
 	default:
-		return l.hub.returns.goOn(now, l.hub.cfg.Reconnect+startTimeout)
+		return l.hub.reconnects.inProgress(now, l.hub.cfg.Reconnect+startTimeout)
 	}
 }

@@ -10,11 +10,11 @@ import (
 
 func TestLinksAreAwaitedWhileOthersReturn(t *testing.T) {
 	const timeout = 20 * time.Second
-	var r returns
+	var r reconnects
 	now := 100 * second
 	expect := func(after time.Duration, want bool) {
 		t.Helper()
-		if now += model.Time(after); r.goOn(now, timeout) != want {
+		if now += model.Time(after); r.inProgress(now, timeout) != want {
 			t.Fatalf("%s after the start, waiting is %v", time.Duration(now-100*second), !want)
 		}
 	}
@@ -34,7 +34,7 @@ func TestLinksAreAwaitedWhileOthersReturn(t *testing.T) {
 // An alert that has waited may be judged before it has read that the link is up.
 func TestLinkThatHasJustReturnedIsStillExcused(t *testing.T) {
 	l := &link{hub: &Hub{}, cfg: LinkConfig{Role: pki.RoleConsumer}}
-	l.hub.returns.begin(second)
+	l.hub.reconnects.begin(second)
 	if l.returning(2 * second) {
 		t.Error("a link that has never worked is awaited")
 	}

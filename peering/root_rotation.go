@@ -7,9 +7,9 @@ import (
 	"banyan/pki"
 )
 
-// succeed pins a peer's rotated root CA in place of the old one, before the connection that
+// pinRotatedRoot pins a peer's rotated root CA in place of the old one, before the connection that
 // presented it carries any data. If the commit fails, the connection is refused and retried.
-func (h *Hub) succeed(ctx context.Context, who pki.Peer) error {
+func (h *Hub) pinRotatedRoot(ctx context.Context, who pki.Peer) error {
 	if who.Succeeds == nil || h.cfg.Succeed == nil {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (h *Hub) succeed(ctx context.Context, who pki.Peer) error {
 func (h *Hub) Reconnect() {
 	for _, r := range h.all() {
 		r.link.disconnect()
-		signal(r.link.hurry)
+		signal(r.link.skipBackoff)
 	}
 }
 
@@ -62,7 +62,7 @@ func (h *Hub) recordRefusal(who pki.Peer, err error) {
 		l.status.Problem, l.status.Failed, l.problem = err.Error(), l.hub.clock(), err
 		l.mu.Unlock()
 		if waits {
-			l.set(StateRefused, err.Error(), who.Address)
+			l.changeState(StateRefused, err.Error(), who.Address)
 		}
 	}
 }

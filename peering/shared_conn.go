@@ -14,15 +14,15 @@ import (
 // sharedConn is the authenticated connection that all feeds of a consumer's link share, together
 // with its bulk connection. When it ends, all their sessions end.
 type sharedConn struct {
-	link     *link
-	conn     *peerConn
-	client   linkv1.LinkServiceClient
-	version  uint32          // negotiated protocol version
-	ctx      context.Context //nolint:containedctx // the line's own, for the feeds that are added while it stands
-	cancel   context.CancelFunc
-	work     sync.WaitGroup
-	wanted   chan struct{} // capacity 1: a session needs a bulk stream
-	nextPing model.Time    // next idle check, 0 while there is a session; guarded by link.mu
+	link       *link
+	conn       *peerConn
+	client     linkv1.LinkServiceClient
+	version    uint32          // negotiated protocol version
+	ctx        context.Context //nolint:containedctx // the connection's context, for feeds that are added while it is up
+	cancel     context.CancelFunc
+	work       sync.WaitGroup
+	bulkWanted chan struct{} // capacity 1: a session needs a bulk stream
+	nextPing   model.Time    // next idle check, 0 while there is a session; guarded by link.mu
 
 	mu  sync.Mutex // guards err
 	err error      // why the connection ends
@@ -31,7 +31,7 @@ type sharedConn struct {
 // consume runs the link's feeds over conn until it ends.
 func (l *link) consume(ctx context.Context, conn *peerConn) error {
 	defer conn.abandon()
-	version, err := l.meet(ctx, conn, false)
+	version, err := l.exchangeEpochs(ctx, conn, false)
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (l *link) consume(ctx context.Context, conn *peerConn) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	sc := &sharedConn{link: l, conn: conn, version: version, ctx: ctx, cancel: cancel, wanted: make(chan struct{}, 1)}
+	sc := &sharedConn{link: l, conn: conn, version: version, ctx: ctx, cancel: cancel, bulkWanted: make(chan struct{}, 1)}
 	sc.client = linkv1.NewLinkServiceClient(checkedClient{clientConn, sc})
 	l.pinged.Store(conn)
 	defer l.pinged.Store(nil)
@@ -51,10 +51,11 @@ func (l *link) consume(ctx context.Context, conn *peerConn) error {
 		f.start(sc)
 	}
 	l.mu.Unlock()
-	l.report()
+	l.updateStatus()
 	l.wake()
 	bulk := &bulkConns{shared: sc}
 	sc.supervise(bulk)
+
 	l.mu.Lock()
 	l.shared = nil
 	l.mu.Unlock()
@@ -72,13 +73,13 @@ func (l *link) consume(ctx context.Context, conn *peerConn) error {
 // days, so those tasks have no goroutines of their own waiting.
 func (sc *sharedConn) supervise(bulk *bulkConns) {
 	introduced, opened := make(chan struct{}, 1), make(chan struct{}, 1)
-	news := sc.link.news
-	wanted := sc.wanted
-	extra := sc.link.extra
+	news := sc.link.reportDue
+	wanted := sc.bulkWanted
+	extra := sc.link.incoming
 	introduce := func() {
 		news = nil
 		sc.work.Go(func() {
-			sc.introduce()
+			sc.sendReport()
 			introduced <- struct{}{}
 		})
 	}
@@ -95,18 +96,18 @@ func (sc *sharedConn) supervise(bulk *bulkConns) {
 		case <-news:
 			introduce()
 		case <-introduced:
-			news = sc.link.news
+			news = sc.link.reportDue
 		case <-wanted:
 			open(nil)
 		case spare := <-extra:
 			open(spare)
 		case <-opened:
-			if !bulk.over {
-				wanted, extra = sc.wanted, sc.link.extra
+			if !bulk.replaced {
+				wanted, extra = sc.bulkWanted, sc.link.incoming
 			}
 		case <-sc.conn.done:
 			sc.drain()
-			sc.lost(connectionEnded)
+			sc.recordEnd(connectionEnded)
 			return
 		case <-sc.ctx.Done():
 			return
@@ -136,14 +137,14 @@ func (sc *sharedConn) drain() {
 	}
 }
 
-// close closes the connection for a reason of this node's.
+// close closes the connection on this node's initiative.
 func (sc *sharedConn) close(reason string) {
-	sc.lost(connectionEnded + ": " + reason)
+	sc.recordEnd(connectionEnded + ": " + reason)
 	_ = sc.conn.Close()
 }
 
-// lost records why the connection ended, unless a reason is known.
-func (sc *sharedConn) lost(reason string) {
+// recordEnd records why the connection ended, unless a reason is already known.
+func (sc *sharedConn) recordEnd(reason string) {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
 	if sc.err == nil {
@@ -181,8 +182,8 @@ type linkEnds struct{ error }
 // Unwrap returns the reason.
 func (e linkEnds) Unwrap() error { return e.error }
 
-// carries returns an error if the peer's protocol version cannot carry the feed.
-func (sc *sharedConn) carries(f *feed) error {
+// checkVersion returns an error if the peer's protocol version cannot carry the feed.
+func (sc *sharedConn) checkVersion(f *feed) error {
 	if sc.version >= 2 {
 		return nil
 	}
@@ -200,9 +201,9 @@ func (sc *sharedConn) carries(f *feed) error {
 // idleCheckInterval is how often a connection without sessions is checked.
 const idleCheckInterval = 5 * time.Second
 
-// standby checks a connection that has no sessions, and therefore no heartbeats. It returns when
+// checkIdle pings a connection that has no sessions, and therefore no heartbeats. It returns when
 // the next check is due. The caller holds link.mu.
-func (sc *sharedConn) standby(now model.Time, sessions int) (due model.Time) {
+func (sc *sharedConn) checkIdle(now model.Time, sessions int) (due model.Time) {
 	switch {
 	case sessions > 0:
 		sc.nextPing = 0
@@ -220,7 +221,7 @@ func (sc *sharedConn) standby(now model.Time, sessions int) (due model.Time) {
 func (sc *sharedConn) ping() {
 	ctx, cancel := context.WithTimeout(sc.ctx, idleCheckInterval)
 	defer cancel()
-	if _, err := sc.link.ask(ctx, sc.client); err != nil && sc.ctx.Err() == nil {
+	if _, err := sc.link.requestEpoch(ctx, sc.client); err != nil && sc.ctx.Err() == nil {
 		sc.fail(err)
 	}
 }

@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	bulkPoll    = 50 * time.Millisecond
-	unaskedTime = 500 * time.Millisecond
+	bulkPoll           = 50 * time.Millisecond
+	bulkRequestTimeout = 500 * time.Millisecond
 )
 
 // bulkConns holds the bulk connections of a sharedConn. All feeds share the current one.
 type bulkConns struct {
-	shared *sharedConn
-	bulk   *peerConn   // the bulk connection in use
-	used   []*peerConn // every bulk connection used so far
-	over   bool        // a new connection, waiting in link.extra, replaces the shared one
+	shared   *sharedConn
+	bulk     *peerConn   // the bulk connection in use
+	used     []*peerConn // every bulk connection used so far
+	replaced bool        // a new connection, waiting in link.extra, replaces the shared one
 }
 
 // open sets up the bulk connection when the provider requests it for a feed, by dialling or by
@@ -51,7 +51,7 @@ func (b *bulkConns) open(spare *peerConn) {
 				failed++
 			}
 		case len(wanting) == 0 && spare != nil && request.overdue():
-			if b.over = sc.takenOver(spare); b.over {
+			if b.replaced = sc.replaceWith(spare); b.replaced {
 				spare = nil
 			}
 			return
@@ -72,8 +72,8 @@ func (b *bulkConns) open(spare *peerConn) {
 			}
 			continue
 		}
-		next, stands := sc.await(spare == nil, wait)
-		if !stands {
+		next, up := sc.await(spare == nil, wait)
+		if !up {
 			return
 		}
 		if next != nil {
@@ -84,15 +84,15 @@ func (b *bulkConns) open(spare *peerConn) {
 
 // awaitedRequest is the wait for the frame that requests a connection which has already arrived.
 type awaitedRequest struct {
-	shared *sharedConn
-	came   model.Time
-	moved  model.Time // when bytes last changed
-	bytes  uint64     // processed by the sessions that may still have older frames queued
+	shared  *sharedConn
+	arrived model.Time // when the connection arrived
+	moved   model.Time // when bytes last changed
+	bytes   uint64     // processed by the sessions that may still have older frames queued
 }
 
 func (sc *sharedConn) awaitRequest() *awaitedRequest {
 	now := sc.link.hub.now()
-	return &awaitedRequest{shared: sc, came: now, moved: now}
+	return &awaitedRequest{shared: sc, arrived: now, moved: now}
 }
 
 // overdue reports whether no request will come. On a busy node it may be queued behind other frames,
@@ -106,7 +106,7 @@ func (r *awaitedRequest) overdue() bool {
 	for _, f := range l.feeds {
 		if s := f.session; s != nil {
 			s.mu.Lock()
-			if s.machine.heartbeats.echoed < r.came {
+			if s.machine.heartbeats.echoed < r.arrived {
 				bytes += s.machine.bytes
 			}
 			s.mu.Unlock()
@@ -117,17 +117,17 @@ func (r *awaitedRequest) overdue() bool {
 	if bytes != r.bytes {
 		r.bytes, r.moved = bytes, now
 	}
-	return time.Duration(now-r.moved) > unaskedTime
+	return time.Duration(now-r.moved) > bulkRequestTimeout
 }
 
 // await waits for a timeout or, if wanted, for a connection from the provider. It reports whether
 // the shared connection is still up.
-func (sc *sharedConn) await(wanted bool, most time.Duration) (conn *peerConn, stands bool) {
-	extra := sc.link.extra
+func (sc *sharedConn) await(wanted bool, limit time.Duration) (conn *peerConn, up bool) {
+	extra := sc.link.incoming
 	if !wanted {
 		extra = nil
 	}
-	pause := time.NewTimer(most)
+	pause := time.NewTimer(limit)
 	defer pause.Stop()
 	select {
 	case conn = <-extra:
@@ -153,7 +153,7 @@ func (sc *sharedConn) wantingBulk() (wanting []*consumerSession) {
 			continue
 		}
 		f.session.mu.Lock()
-		if f.session.bulk {
+		if f.session.bulkRequested {
 			wanting = append(wanting, f.session)
 		}
 		f.session.mu.Unlock()
@@ -173,31 +173,31 @@ func (sc *sharedConn) receiveBackups(conn *peerConn) {
 	sc.work.Go(func() {
 		for attempt := 0; ; attempt++ {
 			began := hub.now()
-			if err := sc.keep(sc.ctx, client); model.KindOf(proto.FromStatus(err)) == model.KindUnsupported {
+			if err := sc.runBackupStream(sc.ctx, client); model.KindOf(proto.FromStatus(err)) == model.KindUnsupported {
 				return // the provider's version has no backups
 			}
 			if time.Duration(hub.now()-began) > steadyTime {
 				attempt = 0
 			}
-			if !conn.outlasts(sc.ctx, retryDelay(attempt, hub.cfg.Reconnect)) {
+			if !conn.sleep(sc.ctx, retryDelay(attempt, hub.cfg.Reconnect)) {
 				return
 			}
 		}
 	})
 }
 
-// takenOver replaces the shared connection with one that the peer has just opened, unless it comes
+// replaceWith replaces the shared connection with one that the peer has just opened, unless it comes
 // from another node with the peer's ID.
-func (sc *sharedConn) takenOver(conn *peerConn) bool {
+func (sc *sharedConn) replaceWith(conn *peerConn) bool {
 	l := sc.link
-	if _, err := l.meet(sc.ctx, conn, sc.live()); err != nil {
+	if _, err := l.exchangeEpochs(sc.ctx, conn, sc.live()); err != nil {
 		if _, refused := pki.RefusalOf(err); refused {
 			l.hub.log.Warn("a connection was refused", "link", l.cfg.Name, "address", conn.peer.Address, "error", err)
 		}
 		return false
 	}
 	select {
-	case l.extra <- conn:
+	case l.incoming <- conn:
 	default:
 		conn.abandon()
 	}
@@ -231,7 +231,7 @@ func (s *consumerSession) startBulk(conn *peerConn) {
 	if s.ended {
 		return
 	}
-	s.bulk, s.onBulk = false, true
+	s.bulkRequested, s.onBulk = false, true
 	s.work.Go(func() {
 		s.receiveBulk(s.ctx, conn)
 		s.mu.Lock()
@@ -240,9 +240,9 @@ func (s *consumerSession) startBulk(conn *peerConn) {
 	})
 }
 
-// takeInTurn lets a node apply only a few listings at a time. They all need the tree's lock, and a
-// session that queued for it there could not answer heartbeats meanwhile.
-func (s *consumerSession) takeInTurn(raw *proto.RawFrame) error {
+// handleBulkFrame limits how many listings a node applies at a time. They all need the tree's lock,
+// and a session that was blocked on that lock could not answer heartbeats.
+func (s *consumerSession) handleBulkFrame(raw *proto.RawFrame) error {
 	turns := s.feed.link.hub.listings
 	select {
 	case turns <- struct{}{}:
@@ -251,7 +251,7 @@ func (s *consumerSession) takeInTurn(raw *proto.RawFrame) error {
 	}
 
 	defer func() { <-turns }()
-	return s.take(raw)
+	return s.handleFrame(raw)
 }
 
 // receiveBulk processes frames from the bulk stream until it ends.
@@ -268,7 +268,7 @@ func (s *consumerSession) receiveBulk(ctx context.Context, conn *peerConn) {
 	if stream.Send(join) != nil {
 		return
 	}
-	frames, err := receiveFrames(stream, s.takeInTurn)
+	frames, err := receiveFrames(stream, s.handleBulkFrame)
 	if _, broken := err.(violation); broken || limitedHere(err) { //nolint:errorlint // as in endsWith
 		s.end(err)
 		return

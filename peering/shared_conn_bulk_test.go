@@ -25,7 +25,7 @@ func TestBulkIsNotDialledAllTheTime(t *testing.T) {
 		})})
 		defer hub.server.Stop()
 		l := newLink(hub, LinkConfig{Name: "down", Dials: true, Addresses: []string{"berlin:1"}})
-		l.feeds = []*feed{{link: l, session: &consumerSession{bulk: true}}}
+		l.feeds = []*feed{{link: l, session: &consumerSession{bulkRequested: true}}}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		(&bulkConns{shared: &sharedConn{link: l, ctx: ctx, cancel: cancel}}).open(nil)

@@ -375,7 +375,7 @@ func (l *simLink) cut() {
 	l.sim.note("%s is cut from %s", l.consumer.hop.Name, l.provider.hop.Name)
 	l.p.Close()
 	l.p, l.c, l.up, l.urgent, l.bulk, l.waiting, l.wanted = nil, nil, nil, nil, nil, nil, false
-	l.mirror.cutNow()
+	l.mirror.markStale()
 }
 
 // steps that a session can take; each says whether it did something.
@@ -621,7 +621,7 @@ func (l *simLink) checkVariable(at, mirrored model.Address, kind model.Type) {
 	current := good || want.Sample.Quality == qualityFailed && want.Since == 0
 	if current && !exact || !good && have.Sample.Quality.Level == model.Good {
 		l.sim.fail("%s has %v %v of %d at %s, %s has %v %v of %d; stale: %+v %+v %+v at %+v", l.consumer.hop.Name, have.Sample.Value, have.Sample.Quality, have.Sample.Source, mirrored,
-			l.provider.hop.Name, want.Sample.Value, want.Sample.Quality, want.Sample.Source, l.mirror.stale.link, l.mirror.stale.restart, l.mirror.stale.told, l.mirror.place)
+			l.provider.hop.Name, want.Sample.Value, want.Sample.Quality, want.Sample.Source, l.mirror.stale.link, l.mirror.stale.restart, l.mirror.stale.reported, l.mirror.place)
 	}
 }
 

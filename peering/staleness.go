@@ -16,18 +16,18 @@ import (
 // provider. Data turns stale at once, but turns fresh only after the updates sent with the end of
 // the marker have been applied.
 type staleness struct {
-	tree  *tree.Tree
-	mount model.Path
-	keep  func([]tree.Overlay) // see MirrorConfig.KeepOutages
-	kept  []tree.Overlay       // last passed to keep
+	tree         *tree.Tree
+	mount        model.Path
+	storeOutages func([]tree.Overlay) // see MirrorConfig.KeepOutages
+	stored       []tree.Overlay       // last passed to storeOutages
 
-	link    *tree.Overlay // staleness marker set while the link is down or has not caught up
-	restart *tree.Overlay
-	told    []reportedStale
-	next    *reportedSet // replaces told once its heads are applied
-	catchUp *heads       // the link's staleness marker is cleared once these heads are applied
-	changes uint64
-	samples uint64
+	link     *tree.Overlay   // set while the link is down or has not caught up
+	restart  *tree.Overlay   // covers the samples from before the provider's restart
+	reported []reportedStale // the provider's markers
+	next     *reportedSet    // replaces reported once its heads are applied
+	catchUp  *heads          // link is cleared once these heads are applied
+	changes  uint64          // applied so far
+	samples  uint64          // applied so far
 }
 
 // reportedStale is a marker from the provider. before is a position in the provider's ring, and
@@ -38,17 +38,19 @@ type reportedStale struct {
 	reached bool // all samples before it are applied, so overlay.Before is final
 }
 
+// heads are positions in the provider's lanes of changes and of samples.
 type heads struct{ changes, samples uint64 }
 
+// reportedSet is a full set of the provider's markers, valid from the given heads.
 type reportedSet struct {
-	at   heads
-	told []reportedStale
+	at      heads
+	markers []reportedStale
 }
 
-func (s *staleness) has(h heads) bool { return s.changes >= h.changes && s.samples >= h.samples }
+func (s *staleness) hasApplied(h heads) bool { return s.changes >= h.changes && s.samples >= h.samples }
 
-// cut marks everything stale since the given time. A continuing outage keeps its original time.
-func (s *staleness) cut(since model.Time, hop string, nodes tree.Ends) {
+// beginOutage marks everything stale since the given time. A continuing outage keeps its first time.
+func (s *staleness) beginOutage(since model.Time, hop string, nodes tree.Ends) {
 	s.catchUp = nil
 	if s.link != nil || fault.Planted(fault.StaleNeverSet) {
 		return
@@ -57,8 +59,8 @@ func (s *staleness) cut(since model.Time, hop string, nodes tree.Ends) {
 	s.install()
 }
 
-// heal ends the outage once the heads of the first heartbeat after it are applied.
-func (s *staleness) heal(at heads) {
+// endOutageAt ends the outage once the heads of the first heartbeat after it are applied.
+func (s *staleness) endOutageAt(at heads) {
 	if s.link == nil || s.catchUp != nil {
 		return
 	}
@@ -69,33 +71,33 @@ func (s *staleness) heal(at heads) {
 	s.settle()
 }
 
-// again invalidates the markers' provider positions, which will be sent again. Positions from an
-// ended epoch are meaningless, and earlier samples may be resent.
-func (s *staleness) again() {
+// resetPositions invalidates the markers' provider positions, which will be sent again. Positions
+// from an ended epoch are meaningless, and earlier samples may be resent.
+func (s *staleness) resetPositions() {
 	for _, t := range s.limited() {
 		t.before, t.reached = math.MaxUint64, true
 	}
 	s.samples = 0
 }
 
-// compared drops the provider's markers at the start of a comparison, since it resends them for the
-// new set of contexts. The link's own marker covers the mount meanwhile, but is younger than the
-// outages behind it, so those stay until they are replaced, unless their paths are of another view.
-func (s *staleness) compared(sameView bool) {
+// beginComparison drops the provider's markers, since it resends them for the new set of contexts.
+// The link's own marker covers the mount meanwhile, but it is newer than the outages behind it. So
+// those outages stay until they are replaced, unless their paths belong to another view.
+func (s *staleness) beginComparison(sameView bool) {
 	var outages []tree.Overlay
 	if sameView {
 		outages = s.outages()
 	}
-	s.told, s.next = reported(outages), nil
+	s.reported, s.next = toMarkers(outages), nil
 	s.install()
 }
 
 // outages returns the provider's markers that have no position limit, by path. Of two on the same
 // path, it returns the older.
 func (s *staleness) outages() (list []tree.Overlay) {
-	all := s.told
+	all := s.reported
 	if s.next != nil {
-		all = slices.Concat(all, s.next.told)
+		all = slices.Concat(all, s.next.markers)
 	}
 	for _, t := range all {
 		if t.before == 0 {
@@ -107,11 +109,11 @@ func (s *staleness) outages() (list []tree.Overlay) {
 	return slices.CompactFunc(list, func(a, b tree.Overlay) bool { return a.Path == b.Path })
 }
 
-func reported(outages []tree.Overlay) (told []reportedStale) {
+func toMarkers(outages []tree.Overlay) (markers []reportedStale) {
 	for _, o := range outages {
-		told = append(told, reportedStale{overlay: o})
+		markers = append(markers, reportedStale{overlay: o})
 	}
-	return told
+	return markers
 }
 
 // restarted handles a new provider epoch. Samples published from now on are fresh; older ones are
@@ -120,7 +122,7 @@ func (s *staleness) restarted(since model.Time, peer tree.Hop) {
 	if s.restart != nil {
 		since = min(since, s.restart.Since)
 	}
-	s.again()
+	s.resetPositions()
 	s.restart = &tree.Overlay{
 		Path: s.mount, Since: since, Hop: peer.Name + " was restarted", Nodes: tree.Ends{1: peer.Node}, Before: s.tree.Head(),
 	}
@@ -155,11 +157,11 @@ func (s *staleness) receive(wire *linkv1.Overlays) error {
 		if t.before != 0 {
 			t.overlay.Before = s.tree.Head()
 			t.reached = s.samples >= t.before
-			if here, was := reached[positioned{path, t.before}]; was {
+			if here, was := reached[markerKey{path, t.before}]; was {
 				t.overlay.Before, t.reached = here, true
 			}
 		}
-		set.told = append(set.told, t)
+		set.markers = append(set.markers, t)
 	}
 	s.next = set
 	s.install()
@@ -177,32 +179,32 @@ func (s *staleness) applied(changes, samples uint64) {
 
 // limited returns the markers that have a position limit, from the current and the pending set.
 func (s *staleness) limited() (list []*reportedStale) {
-	add := func(told []reportedStale) {
-		for i := range told {
-			if told[i].before != 0 {
-				list = append(list, &told[i])
+	add := func(markers []reportedStale) {
+		for i := range markers {
+			if markers[i].before != 0 {
+				list = append(list, &markers[i])
 			}
 		}
 	}
-	add(s.told)
+	add(s.reported)
 	if s.next != nil {
-		add(s.next.told)
+		add(s.next.markers)
 	}
 	return list
 }
 
-// positioned identifies a provider's marker across reports.
-type positioned struct {
+// markerKey identifies a provider's marker across reports.
+type markerKey struct {
 	path   model.Path
 	before uint64 // position in the provider's sample ring
 }
 
 // reached returns the local ring position of each marker whose limit has been reached.
-func (s *staleness) reached() map[positioned]uint64 {
-	here := make(map[positioned]uint64)
+func (s *staleness) reached() map[markerKey]uint64 {
+	here := make(map[markerKey]uint64)
 	for _, t := range s.limited() {
 		if t.reached {
-			here[positioned{t.overlay.Path, t.before}] = t.overlay.Before
+			here[markerKey{t.overlay.Path, t.before}] = t.overlay.Before
 		}
 	}
 	return here
@@ -212,10 +214,11 @@ func (s *staleness) unreached() bool {
 	return slices.ContainsFunc(s.limited(), func(t *reportedStale) bool { return !t.reached })
 }
 
+// settle applies the changes of markers whose positions the mirror has reached.
 func (s *staleness) settle() {
 	changed := false
-	if s.next != nil && s.has(s.next.at) {
-		s.told, s.next, changed = s.next.told, nil, true
+	if s.next != nil && s.hasApplied(s.next.at) {
+		s.reported, s.next, changed = s.next.markers, nil, true
 	}
 	for _, t := range s.limited() {
 		if !t.reached && s.samples >= t.before {
@@ -224,7 +227,7 @@ func (s *staleness) settle() {
 			changed = true
 		}
 	}
-	if s.catchUp != nil && s.has(*s.catchUp) {
+	if s.catchUp != nil && s.hasApplied(*s.catchUp) {
 		s.link, s.catchUp, changed = nil, nil, true
 	}
 	if changed {
@@ -236,7 +239,7 @@ func (s *staleness) settle() {
 func (s *staleness) clear() {
 	s.link = nil
 	s.restart = nil
-	s.told = nil
+	s.reported = nil
 	s.next = nil
 	s.catchUp = nil
 	s.install()
@@ -248,16 +251,16 @@ func (s *staleness) install() {
 		path    model.Path
 		limited bool
 	}
-	laid := make(map[key]tree.Overlay)
+	merged := make(map[key]tree.Overlay)
 	add := func(o tree.Overlay) {
 		k := key{o.Path, o.Before != 0}
-		if other, there := laid[k]; there {
+		if other, exists := merged[k]; exists {
 			o.Before = max(o.Before, other.Before)
 			if other.Since < o.Since {
 				o.Since, o.Hop, o.Nodes = other.Since, other.Hop, other.Nodes
 			}
 		}
-		laid[k] = o
+		merged[k] = o
 	}
 	if s.link != nil {
 		add(*s.link)
@@ -265,22 +268,22 @@ func (s *staleness) install() {
 	if s.restart != nil {
 		add(*s.restart)
 	}
-	for _, t := range s.told {
+	for _, t := range s.reported {
 		add(t.overlay)
 	}
 	if s.next != nil {
-		for _, t := range s.next.told {
+		for _, t := range s.next.markers {
 			add(t.overlay)
 		}
 	}
-	list := make([]tree.Overlay, 0, len(laid))
-	for _, o := range laid {
+	list := make([]tree.Overlay, 0, len(merged))
+	for _, o := range merged {
 		list = append(list, o)
 	}
 	s.tree.ReplaceOverlays(func(o tree.Overlay) bool { return s.mount.Contains(o.Path) }, list)
 
-	if outages := s.outages(); s.keep != nil && !slices.Equal(outages, s.kept) {
-		s.kept = outages
-		s.keep(outages)
+	if outages := s.outages(); s.storeOutages != nil && !slices.Equal(outages, s.stored) {
+		s.stored = outages
+		s.storeOutages(outages)
 	}
 }

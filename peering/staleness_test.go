@@ -47,11 +47,11 @@ func TestStaleToldAgainEndsWhereItDid(t *testing.T) {
 	ends := hq.tree.Head()
 	hq.publish("/m/a", 1, "one", 1)
 	tell(t, c, overlays(40))
-	if told := stale.told; len(told) != 1 || !told[0].reached || told[0].overlay.Before != ends || hq.tree.Head() == ends {
+	if told := stale.reported; len(told) != 1 || !told[0].reached || told[0].overlay.Before != ends || hq.tree.Head() == ends {
 		t.Errorf("it ends elsewhere: %+v, want %d", told, ends)
 	}
 	tell(t, c, overlays(45))
-	if told := stale.told; told[0].overlay.Before != hq.tree.Head() {
+	if told := stale.reported; told[0].overlay.Before != hq.tree.Head() {
 		t.Errorf("another one ends at %d", told[0].overlay.Before)
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/coder/websocket"
 )
 
-// A tunnel is a WebSocket that carries a link's own mutual TLS unchanged, through whatever ends the
-// outer TLS. The link trusts nothing about it: not its certificate, and none of its headers.
+// A tunnel is a WebSocket that carries a link's own mutual TLS unchanged, through a proxy that
+// terminates the outer TLS. The link trusts neither the tunnel's certificate nor its headers.
 const (
 	// TunnelPath is where a node's API accepts links.
 	TunnelPath     = "/link"
@@ -32,7 +32,7 @@ const (
 	// tunnelTimeout limits the outer TLS handshake and the upgrade. A proxy that inspects TLS makes a
 	// connection of its own in that time.
 	tunnelTimeout = 15 * time.Second
-	// tunnelIdle is the longest silence. Proxies close an idle connection, the quickest after 30 s.
+	// tunnelIdle is the maximum idle time. Proxies close idle connections, some after only 30 s.
 	tunnelIdle = 25 * time.Second
 )
 
@@ -70,7 +70,7 @@ func upgrade(ctx context.Context, raw net.Conn, server *webServer) (*websocket.C
 	}
 	server.chain = outer.ConnectionState().PeerCertificates
 
-	// The client has one connection, whose TLS is done, so its URL says http.
+	// The client uses one connection whose TLS handshake is already done, so the URL says http.
 	client := httpclient.New(httpclient.Config{
 		Proxy: httpclient.Direct, KeepAlive: time.Second,
 		Dial: func(context.Context, string, string) (net.Conn, error) { return outer, nil },
@@ -95,9 +95,10 @@ func RefuseTunnel(w http.ResponseWriter) {
 	http.Error(w, "this node does not accept links at this address", http.StatusForbidden)
 }
 
-// AcceptTunnel upgrades a request for TunnelPath, which came over below. The result is not
-// authenticated, and has the request's remote address. If it is nil, the request has been answered.
-func AcceptTunnel(w http.ResponseWriter, r *http.Request, below net.Conn) net.Conn {
+// AcceptTunnel upgrades a request for TunnelPath that arrived on the underlying connection. The
+// result is not authenticated, and has the request's remote address. If it is nil, an error
+// response has been sent.
+func AcceptTunnel(w http.ResponseWriter, r *http.Request, underlying net.Conn) net.Conn {
 	if r.Proto != "HTTP/1.1" || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") || !asksForUpgrade(r) {
 		w.Header().Set(tunnelHeader, tunnelNoUpgrade)
 		http.Error(w, "links between nodes connect here, as a WebSocket", http.StatusUpgradeRequired)
@@ -108,11 +109,11 @@ func AcceptTunnel(w http.ResponseWriter, r *http.Request, below net.Conn) net.Co
 		return nil
 	}
 
-	remote := below.RemoteAddr()
+	remote := underlying.RemoteAddr()
 	if client, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
 		remote = net.TCPAddrFromAddrPort(client)
 	}
-	return newTunnel(socket, below, remote)
+	return newTunnel(socket, underlying, remote)
 }
 
 func asksForUpgrade(r *http.Request) bool {
@@ -122,19 +123,19 @@ func asksForUpgrade(r *http.Request) bool {
 // tunnel is the stream of bytes inside a WebSocket.
 type tunnel struct {
 	net.Conn
-	socket *websocket.Conn
-	below  net.Conn
-	remote net.Addr
+	socket     *websocket.Conn
+	underlying net.Conn
+	remote     net.Addr
 
-	opened time.Time
-	wrote  atomic.Int64 // when it last did, as a time.Duration since opened
-	idle   *time.Timer
-	closed atomic.Bool
+	opened    time.Time
+	lastWrite atomic.Int64 // time of the last write, as a time.Duration since opened
+	idle      *time.Timer
+	closed    atomic.Bool
 }
 
-func newTunnel(socket *websocket.Conn, below net.Conn, remote net.Addr) *tunnel {
+func newTunnel(socket *websocket.Conn, underlying net.Conn, remote net.Addr) *tunnel {
 	t := &tunnel{
-		Conn: websocket.NetConn(context.Background(), socket, websocket.MessageBinary), socket: socket, below: below, remote: remote,
+		Conn: websocket.NetConn(context.Background(), socket, websocket.MessageBinary), socket: socket, underlying: underlying, remote: remote,
 		opened: time.Now(),
 	}
 	t.idle = time.AfterFunc(time.Hour, t.keepOpen)
@@ -145,7 +146,7 @@ func newTunnel(socket *websocket.Conn, below net.Conn, remote net.Addr) *tunnel 
 // keepOpen sends an empty message after a silence. Heartbeats may be rarer than a proxy allows, and a
 // link's second connection has none.
 func (t *tunnel) keepOpen() {
-	silence := time.Since(t.opened) - time.Duration(t.wrote.Load())
+	silence := time.Since(t.opened) - time.Duration(t.lastWrite.Load())
 	if silence >= tunnelIdle {
 		if _, err := t.Write(nil); err != nil {
 			return
@@ -161,14 +162,14 @@ func (t *tunnel) keepOpen() {
 func (t *tunnel) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = io.EOF // as from TCP, without the library's words around it
+		err = io.EOF // as from TCP, without the library's wrapping
 	}
 	return n, err
 }
 
 // Write implements net.Conn.
 func (t *tunnel) Write(p []byte) (int, error) {
-	t.wrote.Store(int64(time.Since(t.opened)))
+	t.lastWrite.Store(int64(time.Since(t.opened)))
 	return t.Conn.Write(p)
 }
 
@@ -180,7 +181,7 @@ func (t *tunnel) RemoteAddr() net.Addr { return t.remote }
 func (t *tunnel) Close() error {
 	t.closed.Store(true)
 	t.idle.Stop()
-	err := t.below.Close()
+	err := t.underlying.Close()
 	_ = t.socket.CloseNow()
 	_ = t.Conn.Close() // stops its timers
 	return err

@@ -17,21 +17,21 @@ import (
 	"banyan/pki"
 )
 
-// maxQuoted limits each text of a web server that an error repeats.
+// maxQuoted limits the length of a web server's text that is quoted in an error.
 const maxQuoted = 200
 
-// webAnswer is the error of a tunnel that got an HTTP response, which says more than any other failure.
+// webAnswer is the error of a tunnel that got an HTTP response, which is the most informative failure.
 type webAnswer struct{ error }
 
 // Unwrap returns the explanation.
 func (w webAnswer) Unwrap() error { return w.error }
 
-// webServer is what an attempt has learned of the server that ends the outer TLS.
+// webServer holds what an attempt has learned about the server that terminates the outer TLS.
 type webServer struct {
 	address string
-	path    string // that was asked for
-	// announced says that the peer chose the address. It may read this link's status, so errors repeat
-	// no text from there: a peer must not read the web servers of this network through its link.
+	path    string // the requested URL path
+	// announced means that the peer chose the address. The peer may read this link's status, so
+	// errors quote nothing from the response: otherwise it could read this network's web servers.
 	announced bool
 
 	chain              []*x509.Certificate
@@ -57,12 +57,12 @@ func (s *webServer) refused(answer *http.Response) error {
 	status := fmt.Sprintf("HTTP %d", answer.StatusCode) + plainText(answer)
 	squid, _, _ := strings.Cut(answer.Header.Get("X-Squid-Error"), " ")
 
-	switch code, said := answer.StatusCode, answer.Header.Get(tunnelHeader); {
-	case said == tunnelOff:
+	switch code, marker := answer.StatusCode, answer.Header.Get(tunnelHeader); {
+	case marker == tunnelOff:
 		return webRefusal("the node at this address does not accept links on its HTTPS port",
 			"run `banyan set /links:accept_on_api true` there, or dial its port for links, 7443 by default")
 
-	case said == tunnelNoUpgrade:
+	case marker == tunnelNoUpgrade:
 		return webRefusal("a reverse proxy, or a firewall that inspects TLS, does not pass WebSocket upgrades on to the node"+who,
 			"let it use HTTP/1.1 and pass the headers Upgrade and Connection for the path "+s.path+", or exempt this address from inspection")
 
@@ -113,7 +113,7 @@ func redirection(answer *http.Response) string {
 	return ", to " + pki.Printable(target, maxQuoted)
 }
 
-// describe names who has ended the outer TLS, as far as it shows.
+// describe identifies the server that terminated the outer TLS, by its certificate and headers.
 func (s *webServer) describe(answer *http.Response) string {
 	var facts []string
 	if len(s.chain) > 0 {

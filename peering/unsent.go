@@ -24,11 +24,11 @@ const (
 	shortAnswer     = maxUnsent / maxStreams          // responses up to this size are not counted
 )
 
-// unsent counts the bytes of large responses to one peer that gRPC still buffers.
-type unsent struct{ bytes atomic.Int64 }
+// responseBudget counts the bytes of large responses to one peer that gRPC still buffers.
+type responseBudget struct{ bytes atomic.Int64 }
 
 // add counts a response, and returns what to pass to gRPC in its place.
-func (u *unsent) add(method string, request, answer any) (any, error) {
+func (u *responseBudget) add(method string, request, answer any) (any, error) {
 	m, is := answer.(pb.Message)
 	if !is {
 		return answer, nil
@@ -37,8 +37,8 @@ func (u *unsent) add(method string, request, answer any) (any, error) {
 	if size <= shortAnswer {
 		return answer, nil
 	}
-	if most := unsentLimit(request); !u.reserve(int64(size), most) {
-		return nil, proto.Status(errBacklog(method, most))
+	if limit := unsentLimit(request); !u.reserve(int64(size), limit) {
+		return nil, proto.Status(errBacklog(method, limit))
 	}
 	release := sync.OnceFunc(func() { u.bytes.Add(-int64(size)) })
 	packed, err := pb.MarshalOptions{UseCachedSize: true}.MarshalAppend(make([]byte, 0, size), m) // gRPC's pooled buffers can be thirty times larger
@@ -53,8 +53,8 @@ func (u *unsent) add(method string, request, answer any) (any, error) {
 
 // reserve counts size bytes if they fit. Bytes that do not fit are never added, even briefly, since
 // they could crowd out a response that does fit.
-func (u *unsent) reserve(size, most int64) bool {
-	for had := u.bytes.Load(); had+size <= most; had = u.bytes.Load() {
+func (u *responseBudget) reserve(size, limit int64) bool {
+	for had := u.bytes.Load(); had+size <= limit; had = u.bytes.Load() {
 		if u.bytes.CompareAndSwap(had, had+size) {
 			return true
 		}
@@ -79,8 +79,8 @@ func unsentLimit(request any) int64 {
 
 // errBacklog returns the error that replaces a dropped response. For an executed request it must
 // not suggest that the request failed.
-func errBacklog(method string, most int64) error {
-	why := fmt.Sprintf("earlier responses have not been read yet, and at most %d MiB may be buffered", most>>20)
+func errBacklog(method string, limit int64) error {
+	why := fmt.Sprintf("earlier responses have not been read yet, and at most %d MiB may be buffered", limit>>20)
 	if method != linkv1.LinkService_Execute_FullMethodName {
 		return &model.Error{Kind: model.KindExhausted, Detail: why}
 	}

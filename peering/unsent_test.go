@@ -21,7 +21,7 @@ import (
 // Long answers are refused while too many wait, and there is room again when those are sent, or dropped with their connection.
 func TestUnsentAnswersAreCounted(t *testing.T) {
 	const fetch = linkv1.LinkService_FetchEvents_FullMethodName
-	u, long := &unsent{}, &linkv1.FetchEventsResponse{Words: []string{strings.Repeat("x", maxUnsent/3)}}
+	u, long := &responseBudget{}, &linkv1.FetchEventsResponse{Words: []string{strings.Repeat("x", maxUnsent/3)}}
 	add := func(method string, answer pb.Message) mem.BufferSlice {
 		t.Helper()
 		sent, err := u.add(method, nil, answer)
@@ -51,7 +51,7 @@ func TestUnsentAnswersAreCounted(t *testing.T) {
 
 // Answers that are refused keep out none that fits, however they meet.
 func TestRefusedAnswersTakeNoRoom(t *testing.T) {
-	u := &unsent{}
+	u := &responseBudget{}
 	var answering sync.WaitGroup
 	for size, fits := range map[int64]bool{1: true, maxUnsent + 1: false} {
 		answering.Go(func() {

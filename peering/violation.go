@@ -48,11 +48,11 @@ type penalty struct {
 }
 
 // record notes a failure and starts a delay of at most limit.
-func (b *penalty) record(now model.Time, why error, most time.Duration) {
+func (b *penalty) record(now model.Time, why error, limit time.Duration) {
 	if time.Duration(now-b.last) > penaltyReset {
 		b.times = 0
 	}
-	b.until = now + model.Time(retryDelay(b.times, most))
+	b.until = now + model.Time(retryDelay(b.times, limit))
 	b.last, b.times, b.why = now, b.times+1, why.Error()
 }
 
@@ -85,7 +85,7 @@ func (l *link) recordViolation(err error) {
 	l.blocked.record(now, err, l.hub.cfg.Reconnect)
 	count := l.blocked.times
 	l.mu.Unlock()
-	l.failed(err.Error())
+	l.recordProblem(err.Error())
 	l.hub.log.Warn("the other node violated the protocol and is temporarily blocked", "link", l.cfg.Name, "offences", count, "error", err)
 }
 
@@ -102,8 +102,8 @@ func (l *link) checkBlocked() error {
 	return pki.Refuse(pki.RefusedOtherwise, "the node broke the protocol ("+l.blocked.why+") and is heard again in "+left.String())
 }
 
-// pause returns how long a dialling link must still wait after a protocol violation.
-func (l *link) pause() time.Duration {
+// blockedFor returns how long a dialling link must still wait after a protocol violation.
+func (l *link) blockedFor() time.Duration {
 	now := l.hub.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -115,7 +115,7 @@ func (f *feed) overflowed(err error) {
 	now := f.link.hub.now()
 	f.link.mu.Lock()
 	defer f.link.mu.Unlock()
-	f.full.record(now, err, f.link.hub.cfg.Reconnect)
+	f.overLimit.record(now, err, f.link.hub.cfg.Reconnect)
 }
 
 // waitOutPenalty waits for the backoff after an exceeded limit, and reports whether the connection
@@ -123,14 +123,14 @@ func (f *feed) overflowed(err error) {
 func (f *feed) waitOutPenalty(ctx context.Context, sc *sharedConn) bool {
 	now := f.link.hub.now()
 	f.link.mu.Lock()
-	left := f.full.left(now)
+	left := f.overLimit.left(now)
 	if left > 0 && f.status.State != StateWithdrawn {
-		f.status.setState(StateStarting, f.full.why, f.link.hub.clock())
+		f.status.setState(StateStarting, f.overLimit.why, f.link.hub.clock())
 	}
 	f.link.mu.Unlock()
 	if left > 0 {
-		f.link.report()
-		sc.conn.outlasts(ctx, left)
+		f.link.updateStatus()
+		sc.conn.sleep(ctx, left)
 	}
 	return ctx.Err() == nil && !closed(sc.conn)
 }

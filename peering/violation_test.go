@@ -57,7 +57,7 @@ func TestOverflowIsHeardLessOnNewLines(t *testing.T) {
 				provider := &bomber{told: []*linkv1.ProviderFrame{welcomeOf(berlin), schemaFrame(probeSchema), deltaIn(deltaOf("/a", "/b"))}}
 				for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 					ctx, cancel := context.WithCancel(t.Context())
-					ln := &sharedConn{link: l, conn: &peerConn{done: make(chan struct{})}, client: provider, version: version, ctx: ctx, cancel: cancel, wanted: make(chan struct{}, 1)}
+					ln := &sharedConn{link: l, conn: &peerConn{done: make(chan struct{})}, client: provider, version: version, ctx: ctx, cancel: cancel, bulkWanted: make(chan struct{}, 1)}
 					provider.thrown = func() { close(ln.conn.done) }
 					l.mu.Lock()
 					l.feeds[0].start(ln)
@@ -69,7 +69,7 @@ func TestOverflowIsHeardLessOnNewLines(t *testing.T) {
 				if got := len(provider.began); got < 8 || got > 20 {
 					t.Errorf("within a minute %d sessions told too much", got)
 				}
-				if l.pause() > 0 || l.feeds[0].full.left(hub.now()) > 10*time.Second {
+				if l.blockedFor() > 0 || l.feeds[0].overLimit.left(hub.now()) > 10*time.Second {
 					t.Error("it is an offence, or rests for too long")
 				}
 			})

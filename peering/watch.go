@@ -99,6 +99,6 @@ func (l *link) tick(now model.Time) (due model.Time) {
 	} else {
 		due = l.tickSessions(now)
 	}
-	l.report()
+	l.updateStatus()
 	return due
 }

@@ -11,15 +11,15 @@ import (
 	"banyan/model"
 )
 
-// How a link's connection is carried.
+// The transports of a link's connection.
 const (
 	TransportDirect    = "direct"
 	TransportWebSocket = "websocket"
 )
 
-// way is one way to get a link's TLS through to the peer at an address.
+// way is a connection method: how a link's TLS is carried to the peer at an address.
 type way struct {
-	named  bool   // the host's name is sent (SNI)
+	sni    bool   // the host's name is sent (SNI)
 	tunnel bool   // inside a WebSocket
 	path   string // of the WebSocket, before TunnelPath
 	small  bool   // in small TCP segments
@@ -48,7 +48,7 @@ func hostName(address string) string {
 // waysTo lists the ways to an address in the order of preference. Some load balancers route by the
 // server name, and others by its absence.
 func waysTo(address string, paths []string, namedFirst bool) []way {
-	ways := []way{{named: namedFirst}, {named: !namedFirst}}
+	ways := []way{{sni: namedFirst}, {sni: !namedFirst}}
 	if hostName(address) == "" {
 		ways = []way{{}}
 	}
@@ -58,56 +58,56 @@ func waysTo(address string, paths []string, namedFirst bool) []way {
 	return ways
 }
 
-// wayLifetime is how long a way that has worked goes first. After that, the next reconnect finds out
-// whether a better one works again.
+// wayLifetime is how long a way that has worked is tried first. After that, the next reconnect
+// checks whether a preferred one works again.
 const wayLifetime = time.Hour
 
-// learnedWays has the way that last worked at each address, so that a link's further connections, and
-// its first one after joining, do not repeat the search.
-type learnedWays struct {
-	mu sync.Mutex
-	at map[string]learnedWay
+// wayCache holds the way that last worked at each address, so that a link's further connections,
+// and its first one after joining, do not repeat the search.
+type wayCache struct {
+	mu        sync.Mutex
+	byAddress map[string]cachedWay
 }
 
-type learnedWay struct {
+type cachedWay struct {
 	way
 	since model.Time
 }
 
-func (l *learnedWays) remember(address string, w way, now model.Time) {
+func (l *wayCache) remember(address string, w way, now model.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.at == nil {
-		l.at = map[string]learnedWay{}
+	if l.byAddress == nil {
+		l.byAddress = map[string]cachedWay{}
 	}
-	if known, there := l.at[address]; !there || known.way != w {
-		l.at[address] = learnedWay{w, now}
+	if known, exists := l.byAddress[address]; !exists || known.way != w {
+		l.byAddress[address] = cachedWay{w, now}
 	}
 }
 
-func (l *learnedWays) expire(now model.Time) {
+func (l *wayCache) expire(now model.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.at, func(_ string, w learnedWay) bool { return time.Duration(now-w.since) > wayLifetime })
+	maps.DeleteFunc(l.byAddress, func(_ string, w cachedWay) bool { return time.Duration(now-w.since) > wayLifetime })
 }
 
 // order moves the way that has worked at an address to the front.
-func (l *learnedWays) order(address string, ways []way) []way {
+func (l *wayCache) order(address string, ways []way) []way {
 	l.mu.Lock()
-	known, there := l.at[address]
+	known, exists := l.byAddress[address]
 	l.mu.Unlock()
 
 	first := known.way
 	first.small = false
-	if !there || !slices.Contains(ways, first) {
+	if !exists || !slices.Contains(ways, first) {
 		return ways
 	}
 	return append([]way{first}, slices.DeleteFunc(ways, func(w way) bool { return w == first })...)
 }
 
 // needSmall reports whether any of the addresses has needed small segments.
-func (l *learnedWays) needSmall(addresses []string) bool {
+func (l *wayCache) needSmall(addresses []string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.ContainsFunc(addresses, func(address string) bool { return l.at[address].small })
+	return slices.ContainsFunc(addresses, func(address string) bool { return l.byAddress[address].small })
 }

@@ -12,12 +12,12 @@ import (
 // window limits unacknowledged bytes to 250 ms of the measured throughput, because anything
 // buffered delays alerts. It never shrinks below 256 KiB, so an idle link can start at once.
 type window struct {
-	total   uint64 // bytes sent
-	acked   uint64
-	rate    float64 // bytes per second; size uses the greater of rate and last
-	last    float64
-	began   model.Time // start of the current measurement
-	beganAt uint64
+	total        uint64 // bytes sent
+	acked        uint64
+	rate         float64 // bytes per second; size uses the greater of rate and previousRate
+	previousRate float64
+	began        model.Time // start of the current measurement
+	ackedAtStart uint64     // value of acked when the measurement began
 }
 
 const (
@@ -31,7 +31,7 @@ func newWindow() window { return window{} }
 
 func (w *window) sent(bytes int, now model.Time) {
 	if w.total == w.acked {
-		w.began, w.beganAt = now, w.acked
+		w.began, w.ackedAtStart = now, w.acked
 	}
 	w.total += uint64(bytes)
 }
@@ -43,14 +43,14 @@ func (w *window) acknowledge(bytes uint64, now model.Time) bool {
 	}
 	w.acked = bytes
 	if took := time.Duration(now - w.began); took >= measureTime {
-		w.last, w.rate = w.rate, float64(w.acked-w.beganAt)/took.Seconds()
-		w.began, w.beganAt = now, w.acked
+		w.previousRate, w.rate = w.rate, float64(w.acked-w.ackedAtStart)/took.Seconds()
+		w.began, w.ackedAtStart = now, w.acked
 	}
 	return true
 }
 
 func (w *window) size() uint64 {
-	return uint64(min(maxWindow, max(minWindow, max(w.rate, w.last)*windowTime.Seconds())))
+	return uint64(min(maxWindow, max(minWindow, max(w.rate, w.previousRate)*windowTime.Seconds())))
 }
 
 func (w *window) open() bool { return w.total-w.acked < w.size() }

@@ -27,13 +27,13 @@ const (
 	whenJoining = ", or join with --proxy-user and --proxy-password-file"
 )
 
-// through asks the proxy on conn for a tunnel to address, and returns the tunnel. It closes conn on
-// error.
-func (d *Dialer) through(ctx context.Context, conn net.Conn, p *proxy, address string) (net.Conn, error) {
+// openTunnel asks the proxy on conn for a tunnel to address, and returns the tunnel. It closes conn
+// on error.
+func (d *Dialer) openTunnel(ctx context.Context, conn net.Conn, p *proxy, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, proxyTimeout)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
-	through, err := d.ask(ctx, conn, p, address)
+	tunnel, err := d.sendConnect(ctx, conn, p, address)
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
@@ -44,10 +44,10 @@ func (d *Dialer) through(ctx context.Context, conn net.Conn, p *proxy, address s
 		}
 		return nil, err
 	}
-	return through, nil
+	return tunnel, nil
 }
 
-func (d *Dialer) ask(ctx context.Context, conn net.Conn, p *proxy, address string) (net.Conn, error) {
+func (d *Dialer) sendConnect(ctx context.Context, conn net.Conn, p *proxy, address string) (net.Conn, error) {
 	if p.secured {
 		secured := tls.Client(conn, &tls.Config{ServerName: p.host, RootCAs: d.cfg.Roots, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}})
 		if err := secured.HandshakeContext(ctx); err != nil {
@@ -60,7 +60,7 @@ func (d *Dialer) ask(ctx context.Context, conn net.Conn, p *proxy, address strin
 		request += "Proxy-Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(p.user+":"+p.password)) + "\r\n"
 	}
 	if _, err := io.WriteString(conn, request+"\r\n"); err != nil {
-		return nil, brokenOff(p, err)
+		return nil, closedError(p, err)
 	}
 	limited := &io.LimitedReader{R: conn, N: maxAnswer}
 	answers := bufio.NewReaderSize(limited, 1<<10)
@@ -76,7 +76,7 @@ func (d *Dialer) ask(ctx context.Context, conn net.Conn, p *proxy, address strin
 			return nil, badAnswer(p, errors.New(answer.Proto), false)
 		}
 		if answer.StatusCode >= 200 || answer.StatusCode == http.StatusSwitchingProtocols {
-			return conn, verdict(p, address, answer, answers.Buffered())
+			return conn, responseError(p, address, answer, answers.Buffered())
 		}
 	}
 	return nil, proxyError(p, "sends only interim responses", "")
@@ -86,7 +86,7 @@ func (d *Dialer) ask(ctx context.Context, conn net.Conn, p *proxy, address strin
 func notTLS(p *proxy, answers *bufio.Reader) error {
 	first, err := answers.Peek(1)
 	if err != nil {
-		return brokenOff(p, err)
+		return closedError(p, err)
 	}
 	if first[0] == 0x15 && !p.secured {
 		return proxyError(p, "expects TLS", "write https:// before its address")
@@ -94,8 +94,9 @@ func notTLS(p *proxy, answers *bufio.Reader) error {
 	return nil
 }
 
-// verdict converts the proxy's response to an error, or nil if the tunnel is open.
-func verdict(p *proxy, address string, answer *http.Response, early int) error {
+// responseError converts the proxy's response to an error, or nil if the tunnel is open. early is the
+// number of bytes received after the response.
+func responseError(p *proxy, address string, answer *http.Response, early int) error {
 	status := fmt.Sprintf("%d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
 	switch {
 	case answer.StatusCode/100 == 2 && early > 0:
@@ -141,12 +142,12 @@ func badAnswer(p *proxy, err error, tooLong bool) error {
 		return err
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return brokenOff(p, err)
+		return closedError(p, err)
 	}
 	return proxyError(p, "does not respond like an HTTP proxy", "check its address")
 }
 
-func brokenOff(p *proxy, err error) error {
+func closedError(p *proxy, err error) error {
 	if isTimeout(err) {
 		return err
 	}
@@ -170,7 +171,7 @@ var errProxySilent = errors.New("does not answer")
 
 func proxySilent(p *proxy, address string) error {
 	err := proxyError(p, errProxySilent.Error(), "check that it works and can reach "+address)
-	err.Err = wordless{errProxySilent}
+	err.Err = textless{errProxySilent}
 	return err
 }
 

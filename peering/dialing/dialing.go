@@ -42,9 +42,9 @@ const (
 	resolveTimeout = 30 * time.Second
 	connectTimeout = 20 * time.Second
 	proxyTimeout   = 30 * time.Second
-	// refusedPatience is how long other addresses are waited for once one has refused. That machine
-	// is reachable, and a node that restarts there must not wait for an address that never answers.
-	refusedPatience = 5 * time.Second
+	// timeoutAfterRefusal is how long to wait for other addresses once one has refused. That machine
+	// is reachable, so a node that restarts there should be dialled again soon.
+	timeoutAfterRefusal = 5 * time.Second
 	// stalledAfter is when a link shows which stage it is waiting for.
 	stalledAfter = 3 * time.Second
 )
@@ -76,13 +76,13 @@ func (d *Dialer) Dial(ctx context.Context, to peering.Destination) (peering.Dial
 	defer cancel()
 	r := &race{dialer: d, to: to, outcomes: make(chan outcome), resolved: make(chan resolution)}
 	for _, address := range to.Addresses {
-		l := &candidate{address: address}
+		c := &candidate{address: address}
 		var err error
-		if l.proxy, err = d.proxyOf(address, to.Proxy); err != nil {
+		if c.proxy, err = d.proxyOf(address, to.Proxy); err != nil {
 			r.failed.add(address, err)
 			continue
 		}
-		r.candidates = append(r.candidates, l)
+		r.candidates = append(r.candidates, c)
 	}
 	if len(to.Addresses) == 0 {
 		return peering.Dialled{}, model.Errorf(model.KindInvalid, "there is no address to dial")
@@ -118,22 +118,22 @@ func (d *Dialer) connect(ctx context.Context, to netip.AddrPort, small bool) (ne
 }
 
 // attempt opens one connection.
-func (d *Dialer) attempt(ctx context.Context, l *candidate, to netip.AddrPort, small bool) (peering.Dialled, error) {
+func (d *Dialer) attempt(ctx context.Context, c *candidate, to netip.AddrPort, small bool) (peering.Dialled, error) {
 	conn, err := d.connect(ctx, to, small)
 	if err != nil {
-		return peering.Dialled{}, connectError(l.proxy, to, err)
+		return peering.Dialled{}, connectError(c.proxy, to, err)
 	}
-	if l.proxy == nil {
-		return peering.Dialled{Conn: conn, Address: l.address, IP: to, Route: to.String()}, nil
+	if c.proxy == nil {
+		return peering.Dialled{Conn: conn, Address: c.address, IP: to, Route: to.String()}, nil
 	}
 
-	conn, err = d.through(ctx, conn, l.proxy, l.address)
-	mayLoseLarge := l.proxy.secured && !small && ctx.Err() == nil // its TLS handshake has large packets
+	conn, err = d.openTunnel(ctx, conn, c.proxy, c.address)
+	mayLoseLarge := c.proxy.secured && !small && ctx.Err() == nil // its TLS handshake has large packets
 	if mayLoseLarge && errors.Is(err, errProxySilent) {
-		return d.attempt(ctx, l, to, true)
+		return d.attempt(ctx, c, to, true)
 	}
 	if err != nil {
 		return peering.Dialled{}, err
 	}
-	return peering.Dialled{Conn: conn, Address: l.address, IP: to, Route: l.address + " through " + l.proxy.String()}, nil
+	return peering.Dialled{Conn: conn, Address: c.address, IP: to, Route: c.address + " through " + c.proxy.String()}, nil
 }

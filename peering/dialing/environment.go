@@ -19,7 +19,7 @@ func IgnoredProxy() string {
 	return "HTTPS_PROXY in the node's environment is not a valid URL, and is ignored: percent-encode the special characters of its password"
 }
 
-// proxyHint ends the remedy for a direct connection that has failed.
+// proxyHint returns the last part of the hint for a failed direct connection.
 func proxyHint() string {
 	return cmp.Or(IgnoredProxy(), "if this network has an HTTP proxy, set the link's proxy, or join with --proxy")
 }

@@ -38,11 +38,11 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// wordless keeps a cause in an error's chain without adding to its text.
-type wordless struct{ error }
+// textless keeps a cause in an error's chain without adding to its text.
+type textless struct{ error }
 
-func (wordless) Error() string   { return "" }
-func (w wordless) Unwrap() error { return w.error }
+func (textless) Error() string   { return "" }
+func (w textless) Unwrap() error { return w.error }
 
 // resolveError explains why the name of an address, or of its proxy, has no IP address.
 func resolveError(p *proxy, err error) error {
@@ -58,7 +58,7 @@ func resolveError(p *proxy, err error) error {
 
 // connectError explains why an IP address has not accepted a connection.
 func connectError(p *proxy, to netip.AddrPort, err error) error {
-	failed := &model.Error{Kind: model.KindUnavailable, Detail: reason(err), Err: wordless{err}}
+	failed := &model.Error{Kind: model.KindUnavailable, Detail: reason(err), Err: textless{err}}
 	switch {
 	case p != nil:
 		failed = proxyError(p, "cannot be reached: "+reason(err), "check that the proxy is running, and its address")
@@ -80,24 +80,24 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// failures collects the most telling error of each address.
+// failures collects the most informative error of each address.
 type failures struct {
-	order []string
-	said  map[string]error
+	order     []string
+	byAddress map[string]error
 }
 
 func (f *failures) add(address string, err error) {
-	if f.said == nil {
-		f.said = map[string]error{}
+	if f.byAddress == nil {
+		f.byAddress = map[string]error{}
 	}
-	before, said := f.said[address]
-	if !said {
+	before, seen := f.byAddress[address]
+	if !seen {
 		f.order = append(f.order, address)
 	}
-	if errors.Is(before, syscall.ECONNREFUSED) || said && errors.Is(err, syscall.ENETUNREACH) {
+	if errors.Is(before, syscall.ECONNREFUSED) || seen && errors.Is(err, syscall.ENETUNREACH) {
 		return // an IP address that is reachable says more than one that is not
 	}
-	f.said[address] = err
+	f.byAddress[address] = err
 }
 
 // err combines the errors of all addresses, apart from those that have answered elsewhere.
@@ -108,7 +108,7 @@ func (f *failures) err(answered []peering.Endpoint) error {
 		if slices.ContainsFunc(answered, func(e peering.Endpoint) bool { return e.Address == address }) {
 			continue
 		}
-		err := f.said[address]
+		err := f.byAddress[address]
 		var known *model.Error
 		if errors.As(err, &known) && known.Remedy != "" {
 			bare := *known

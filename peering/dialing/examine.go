@@ -31,10 +31,10 @@ func (d *Dialer) Examine(ctx context.Context, to peering.Destination) []peering.
 	return found
 }
 
-func (d *Dialer) examine(ctx context.Context, address string, of peering.Proxy) peering.Reach {
+func (d *Dialer) examine(ctx context.Context, address string, setting peering.Proxy) peering.Reach {
 	r := peering.Reach{Address: address}
 	target := address
-	p, err := d.proxyOf(address, of)
+	p, err := d.proxyOf(address, setting)
 	if err != nil {
 		r.Err = err
 		return r
@@ -57,7 +57,7 @@ func (d *Dialer) examine(ctx context.Context, address string, of peering.Proxy) 
 	if r.Conn != nil && p != nil {
 		ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 		defer cancel()
-		if r.Conn, r.Err = d.through(ctx, r.Conn, p, address); r.Err != nil {
+		if r.Conn, r.Err = d.openTunnel(ctx, r.Conn, p, address); r.Err != nil {
 			r.Conn = nil
 		}
 	}

@@ -82,21 +82,21 @@ func parseProxy(text string, mayHoldPassword bool) (*proxy, error) {
 }
 
 // proxyOf returns the proxy for an address, or nil. The link's setting overrides the environment.
-func (d *Dialer) proxyOf(address string, of peering.Proxy) (*proxy, error) {
-	if of.URL == None {
+func (d *Dialer) proxyOf(address string, setting peering.Proxy) (*proxy, error) {
+	if setting.URL == None {
 		return nil, nil
 	}
-	if of.URL != "" {
-		p, err := parseProxy(of.URL, false)
+	if setting.URL != "" {
+		p, err := parseProxy(setting.URL, false)
 		if err != nil {
 			return nil, err
 		}
 		if hasZone(address) {
 			return nil, &model.Error{Kind: model.KindInvalid, Detail: "an address with a zone is link-local, so no proxy can reach it", Remedy: "set proxy to none"}
 		}
-		p.hasCredentials = of.User != ""
-		p.user = of.User
-		p.password = of.Password
+		p.hasCredentials = setting.User != ""
+		p.user = setting.User
+		p.password = setting.Password
 		return p, nil
 	}
 	if hasZone(address) {

@@ -300,7 +300,7 @@ func FuzzAnswer(f *testing.F) {
 				_, _ = there.Write(answer)
 			}
 		}()
-		conn, err := New(Config{Environment: nothing}).through(t.Context(), here, &proxy{address: "p:1", host: "p"}, "hq:7443")
+		conn, err := New(Config{Environment: nothing}).openTunnel(t.Context(), here, &proxy{address: "p:1", host: "p"}, "hq:7443")
 		if err == nil {
 			if !strings.HasPrefix(string(answer), "HTTP/1.") {
 				t.Errorf("through after %q", answer)

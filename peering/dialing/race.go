@@ -27,19 +27,19 @@ type candidate struct {
 	address string
 	proxy   *proxy
 
-	asking  int              // DNS lookups in progress
-	found   []netip.AddrPort // resolved addresses that have not been tried yet
-	started int              // number of addresses tried so far
-	last    netip.AddrPort   // the latest of them
-	unknown error            // why its name was not resolved, in either family
+	lookups   int              // DNS lookups in progress
+	found     []netip.AddrPort // resolved addresses that have not been tried yet
+	started   int              // number of addresses tried so far
+	last      netip.AddrPort   // the latest of them
+	lookupErr error            // why its name was not resolved, in either family
 }
 
 // target returns the HOST:PORT to connect to.
-func (l *candidate) target() string {
-	if l.proxy != nil {
-		return l.proxy.address
+func (c *candidate) target() string {
+	if c.proxy != nil {
+		return c.proxy.address
 	}
-	return l.address
+	return c.address
 }
 
 // race is the state of one Dial. Only run's goroutine uses its fields; attempts and lookups report
@@ -71,30 +71,30 @@ type resolution struct {
 func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
-	for _, l := range r.candidates {
-		r.resolve(ctx, l)
+	for _, c := range r.candidates {
+		r.resolve(ctx, c)
 	}
 	timer := time.NewTimer(r.dialer.cfg.Stagger)
 	defer timer.Stop()
 	slow := time.After(stalledAfter)
-	var enough <-chan time.Time
-	ready, patient := true, false // ready: the next attempt may start; patient: stop waiting for unresolved names
+	var refusalTimeout <-chan time.Time
+	ready, skipUnresolved := true, false // ready: the next attempt may start; skipUnresolved: stop waiting for names
 	for {
 		for ready && r.running < maxAttempts {
-			l := r.next(patient)
-			if l == nil {
+			c := r.next(skipUnresolved)
+			if c == nil {
 				break
 			}
-			r.start(ctx, l)
+			r.start(ctx, c)
 			ready = false
 			timer.Reset(r.dialer.cfg.Stagger)
 		}
-		if r.over() {
+		if r.exhausted() {
 			return peering.Dialled{}, r.failed.err(r.to.Skip)
 		}
 		select {
 		case found := <-r.resolved:
-			r.learn(found)
+			r.addResolved(found)
 			ready = ready || r.running == 0
 		case done := <-r.outcomes:
 			r.running--
@@ -103,50 +103,50 @@ func (r *race) run(ctx context.Context) (peering.Dialled, error) {
 			}
 			r.failed.add(done.candidate.address, done.err)
 			ready = true
-			if enough == nil && errors.Is(done.err, syscall.ECONNREFUSED) {
-				enough = time.After(refusedPatience)
+			if refusalTimeout == nil && errors.Is(done.err, syscall.ECONNREFUSED) {
+				refusalTimeout = time.After(timeoutAfterRefusal)
 			}
-		case <-enough:
+		case <-refusalTimeout:
 			if !r.resolving() {
-				return peering.Dialled{}, r.late(context.DeadlineExceeded)
+				return peering.Dialled{}, r.timeoutError(context.DeadlineExceeded)
 			}
-			enough = time.After(refusedPatience)
+			refusalTimeout = time.After(timeoutAfterRefusal)
 		case <-slow:
 			r.reportStall()
 		case <-timer.C:
-			ready, patient = true, true
+			ready, skipUnresolved = true, true
 			timer.Reset(r.dialer.cfg.Stagger)
 		case <-ctx.Done():
-			return peering.Dialled{}, r.late(ctx.Err())
+			return peering.Dialled{}, r.timeoutError(ctx.Err())
 		}
 	}
 }
 
 // next picks the candidate to try next. Each gets one attempt before any gets a second. The first
 // attempt waits briefly for earlier candidates to resolve.
-func (r *race) next(patient bool) *candidate {
+func (r *race) next(skipUnresolved bool) *candidate {
 	var best *candidate
-	for _, l := range r.candidates {
-		resolving := l.asking > 0 && l.started == 0 && len(l.found) == 0
-		if resolving && !patient && best == nil {
+	for _, c := range r.candidates {
+		resolving := c.lookups > 0 && c.started == 0 && len(c.found) == 0
+		if resolving && !skipUnresolved && best == nil {
 			return nil
 		}
-		if len(l.found) > 0 && (best == nil || l.started < best.started) {
-			best = l
+		if len(c.found) > 0 && (best == nil || c.started < best.started) {
+			best = c
 		}
 	}
 	return best
 }
 
-func (r *race) start(ctx context.Context, l *candidate) {
-	to := l.found[0]
-	l.found, l.last = l.found[1:], to
-	l.started++
+func (r *race) start(ctx context.Context, c *candidate) {
+	to := c.found[0]
+	c.found, c.last = c.found[1:], to
+	c.started++
 	r.running++
 	go func() {
-		got, err := r.dialer.attempt(ctx, l, to, r.to.SmallSegments)
+		got, err := r.dialer.attempt(ctx, c, to, r.to.SmallSegments)
 		select {
-		case r.outcomes <- outcome{l, got, err}:
+		case r.outcomes <- outcome{c, got, err}:
 		case <-ctx.Done(): // another attempt won
 			if err == nil {
 				_ = got.Conn.Close()
@@ -157,27 +157,27 @@ func (r *race) start(ctx context.Context, l *candidate) {
 
 // resolve finds a candidate's IP addresses. It looks up both families in parallel, so a DNS server
 // that answers for only one causes no delay.
-func (r *race) resolve(ctx context.Context, l *candidate) {
+func (r *race) resolve(ctx context.Context, c *candidate) {
 	if r.to.IP.IsValid() {
-		l.found = []netip.AddrPort{r.to.IP}
+		c.found = []netip.AddrPort{r.to.IP}
 		return
 	}
-	target := l.target()
+	target := c.target()
 	host, portText, err := net.SplitHostPort(target)
 	port, badPort := strconv.ParseUint(portText, 10, 16)
 	if err != nil || badPort != nil {
-		r.failed.add(l.address, &net.AddrError{Err: "expected HOST:PORT", Addr: target})
+		r.failed.add(c.address, &net.AddrError{Err: "expected HOST:PORT", Addr: target})
 		return
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
-		l.found = r.untried(l, []netip.AddrPort{netip.AddrPortFrom(ip, uint16(port))})
+		c.found = r.untried(c, []netip.AddrPort{netip.AddrPortFrom(ip, uint16(port))})
 		return
 	}
-	l.asking = 2
+	c.lookups = 2
 	for _, family := range []string{"ip6", "ip4"} {
 		go func() {
 			ips, err := r.dialer.resolve(ctx, family, host)
-			found := resolution{candidate: l, err: err}
+			found := resolution{candidate: c, err: err}
 			for _, ip := range ips[:min(len(ips), maxPerName)] {
 				found.found = append(found.found, netip.AddrPortFrom(ip.Unmap(), uint16(port)))
 			}
@@ -189,12 +189,12 @@ func (r *race) resolve(ctx context.Context, l *candidate) {
 	}
 }
 
-// learn adds the answer for one family, interleaving it with the other.
-func (r *race) learn(found resolution) {
-	l := found.candidate
-	l.asking--
-	first, second := l.found, r.untried(l, found.found)
-	if l.started > 0 {
+// addResolved adds the answer for one family, interleaving it with the other.
+func (r *race) addResolved(found resolution) {
+	c := found.candidate
+	c.lookups--
+	first, second := c.found, r.untried(c, found.found)
+	if c.started > 0 {
 		first, second = second, first
 	}
 	mixed := make([]netip.AddrPort, 0, len(first)+len(second))
@@ -206,18 +206,18 @@ func (r *race) learn(found resolution) {
 			mixed = append(mixed, second[i])
 		}
 	}
-	l.found = mixed
+	c.found = mixed
 
 	// Many names have only IPv4 or only IPv6 addresses, so report an error only if there are neither.
-	l.unknown = worseLookup(l.unknown, found.err)
-	if l.asking == 0 && l.started == 0 && len(l.found) == 0 {
-		r.failed.add(l.address, resolveError(l.proxy, cmp.Or(l.unknown, errNoAddress)))
+	c.lookupErr = worseLookup(c.lookupErr, found.err)
+	if c.lookups == 0 && c.started == 0 && len(c.found) == 0 {
+		r.failed.add(c.address, resolveError(c.proxy, cmp.Or(c.lookupErr, errNoAddress)))
 	}
 }
 
 var errNoAddress = errors.New("its name has no address")
 
-// worseLookup returns the error to report of two for one name: a failure of DNS before "no such name".
+// worseLookup picks which of two errors for one name to report. A DNS failure wins over "no such name".
 func worseLookup(a, b error) error {
 	var lookup *net.DNSError
 	noSuchName := errors.As(a, &lookup) && lookup.IsNotFound
@@ -234,54 +234,54 @@ func worseLookup(a, b error) error {
 }
 
 // untried removes the IP addresses that the caller has tried already.
-func (r *race) untried(l *candidate, found []netip.AddrPort) []netip.AddrPort {
+func (r *race) untried(c *candidate, found []netip.AddrPort) []netip.AddrPort {
 	return slices.DeleteFunc(found, func(ip netip.AddrPort) bool {
-		return slices.Contains(r.to.Skip, peering.Endpoint{Address: l.address, IP: ip})
+		return slices.Contains(r.to.Skip, peering.Endpoint{Address: c.address, IP: ip})
 	})
 }
 
 // resolving reports whether a name has yet to get its first IP address.
 func (r *race) resolving() bool {
-	return slices.ContainsFunc(r.candidates, func(l *candidate) bool { return l.asking > 0 && l.started == 0 })
+	return slices.ContainsFunc(r.candidates, func(c *candidate) bool { return c.lookups > 0 && c.started == 0 })
 }
 
-// over reports whether nothing is left to be tried or waited for.
-func (r *race) over() bool {
+// exhausted reports whether nothing is left to be tried or waited for.
+func (r *race) exhausted() bool {
 	if r.running > 0 {
 		return false
 	}
-	for _, l := range r.candidates {
-		if l.asking > 0 || len(l.found) > 0 {
+	for _, c := range r.candidates {
+		if c.lookups > 0 || len(c.found) > 0 {
 			return false
 		}
 	}
 	return true
 }
 
-// reportStall says what the error would be if the race ended now, unless something has answered before.
+// reportStall passes the current error to Destination.Stalled, unless an endpoint has answered before.
 func (r *race) reportStall() {
 	if r.to.Stalled == nil || len(r.to.Skip) > 0 {
 		return
 	}
 	ended := *r
-	ended.failed = failures{order: slices.Clone(r.failed.order), said: maps.Clone(r.failed.said)}
-	r.to.Stalled(ended.late(context.DeadlineExceeded))
+	ended.failed = failures{order: slices.Clone(r.failed.order), byAddress: maps.Clone(r.failed.byAddress)}
+	r.to.Stalled(ended.timeoutError(context.DeadlineExceeded))
 }
 
-// late returns the error after a timeout. It blames the stage that each address has reached.
-func (r *race) late(cause error) error {
-	for _, l := range r.candidates {
-		if _, said := r.failed.said[l.address]; said {
+// timeoutError returns the error after a timeout. It names the stage that each address has reached.
+func (r *race) timeoutError(cause error) error {
+	for _, c := range r.candidates {
+		if _, seen := r.failed.byAddress[c.address]; seen {
 			continue
 		}
 		switch {
-		case l.asking > 0 && l.started == 0:
-			host, _, _ := net.SplitHostPort(l.target())
-			r.failed.add(l.address, resolveError(l.proxy, &net.DNSError{Name: host, IsTimeout: true}))
-		case l.proxy != nil:
-			r.failed.add(l.address, proxySilent(l.proxy, l.address))
+		case c.lookups > 0 && c.started == 0:
+			host, _, _ := net.SplitHostPort(c.target())
+			r.failed.add(c.address, resolveError(c.proxy, &net.DNSError{Name: host, IsTimeout: true}))
+		case c.proxy != nil:
+			r.failed.add(c.address, proxySilent(c.proxy, c.address))
 		default:
-			r.failed.add(l.address, connectError(nil, l.last, cause))
+			r.failed.add(c.address, connectError(nil, c.last, cause))
 		}
 	}
 	return r.failed.err(r.to.Skip)

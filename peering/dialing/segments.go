@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// smallSegment is the TCP payload that fits the smallest packet which IPv6 allows, 1,280 bytes. Tunnels
-// and mobile networks pass that, even where they lose larger ones without a word.
+// smallSegment is the TCP payload that fits IPv6's minimum MTU of 1,280 bytes. Tunnels and mobile
+// networks pass such packets even if they silently drop larger ones.
 const smallSegment = 1200
 
 // connectTCP opens a connection. A small segment size is announced in its first packet, so it holds

@@ -24,7 +24,7 @@ const (
 type Conn struct {
 	net.Conn
 	line    atomic.Pointer[Line]
-	in, out half
+	in, out direction
 	closing sync.Once
 	closed  chan struct{}
 }
@@ -34,7 +34,7 @@ var _ net.Conn = (*Conn)(nil)
 // NewConn wraps a connection that belongs to no Line yet.
 func NewConn(conn net.Conn) *Conn {
 	c := &Conn{Conn: conn, closed: make(chan struct{})}
-	for _, h := range []*half{&c.in, &c.out} {
+	for _, h := range []*direction{&c.in, &c.out} {
 		h.changed = make(chan struct{})
 		h.shaper.random = rand.New(rand.NewPCG(1, 1))
 	}
@@ -53,7 +53,7 @@ func (c *Conn) Join(l *Line) error {
 
 // seed reseeds the connection's jitter and loss from random.
 func (c *Conn) seed(random *rand.Rand) {
-	for _, h := range []*half{&c.in, &c.out} {
+	for _, h := range []*direction{&c.in, &c.out} {
 		h.mu.Lock()
 		h.shaper.random = rand.New(rand.NewPCG(random.Uint64(), random.Uint64()))
 		h.mu.Unlock()
@@ -63,7 +63,7 @@ func (c *Conn) seed(random *rand.Rand) {
 // shaped reports whether any fault is active.
 func (c *Conn) shaped() bool {
 	l := c.line.Load()
-	return l != nil && l.now.Load() != nil
+	return l != nil && l.active.Load() != nil
 }
 
 // effects returns the active faults, and a channel that is closed when they change.
@@ -78,7 +78,7 @@ func (c *Conn) effects() (*Effects, <-chan struct{}) {
 func (c *Conn) Read(p []byte) (int, error) {
 	for {
 		if c.in.busy.Load() || c.shaped() {
-			n, again, err := c.take(p)
+			n, again, err := c.readQueued(p)
 			if again {
 				continue
 			}
@@ -95,8 +95,8 @@ func (c *Conn) Read(p []byte) (int, error) {
 	}
 }
 
-// take reads from the queue. again means that the faults have ended and the queue is empty.
-func (c *Conn) take(p []byte) (n int, again bool, err error) {
+// readQueued reads from the queue. again means that the faults have ended and the queue is empty.
+func (c *Conn) readQueued(p []byte) (n int, again bool, err error) {
 	h := &c.in
 	for {
 		e, lineChanged := c.effects()
@@ -104,13 +104,13 @@ func (c *Conn) take(p []byte) (n int, again bool, err error) {
 		h.mu.Lock()
 		arrived, wait := h.first(e, blocked)
 		switch {
-		case arrived && h.queue[0].last:
+		case arrived && h.queue[0].breaks:
 			h.mu.Unlock()
 			c.reset()
 			return 0, false, errLost
 		case arrived:
 			n = copy(p, h.queue[0].data)
-			h.held -= n
+			h.buffered -= n
 			if h.queue[0].data = h.queue[0].data[n:]; len(h.queue[0].data) == 0 {
 				h.pop()
 			}
@@ -181,7 +181,7 @@ func (c *Conn) Write(p []byte) (int, error) {
 			defer h.mu.Unlock()
 			return sent, h.err
 		}
-		for sent < len(p) && h.held < maxBuffered {
+		for sent < len(p) && h.buffered < maxBuffered {
 			n := min(len(p)-sent, chunkBytes)
 			h.push(append([]byte(nil), p[sent:sent+n]...), e)
 			sent += n
@@ -206,7 +206,7 @@ func (c *Conn) Write(p []byte) (int, error) {
 func (c *Conn) Close() error {
 	c.closing.Do(func() { close(c.closed) })
 	if !c.out.busy.Load() && !c.shaped() {
-		return c.shut()
+		return c.closeUnderlying()
 	}
 	_ = c.Conn.SetReadDeadline(time.Unix(1, 0)) // interrupt a Read that began before the faults
 	if !c.out.busy.Load() {
@@ -225,10 +225,10 @@ func (c *Conn) linger() {
 	for {
 		e, lineChanged := c.effects()
 		h.mu.Lock()
-		rest, changed := h.pumping && h.err == nil, h.changed
+		flushing, changed := h.pumping && h.err == nil, h.changed
 		h.mu.Unlock()
-		if !rest && (e == nil || !e.BlockOut) {
-			_ = c.shut()
+		if !flushing && (e == nil || !e.BlockOut) {
+			_ = c.closeUnderlying()
 			return
 		}
 		if e == nil {
@@ -238,8 +238,8 @@ func (c *Conn) linger() {
 	}
 }
 
-// shut closes the underlying connection.
-func (c *Conn) shut() error {
+// closeUnderlying closes the underlying connection.
+func (c *Conn) closeUnderlying() error {
 	if l := c.line.Load(); l != nil {
 		l.drop(c)
 	}
@@ -253,7 +253,7 @@ func (c *Conn) reset() {
 		_ = tcp.SetLinger(0)
 	}
 	_ = c.Conn.Close()
-	for _, h := range []*half{&c.in, &c.out} {
+	for _, h := range []*direction{&c.in, &c.out} {
 		h.mu.Lock()
 		if h.err == nil {
 			h.err = syscall.ECONNRESET
@@ -273,21 +273,21 @@ func (c *Conn) SetDeadline(t time.Time) error {
 
 // SetReadDeadline implements net.Conn.
 func (c *Conn) SetReadDeadline(t time.Time) error {
-	c.in.until(t)
+	c.in.setDeadline(t)
 	return c.Conn.SetReadDeadline(t)
 }
 
 // SetWriteDeadline implements net.Conn. Data already queued is sent regardless of the deadline.
 func (c *Conn) SetWriteDeadline(t time.Time) error {
-	c.out.until(t)
+	c.out.setDeadline(t)
 	if !t.IsZero() && (c.out.busy.Load() || c.shaped()) {
 		return nil
 	}
 	return c.Conn.SetWriteDeadline(t)
 }
 
-// over reports whether the local end is closed.
-func (c *Conn) over() bool {
+// isClosed reports whether the local end is closed.
+func (c *Conn) isClosed() bool {
 	select {
 	case <-c.closed:
 		return true

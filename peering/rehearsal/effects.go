@@ -37,8 +37,8 @@ func (e *Effects) refuses() bool { return e.Cut || e.Refuse }
 // silent reports whether dialling gets no answer.
 func (e *Effects) silent() bool { return e.BlockIn || e.BlockOut }
 
-// over merges e with base. Values set in e take precedence.
-func (e Effects) over(base Effects) Effects {
+// merge merges e with base. Values set in e take precedence.
+func (e Effects) merge(base Effects) Effects {
 	if e.Delay == 0 {
 		e.Delay = base.Delay
 	}
@@ -90,7 +90,7 @@ const effectsRemedy = "write words like: delay=300ms jitter=50ms rate=20k loss=2
 func ParseEffects(text string) (Effects, error) {
 	var e Effects
 	for _, word := range wordsOf(text) {
-		if err := e.take(word); err != nil {
+		if err := e.parseWord(word); err != nil {
 			return Effects{}, err
 		}
 	}
@@ -105,7 +105,7 @@ func wordsOf(text string) []string {
 	return words[:min(len(words), maxWords)]
 }
 
-func (e *Effects) take(word string) error {
+func (e *Effects) parseWord(word string) error {
 	name, value, _ := strings.Cut(word, "=")
 	var err error
 	switch name {

@@ -13,12 +13,12 @@ import (
 
 // Line injects faults into all current and future connections of one link.
 type Line struct {
-	now     atomic.Pointer[Effects] // faults being injected now; nil for none
+	active  atomic.Pointer[Effects] // faults being injected now; nil for none
 	running atomic.Bool
 
 	mu      sync.Mutex // guards all below
 	conns   map[*Conn]struct{}
-	changed chan struct{} // closed when now changes
+	changed chan struct{} // closed when active changes
 	random  *rand.Rand
 }
 
@@ -27,9 +27,9 @@ func NewLine() *Line {
 	return &Line{conns: make(map[*Conn]struct{}), changed: make(chan struct{})}
 }
 
-// Run applies a plan until it finishes or ctx ends, and then clears all faults. It calls told on
+// Run applies a plan until it finishes or ctx ends, and then clears all faults. It calls changed on
 // each change. Only one plan can run at a time.
-func (l *Line) Run(ctx context.Context, plan Plan, told func(Effects)) error {
+func (l *Line) Run(ctx context.Context, plan Plan, changed func(Effects)) error {
 	if !l.running.CompareAndSwap(false, true) {
 		return model.Errorf(model.KindExists, "a rehearsal is already running on this link")
 	}
@@ -50,7 +50,7 @@ func (l *Line) Run(ctx context.Context, plan Plan, told func(Effects)) error {
 		e, next := plan.At(since)
 		if e != was || first {
 			l.setEffects(e)
-			told(e)
+			changed(e)
 			was, first = e, false
 		}
 		timer := time.NewTimer(next)
@@ -68,9 +68,9 @@ func (l *Line) setEffects(e Effects) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if e.none() {
-		l.now.Store(nil)
+		l.active.Store(nil)
 	} else {
-		l.now.Store(&e)
+		l.active.Store(&e)
 	}
 	close(l.changed)
 	l.changed = make(chan struct{})
@@ -86,7 +86,7 @@ func (l *Line) setEffects(e Effects) {
 func (l *Line) effects() (*Effects, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.now.Load(), l.changed
+	return l.active.Load(), l.changed
 }
 
 // Dial waits for the delay injected into a new connection, and fails if connections are refused or
@@ -129,7 +129,7 @@ const maxConns = 64
 func (l *Line) add(c *Conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if e := l.now.Load(); e != nil && e.refuses() {
+	if e := l.active.Load(); e != nil && e.refuses() {
 		return false
 	}
 	if l.random != nil {
@@ -137,7 +137,7 @@ func (l *Line) add(c *Conn) bool {
 	}
 	if len(l.conns) >= maxConns {
 		for old := range l.conns {
-			if old.over() {
+			if old.isClosed() {
 				old.reset()
 				delete(l.conns, old)
 			}
@@ -173,14 +173,14 @@ func (s *Lines) Line(link string) *Line {
 }
 
 // Forget drops the Lines of removed links, unless they are still in use.
-func (s *Lines) Forget(there func(link string) bool) {
+func (s *Lines) Forget(exists func(link string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, l := range s.lines {
 		l.mu.Lock()
 		idle := len(l.conns) == 0 && !l.running.Load()
 		l.mu.Unlock()
-		if idle && !there(name) {
+		if idle && !exists(name) {
 			delete(s.lines, name)
 		}
 	}

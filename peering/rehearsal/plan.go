@@ -47,12 +47,12 @@ func (p *Plan) At(since time.Duration) (Effects, time.Duration) {
 		if within < s.After {
 			return p.Base, min(left, s.After-within)
 		}
-		return s.What.over(p.Base), min(left, cycle-within)
+		return s.What.merge(p.Base), min(left, cycle-within)
 	}
 	return p.Base, left
 }
 
-// String is the plan in one line.
+// String formats the plan as one line.
 func (p *Plan) String() string {
 	var parts []string
 	if !p.Base.none() {
@@ -118,7 +118,7 @@ func parseStep(line string) (Step, error) {
 		case "repeat":
 			s.Repeat, err = strconv.Atoi(value)
 		default:
-			if err := s.What.take(word); err != nil {
+			if err := s.What.parseWord(word); err != nil {
 				return s, err
 			}
 		}

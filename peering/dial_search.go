@@ -16,15 +16,16 @@ import (
 // was too short, that address gets the full time afterwards.
 const handshakeTimeout = 3 * time.Second
 
-// search looks for an endpoint at which the peer authenticates, and for a way to it. It first tries
-// the preferred way everywhere, and then the other ways wherever something has answered. Only TCP
-// connections are raced, so the peer never sees a redundant authenticated one.
-type search struct {
+// dialSearch looks for an endpoint at which the peer authenticates, and for a connection method
+// (way) that works there. It first tries the preferred way everywhere, and then the other ways
+// wherever something has answered. Only TCP connections are raced, so the peer never sees a
+// redundant authenticated one.
+type dialSearch struct {
 	dialPlan
-	hub    *Hub
-	config pki.Config
-	limit  time.Duration // of each handshake; 0 for the usual one
-	// handshake closes conn if it fails. The peer is then whoever the other end claimed to be.
+	hub     *Hub
+	config  pki.Config
+	timeout time.Duration // timeout of each handshake; 0 for the default
+	// handshake closes conn if it fails, and then returns the identity that the other end claimed.
 	handshake func(ctx context.Context, conn net.Conn, config pki.Config) (pki.Peer, error)
 
 	endpoints []*endpoint
@@ -34,7 +35,7 @@ type search struct {
 // endpoint is an IP address that has accepted a connection, and the attempts that were made there.
 type endpoint struct {
 	Dialled       // its Conn is nil once it has been used
-	left    []way // yet to be tried
+	untried []way // yet to be tried
 	way     way   // the last one tried
 	small   bool  // attempts use small segments from now on
 	failed  []failure
@@ -47,7 +48,7 @@ type failure struct {
 	err  error
 }
 
-func (s *search) run(ctx context.Context) (*endpoint, error) {
+func (s *dialSearch) run(ctx context.Context) (*endpoint, error) {
 	if found := s.tryEachEndpoint(ctx); found != nil {
 		return found, nil
 	}
@@ -66,29 +67,29 @@ func (s *search) run(ctx context.Context) (*endpoint, error) {
 }
 
 // tryEachEndpoint tries the preferred way at every IP address of every address.
-func (s *search) tryEachEndpoint(ctx context.Context) *endpoint {
+func (s *dialSearch) tryEachEndpoint(ctx context.Context) *endpoint {
 	to := s.to
 	to.Addresses, to.SmallSegments = slices.Clone(to.Addresses), s.hub.ways.needSmall(to.Addresses)
 
-	var patience time.Duration
+	var timeout time.Duration
 	for len(to.Addresses) > 0 {
 		began := time.Now()
-		dialled, err := s.dial(ctx, to, patience)
+		dialled, err := s.dial(ctx, to, timeout)
 		if err != nil {
 			if !errors.Is(err, ErrAllTried) {
 				s.unreached = err
 			}
 			return nil
 		}
-		// The network works, and this is how long it takes. An address that is silent for much longer
-		// must not hold up the other ways to the one that has answered.
-		patience = max(patience, time.Since(began)+dialTimeout)
+		// The network works, and this dial shows its latency. An address that is silent for much
+		// longer must not delay trying the other ways at the one that has answered.
+		timeout = max(timeout, time.Since(began)+dialTimeout)
 
 		to.Skip = append(to.Skip, Endpoint{dialled.Address, dialled.IP})
 		if !dialled.IP.IsValid() {
 			to.Addresses = slices.DeleteFunc(to.Addresses, func(address string) bool { return address == dialled.Address })
 		}
-		e := s.reach(dialled, to.SmallSegments)
+		e := s.addEndpoint(dialled, to.SmallSegments)
 		if s.attempt(ctx, e, hasUntried(to)) {
 			return e
 		}
@@ -104,11 +105,11 @@ func hasUntried(to Destination) bool {
 }
 
 // tryOtherWays takes the endpoints in turn, one way at a time, until none has any left.
-func (s *search) tryOtherWays(ctx context.Context) *endpoint {
+func (s *dialSearch) tryOtherWays(ctx context.Context) *endpoint {
 	for more := true; more; {
 		more = false
 		for _, e := range s.endpoints {
-			if len(e.left) == 0 || ctx.Err() != nil {
+			if len(e.untried) == 0 || ctx.Err() != nil {
 				continue
 			}
 			if s.attempt(ctx, e, false) {
@@ -121,7 +122,7 @@ func (s *search) tryOtherWays(ctx context.Context) *endpoint {
 }
 
 // dial opens a connection within a limit, or within the dialler's own if that is 0.
-func (s *search) dial(ctx context.Context, to Destination, limit time.Duration) (Dialled, error) {
+func (s *dialSearch) dial(ctx context.Context, to Destination, limit time.Duration) (Dialled, error) {
 	if limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, limit)
@@ -130,24 +131,24 @@ func (s *search) dial(ctx context.Context, to Destination, limit time.Duration) 
 	return s.hub.dialOver(ctx, s.link, to)
 }
 
-// reach adds an endpoint that has just accepted a connection.
-func (s *search) reach(dialled Dialled, small bool) *endpoint {
+// addEndpoint adds an endpoint that has just accepted a connection.
+func (s *dialSearch) addEndpoint(dialled Dialled, small bool) *endpoint {
 	ways := s.hub.ways.order(dialled.Address, waysTo(dialled.Address, s.pathsAt(dialled.Address), s.serverName))
-	e := &endpoint{Dialled: dialled, left: ways, small: small}
+	e := &endpoint{Dialled: dialled, untried: ways, small: small}
 	s.endpoints = append(s.endpoints, e)
 	return e
 }
 
 // attempt tries an endpoint's next way, and reports whether the peer has authenticated. With hurry,
-// it gives the handshake little time.
-func (s *search) attempt(ctx context.Context, e *endpoint, hurry bool) bool {
-	w := e.left[0]
+// the handshake gets the short handshakeTimeout.
+func (s *dialSearch) attempt(ctx context.Context, e *endpoint, hurry bool) bool {
+	w := e.untried[0]
 	w.small = e.small
-	e.way, e.left = w, e.left[1:]
+	e.way, e.untried = w, e.untried[1:]
 
 	conn, err := s.connect(ctx, e)
 	if err != nil { // it has stopped accepting connections, as a node does when it shuts down
-		e.failed, e.left = append(e.failed, failure{way: w, err: notConnected{err}}), nil
+		e.failed, e.untried = append(e.failed, failure{way: w, err: notConnected{err}}), nil
 		return false
 	}
 	began := time.Now()
@@ -164,24 +165,24 @@ func (s *search) attempt(ctx context.Context, e *endpoint, hurry bool) bool {
 	}
 	switch {
 	case timedOut && hurry: // it may only be slow
-		e.left = slices.Insert(e.left, 0, w)
+		e.untried = slices.Insert(e.untried, 0, w)
 	case stalled && !e.small: // the large packets of a handshake may be getting lost
-		e.left, e.small = slices.Insert(e.left, 0, w), true
-	case who.Node == s.config.Node && model.KindOf(err) != model.KindUnavailable: // the peer would refuse by any way
-		e.left = nil
+		e.untried, e.small = slices.Insert(e.untried, 0, w), true
+	case who.Node == s.config.Node && model.KindOf(err) != model.KindUnavailable: // the peer itself refused, so other ways cannot help
+		e.untried = nil
 	}
 	return false
 }
 
-// hungUpLate reports whether the other end closed the connection after a silence. It has probably waited
-// for lost packets too, and its time limit came first.
+// hungUpLate reports whether the other end closed the connection after a silence. It was probably
+// waiting for lost packets too, and its timeout expired first.
 func hungUpLate(err error, took time.Duration) bool {
 	answered := errors.As(err, &webAnswer{})
 	return model.KindOf(err) == model.KindUnavailable && !answered && took >= handshakeTimeout
 }
 
 // connect returns an endpoint's first connection, and after that a new one.
-func (s *search) connect(ctx context.Context, e *endpoint) (net.Conn, error) {
+func (s *dialSearch) connect(ctx context.Context, e *endpoint) (net.Conn, error) {
 	if conn := e.Conn; conn != nil {
 		e.Conn = nil
 		return conn, nil
@@ -190,13 +191,13 @@ func (s *search) connect(ctx context.Context, e *endpoint) (net.Conn, error) {
 	return again.Conn, err
 }
 
-func (s *search) authenticate(ctx context.Context, conn net.Conn, e *endpoint, hurry bool) (pki.Peer, error) {
+func (s *dialSearch) authenticate(ctx context.Context, conn net.Conn, e *endpoint, hurry bool) (pki.Peer, error) {
 	config := s.config
-	config.Timeout = s.limit
+	config.Timeout = s.timeout
 	if hurry {
 		config.Timeout = handshakeTimeout
 	}
-	if e.way.named {
+	if e.way.sni {
 		config.ServerName = hostName(e.Address)
 	}
 

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// half is one direction of a connection.
-type half struct {
+// direction is the queue of one direction of a connection.
+type direction struct {
 	busy atomic.Bool // the queue is in use, and must not be bypassed
 
 	mu       sync.Mutex // guards all below
 	shaper   shaper
 	queue    []chunk
-	held     int
+	buffered int
 	pumping  bool
 	err      error // returned once the queue is empty
 	deadline time.Time
@@ -23,32 +23,32 @@ type half struct {
 }
 
 type chunk struct {
-	data []byte
-	due  time.Time
-	last bool // break the connection instead of delivering this
+	data   []byte
+	due    time.Time
+	breaks bool // break the connection instead of delivering this
 }
 
 // notify wakes everyone waiting for a change. The caller holds mu.
-func (h *half) notify() {
+func (h *direction) notify() {
 	close(h.changed)
 	h.changed = make(chan struct{})
 }
 
 // push queues data that was sent just now. The caller holds mu.
-func (h *half) push(data []byte, e *Effects) {
+func (h *direction) push(data []byte, e *Effects) {
 	c := chunk{data: data}
 	if e != nil {
-		c.due, c.last = h.shaper.due(time.Now(), len(data), e)
+		c.due, c.breaks = h.shaper.due(time.Now(), len(data), e)
 	}
 	h.queue = append(h.queue, c)
-	h.held += len(data)
+	h.buffered += len(data)
 	h.busy.Store(true)
 	h.notify()
 }
 
 // pop removes the first chunk. The caller holds mu.
-func (h *half) pop() {
-	h.held -= len(h.queue[0].data)
+func (h *direction) pop() {
+	h.buffered -= len(h.queue[0].data)
 	h.queue[0] = chunk{}
 	h.queue = h.queue[1:]
 	h.notify()
@@ -56,7 +56,7 @@ func (h *half) pop() {
 
 // first reports whether the first chunk is due, and otherwise how long to wait; 0 means until
 // something changes. The caller holds mu.
-func (h *half) first(e *Effects, blocked bool) (arrived bool, wait time.Duration) {
+func (h *direction) first(e *Effects, blocked bool) (arrived bool, wait time.Duration) {
 	switch {
 	case len(h.queue) == 0 || blocked:
 		return false, 0
@@ -67,7 +67,7 @@ func (h *half) first(e *Effects, blocked bool) (arrived bool, wait time.Duration
 	return wait <= 0, wait
 }
 
-func (h *half) until(t time.Time) {
+func (h *direction) setDeadline(t time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.deadline = t
@@ -93,20 +93,20 @@ func (c *Conn) pumpIn() {
 		case e == nil:
 			h.pumping = false
 		}
-		over := !h.pumping
+		stopped := !h.pumping
 		h.notify()
-		full := h.held >= maxBuffered
+		full := h.buffered >= maxBuffered
 		changed := h.changed
 		h.mu.Unlock()
-		for full && !over {
+		for full && !stopped {
 			if c.wait(0, time.Time{}, changed, nil) != nil {
 				return
 			}
 			h.mu.Lock()
-			full, changed = h.held >= maxBuffered, h.changed
+			full, changed = h.buffered >= maxBuffered, h.changed
 			h.mu.Unlock()
 		}
-		if over {
+		if stopped {
 			return
 		}
 	}
@@ -121,7 +121,7 @@ func (c *Conn) pumpOut() {
 		h.mu.Lock()
 		arrived, wait := h.first(e, e != nil && e.BlockOut)
 		if len(h.queue) == 0 || h.err != nil {
-			h.queue, h.held, h.pumping = nil, 0, false
+			h.queue, h.buffered, h.pumping = nil, 0, false
 			h.busy.Store(false)
 			h.notify()
 			h.mu.Unlock()
@@ -143,9 +143,9 @@ func (c *Conn) pumpOut() {
 	}
 }
 
-// send writes a chunk, or breaks the connection if the chunk is marked last.
+// send writes a chunk, or breaks the connection if the chunk is marked so.
 func (c *Conn) send(next *chunk) (int, error) {
-	if next.last {
+	if next.breaks {
 		c.reset()
 		return 0, errLost
 	}

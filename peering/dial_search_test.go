@@ -188,7 +188,7 @@ func (w *wan) web(handle func(http.ResponseWriter, *http.Request, net.Conn)) box
 	return func(conn net.Conn, _ bool) {
 		one := newConnListener()
 		go func() {
-			one.hand(tls.Server(conn, config))
+			one.deliver(tls.Server(conn, config))
 			_ = one.Close()
 		}()
 		handler := http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) { handle(out, r, conn) })
@@ -376,7 +376,7 @@ func TestStallShowsWhileTheSearchGoesOn(t *testing.T) {
 		w := newWAN(t, 0)
 		w.boxes[hqAddress] = []box{silent}
 		l := w.link(true, hqAddress)
-		l.lost(io.ErrUnexpectedEOF)
+		l.recordDisconnect(io.ErrUnexpectedEOF)
 
 		for _, want := range []string{"other ways are being tried", "not even in small packets"} {
 			ended := make(chan error)
@@ -388,7 +388,7 @@ func TestStallShowsWhileTheSearchGoesOn(t *testing.T) {
 			if got := l.statusNow().Detail; !strings.Contains(got, want) {
 				t.Errorf("the link says %q, want %q", got, want)
 			}
-			l.lost(<-ended)
+			l.recordDisconnect(<-ended)
 		}
 	})
 }
@@ -613,17 +613,17 @@ func TestSecondConnectionDoesNotEndAnOutage(t *testing.T) {
 		first, second := &peerConn{done: make(chan struct{})}, &peerConn{done: make(chan struct{})}
 		second.heard.Store(int64(l.hub.now()))
 		l.current, l.conns = first, []*peerConn{first, second}
-		l.set(StateUp, "", "")
+		l.changeState(StateUp, "", "")
 
 		<-time.After(time.Second)
 		close(first.done)
-		l.lost(nil)
+		l.recordDisconnect(nil)
 		if state := l.statusNow().State; state != StateConnecting || w.logged("a link is up") != 1 {
 			t.Errorf("the link is %s, and the log is\n%s", state, &w.logs)
 		}
 
 		second.heard.Store(int64(l.hub.now()))
-		l.report()
+		l.updateStatus()
 		if state := l.statusNow().State; state != StateIdle {
 			t.Errorf("after a call on the second connection, the link is %s", state)
 		}
